@@ -21,6 +21,7 @@ pub mod catalog;
 pub mod ci_logins;
 pub mod cloud_accounts;
 pub mod config;
+pub mod configurations;
 pub mod costs;
 pub mod digest;
 pub mod discovery;
