@@ -26,6 +26,8 @@ const FLUSH_EVERY: Duration = Duration::from_millis(500);
 const TAIL_BYTES_MAX: u64 = 1 << 20;
 /// Room for the sentence between head and tail.
 const NOTE_BYTES: u64 = 256;
+/// Room for warnings in a step's summary, as JSON. The log has all of them.
+const WARNINGS_BYTES_MAX: usize = 2 << 10;
 
 /// Where a step writes. Cheap to clone.
 #[derive(Clone)]
@@ -55,6 +57,7 @@ struct Text {
     tail_max: usize,
     left_out: u64,
     is_finished: bool,
+    warnings: Vec<String>,
 }
 
 impl StepLog {
@@ -103,6 +106,7 @@ impl Log {
             tail_max: usize::try_from(tail_max).unwrap_or(usize::MAX),
             left_out: 0,
             is_finished: false,
+            warnings: Vec::new(),
         };
         Ok(Self {
             shared: Arc::new(Shared {
@@ -127,6 +131,22 @@ impl Log {
     /// Appends a line of our own.
     pub(crate) fn line(&self, line: &str) {
         self.write(format!("{line}\n").as_bytes());
+    }
+
+    /// Appends a warning, which is also reported in the step's summary.
+    pub(crate) fn warn(&self, warning: &str) {
+        self.line(&format!("Warning: {warning}"));
+        let warning = self.shared.secrets.redact_text(warning).unwrap_or_else(|| warning.to_owned());
+        let warnings = &mut self.text().warnings;
+        warnings.push(warning);
+        if serde_json::json!(warnings).to_string().len() > WARNINGS_BYTES_MAX {
+            warnings.pop();
+        }
+    }
+
+    /// The warnings for the step's summary.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        self.text().warnings.clone()
     }
 
     fn close(&self) {

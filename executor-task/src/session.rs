@@ -264,6 +264,10 @@ impl Session {
         if matches!(result, Err(StepError::Fenced(_))) {
             return result;
         }
+        let warnings = log.warnings();
+        if !warnings.is_empty() {
+            done.summary.get_or_insert_default()["warnings"] = warnings.into();
+        }
         step_log.finish().await?;
         self.callback.report(position, &done).await?;
         result

@@ -111,7 +111,7 @@ impl Run {
     pub fn is_settled(&self) -> bool {
         match self.status.as_str() {
             "applied" | "failed" | "cancelled" | "awaiting_approval" => true,
-            "planned" => self.command == "plan",
+            "planned" => matches!(self.command.as_str(), "plan" | "drift"),
             _ => false,
         }
     }
@@ -239,6 +239,14 @@ pub struct Step {
     #[serde(default)]
     pub log_truncated: bool,
     pub duration_seconds: Option<f64>,
+}
+
+impl Step {
+    /// The warnings in its summary.
+    pub fn warnings(&self) -> Vec<String> {
+        let warnings = self.summary.as_ref().and_then(|summary| summary["warnings"].as_array());
+        warnings.into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect()
+    }
 }
 
 /// A piece of a step's log.

@@ -42,6 +42,7 @@ struct Seen {
     drained: bool,
     /// The last line if it had no end yet.
     partial: String,
+    warnings: Vec<String>,
 }
 
 /// A run under watch.
@@ -77,7 +78,7 @@ impl<'a> Follow<'a> {
                 offset: step.log_bytes,
                 drained: is_over(&step),
                 status: step.status,
-                partial: String::new(),
+                ..Seen::default()
             };
             follow.seen.insert(step.position, seen);
         }
@@ -126,6 +127,7 @@ impl<'a> Follow<'a> {
         if seen.attempt != step.attempt {
             *seen = Seen { attempt: step.attempt, ..Seen::default() };
         }
+        seen.warnings = step.warnings();
         let before = std::mem::replace(&mut seen.status, step.status.clone());
         let changed = before != step.status;
         if changed && step.status == "running" {
@@ -193,7 +195,10 @@ pub async fn finish(app: &App, mut follow: Follow<'_>) -> anyhow::Result<Outcome
         watched = follow.watch() => Some(watched?),
         _ = tokio::signal::ctrl_c() => None,
     };
+    let seen = std::mem::take(&mut follow.seen);
     drop(follow);
+    // Repeated beside the result: in the log they have scrolled away.
+    view::warn(&app.screen, seen.into_values().flat_map(|step| step.warnings));
     let Some(document) = watched else {
         // Said even with --quiet: a person who pressed Ctrl-C must not believe that the run stopped.
         eprintln!("Stopped watching; run {id} goes on at the server.");

@@ -138,6 +138,13 @@ pub(super) async fn ending(app: &App, run: &Run) -> anyhow::Result<String> {
     })
 }
 
+/// Prints a run's warnings to stderr.
+pub(super) fn warn(screen: &Screen, warnings: impl Iterator<Item = String>) {
+    for warning in warnings {
+        screen.note(&format!("{} {warning}", screen.paint(Tone::Attention, "Warning:")));
+    }
+}
+
 pub(super) fn cancelled(run: &Run) -> String {
     match run.status.as_str() {
         "cancelled" => format!("Run {} is cancelled.", run.id),
