@@ -42,6 +42,9 @@ pub struct Workspace {
     pub repo_ref: String,
     #[serde(default)]
     pub tf_working_dir: String,
+    #[serde(default)]
+    pub var_files: Vec<String>,
+    pub terraform_workspace: Option<String>,
     pub tool: Option<String>,
     pub tool_version: Option<String>,
     #[serde(default)]

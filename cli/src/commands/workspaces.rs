@@ -135,6 +135,8 @@ pub struct Fields {
     /// The directory with the Terraform module.
     #[arg(long = "dir", value_name = "DIRECTORY")]
     tf_working_dir: Option<String>,
+    #[command(flatten)]
+    inputs: Inputs,
     /// The region that it stands in.
     #[arg(long)]
     region: Option<String>,
@@ -170,6 +172,31 @@ pub struct Fields {
     tags: Vec<(String, String)>,
 }
 
+/// The inputs that distinguish several deployments of one directory.
+#[derive(Debug, Args)]
+struct Inputs {
+    /// Var file, relative to the working directory. Repeat for more; later files win. Replaces all var files; `none` sets none.
+    #[arg(long = "var-file", value_name = "FILE")]
+    var_files: Vec<String>,
+    /// Value of `terraform.workspace` in runs (default: `default`).
+    #[arg(long, value_name = "NAME")]
+    terraform_workspace: Option<String>,
+}
+
+impl Inputs {
+    /// The inputs that were specified, under the API's names.
+    fn named(&self) -> impl Iterator<Item = (String, Value)> {
+        let files = match self.var_files.as_slice() {
+            [] => None,
+            [only] if only == "none" => Some(json!([])),
+            files => Some(json!(files)),
+        };
+        [("var_files", files), ("terraform_workspace", self.terraform_workspace.clone().map(Value::from))]
+            .into_iter()
+            .filter_map(|(name, value)| Some((name.to_owned(), value?)))
+    }
+}
+
 impl Fields {
     /// The fields that were named, under the API's names.
     fn named(&self) -> Map<String, Value> {
@@ -189,6 +216,7 @@ impl Fields {
             .into_iter()
             .filter_map(|(name, value)| Some((name.to_owned(), value.clone()?.into())))
             .collect();
+        named.extend(self.inputs.named());
         let links = [
             ("state_aws_account_id", &self.state_aws_account_id),
             ("azure_subscription_id", &self.azure_subscription_id),

@@ -148,6 +148,8 @@ impl Module {
             region: self.region.clone(),
             repo_ref: format!("refs/tags/{}", self.version),
             tf_working_dir: self.path.clone(),
+            var_files: Vec::new(),
+            terraform_workspace: None,
             tool: Tool::Terraform,
             tool_version: None,
             tags: BTreeMap::new(),

@@ -60,6 +60,7 @@ migrations! {
     1082 "previews";
     1083 "task_counters";
     1084 "rate_limits";
+    1090 "workspace_inputs";
 }
 
 const CREATE_TABLE: &str = "

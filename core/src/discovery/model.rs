@@ -62,6 +62,10 @@ pub struct ImportEntry {
     pub environment: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kind: Option<WorkspaceKind>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub var_files: Option<Vec<String>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub terraform_workspace: Option<String>,
 }
 
 /// A directory that could become a workspace.

@@ -97,6 +97,8 @@ pub(super) fn settings_for(entry: ImportEntry, repo_url: &str, repo_ref: &str) -
         region: entry.region.unwrap_or_else(global),
         repo_ref: repo_ref.to_owned(),
         tf_working_dir: entry.path,
+        var_files: entry.var_files.unwrap_or_default(),
+        terraform_workspace: entry.terraform_workspace,
         tool: Tool::Terraform,
         tool_version: None,
         tags: std::collections::BTreeMap::new(),

@@ -93,13 +93,16 @@ async fn store_batch(
 
 /// The same in every attempt, so that what an earlier one stored is recognised.
 fn derived_id(deps: &Deps, task: &ClaimedTask, settings: &Settings) -> WorkspaceId {
-    let place = [
+    let mut place = vec![
         settings.aws_account_id(),
         settings.region(),
         settings.environment(),
         settings.repo_url(),
         settings.tf_working_dir(),
     ];
+    place.extend(settings.var_files().iter().map(String::as_str));
+    // No var file is empty, so the separator keeps a workspace name from being read as one.
+    place.extend(settings.terraform_workspace().into_iter().flat_map(|name| ["", name]));
     deps.ids.derive(task.lease.task_id.into(), &place.join("\n"))
 }
 
@@ -138,6 +141,8 @@ fn completed(entry: Option<&ImportEntry>, candidate: Candidate) -> ImportEntry {
         region: wish(|entry| &entry.region).or(Some(candidate.region)),
         environment: wish(|entry| &entry.environment).or(Some(candidate.environment)),
         kind: entry.and_then(|entry| entry.kind).or(Some(candidate.kind)),
+        var_files: entry.and_then(|entry| entry.var_files.clone()),
+        terraform_workspace: wish(|entry| &entry.terraform_workspace),
     }
 }
 

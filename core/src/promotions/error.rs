@@ -28,7 +28,10 @@ pub enum PromotionError {
     #[error("{0}: apply it there first, or name a branch")]
     NothingApplied(&'static str),
     /// Several workspaces could be meant.
-    #[error("{environment} has several workspaces of this directory: name the account or the region")]
+    #[error(
+        "{environment} has several workspaces of this directory: specify the account, the region, the var files \
+         or the Terraform workspace"
+    )]
     Ambiguous {
         /// The next environment.
         environment: String,

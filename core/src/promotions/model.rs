@@ -21,6 +21,10 @@ pub struct NewPromotion {
     /// A registered cluster. A new Helm workspace needs one of its own.
     #[schema(value_type = Option<uuid::Uuid>)]
     pub cluster_id: Option<ClusterId>,
+    /// The var files of the target workspace. Required to create it if the source has var files, which are never copied.
+    pub var_files: Option<Vec<String>>,
+    /// The value of `terraform.workspace` in the target workspace. Required to create it if the source sets one.
+    pub terraform_workspace: Option<String>,
     /// Plan the newest commit of this branch instead of what was applied in the source.
     pub branch: Option<String>,
     /// Why, for the history; at most 1,000 characters.
@@ -42,7 +46,7 @@ pub struct Promotion {
     pub run_id: RunId,
     /// The commit that it plans; absent if a branch was named.
     pub commit_sha: Option<String>,
-    /// Accounts, region and cluster that both workspaces use.
+    /// Accounts, region, cluster, var files and Terraform workspace that both workspaces use.
     pub shared_with_source: Vec<&'static str>,
     /// Variables of the source that the copy lacks, by key: secrets, which each environment has for itself.
     pub variables_not_copied: Vec<String>,

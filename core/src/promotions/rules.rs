@@ -2,7 +2,10 @@
 
 use super::NewPromotion;
 use crate::ids::WorkspaceId;
-use crate::workspaces::{InvalidField, NewWorkspace, Workspace, WorkspaceKind, check_environment};
+use crate::workspaces::{
+    InvalidField, NewWorkspace, Workspace, WorkspaceKind, check_environment, check_terraform_workspace,
+    check_var_files,
+};
 
 /// Environments in the order in which changes pass them.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,24 +69,65 @@ pub(super) fn choose<'a>(
 ) -> Result<Option<&'a Workspace>, Ambiguous> {
     let account = new.aws_account_id.as_ref();
     let region = new.region.as_ref();
-    let fitting = || {
-        candidates.there.iter().filter(|one| {
-            account.is_none_or(|account| *account == one.aws_account_id)
-                && region.is_none_or(|region| *region == one.region)
-        })
-    };
-    if let Some(found) = fitting().find(|one| Some(one.id) == candidates.remembered) {
+    let is_free = |one: &Workspace| !candidates.taken.contains(&one.id);
+    let mut fitting: Vec<&Workspace> = candidates.there.iter().collect();
+    fitting.retain(|one| {
+        account.is_none_or(|account| *account == one.aws_account_id)
+            && region.is_none_or(|region| *region == one.region)
+    });
+    let names_inputs = new.var_files.is_some() || new.terraform_workspace.is_some();
+    if names_inputs && fitting.iter().any(|one| other_input(one, new).is_none()) {
+        fitting.retain(|one| other_input(one, new).is_none());
+    } else if names_inputs || !source.var_files.is_empty() || source.terraform_workspace.is_some() {
+        // Deployments of one directory can share account and region: another source's target is not this one's.
+        fitting.retain(|one| is_free(one) || Some(one.id) == candidates.remembered);
+    }
+    if let Some(found) = fitting.iter().find(|one| Some(one.id) == candidates.remembered) {
         return Ok(Some(found));
     }
     let place = (account.unwrap_or(&source.aws_account_id), region.unwrap_or(&source.region));
-    if let Some(found) = fitting().find(|one| (&one.aws_account_id, &one.region) == place) {
-        return Ok(Some(found));
+    let is_in_place = |one: &Workspace| (&one.aws_account_id, &one.region) == place;
+    if fitting.iter().any(|one| is_in_place(one)) {
+        fitting.retain(|one| is_in_place(one));
+    } else {
+        fitting.retain(|one| is_free(one));
     }
-    let mut free = fitting().filter(|one| !candidates.taken.contains(&one.id));
-    match (free.next(), free.next()) {
-        (found, None) => Ok(found),
+    match fitting[..] {
+        [] => Ok(None),
+        [found] => Ok(Some(found)),
         _ => Err(Ambiguous),
     }
+}
+
+/// The first input that the request specifies and the workspace has a different value for.
+fn other_input(target: &Workspace, new: &NewPromotion) -> Option<&'static str> {
+    let files = new.var_files.as_deref().map(|files| check_var_files(files, &target.tf_working_dir));
+    let name = new.terraform_workspace.as_deref().map(|name| check_terraform_workspace(Some(name)));
+    if files.is_some_and(|files| files.as_ref() != Ok(&target.var_files)) {
+        return Some("var_files");
+    }
+    name.filter(|name| name.as_ref() != Ok(&target.terraform_workspace)).map(|_| "terraform_workspace")
+}
+
+/// Requires a new target's inputs in the request if the source has any. The source's would deploy the source environment's
+/// values and resource names a second time, and none at all would deploy the defaults.
+pub(super) fn require_inputs(source: &Workspace, new: &NewPromotion) -> Result<(), InvalidField> {
+    if !source.var_files.is_empty() && new.var_files.is_none() {
+        let reason = format!(
+            "the source workspace uses {}, and var files are not copied to another environment; specify the new \
+             workspace's with --var-file (`none` for no file)",
+            source.var_files.join(", ")
+        );
+        return Err(InvalidField::new("var_files", reason));
+    }
+    if let (Some(name), None) = (&source.terraform_workspace, &new.terraform_workspace) {
+        let reason = format!(
+            "the source workspace uses {name}, which is not copied to another environment; specify the new \
+             workspace's with --terraform-workspace"
+        );
+        return Err(InvalidField::new("terraform_workspace", reason));
+    }
+    Ok(())
 }
 
 /// A copy of the source for the next environment. Its state is its own, because states belong to workspaces.
@@ -102,6 +146,8 @@ pub(super) fn copy_of(source: &Workspace, environment: &str, new: &NewPromotion)
         region: new.region.as_ref().unwrap_or(&source.region).clone(),
         repo_ref: new.branch.as_ref().unwrap_or(&source.repo_ref).clone(),
         tf_working_dir: source.tf_working_dir.clone(),
+        var_files: new.var_files.clone().unwrap_or_default(),
+        terraform_workspace: new.terraform_workspace.clone(),
         tool: source.tool,
         tool_version: source.tool_version.clone(),
         tags: source.tags.clone(),
@@ -130,9 +176,14 @@ pub(super) fn check_found(target: &Workspace, new: &NewPromotion) -> Result<(), 
         ("gcp_project_id", differs(&new.gcp_project_id, &target.gcp_project_id)),
         ("cluster_id", new.cluster_id.is_some() && new.cluster_id != target.cluster_id),
     ];
-    match fields.into_iter().find(|(_, differs)| *differs) {
+    match fields
+        .into_iter()
+        .find(|(_, differs)| *differs)
+        .map(|(field, _)| field)
+        .or(other_input(target, new))
+    {
         None => Ok(()),
-        Some((field, _)) => {
+        Some(field) => {
             let reason = format!("workspace {} has another one: edit it first, or leave this out", target.id);
             Err(InvalidField::new(field, reason))
         }
@@ -167,6 +218,8 @@ pub(super) fn shared(source: &Workspace, target: &Workspace) -> Vec<&'static str
         ("azure_subscription_id", subscription),
         ("gcp_project_id", same(&source.gcp_project_id, &target.gcp_project_id)),
         ("cluster_id", cluster),
+        ("var_files", !source.var_files.is_empty() && source.var_files == target.var_files),
+        ("terraform_workspace", same(&source.terraform_workspace, &target.terraform_workspace)),
     ]
     .into_iter()
     .filter(|(_, is_shared)| *is_shared)

@@ -120,6 +120,7 @@ async fn make_target(
     environment: &str,
     new: &NewPromotion,
 ) -> Result<(Workspace, Copied), PromotionError> {
+    rules::require_inputs(source, new)?;
     let copy = rules::copy_of(source, environment, new);
     rules::check_cluster(source, copy.cluster_id)?;
     let unit: BusinessUnitId = source.business_unit_id;

@@ -106,3 +106,25 @@ fn a_chart_never_goes_to_the_cluster_that_it_comes_from() {
     assert_eq!(check_cluster(&source, cluster(7)).unwrap_err().field, "cluster_id");
     assert!(check_cluster(&source, cluster(8)).is_ok());
 }
+
+#[test]
+fn var_files_select_among_deployments_of_one_directory() {
+    let with_file = |number, environment, file: &str| Workspace {
+        var_files: vec![file.into()],
+        ..workspace(number, environment, "global", "global")
+    };
+    let source = with_file(1, "dev", "dev-b.tfvars");
+    let there = [with_file(2, "staging", "staging-a.tfvars"), with_file(3, "staging", "staging-b.tfvars")];
+    let file = |file: &str| NewPromotion { var_files: Some(vec![file.into()]), ..named(None, None) };
+    let chosen = |there: &[Workspace], taken: &[WorkspaceId], new| {
+        let candidates = Candidates { there, remembered: None, taken };
+        choose(&source, &new, &candidates).map(|found| found.map(|one| one.id))
+    };
+    assert_eq!(chosen(&there, &[], named(None, None)), Err(Ambiguous));
+    assert_eq!(chosen(&there, &[], file("./staging-b.tfvars")), Ok(Some(there[1].id)));
+    assert_eq!(chosen(&there, &[there[0].id], named(None, None)), Ok(Some(there[1].id)));
+    assert_eq!(chosen(&there[..1], &[there[0].id], file("staging-b.tfvars")), Ok(None));
+    // A mistyped file is an error, not a second workspace.
+    assert_eq!(chosen(&there[1..], &[], file("stagin-b.tfvars")), Ok(Some(there[1].id)));
+    assert_eq!(check_found(&there[1], &file("stagin-b.tfvars")).unwrap_err().field, "var_files");
+}

@@ -20,7 +20,8 @@ pub enum WorkspaceError {
     Invalid(#[from] InvalidField),
     /// Another workspace has the same identity.
     #[error(
-        "a workspace with the same aws_account_id, region, environment, repo_url and tf_working_dir exists"
+        "a workspace with the same aws_account_id, region, environment, repo_url, tf_working_dir, var_files and \
+         terraform_workspace exists"
     )]
     Duplicate,
     /// The edit was made to an older version.

@@ -83,6 +83,8 @@ fn entry(batch: &Batch<'_>, id: WorkspaceId, settings: &Settings) -> Entry {
             "environment": settings.environment(),
             "repo_url": settings.repo_url(),
             "tf_working_dir": settings.tf_working_dir(),
+            "var_files": settings.var_files(),
+            "terraform_workspace": settings.terraform_workspace(),
             "task_id": batch.lease.task_id,
         }),
     }

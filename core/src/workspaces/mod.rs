@@ -1,11 +1,13 @@
 //! Workspaces: one Terraform directory (or Helm chart) of one repository, in one account, region and environment.
 //!
-//! Invariants: the identity (account, region, environment, repository, directory) is unique in a business unit. At
+//! Invariants: the identity (account, region, environment, repository, directory, var files, Terraform workspace) is
+//! unique in a business unit. At
 //! most one run that can change a workspace is active in it (`active_run_id`). A blocked workspace takes no such run
 //! until a person has resolved it, and a locked one none until its holder or an admin unlocks it. Settings are validated where they are made ([`Settings::validate`]); only a
 //! validated value can be stored.
 
 mod addresses;
+mod inputs;
 mod model;
 mod refs;
 mod repo_url;
@@ -39,6 +41,7 @@ mod tests;
 pub use addresses::may_reach;
 #[cfg(feature = "store")]
 pub use error::WorkspaceError;
+pub(crate) use inputs::{check_terraform_workspace, check_var_files};
 pub(crate) use model::present;
 pub use model::{
     Blocked, DriftStatus, Locked, NewWorkspace, PathStatus, StateWrites, Tool, Workspace, WorkspaceChange,

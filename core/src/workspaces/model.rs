@@ -117,6 +117,11 @@ pub struct Workspace {
     pub repo_ref: String,
     /// The directory in the repository; `.` is its root.
     pub tf_working_dir: String,
+    /// Files passed as `-var-file`, in order, relative to the working directory.
+    #[serde(default)]
+    pub var_files: Vec<String>,
+    /// The value of `terraform.workspace`; `null` means `default`.
+    pub terraform_workspace: Option<String>,
     /// Which program plans and applies.
     pub tool: Tool,
     /// Its exact version; none means the newest one found that is new enough.
@@ -191,6 +196,13 @@ pub struct NewWorkspace {
     /// The directory in the repository.
     #[serde(default = "root_dir")]
     pub tf_working_dir: String,
+    /// Files passed as `-var-file`, in order; at most 20. Paths are relative to the working directory and must stay
+    /// inside the repository.
+    #[serde(default)]
+    pub var_files: Vec<String>,
+    /// The value of `terraform.workspace`; `default` if absent.
+    #[serde(default)]
+    pub terraform_workspace: Option<String>,
     /// Which program plans and applies.
     #[serde(default = "terraform_tool")]
     pub tool: Tool,
@@ -259,6 +271,12 @@ pub struct WorkspaceChange {
     pub region: Option<String>,
     pub repo_ref: Option<String>,
     pub tf_working_dir: Option<String>,
+    /// Replaces all var files.
+    pub var_files: Option<Vec<String>>,
+    /// `null` resets it to `default`.
+    #[serde(deserialize_with = "present")]
+    #[schema(value_type = Option<String>)]
+    pub terraform_workspace: Option<Option<String>>,
     pub tool: Option<Tool>,
     /// `null` goes back to the newest version found.
     #[serde(deserialize_with = "present")]
@@ -308,6 +326,8 @@ impl WorkspaceChange {
             region: self.region.unwrap_or(now.region),
             repo_ref: self.repo_ref.unwrap_or(now.repo_ref),
             tf_working_dir: self.tf_working_dir.unwrap_or(now.tf_working_dir),
+            var_files: self.var_files.unwrap_or(now.var_files),
+            terraform_workspace: self.terraform_workspace.unwrap_or(now.terraform_workspace),
             tool: self.tool.unwrap_or(now.tool),
             tool_version: self.tool_version.unwrap_or(now.tool_version),
             tags: self.tags.unwrap_or(now.tags),

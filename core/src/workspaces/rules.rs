@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::model::{NewWorkspace, StateWrites, Tool, WorkspaceKind};
-use super::{RepoUrl, check_branch};
+use super::{RepoUrl, check_branch, inputs};
 use crate::ids::ClusterId;
 use crate::state_stores::StateBackend;
 
@@ -54,6 +54,8 @@ pub struct Settings {
     repo_url: RepoUrl,
     repo_ref: String,
     tf_working_dir: String,
+    var_files: Vec<String>,
+    terraform_workspace: Option<String>,
     tool: Tool,
     tool_version: Option<String>,
     tags: BTreeMap<String, String>,
@@ -85,11 +87,15 @@ impl Settings {
         if let Some(version) = &new.tool_version {
             check_version(version).map_err(|reason| InvalidField::new("tool_version", reason))?;
         }
+        let tf_working_dir = check_working_dir(&new.tf_working_dir)
+            .map_err(|reason| InvalidField::new("tf_working_dir", reason))?;
+        inputs::check_kind(&new)?;
         Ok(Self {
             repo_url: RepoUrl::parse(&new.repo_url, local)
                 .map_err(|reason| InvalidField::new("repo_url", reason))?,
-            tf_working_dir: check_working_dir(&new.tf_working_dir)
-                .map_err(|reason| InvalidField::new("tf_working_dir", reason))?,
+            var_files: inputs::check_var_files(&new.var_files, &tf_working_dir)?,
+            terraform_workspace: inputs::check_terraform_workspace(new.terraform_workspace.as_deref())?,
+            tf_working_dir,
             tags: check_tags(new.tags).map_err(|reason| InvalidField::new("tags", reason))?,
             name: new.name,
             kind: new.kind,
@@ -142,6 +148,14 @@ impl Settings {
 
     pub fn tf_working_dir(&self) -> &str {
         &self.tf_working_dir
+    }
+
+    pub fn var_files(&self) -> &[String] {
+        &self.var_files
+    }
+
+    pub fn terraform_workspace(&self) -> Option<&str> {
+        self.terraform_workspace.as_deref()
     }
 
     pub fn tool(&self) -> Tool {

@@ -208,6 +208,8 @@ pub(super) fn place(workspace: &Workspace) -> Value {
         "environment": workspace.environment,
         "repo_url": workspace.repo_url,
         "tf_working_dir": workspace.tf_working_dir,
+        "var_files": workspace.var_files,
+        "terraform_workspace": workspace.terraform_workspace,
     })
 }
 
@@ -229,6 +231,8 @@ async fn lock_version(
 fn moves(before: &Workspace, after: &Settings) -> bool {
     before.repo_url != after.repo_url()
         || before.tf_working_dir != after.tf_working_dir()
+        || before.var_files != after.var_files()
+        || before.terraform_workspace.as_deref() != after.terraform_workspace()
         || before.region != after.region()
         || before.tool != after.tool()
         || changes_credentials(before, after)

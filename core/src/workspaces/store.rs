@@ -16,7 +16,7 @@ macro_rules! select {
                     tf_working_dir, tool, tool_version, tags, state_writes, state_backend, webhook_enabled,
                     state_aws_account_id, azure_subscription_id, gcp_project_id, cluster_id, path_status, drift_status, drift_checked_at,
                     is_drift_stale, active_run_id, blocked_at, blocked_reason, blocked_run_id, locked_at, locked_by,
-                    locked_who, locked_reason, version, created_at, updated_at
+                    locked_who, locked_reason, version, created_at, updated_at, var_files, terraform_workspace
              FROM workspaces ",
             $rest
         )
@@ -42,6 +42,8 @@ fn workspace(row: &Row) -> Result<Workspace, DbError> {
         repo_url: row.get("repo_url"),
         repo_ref: row.get("repo_ref"),
         tf_working_dir: row.get("tf_working_dir"),
+        var_files: serde_json::from_value(row.get("var_files")).map_err(|_| unknown("var_files"))?,
+        terraform_workspace: row.get("terraform_workspace"),
         tool: word!("tool", super::Tool),
         tool_version: row.get("tool_version"),
         tags: serde_json::from_value(row.get("tags")).map_err(|_| unknown("tags"))?,
@@ -126,6 +128,8 @@ pub(super) async fn insert(
             &settings.links().cluster_id,
             &settings.state_backend().as_str(),
             &instance,
+            &json!(settings.var_files()),
+            &settings.terraform_workspace(),
         ],
     )
     .await?;
@@ -170,6 +174,8 @@ pub(super) async fn import(
                 &column(new, Settings::tf_working_dir),
                 &link(|links| &links.azure_subscription_id),
                 &link(|links| &links.gcp_project_id),
+                &new.iter().map(|(_, settings)| json!(settings.var_files())).collect::<Vec<_>>(),
+                &new.iter().map(|(_, settings)| settings.terraform_workspace()).collect::<Vec<_>>(),
             ],
         )
         .await?;
@@ -263,7 +269,6 @@ const COUNTERPARTS: &str = select!(
      ORDER BY id"
 );
 
-/// At most one for each account and region.
 pub(super) async fn counterparts(
     query: &impl Query,
     of: &Workspace,
@@ -308,6 +313,8 @@ pub(super) async fn update(
                 &settings.links().gcp_project_id,
                 &settings.links().cluster_id,
                 &settings.state_backend().as_str(),
+                &json!(settings.var_files()),
+                &settings.terraform_workspace(),
             ],
         )
         .await?;

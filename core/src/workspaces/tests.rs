@@ -156,3 +156,31 @@ fn a_directory_has_one_spelling() {
         assert!(check_working_dir(bad).is_err(), "{bad:?}");
     }
 }
+
+#[test]
+fn var_files_keep_their_order_and_stay_inside_the_repository() {
+    let checked = |files: &[&str]| {
+        let var_files = files.iter().map(|file| (*file).to_owned()).collect();
+        let new = NewWorkspace { tf_working_dir: "stacks/web".into(), var_files, ..new() };
+        Settings::validate(new, LocalRepos::Refused).map(|settings| settings.var_files().to_vec())
+    };
+    assert_eq!(checked(&["./env//z.tfvars", "../../a.tfvars"]).unwrap(), ["env/z.tfvars", "../../a.tfvars"]);
+    let long = "a".repeat(513);
+    for bad in ["", "env/", "..", "/a", "../../../a", "x/../../../../a", "../../.git/config", "a\0", &long] {
+        assert_eq!(checked(&[bad]).unwrap_err().field, "var_files", "{bad:?}");
+    }
+    assert!(checked(&["a", "./a"]).unwrap_err().reason.contains("twice"));
+    assert_eq!(field_refused(|new| new.var_files = (0..21).map(|n| n.to_string()).collect()), "var_files");
+    let chart =
+        |new: &mut NewWorkspace| (new.kind, new.var_files) = (super::WorkspaceKind::Helm, vec!["a".into()]);
+    assert_eq!(field_refused(chart), "var_files");
+}
+
+#[test]
+fn the_default_terraform_workspace_is_stored_as_none() {
+    let checked = |name| super::check_terraform_workspace(Some(name));
+    assert_eq!((checked("default"), checked("prod_eu.1")), (Ok(None), Ok(Some("prod_eu.1".into()))));
+    for bad in ["", "a/b", "a b", "..", "-x"] {
+        assert!(checked(bad).is_err(), "{bad:?}");
+    }
+}

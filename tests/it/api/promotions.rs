@@ -128,6 +128,41 @@ async fn a_copy_has_accounts_tags_versions_and_plain_variables_and_no_secret() {
 }
 
 #[tokio::test]
+async fn var_files_and_the_terraform_workspace_are_never_copied_to_the_next_environment() {
+    let world = World::new().await;
+    let deployment = |name: &str| {
+        json!({ "name": "app", "environment": "dev", "repo_url": "https://git.example.com/app.git",
+                "var_files": ["common.tfvars", format!("./env/{name}.tfvars")], "terraform_workspace": name })
+    };
+    let source = world.made("workspaces", deployment("dev-a")).await;
+    let sibling = world.made("workspaces", deployment("dev-b")).await;
+    assert_eq!(world.post("workspaces", deployment("dev-b")).await.0, StatusCode::CONFLICT);
+    assert_eq!(world.workspace(&source).await["var_files"], json!(["common.tfvars", "env/dev-a.tfvars"]));
+
+    let mut request = json!({ "branch": "main" });
+    let inputs =
+        [("var_files", json!(["env/staging-a.tfvars"])), ("terraform_workspace", json!("staging-a"))];
+    for (field, value) in &inputs {
+        let (status, problem) = world.promote(&source, request.clone()).await;
+        assert_eq!((status, &problem["field"]), (StatusCode::UNPROCESSABLE_ENTITY, &json!(field)));
+        request[field] = value.clone();
+    }
+    let promotion = world.promoted(&source, request).await;
+
+    let copy = world.workspace(text(&promotion["workspace_id"])).await;
+    assert!(inputs.iter().all(|(field, value)| copy[field] == *value), "{copy}");
+    let again = world.promoted(&source, json!({ "branch": "main" })).await;
+    assert_eq!(again["workspace_id"], promotion["workspace_id"]);
+    let (_, problem) = world.promote(&sibling, json!({ "branch": "main" })).await;
+    assert_eq!(problem["field"], "var_files", "the sibling needs a target of its own");
+
+    let (path, any) = (format!("/api/v1/workspaces/{sibling}"), [("If-Match", "*")]);
+    let cleared = json!({ "var_files": [], "terraform_workspace": null });
+    let (_, _, edited) = world.plane.call_with("PUT", &path, &*world.token, cleared, &any).await;
+    assert_eq!((&edited["var_files"], &edited["terraform_workspace"]), (&json!([]), &Value::Null));
+}
+
+#[tokio::test]
 async fn many_promotions_at_once_make_one_counterpart() {
     let world = World::new().await;
     world.applied().await;

@@ -124,6 +124,17 @@ async fn an_update_sends_what_was_named_for_the_version_that_it_read() {
     let asked = &server.asked("PUT", &path)[0];
     assert_eq!(asked.header("if-match"), Some("\"v7\""));
     assert_eq!(asked.body, json!({ "repo_ref": "v2" }));
+
+    let inputs = ["--var-file", "b.tfvars", "--var-file", "a.tfvars", "--terraform-workspace", "prod"];
+    plumb.run(&[["workspace", "update", ID].as_slice(), &inputs].concat()).await;
+    plumb.run(&["workspace", "update", ID, "--var-file", "none"]).await;
+
+    let asked = server.asked("PUT", &path);
+    assert_eq!(
+        asked[1].body,
+        json!({ "var_files": ["b.tfvars", "a.tfvars"], "terraform_workspace": "prod" })
+    );
+    assert_eq!(asked[2].body, json!({ "var_files": [] }));
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 use clap::Args;
 use serde_json::{Map, Value};
 
-use super::find_id;
+use super::{Inputs, find_id};
 use crate::api::routes;
 use crate::api::views::Promotion;
 use crate::app::App;
@@ -36,6 +36,8 @@ pub struct PromoteArgs {
     /// The id of a registered cluster; a new Helm workspace needs one.
     #[arg(long, value_name = "ID")]
     cluster_id: Option<String>,
+    #[command(flatten)]
+    inputs: Inputs,
     /// Plan the newest commit of this branch instead of what was applied.
     #[arg(long)]
     branch: Option<String>,
@@ -61,6 +63,7 @@ impl PromoteArgs {
         ]
         .into_iter()
         .filter_map(|(name, value)| Some((name.to_owned(), value.clone()?.into())))
+        .chain(self.inputs.named())
         .collect()
     }
 }

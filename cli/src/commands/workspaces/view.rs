@@ -70,6 +70,8 @@ pub(super) fn describe(screen: &Screen, workspace: &Workspace) -> String {
         ("account", Some(workspace.aws_account_id.clone())),
         ("repository", Some(format!("{} at {}", workspace.repo_url, workspace.repo_ref))),
         ("directory", Some(workspace.tf_working_dir.clone())),
+        ("var files", (!workspace.var_files.is_empty()).then(|| workspace.var_files.join(", "))),
+        ("terraform.workspace", workspace.terraform_workspace.clone()),
         ("tool", tool),
         ("tags", (!tags.is_empty()).then(|| tags.join(", "))),
         ("state writes", workspace.state_writes.clone()),
