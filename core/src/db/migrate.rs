@@ -60,6 +60,8 @@ migrations! {
     1082 "previews";
     1083 "task_counters";
     1084 "rate_limits";
+    1085 "working_directories";
+    1086 "run_retention";
     1090 "workspace_inputs";
 }
 
