@@ -56,6 +56,7 @@ pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
         // After the checkpoint: it is signed with the new key before a job says that the old ones are not needed.
         run("rekeys.reseal", rekeys::sweeps::reseal(deps)).await,
         run("tfstates.retention", tfstates::service::sweep_versions(deps)).await,
+        run("runs.retention", runs::retention::sweep(deps)).await,
         // Last: it moves the most bytes, and must not keep the others from running.
         run("runs.logs", runs::sweeps::compact_logs(deps)).await,
     ]

@@ -9,6 +9,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::apply_log::ApplyLog;
+use crate::checkout_path::{self, Occupied};
 use crate::child::Output;
 use crate::configuration::Configuration;
 use crate::error::StepError;
@@ -16,8 +17,8 @@ use crate::hooks::{self, Point};
 use crate::logs::Log;
 use crate::session::Session;
 use crate::terraform::{self, LOCK_FILE, Terraform};
-use crate::touched;
 use crate::uploads::{download, upload};
+use crate::{archive, git, tools, touched};
 
 const PLAN_NAME: &str = "tfplan";
 /// A step's summary has room for these.
@@ -38,11 +39,10 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
     let delivery = Delivery::start(Arc::clone(&upstream), &session.layout.ours);
     let live = Live { upstream, delivery, child: Child::Run, unlock_patience: None };
     let proxy = terraform::start_proxy(session, Backing::Live(live)).await?;
-    let Prepared { terraform, configuration } = session
+    let Prepared { terraform, configuration, _occupied } = session
         .step(names::PREPARE, async |log, report| {
             terraform::tell(&proxy, log);
-            let (prepared, commit) = prepare(session, &proxy, log).await?;
-            report.commit = Some(commit);
+            let prepared = prepare(session, &proxy, log).await?;
             report.tool = Some(prepared.terraform.name());
             report.tool_version = Some(prepared.terraform.version());
             Ok(prepared)
@@ -88,20 +88,26 @@ pub(crate) fn unless_fenced(after: Result<(), StepError>) -> Result<(), StepErro
 struct Prepared<'a> {
     terraform: Terraform<'a>,
     configuration: Option<Configuration>,
+    _occupied: Occupied,
 }
 
-async fn prepare<'a>(
-    session: &'a Session,
-    proxy: &StateProxy,
-    log: &Log,
-) -> Result<(Prepared<'a>, String), StepError> {
+async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Result<Prepared<'a>, StepError> {
     let reference = session
         .bundle
         .plan
         .as_ref()
         .ok_or_else(|| StepError::Permanent("there is no plan to apply".into()))?;
-    let (directory, commit) = terraform::clone(session, log).await?;
-    let configuration = terraform::load_configuration(&directory, log)?;
+    let occupied = checkout_path::occupy(session, log).await?;
+    let directory = if let Some(sha256) = reference.working_directory_sha256 {
+        archive::restore(session, sha256, log).await?;
+        git::working_dir(&session.layout.repo, &session.bundle.source.working_dir)?
+    } else {
+        log.warn(
+            "this plan has no archived working directory, so its commit and modules are downloaded again",
+        );
+        terraform::clone(session, log).await?.0
+    };
+    let configuration = terraform::load_configuration(session, &directory, log)?;
     let failed = || StepError::machine("the approved files cannot be put in place");
     if let Some(sha256) = reference.lock_file_sha256 {
         let ours = session.layout.ours.join("approved.lock.hcl");
@@ -113,12 +119,16 @@ async fn prepare<'a>(
         std::fs::copy(&ours, &path).map_err(failed())?;
     }
     terraform::hand_over(session, &directory)?;
-    let terraform = Terraform::choose(session, log, directory, configuration.as_ref()).await?;
-    terraform.init(log, proxy).await?;
+    let wish = tools::wish(&session.bundle.tool, configuration.as_ref())?;
+    let terraform = Terraform::choose(session, log, directory, &wish).await?;
+    match reference.working_directory_sha256 {
+        Some(_) => terraform.init_restored(log, proxy).await?,
+        None => terraform.init(log, proxy).await?,
+    }
     let plan = session.layout.given.join(PLAN_NAME);
     download(&session.callback, ArtifactKind::PlanFile, &plan, reference.sha256).await?;
     session.isolation.share(&plan).map_err(failed())?;
-    Ok((Prepared { terraform, configuration }, commit))
+    Ok(Prepared { terraform, configuration, _occupied: occupied })
 }
 
 async fn apply(
@@ -134,7 +144,10 @@ async fn apply(
         .as_ref()
         .ok_or_else(|| StepError::Permanent("there is no plan to apply".into()))?;
     // From here on the attempt is never repeated.
-    let begun = ApplyBegun { plan_sha256: reference.sha256 };
+    let begun = ApplyBegun {
+        plan_sha256: reference.sha256,
+        working_directory_sha256: reference.working_directory_sha256,
+    };
     session.callback.tell(Method::POST, "apply/begin", &begun).await?;
     let plan = session.layout.given.join(PLAN_NAME).to_string_lossy().into_owned();
     let (news, told) = touched::start(session.callback.clone());

@@ -8,6 +8,7 @@ use serde_norway::Value;
 use crate::error::StepError;
 use crate::files::read_left_by_child;
 use crate::hooks::{self, Hooks};
+use crate::links;
 
 const FILE_BYTES_MAX: u64 = 64 << 10;
 const OWN_NAMES: [&str; 2] = ["plumbline.yaml", "plumbline.yml"];
@@ -42,10 +43,11 @@ struct Terraform {
 }
 
 /// Reads the file in the working directory. Returns its name with it; `None` if there is none.
-pub(crate) fn load(directory: &Path) -> Result<Option<(String, Configuration)>, StepError> {
+pub(crate) fn load(directory: &Path, root: &Path) -> Result<Option<(String, Configuration)>, StepError> {
     let mut found = Vec::new();
     for name in OWN_NAMES.into_iter().chain(OTHER_NAMES) {
-        let text = read_left_by_child(&directory.join(name), FILE_BYTES_MAX)
+        let Some(path) = links::resolve(&directory.join(name), root)? else { continue };
+        let text = read_left_by_child(&path, FILE_BYTES_MAX)
             .map_err(|error| StepError::Permanent(format!("{name} cannot be read: {error}")))?;
         if let Some(text) = text {
             found.push((name, text));
@@ -64,6 +66,7 @@ pub(crate) fn load(directory: &Path) -> Result<Option<(String, Configuration)>, 
 }
 
 fn parse(text: &[u8]) -> Result<Configuration, String> {
+    let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
     if text.iter().all(u8::is_ascii_whitespace) {
         return Ok(Configuration::default());
     }
@@ -138,15 +141,15 @@ mod tests {
     }
 
     #[test]
-    fn two_files_are_refused_and_symlinks_are_not_followed() {
+    fn two_files_are_refused_and_links_out_of_the_repository_are_not_followed() {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(directory.path().join("terraducktel.yaml"), "terraform:\n  version: \"1.9.8\"\n")
             .unwrap();
-        assert!(load(directory.path()).unwrap().is_some());
+        assert!(load(directory.path(), directory.path()).unwrap().is_some());
         std::fs::write(directory.path().join("plumbline.yaml"), "").unwrap();
-        assert!(load(directory.path()).is_err());
+        assert!(load(directory.path(), directory.path()).is_err());
         std::fs::remove_file(directory.path().join("plumbline.yaml")).unwrap();
         std::os::unix::fs::symlink("/etc/passwd", directory.path().join("plumbline.yml")).unwrap();
-        assert!(load(directory.path()).is_err());
+        assert!(load(directory.path(), directory.path()).is_err());
     }
 }

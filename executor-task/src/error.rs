@@ -34,6 +34,15 @@ impl StepError {
         }
     }
 
+    /// The same kind of failure with another message. A reason to stop stays as it is.
+    pub(crate) fn reworded(self, message: impl FnOnce(String) -> String) -> Self {
+        match self {
+            Self::Permanent(cause) => Self::Permanent(message(cause)),
+            Self::Transient(cause) => Self::Transient(message(cause)),
+            Self::Cancelled | Self::TimedOut(_) | Self::Fenced(_) => self,
+        }
+    }
+
     /// A failure of this machine: disk, processes.
     pub(crate) fn machine(what: &str) -> impl FnOnce(std::io::Error) -> Self {
         let what = what.to_owned();

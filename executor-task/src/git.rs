@@ -1,5 +1,8 @@
 //! Clones one commit with the real git, without trusting the repository: limited protocols, no configuration but
-//! ours, no hooks, no submodules, no prompt, credentials through a private file only.
+//! ours, no hooks, no prompt, credentials through a private file only.
+
+mod lfs;
+mod submodules;
 
 use std::ffi::OsString;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -23,6 +26,7 @@ const NOT_LET_IN: [&str; 4] =
     ["could not read Username", "could not read Password", "Authentication failed", "Permission denied ("];
 /// How they say that the host is another one, or is somewhere else.
 const NOT_THE_HOST: [&str; 2] = ["Host key verification failed", "REMOTE HOST IDENTIFICATION HAS CHANGED"];
+const NO_SUCH_REF: &str = "couldn't find remote ref";
 const REDIRECTED: [&str; 4] = ["error: 301", "error: 302", "error: 307", "error: 308"];
 
 /// Where references are looked for.
@@ -32,7 +36,7 @@ const BRANCHES_AND_TAGS: &[&str] = &["refs/heads/", "refs/tags/"];
 /// Clones the workspace's repository into `layout.repo` and returns the commit.
 pub(crate) async fn clone(session: &Session, log: &Log) -> Result<String, StepError> {
     let (source, into) = (&session.bundle.source, &session.layout.repo);
-    clone_into(session, log, source, &session.git_access, into, BRANCHES).await
+    clone_into(session, log, source, &session.git_access, into, BRANCHES, 0).await
 }
 
 /// Clones another repository into an empty directory and returns the commit. Its branch may be a tag.
@@ -43,7 +47,7 @@ pub(crate) async fn clone_other(
     into: &Path,
 ) -> Result<String, StepError> {
     let access = GitAccess::open(source).await;
-    clone_into(session, log, source, &access, into, BRANCHES_AND_TAGS).await
+    clone_into(session, log, source, &access, into, BRANCHES_AND_TAGS, 0).await
 }
 
 async fn clone_into(
@@ -53,6 +57,7 @@ async fn clone_into(
     access: &GitAccess,
     into: &Path,
     places: &[&str],
+    depth: usize,
 ) -> Result<String, StepError> {
     let remote = remote(source, session.settings.local_repos_root.as_deref())?;
     access.check()?;
@@ -66,7 +71,14 @@ async fn clone_into(
     if let Some(key) = &git.key {
         key.remove().map_err(removed())?;
     }
-    result
+    let commit = result?;
+    // Last, because each submodule writes its own credential files.
+    Git { answers: None, key: None, ..git }.check_out_submodules(source, depth).await?;
+    Ok(commit)
+}
+
+fn is_commit_id(text: &str) -> bool {
+    COMMIT_DIGITS.contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 /// The working directory, which lies in the clone even when symlinks are followed.
@@ -151,40 +163,50 @@ impl Git<'_> {
             }
             other => other,
         })?;
-        match &source.commit {
-            None => {
-                self.log.line(&format!("Cloning branch {}", source.branch));
-                let mut fetched = Ok(());
-                for place in places {
-                    fetched = self.fetch_ref(&[place, source.branch.as_str()].concat(), true).await;
-                    self.session.stop.check()?;
-                    // Trying again would not help whoever is not let in.
-                    if !matches!(fetched, Err(StepError::Transient(_))) {
-                        break;
-                    }
-                }
-                fetched?;
+        let by_id = Some(source.branch.as_str()).filter(|name| is_commit_id(name));
+        let commit = source.commit.as_deref().or(by_id);
+        match commit {
+            None => self.fetch_branch(&source.branch, places).await?,
+            Some(commit) if by_id.is_some() => {
+                self.fetch_commit(commit, "+refs/heads/*:refs/fetched/*").await?
             }
-            Some(commit) => {
-                let is_commit =
-                    COMMIT_DIGITS.contains(&commit.len()) && commit.bytes().all(|b| b.is_ascii_hexdigit());
-                if !is_commit {
-                    return Err(StepError::Permanent("the pinned commit is not a commit id".into()));
-                }
-                self.log.line(&format!("Cloning commit {commit}"));
-                // Not every server gives a commit by its id; every one gives the branch's history.
-                match self.fetch_ref(commit, true).await {
-                    Err(StepError::Transient(_)) => {
-                        self.session.stop.check()?;
-                        self.fetch_ref(&branch, false).await?;
-                    }
-                    fetched => fetched?,
-                }
+            Some(commit) => self.fetch_commit(commit, &branch).await?,
+        }
+        let checked_out =
+            self.need(&["checkout", "--quiet", "--detach", commit.unwrap_or("FETCH_HEAD")]).await;
+        checked_out.map_err(|error| match commit {
+            Some(commit) => error.reworded(|cause| {
+                format!("commit {commit} cannot be checked out ({cause}); if it was removed, start a run with --branch")
+            }),
+            None => error,
+        })?;
+        self.fetch_large_files().await?;
+        Ok(self.output(&["rev-parse", "--verify", "HEAD"]).await?.trim().to_owned())
+    }
+
+    async fn fetch_branch(&self, name: &str, places: &[&str]) -> Result<(), StepError> {
+        self.log.line(&format!("Cloning branch {name}"));
+        for place in places {
+            match self.fetch_ref(&[place, name].concat(), true).await {
+                Err(StepError::Permanent(cause)) if cause == NO_SUCH_REF => {}
+                fetched => return fetched,
             }
         }
-        let target = source.commit.as_deref().unwrap_or("FETCH_HEAD");
-        self.need(&["checkout", "--quiet", "--detach", target]).await?;
-        self.head().await
+        Err(StepError::Permanent(format!(
+            "the repository has no branch {name:?}; name an existing branch, refs/tags/NAME or a full commit ID"
+        )))
+    }
+
+    /// Not every server gives a commit by its ID; every one gives the history of `fallback`.
+    async fn fetch_commit(&self, commit: &str, fallback: &str) -> Result<(), StepError> {
+        if !is_commit_id(commit) {
+            return Err(StepError::Permanent("the pinned commit is not a commit id".into()));
+        }
+        self.log.line(&format!("Cloning commit {commit}"));
+        match self.fetch_ref(commit, true).await {
+            Err(StepError::Transient(_)) => self.fetch_ref(fallback, false).await,
+            fetched => fetched,
+        }
     }
 
     async fn fetch_ref(&self, reference: &str, is_shallow: bool) -> Result<(), StepError> {
@@ -197,11 +219,11 @@ impl Git<'_> {
         self.need(&args).await
     }
 
-    async fn head(&self) -> Result<String, StepError> {
+    async fn output(&self, args: &[&str]) -> Result<String, StepError> {
         let mut text = Vec::new();
         let mut keep = |bytes: &[u8]| text.extend_from_slice(bytes);
-        self.run(&["rev-parse", "--verify", "HEAD"], Output::Reader(&mut keep)).await?;
-        Ok(String::from_utf8_lossy(&text).trim().to_owned())
+        self.run(args, Output::Reader(&mut keep)).await?;
+        Ok(String::from_utf8_lossy(&text).into_owned())
     }
 
     async fn need(&self, args: &[&str]) -> Result<(), StepError> {
@@ -251,6 +273,8 @@ impl Git<'_> {
                 "asks for a login, and this run has none"
             };
             Err(StepError::Permanent(format!("the repository {login}")))
+        } else if ended.last_words.contains(NO_SUCH_REF) {
+            Err(StepError::Permanent(NO_SUCH_REF.into()))
         } else {
             Err(StepError::Transient(format!("git {} {}", args[0], ended.describe())))
         }
@@ -272,10 +296,12 @@ impl Git<'_> {
         set("GIT_TERMINAL_PROMPT", "0".into());
         set("GIT_ALLOW_PROTOCOL", self.remote.protocol.into());
         set("GIT_LFS_SKIP_SMUDGE", "1".into());
-        if let Some(key) = &self.key {
-            set("GIT_SSH_COMMAND", key.command().into());
-            set("GIT_SSH_VARIANT", "ssh".into());
-        }
+        // `.lfsconfig` can name an SSH server, which must not be offered this machine's keys.
+        set(
+            "GIT_SSH_COMMAND",
+            self.key.as_ref().map_or_else(|| "/bin/false".into(), |key| key.command().into()),
+        );
+        set("GIT_SSH_VARIANT", "ssh".into());
         if let Some(answers) = &self.answers {
             let program =
                 std::env::current_exe().map_err(StepError::machine("our own program cannot be found"))?;

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use plumbline_core::ids::{RunId, WorkspaceId};
-use plumbline_core::protocol::{Bundle, GateSettings, InstanceBundle, RunCommand, RunPhase, Source, Tool};
+use plumbline_core::protocol::{
+    Bundle, GateSettings, InstanceBundle, RunCommand, RunPhase, Source, TerraformSettings, Tool,
+};
 use plumbline_core::runs::RunOptions;
 use plumbline_core::workspaces::WorkspaceKind;
 use reqwest::Method;
@@ -82,6 +84,7 @@ fn bundle(instance: &InstanceBundle) -> Bundle {
             allow_private_addresses: false,
         },
         tool: Tool { name: "helm".into(), version: None, pinned: false },
+        terraform: TerraformSettings::default(),
         variables: Vec::new(),
         environment: std::collections::BTreeMap::new(),
         aws: None,

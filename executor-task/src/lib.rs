@@ -8,13 +8,16 @@
 //! - In a plan the proxy serves one pinned state and refuses every write.
 //! - When a step ends, every process of the child is gone before the supervisor looks at what it left.
 //! - The plan is hashed and its JSON derived after the child is gone, from a copy that the child cannot write.
+//! - The apply runs in the plan's working directory, at the same path, and contacts neither Git nor a module source.
 //! - An outage of `callback` never stops an apply: logs and state are kept on disk and sent again.
 
 mod apply;
 mod apply_log;
+mod archive;
 mod askpass;
 mod backend;
 mod callback;
+mod checkout_path;
 mod child;
 mod configuration;
 mod credentials;
@@ -31,9 +34,12 @@ mod identity_tokens;
 mod instances;
 mod isolation;
 mod keeper;
+mod links;
 mod log_redaction;
 mod logs;
+mod modules;
 mod plan;
+mod prior_state;
 mod processes;
 mod provider_mirror;
 mod remotes;
@@ -63,10 +69,13 @@ pub fn main() -> ExitCode {
     if let Some(file) = std::env::var_os(askpass::FILE_VARIABLE) {
         return askpass::answer(file.as_ref());
     }
+    let settings = settings::Settings::from_environment().map(|mut settings| {
+        settings.has_mount_namespace = settings.has_mount_namespace && checkout_path::enter_mount_namespace();
+        settings
+    });
     isolation::harden_supervisor();
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new("info"));
     let lines = tracing_subscriber::fmt::layer().json().flatten_event(true).with_writer(std::io::stderr);
-    let settings = settings::Settings::from_environment();
     // Before traces are set up: they have a thread of their own.
     isolation::forget_secrets();
     plumbline_telemetry::init(env!("CARGO_PKG_NAME"), lines.with_filter(filter));

@@ -10,6 +10,7 @@ use reqwest::Method;
 use serde_json::json;
 
 use crate::child::Output;
+use crate::configuration::Configuration;
 use crate::error::StepError;
 use crate::files::{copy_left_by_child, read_left_by_child};
 use crate::gates::Gates;
@@ -18,7 +19,9 @@ use crate::isolation::Isolation;
 use crate::logs::Log;
 use crate::session::Session;
 use crate::terraform::{self, LOCK_FILE, Terraform};
+use crate::tools::{self, Wish};
 use crate::uploads::upload;
+use crate::{archive, checkout_path, modules, prior_state};
 
 /// `-detailed-exitcode`: nothing to do, or something.
 const PLANNED: [Option<i32>; 2] = [Some(0), Some(2)];
@@ -32,45 +35,32 @@ pub(crate) const REDACTED_JSON: &str = "plan.redacted.json";
 
 /// Runs all steps and reports the plan.
 pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
-    let directory = session
+    let (_occupied, directory) = session
         .step(names::CLONE, async |log, report| {
+            let occupied = checkout_path::occupy(session, log).await?;
             let (directory, commit) = terraform::clone(session, log).await?;
             report.commit = Some(commit);
-            Ok(directory)
+            Ok((occupied, directory))
         })
         .await?;
-    let configuration = session
-        .step(names::CONFIGURATION, async |log, _| terraform::load_configuration(&directory, log))
-        .await?;
+    let (configuration, wish) =
+        session.step(names::CONFIGURATION, async |log, _| configure(session, &directory, log)).await?;
     let configuration = configuration.as_ref();
-    let terraform = session
-        .step(names::VERSION, async |log, report| {
-            if session.isolation == Isolation::Off {
-                log.line("Isolation is off: terraform runs as the executor's own user");
-            } else if !session.isolation.can_close_network() {
-                log.line("The network stays open while the plan is shown: to close it takes CAP_SYS_ADMIN");
-            }
-            terraform::hand_over(session, &directory)?;
-            let terraform = Terraform::choose(session, log, directory.clone(), configuration).await?;
-            report.tool = Some(terraform.name());
-            report.tool_version = Some(terraform.version());
-            Ok(terraform)
-        })
-        .await?;
+    let terraform = set_version(session, &directory, &wish).await?;
     hooks::run(session, configuration, Point::PrePlan, &directory, &[]).await?;
     let mut gates = Gates::new(session);
     gates.scan(&directory).await?;
     if gates.is_closed() {
         return gates.give_up().await;
     }
-    let (proxy, lock_file) = session
+    let (proxy, lock_file, modules) = session
         .step(names::INIT, async |log, _| {
             let proxy = terraform::start_proxy(session, pinned_state(session).await?).await?;
             terraform::tell(&proxy, log);
             terraform.init(log, &proxy).await?;
             // Before any provider has run: what providers are checked against.
             let lock_file = read_lock_file(&terraform)?;
-            Ok((proxy, lock_file))
+            Ok((proxy, lock_file, modules::prepare(session, &wish.name, &directory, log)?))
         })
         .await?;
     session
@@ -90,7 +80,15 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
                     "{LOCK_FILE} changed while planning; the plan is not trusted"
                 )));
             }
-            derive(session, &terraform, lock_file.as_deref(), log).await
+            // Before `show`, which runs providers again. A plan-only run is never applied.
+            let mut working_directory_sha256 = None;
+            if session.bundle.command.mutates() {
+                working_directory_sha256 = Some(archive::save(session, &directory, &modules, log).await?);
+            }
+            Ok(PlanDone {
+                working_directory_sha256,
+                ..derive(session, &terraform, lock_file.as_deref(), log).await?
+            })
         })
         .await?;
     let plan_json = session.layout.ours.join(REDACTED_JSON);
@@ -100,6 +98,44 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     let told = gates.finish().await?;
     (done.gates, done.gates_sha256) = (told.results, told.sha256);
     session.callback.tell(Method::POST, "plan/complete", &done).await
+}
+
+/// Reads what the repository asks for, and checks that the workspace can be planned.
+fn configure(
+    session: &Session,
+    directory: &Path,
+    log: &Log,
+) -> Result<(Option<Configuration>, Wish), StepError> {
+    let root = &session.layout.repo;
+    let configuration = terraform::load_configuration(session, directory, log)?;
+    let mut wish = tools::wish(&session.bundle.tool, configuration.as_ref())?;
+    let module = modules::read(&wish.name, directory, root)?;
+    prior_state::check(session, directory, &module, log)?;
+    terraform::tidy(session, directory, log)?;
+    wish.constraints = module.required_versions;
+    wish.follow_version_file(directory, root, log)?;
+    Ok((configuration, wish))
+}
+
+async fn set_version<'a>(
+    session: &'a Session,
+    directory: &Path,
+    wish: &Wish,
+) -> Result<Terraform<'a>, StepError> {
+    session
+        .step(names::VERSION, async |log, report| {
+            if session.isolation == Isolation::Off {
+                log.line("Isolation is off: terraform runs as the executor's own user");
+            } else if !session.isolation.can_close_network() {
+                log.line("The network stays open while the plan is shown: to close it takes CAP_SYS_ADMIN");
+            }
+            terraform::hand_over(session, directory)?;
+            let terraform = Terraform::choose(session, log, directory.to_owned(), wish).await?;
+            report.tool = Some(terraform.name());
+            report.tool_version = Some(terraform.version());
+            Ok(terraform)
+        })
+        .await
 }
 
 async fn pinned_state(session: &Session) -> Result<Backing, StepError> {
@@ -195,6 +231,7 @@ pub(crate) async fn publish(session: &Session, plan: &Path, log: &Log) -> Result
         plan_sha256: plan_file.sha256,
         plan_json_sha256: plan_json.sha256,
         lock_file_sha256: None,
+        working_directory_sha256: None,
         base_lineage: session.bundle.state.as_ref().map(|state| state.lineage.clone()),
         base_serial: session.bundle.state.as_ref().map(|state| state.serial),
         summary: Some(views.summary),

@@ -34,6 +34,8 @@ pub(crate) struct Settings {
     pub(crate) work_dir: Option<PathBuf>,
     /// Whether to give the child a user of its own where that is possible.
     pub(crate) isolate: bool,
+    /// Whether the executor has a mount namespace of its own; until it has tried to get one, whether it may.
+    pub(crate) has_mount_namespace: bool,
     /// A Terraform CLI configuration for the child.
     pub(crate) cli_config: Option<PathBuf>,
     /// Providers that lie here come from here alone; all others from their registry.
@@ -83,6 +85,7 @@ impl Settings {
             tool_cache: find("PLUMBLINE_TOOL_CACHE").map(PathBuf::from),
             work_dir: find("PLUMBLINE_WORK_DIR").map(PathBuf::from),
             isolate,
+            has_mount_namespace: isolate,
             cli_config: cli_config.map(PathBuf::from),
             provider_mirror: provider_mirror.map(PathBuf::from),
             price_catalogue: find("PLUMBLINE_PRICE_CATALOGUE").map(PathBuf::from),

@@ -20,7 +20,7 @@ use crate::git_access::GitAccess;
 use crate::isolation::Isolation;
 use crate::session::{Layout, Session, Stop, StopSignal, secrets_of};
 use crate::settings::Settings;
-use crate::{apply, helm, instances, plan};
+use crate::{apply, checkout_path, helm, instances, plan};
 
 /// How long a fresh executor tries to reach `callback`. Longer than a launch that was not recorded takes until a sweep
 /// has found it, which is two minutes.
@@ -84,8 +84,11 @@ async fn run_phase(settings: Settings, callback: Callback, bundle: Bundle) -> Ou
         if bundle.protocol != VERSION || bundle.task_id != settings.task_id {
             return Err(StepError::Permanent("the bundle is not for this executor".into()));
         }
-        let layout = Layout::make(settings.work_dir.as_deref(), isolation)
-            .map_err(StepError::machine("no working directory"))?;
+        let failed = || StepError::machine("no working directory");
+        let mut layout = Layout::make(settings.work_dir.as_deref(), isolation).map_err(failed())?;
+        if bundle.kind == WorkspaceKind::Terraform {
+            layout.repo = checkout_path::of(bundle.workspace_id).map_err(failed())?;
+        }
         let git_access = GitAccess::open(&bundle.source).await;
         let cloud = Cloud::prepare(&settings, &callback, &bundle).await?;
         let session = Session {

@@ -15,13 +15,15 @@ use crate::error::StepError;
 use crate::files::read_left_by_child;
 use crate::git;
 use crate::isolation::reachable_by_others;
+use crate::links;
 use crate::logs::Log;
+use crate::prior_state;
 use crate::provider_mirror;
 use crate::session::Session;
-use crate::tools::{self, Tool};
+use crate::tools::{self, Tool, Wish};
 use crate::variables::Given;
 
-const OVERRIDE_NAME: &str = "zz_plumbline_override.tf";
+pub(crate) const OVERRIDE_NAME: &str = "zz_plumbline_override.tf";
 /// Terraform merges files that end in `_override.tf` last, in the order of their names: that none came after ours is looked
 /// at once the backend is there. The address comes from the environment, because `-backend-config` would be stored in the
 /// plan file, password included.
@@ -29,6 +31,8 @@ const OVERRIDE: &str = "terraform {\n  backend \"http\" {}\n}\n";
 /// Where `init` keeps what the backend is.
 const BACKEND_FILE: &str = ".terraform/terraform.tfstate";
 const BACKEND_FILE_BYTES_MAX: u64 = 64 << 10;
+/// Where `init` installs providers.
+pub(crate) const PROVIDERS_DIRECTORY: &str = ".terraform/providers";
 /// The name of the dependency lock.
 pub(crate) const LOCK_FILE: &str = ".terraform.lock.hcl";
 
@@ -58,6 +62,25 @@ pub(crate) async fn clone(session: &Session, log: &Log) -> Result<(PathBuf, Stri
     log.line(&format!("At commit {commit}"));
     let directory = git::working_dir(&session.layout.repo, &session.bundle.source.working_dir)?;
     Ok((directory, commit))
+}
+
+/// Makes a fresh clone ready for `init`.
+pub(crate) fn tidy(session: &Session, directory: &std::path::Path, log: &Log) -> Result<(), StepError> {
+    let root = &session.layout.repo;
+    for (path, metadata) in links::walk(directory, &[root.join(".git"), directory.join(PROVIDERS_DIRECTORY)])?
+    {
+        links::require_inside(&path, &metadata, root)?;
+    }
+    prior_state::remove_committed(root, directory, log)?;
+    // Later steps read the lock file after the child has run, and follow no link then.
+    let lock_file = directory.join(LOCK_FILE);
+    if lock_file.is_symlink() {
+        let failed = || StepError::machine("the linked lock file cannot be copied");
+        let real = links::resolve(&lock_file, root)?;
+        std::fs::remove_file(&lock_file).map_err(failed())?;
+        real.map(|real| std::fs::copy(real, &lock_file)).transpose().map_err(failed())?;
+    }
+    Ok(())
 }
 
 /// Gives the clone to the child, but for the directories that lead to the working directory: there it may add files
@@ -102,10 +125,11 @@ fn cli_config(session: &Session) -> Result<Vec<u8>, StepError> {
 
 /// What the repository says about itself, for the log.
 pub(crate) fn load_configuration(
+    session: &Session,
     directory: &std::path::Path,
     log: &Log,
 ) -> Result<Option<Configuration>, StepError> {
-    match configuration::load(directory)? {
+    match configuration::load(directory, &session.layout.repo)? {
         Some((name, found)) => {
             log.line(&format!("Using {name}"));
             Ok(Some(found))
@@ -123,10 +147,9 @@ impl<'a> Terraform<'a> {
         session: &'a Session,
         log: &Log,
         directory: PathBuf,
-        repository: Option<&Configuration>,
+        wish: &Wish,
     ) -> Result<Self, StepError> {
-        let wish = tools::wish(&session.bundle.tool, repository)?;
-        let tool = tools::provide(session, log, &wish).await?;
+        let tool = tools::provide(session, log, wish).await?;
         log.line(&format!("Using {} {}", wish.name, tool.version));
         Ok(Self { session, directory, tool })
     }
@@ -155,16 +178,54 @@ impl<'a> Terraform<'a> {
     pub(crate) async fn init(&self, log: &Log, proxy: &StateProxy) -> Result<(), StepError> {
         let Session { git_access, layout, isolation, .. } = self.session;
         let modules = git_access.for_modules(layout, *isolation)?;
-        let environment = [proxy.environment(), modules.environment.clone()].concat();
-        let args = ["init", "-input=false", "-no-color"];
+        self.run_init(log, &[], [proxy.environment(), modules.environment.clone()].concat()).await
+    }
+
+    /// `init` in a restored working directory: the modules are there, and providers must match the lock file.
+    pub(crate) async fn init_restored(&self, log: &Log, proxy: &StateProxy) -> Result<(), StepError> {
+        self.run_init(log, &["-get=false", "-lockfile=readonly"], proxy.environment()).await
+    }
+
+    async fn run_init(
+        &self,
+        log: &Log,
+        options: &[&str],
+        environment: Vec<(OsString, OsString)>,
+    ) -> Result<(), StepError> {
+        let args = [&["init", "-input=false", "-no-color"], options].concat();
         let ended = self.run(log, Output::Log, &args, environment, true).await?;
-        drop(modules);
         ended.check_stopped(false)?;
-        match ended.code {
-            Some(0) => self.require_own_backend(),
-            // A registry that is away looks like a wrong module; the log says which.
-            _ => Err(StepError::Permanent(format!("terraform init {}", ended.describe()))),
+        if ended.code == Some(0) {
+            return self.require_own_backend();
         }
+        // A registry that is away looks like a wrong module; the log says which.
+        let mut error = format!("terraform init {}", ended.describe());
+        if ended.last_words.contains("checksums") {
+            let (tool, architecture) = (self.name(), tools::architecture());
+            error += &format!(
+                ": a provider does not match {LOCK_FILE}. If the lock file was created on another platform, run \
+                 `{tool} providers lock -platform=linux_{architecture}` and commit it"
+            );
+        }
+        Err(StepError::Permanent(error))
+    }
+
+    /// The `-var-file` arguments of the workspace.
+    fn var_file_arguments(&self) -> Result<Vec<String>, StepError> {
+        let argument = |file: &String| match links::resolve(&self.path(file), &self.session.layout.repo)? {
+            Some(_) => Ok(format!("-var-file={file}")),
+            None => Err(StepError::Permanent(format!(
+                "the var file {file} does not exist in the working directory; correct it with `plumb workspace update \
+                 --var-file`"
+            ))),
+        };
+        self.session.bundle.terraform.var_files.iter().map(argument).collect()
+    }
+
+    /// Older versions refuse variables together with a saved plan. Newer ones need ephemeral values again.
+    fn takes_variables(&self, command: &str) -> bool {
+        let since = if self.tool.name == "tofu" { (1, 8) } else { (1, 10) };
+        command != "apply" || (self.tool.version.major, self.tool.version.minor) >= since
     }
 
     /// The state must go through the proxy: a file of the repository may have named another backend, or another address.
@@ -195,7 +256,9 @@ impl<'a> Terraform<'a> {
         environment.extend(cloud.environment());
         environment.extend(given.environment.iter().cloned());
         environment.extend(proxy.environment());
-        let files = given.args();
+        // Later files win, so Plumbline's variables come last.
+        let mut files = if args[0] == "plan" { self.var_file_arguments()? } else { Vec::new() };
+        files.extend(given.args().into_iter().filter(|_| self.takes_variables(args[0])));
         // After the command's name: a plan file must stay the last argument.
         let (name, rest) = args.split_at(1);
         let args: Vec<&str> = name

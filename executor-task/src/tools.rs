@@ -1,5 +1,7 @@
 //! Which terraform, tofu or helm runs, and where it comes from: this machine, the cache, or a mirror with checksums.
 
+mod wish;
+
 use std::ffi::OsString;
 use std::io::{Read as _, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
@@ -7,9 +9,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use semver::Version;
+pub(crate) use wish::{Wish, helm_wish, wish};
 
 use crate::child::{Output, Program};
-use crate::configuration::Configuration;
 use crate::error::StepError;
 use crate::isolation::reachable_by_others;
 use crate::logs::Log;
@@ -21,15 +23,6 @@ const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(300);
 const ARCHIVE_BYTES_MAX: usize = 512 << 20;
 const PROGRAM_BYTES_MAX: u64 = 1 << 30;
 
-/// What is wanted.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Wish {
-    /// `terraform`, `tofu` or `helm`.
-    pub(crate) name: String,
-    /// Exact, or the newest.
-    pub(crate) version: Option<Version>,
-}
-
 /// A program that is there.
 #[derive(Clone, Debug)]
 pub(crate) struct Tool {
@@ -39,41 +32,6 @@ pub(crate) struct Tool {
     pub(crate) path: PathBuf,
     /// What it says of itself.
     pub(crate) version: Version,
-}
-
-/// What to use: a pinned version is exact; else the repository decides, then the workspace.
-pub(crate) fn wish(
-    asked: &plumbline_core::protocol::Tool,
-    repository: Option<&Configuration>,
-) -> Result<Wish, StepError> {
-    let repository = repository.filter(|_| !asked.pinned);
-    let name = repository.and_then(|found| found.tool.clone()).unwrap_or_else(|| asked.name.clone());
-    if !matches!(name.as_str(), "terraform" | "tofu") {
-        return Err(StepError::Permanent(format!("the tool must be terraform or tofu, not {name:?}")));
-    }
-    let version = match repository.and_then(|found| found.tool_version.clone()) {
-        Some(version) => Some(version),
-        // A version that the workspace names is one of its own tool.
-        None if name == asked.name => asked.version.clone(),
-        None => None,
-    };
-    Ok(Wish { name, version: exact(version)? })
-}
-
-/// The same for a Helm workspace.
-pub(crate) fn helm_wish(
-    asked: &plumbline_core::protocol::Tool,
-    repository: Option<&Configuration>,
-) -> Result<Wish, StepError> {
-    let repository = repository.filter(|_| !asked.pinned).and_then(|found| found.tool_version.clone());
-    Ok(Wish { name: "helm".into(), version: exact(repository.or_else(|| asked.version.clone()))? })
-}
-
-fn exact(version: Option<String>) -> Result<Option<Version>, StepError> {
-    version
-        .map(|text| Version::parse(text.strip_prefix('v').unwrap_or(&text)))
-        .transpose()
-        .map_err(|_| StepError::Permanent("the tool's version must be exact, like 1.11.4".into()))
 }
 
 /// The first program of this name, whatever its version.
@@ -93,24 +51,56 @@ pub(crate) async fn provide(session: &Session, log: &Log, wish: &Wish) -> Result
             found.push(Tool { name: wish.name.clone(), path, version });
         }
     }
-    match &wish.version {
-        Some(version) => download(session, log, &wish.name, version).await,
-        None => {
-            // What the installation has named comes before what the machine happens to have, however new that is.
-            let named = programs_at(named_places(session, &wish.name));
-            let newest = found
-                .into_iter()
-                .filter(|tool| tool.version >= OLDEST_BY_DEFAULT && tool.version.pre.is_empty())
-                .max_by_key(|tool| (named.contains(&tool.path), tool.version.clone()));
-            match newest {
-                Some(tool) => Ok(Tool { path: usable(session, tool.path)?, ..tool }),
-                None => Err(StepError::Permanent(format!(
-                    "no {} of version {OLDEST_BY_DEFAULT} or newer is installed here, and no version is named that could be downloaded",
-                    wish.name
-                ))),
-            }
+    if let Some(version) = &wish.version {
+        return download(session, log, &wish.name, version).await;
+    }
+    let installed: Vec<String> = found.iter().map(|tool| tool.version.to_string()).collect();
+    let constraint = wish.constraint();
+    let is_allowed = |version: &Version| {
+        let is_recent = !wish.constraints.is_empty() || *version >= OLDEST_BY_DEFAULT;
+        is_recent && version.pre.is_empty() && constraint.allows(version)
+    };
+    // What the installation has named comes before what the machine happens to have, however new that is.
+    let named = programs_at(named_places(session, &wish.name));
+    let newest = found.into_iter().filter(|tool| is_allowed(&tool.version)).max_by_key(|tool| {
+        (tool.version >= OLDEST_BY_DEFAULT, named.contains(&tool.path), tool.version.clone())
+    });
+    if let Some(tool) = newest {
+        return Ok(Tool { path: usable(session, tool.path)?, ..tool });
+    }
+    if wish.constraints.is_empty() {
+        return Err(StepError::Permanent(format!(
+            "no {} of version {OLDEST_BY_DEFAULT} or newer is installed here, and no version is named that could be downloaded",
+            wish.name
+        )));
+    }
+    if let Some(mirror) = &session.settings.tool_mirror {
+        let listed = list_mirror(session, mirror, &wish.name).await?.into_iter().filter(is_allowed).max();
+        if let Some(version) = listed.or_else(|| constraint.newest_named()) {
+            return download(session, log, &wish.name, &version).await;
         }
     }
+    Err(StepError::Permanent(format!(
+        "the configuration requires {} {}, but the executor has {}; install a matching version in PLUMBLINE_TOOL_DIRS, \
+         or set PLUMBLINE_TOOL_MIRROR to download one",
+        wish.name,
+        wish.constraints.join(", "),
+        if installed.is_empty() { "none".into() } else { installed.join(", ") }
+    )))
+}
+
+/// The versions in the mirror's `index.json`, in the format of HashiCorp's release site. A mirror need not have the file.
+async fn list_mirror(session: &Session, mirror: &str, name: &str) -> Result<Vec<Version>, StepError> {
+    #[derive(Default, serde::Deserialize)]
+    struct Index {
+        versions: std::collections::BTreeMap<String, serde::de::IgnoredAny>,
+    }
+    let index: Index = match fetch(session, &format!("{mirror}/{name}/index.json")).await {
+        Ok(bytes) => serde_json::from_slice(&bytes).unwrap_or_default(),
+        Err(StepError::Permanent(_)) => Index::default(),
+        Err(error) => return Err(error),
+    };
+    Ok(index.versions.keys().filter_map(|version| version.parse().ok()).collect())
 }
 
 fn cache(session: &Session) -> PathBuf {
@@ -216,7 +206,8 @@ fn usable(session: &Session, program: PathBuf) -> Result<PathBuf, StepError> {
 async fn download(session: &Session, log: &Log, name: &str, version: &Version) -> Result<Tool, StepError> {
     let Some(mirror) = &session.settings.tool_mirror else {
         return Err(StepError::Permanent(format!(
-            "{name} {version} is not installed here and no mirror is configured to download it from"
+            "{name} {version} is not installed here and no mirror is configured to download it from; install it in \
+             PLUMBLINE_TOOL_DIRS, or set PLUMBLINE_TOOL_MIRROR"
         )));
     };
     let archive = format!("{name}_{version}_linux_{}.zip", architecture());
@@ -290,29 +281,7 @@ fn unpack(archive: &[u8], name: &str, directory: &Path) -> std::io::Result<PathB
     Ok(path)
 }
 
-fn architecture() -> &'static str {
+/// As release archives and provider platforms name it.
+pub(crate) fn architecture() -> &'static str {
     if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn asked(version: Option<&str>, pinned: bool) -> plumbline_core::protocol::Tool {
-        plumbline_core::protocol::Tool { name: "terraform".into(), version: version.map(Into::into), pinned }
-    }
-
-    #[test]
-    fn the_repository_decides_before_the_workspace_unless_the_plan_has_pinned() {
-        let repository = Configuration { tool_version: Some("1.9.8".into()), ..Configuration::default() };
-        let version =
-            |asked, repository| wish(&asked, repository).unwrap().version.map(|version| version.to_string());
-        assert_eq!(version(asked(Some("1.11.4"), false), Some(&repository)).as_deref(), Some("1.9.8"));
-        assert_eq!(version(asked(Some("1.11.4"), true), Some(&repository)).as_deref(), Some("1.11.4"));
-        assert_eq!(version(asked(Some("1.11.4"), false), None).as_deref(), Some("1.11.4"));
-        assert_eq!(version(asked(None, false), None), None);
-        assert!(wish(&asked(Some("~> 1.9"), false), None).is_err());
-        let tofu = Configuration { tool: Some("tofu".into()), ..Configuration::default() };
-        assert_eq!(version(asked(Some("1.11.4"), false), Some(&tofu)), None);
-    }
 }

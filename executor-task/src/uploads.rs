@@ -51,15 +51,19 @@ pub(crate) async fn download(
     let name = kind.as_str();
     for attempt in 1..=TRIES {
         let answer: Option<UploadAnswer> = callback.find(&format!("artifacts/{name}")).await?;
-        let answer =
-            answer.ok_or_else(|| StepError::Permanent(format!("the {name} of the plan is not there")))?;
+        let answer = answer.ok_or_else(|| {
+            StepError::Permanent(format!("the {name} of the plan is not there; start a new run"))
+        })?;
         match transfers::get(callback.http(), &answer.request, to).await {
             Ok(()) => {
                 let found = digests(to).map_err(StepError::machine("an artifact cannot be read"))?;
                 if found.sha256 == sha256 {
                     return Ok(());
                 }
-                return Err(StepError::Permanent(format!("the {name} is not the one that was approved")));
+                return Err(StepError::Permanent(format!(
+                    "the {name} is not the one that was approved: it was damaged or replaced in the object store. Nothing \
+                     was applied; start a new run"
+                )));
             }
             Err(reason) => tracing::warn!(artifact = name, attempt, %reason, "a download did not work"),
         }

@@ -250,6 +250,7 @@ impl<'p> FakeExecutor<'p> {
         let (gates, gates_sha256) = self.upload_gates(gates).await;
         let plan = plan_file(&self.bundle.run_id.to_string());
         let done = PlanDone {
+            working_directory_sha256: None,
             plan_sha256: Sha256Digest::of(plan.as_bytes()),
             plan_json_sha256: Sha256Digest::of(plan_json.as_bytes()),
             lock_file_sha256: None,

@@ -96,7 +96,7 @@ pub enum RunCommand {
         #[arg(long)]
         reason: Option<String>,
     },
-    /// Make an apply of a finished plan-only run: planned anew, then waits for approval.
+    /// Plan a finished plan-only run's commit again as an apply run, which then waits for approval.
     Promote {
         /// The plan-only run's id.
         run: Uuid,

@@ -11,6 +11,8 @@ mod integrations;
 mod model;
 mod overrides;
 pub mod registry;
+#[cfg(feature = "store")]
+mod retention;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

@@ -59,6 +59,11 @@ settings! {
         Kind::Duration { unit: TimeUnit::Hours, min: 24, max: 365 * 24 },
         Fallback::Limit(|limits: &Limits| in_units(limits.run_secret_age, TimeUnit::Hours));
 
+    /// Days to keep the logs of an ended run; 0 keeps them forever.
+    RUN_LOG_DAYS: Platform "retention.run_log_days", Kind::Integer { min: 0, max: 36_500 }, Fallback::Integer(0);
+    /// Days to keep the artifacts of an ended run, such as its plan JSON and outputs; 0 keeps them forever.
+    RUN_ARTIFACT_DAYS: Platform "retention.run_artifact_days", Kind::Integer { min: 0, max: 36_500 }, Fallback::Integer(0);
+
     /// How many of the newest versions of a state are kept, however old they are.
     STATE_VERSIONS: Platform "retention.state_versions", Kind::Integer { min: 10, max: 1_000_000 },
         Fallback::Integer(100);

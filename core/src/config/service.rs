@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde_json::{Map, Value as Json, json};
 
 use super::model::{Change, Given, Level, Nearby, Setting};
+pub use super::retention::{run_retention, state_retention};
 use super::store::{self, Owner, Rows, Write};
 use super::views::{self, FieldView, HistoryEntry, IntegrationView, SecretView, SettingView};
 use super::{ConfigError, Integration, ShownValues, Values, registry, rules};
@@ -18,7 +19,6 @@ use crate::limits::Limits;
 use crate::page::{Page, PageRequest};
 use crate::secrets::{Domain, Place};
 use crate::tasks::{self, NewTask, TaskKind};
-use crate::tfstates::Retention;
 use crate::workspaces::service::local_repos;
 
 /// The platform's values of some settings, for whoever acts by them. One round trip.
@@ -54,15 +54,6 @@ pub async fn bcrypt_cost(deps: &Deps) -> Result<u32, DbError> {
 pub async fn run_secret_age(query: &impl Query, limits: &Limits) -> Result<Duration, DbError> {
     let values = platform(query, &[&registry::RUN_SECRETS_HOURS]).await?;
     Ok(values.duration(&registry::RUN_SECRETS_HOURS, limits))
-}
-
-/// How long the history of a state is kept.
-pub async fn state_retention(query: &impl Query, limits: &Limits) -> Result<Retention, DbError> {
-    let values = platform(query, &[&registry::STATE_VERSIONS, &registry::STATE_VERSION_DAYS]).await?;
-    Ok(Retention {
-        newest: values.integer(&registry::STATE_VERSIONS, limits),
-        days: values.integer(&registry::STATE_VERSION_DAYS, limits),
-    })
 }
 
 /// Every tunable of the platform, by key.

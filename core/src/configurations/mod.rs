@@ -10,7 +10,9 @@ mod syntax;
 #[cfg(test)]
 mod tests;
 mod versions;
+mod workspace_name;
 
 pub use files::resolve;
 pub use model::{Backend, Module, ModuleCall, RemoteState, Unreadable, is_configuration_file};
 pub use versions::VersionConstraint;
+pub use workspace_name::set_workspace_name;

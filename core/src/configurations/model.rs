@@ -150,7 +150,7 @@ impl Module {
         let mut module = Self::default();
         for ((is_override, _, is_json), (name, bytes)) in ordered {
             let text = String::from_utf8_lossy(bytes);
-            module.uses_workspace_name |= text.contains("terraform.workspace");
+            module.uses_workspace_name |= super::workspace_name::is_mentioned(&text);
             match syntax::parse(&text, is_json) {
                 Ok(file) => module.add(&file, is_override),
                 Err(reason) => {

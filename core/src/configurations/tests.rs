@@ -101,3 +101,20 @@ fn version_constraints_follow_terraform() {
     assert_eq!(named(">= 1.2, ~> 1.5.3, < 2").as_deref(), Some("1.5.3"));
     assert_eq!(named("< 1.11"), None);
 }
+
+#[test]
+fn only_references_to_the_workspace_name_are_rewritten() {
+    let native = "# é terraform.workspace\r\nlocals {\r\n  a = REF\r\n  b = \"terraform.workspace $${terraform.workspace} ${REF}\"\r\n  \
+                  c = { (REF) = var.terraform.workspace }[ REF ]\r\n  d = <<-EOT\r\n    x ${upper(REF)}\r\n    \
+                  %{ if REF == \"\" }${ REF }%{ endif }\r\n  EOT\r\n  e = [for x in y : x if !(REF != x)]\r\n}\r\n";
+    let json = r#"{"locals": {"//": "a \" terraform.workspace", "a": "x-${REF}"}}"#;
+    let value = "(true ? \"prod\" : terraform.workspace)";
+    for (file, text, value) in
+        [("a.tf", native, value.into()), ("a.tf.json", json, value.replace('"', "\\\""))]
+    {
+        let rewritten = set_workspace_name(file, &text.replace("REF", "terraform.workspace"), "prod");
+        assert_eq!(rewritten, Ok(Some(text.replace("REF", &value))));
+        assert_eq!(set_workspace_name(file, &text.replace("REF", "var.x"), "prod"), Ok(None));
+    }
+    assert!(set_workspace_name("a.tf", "a = = terraform.workspace", "prod").is_err());
+}

@@ -137,6 +137,7 @@ async fn issue_run(
         },
         source: attempt.source,
         tool: attempt.tool,
+        terraform: attempt.terraform,
         variables: attempt.variables,
         environment: attempt.granted.environment,
         aws: attempt.granted.aws,

@@ -69,6 +69,9 @@ pub struct Bundle {
     pub source: Source,
     /// Terraform or OpenTofu, and which version.
     pub tool: Tool,
+    /// Settings of a Terraform workspace.
+    #[serde(default)]
+    pub terraform: TerraformSettings,
     /// Values of the root module's variables.
     pub variables: Vec<Variable>,
     /// More environment for the child in plan and apply: cloud credentials.
@@ -218,6 +221,18 @@ pub struct Tool {
     pub pinned: bool,
 }
 
+/// What a plan needs to know about a Terraform workspace.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TerraformSettings {
+    /// Variable files, in order, relative to the working directory.
+    pub var_files: Vec<String>,
+    /// The value of `terraform.workspace`.
+    pub workspace_name: Option<String>,
+    /// Whether resources may exist although there is no state here. False for the new workspace of a catalog instance.
+    pub may_have_state_elsewhere: bool,
+}
+
 /// One Terraform variable.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Variable {
@@ -263,4 +278,7 @@ pub struct PlanReference {
     pub sha256: Sha256Digest,
     /// Digest of `.terraform.lock.hcl` as it was after the plan's init; `None` if there was none.
     pub lock_file_sha256: Option<Sha256Digest>,
+    /// Digest of the archive of the plan's working directory. Without one, the apply clones the pinned commit.
+    #[serde(default)]
+    pub working_directory_sha256: Option<Sha256Digest>,
 }

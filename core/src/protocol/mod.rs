@@ -16,7 +16,7 @@ mod reports;
 
 pub use bundle::{
     Bundle, GitCredential, LeaseTerms, PinnedState, PlanReference, RunCommand, RunPhase, Source, StepSpec,
-    Tool, TradeRequest, Variable,
+    TerraformSettings, Tool, TradeRequest, Variable,
 };
 pub use chart_logins::{ChartLogin, ChartLogins, ChartLoginsRequest};
 pub use credentials::{AwsCredentials, AwsKeys, AwsRole, ClusterAccess, EksAccess};

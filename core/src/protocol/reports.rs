@@ -119,11 +119,13 @@ pub enum ArtifactKind {
     GateResults,
     /// What the plan does to the monthly bill.
     Costs,
+    /// A gzipped tar archive of the checkout as the plan left it; only apply phases read it.
+    WorkingDirectory,
 }
 
 impl ArtifactKind {
     /// Every kind.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::PlanFile,
         Self::PlanText,
         Self::PlanJson,
@@ -134,6 +136,7 @@ impl ArtifactKind {
         Self::ErroredState,
         Self::GateResults,
         Self::Costs,
+        Self::WorkingDirectory,
     ];
 
     /// The word in the database and on the wire.
@@ -149,6 +152,7 @@ impl ArtifactKind {
             Self::ErroredState => "errored_state",
             Self::GateResults => "gate_results",
             Self::Costs => "costs",
+            Self::WorkingDirectory => "working_directory",
         }
     }
 
@@ -171,7 +175,8 @@ pub struct UploadBegin {
     pub sha256: Sha256Digest,
 }
 
-/// Where to send the bytes. `GET artifacts/plan_file` and `GET artifacts/lock_file` in an apply answer the same.
+/// Where to send the bytes. In an apply, `GET artifacts/{kind}` answers the same for the plan file, the lock file and
+/// the working directory.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct UploadAnswer {
     /// The signed request.
@@ -189,6 +194,9 @@ pub struct PlanDone {
     pub plan_json_sha256: Sha256Digest,
     /// Digest of `.terraform.lock.hcl`, if there is one.
     pub lock_file_sha256: Option<Sha256Digest>,
+    /// Digest of the archive of the working directory; only a Terraform plan that can be applied has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub working_directory_sha256: Option<Sha256Digest>,
     /// Lineage that the plan was made on, from the pinned state; `None` without state.
     pub base_lineage: Option<String>,
     /// Serial that the plan was made on.
@@ -215,6 +223,9 @@ pub struct PlanDone {
 pub struct ApplyBegun {
     /// The digest that was approved, once more.
     pub plan_sha256: Sha256Digest,
+    /// Digest of the archive that was restored. An executor that did not restore the plan's archive is refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub working_directory_sha256: Option<Sha256Digest>,
 }
 
 /// `POST apply/complete`: the child has ended with success and all state writes are committed.

@@ -21,7 +21,8 @@ fn belongs_to(kind: ArtifactKind) -> RunPhase {
         | ArtifactKind::PlanViews
         | ArtifactKind::LockFile
         | ArtifactKind::GateResults
-        | ArtifactKind::Costs => RunPhase::Plan,
+        | ArtifactKind::Costs
+        | ArtifactKind::WorkingDirectory => RunPhase::Plan,
         ArtifactKind::Outputs | ArtifactKind::ErroredState => RunPhase::Apply,
     }
 }
@@ -29,6 +30,7 @@ fn belongs_to(kind: ArtifactKind) -> RunPhase {
 fn content_type(kind: ArtifactKind) -> &'static str {
     match kind {
         ArtifactKind::PlanFile => "application/octet-stream",
+        ArtifactKind::WorkingDirectory => "application/gzip",
         ArtifactKind::PlanText | ArtifactKind::LockFile => "text/plain; charset=utf-8",
         ArtifactKind::PlanJson
         | ArtifactKind::PlanJsonRedacted
@@ -164,13 +166,13 @@ pub(super) async fn has(query: &impl Query, run: RunId, kind: ArtifactKind) -> R
     Ok(find(query, run, kind).await?.is_some())
 }
 
-/// A URL for an apply to read the approved plan or its lock file.
+/// A URL for an apply to read the approved plan, its lock file or its working directory.
 pub async fn for_apply(
     deps: &Deps,
     caller: &ExecutorCaller,
     kind: ArtifactKind,
 ) -> Result<Presigned, RunError> {
-    if caller.phase != RunPhase::Apply || !matches!(kind, ArtifactKind::PlanFile | ArtifactKind::LockFile) {
+    if caller.phase != RunPhase::Apply {
         return Err(RunError::NotFound("artifact for this phase"));
     }
     let conn = deps.db.conn().await?;
@@ -178,7 +180,9 @@ pub async fn for_apply(
     let run = run.ok_or(RunError::NotFound("run"))?;
     let wanted = match kind {
         ArtifactKind::PlanFile => run.plan_sha256,
-        _ => run.lock_file_sha256,
+        ArtifactKind::LockFile => run.lock_file_sha256,
+        ArtifactKind::WorkingDirectory => run.working_directory_sha256,
+        _ => return Err(RunError::NotFound("artifact for this phase")),
     };
     let found = find(&conn, caller.run_id, kind).await?.filter(|found| found.sha256 == wanted);
     drop(conn);

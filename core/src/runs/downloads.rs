@@ -30,8 +30,8 @@ pub enum Download {
 /// What a person needs to download a kind; `None`: nobody may.
 fn needed_to_read(kind: ArtifactKind) -> Option<Permission> {
     match kind {
-        // Holds every secret of the plan; only the apply phase reads it.
-        ArtifactKind::PlanFile => None,
+        // They can hold every secret of the plan; only the apply phase reads them.
+        ArtifactKind::PlanFile | ArtifactKind::WorkingDirectory => None,
         ArtifactKind::PlanText
         | ArtifactKind::PlanJsonRedacted
         | ArtifactKind::PlanViews

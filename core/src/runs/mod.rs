@@ -48,6 +48,10 @@ mod reading;
 #[cfg(feature = "store")]
 pub mod reports;
 #[cfg(feature = "store")]
+pub mod retention;
+#[cfg(feature = "store")]
+mod revisions;
+#[cfg(feature = "store")]
 pub mod scheduled;
 #[cfg(feature = "store")]
 pub mod service;

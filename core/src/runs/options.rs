@@ -25,6 +25,9 @@ pub struct RunOptions {
     /// Change the state alone: bring it to what is there.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub refresh_only: bool,
+    /// `false` plans against the stored state without refreshing it first (`-refresh=false`). Default: `true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refresh: Option<bool>,
     /// Operations at once; absent: terraform's own 10.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub parallelism: Option<u16>,
@@ -54,6 +57,9 @@ impl RunOptions {
                 "changes nothing but the state, so nothing can be destroyed or replaced",
             );
         }
+        if self.refresh == Some(false) && (self.refresh_only || command == RunCommand::Drift) {
+            return invalid("options.refresh", "a drift check or refresh-only run cannot skip the refresh");
+        }
         if self.parallelism.is_some_and(|number| !(1..=PARALLELISM_MAX).contains(&number)) {
             return invalid("options.parallelism", "must be between 1 and 256");
         }
@@ -73,6 +79,7 @@ impl RunOptions {
         if self.refresh_only {
             arguments.push("-refresh-only".into());
         }
+        arguments.extend(self.refresh.map(|refresh| format!("-refresh={refresh}")));
         arguments
     }
 

@@ -21,7 +21,7 @@ use crate::tasks::{self, ClaimedTask, TaskKind};
 use crate::workspaces::Workspace;
 use crate::{Deps, approval_rules};
 
-const SOURCE: &str = "instance";
+pub(super) const SOURCE: &str = "instance";
 /// The largest plan that is read whole in a function, in bytes.
 const PLAN_BYTES_MAX: u64 = 8 << 20;
 

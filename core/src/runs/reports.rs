@@ -51,7 +51,7 @@ async fn lock_both(tx: &Tx<'_>, caller: &ExecutorCaller) -> Result<(StoredRun, O
 const KEEP_PLAN: &str = "
     UPDATE runs
     SET plan_sha256 = $2, plan_json_sha256 = $3, lock_file_sha256 = $4, plan_summary = $5, has_changes = $6, risk = $7,
-        planned_at = plumbline_now()
+        working_directory_sha256 = $8, planned_at = plumbline_now()
     WHERE id = $1";
 const PLAN_DONE: &str = "
     UPDATE runs
@@ -130,6 +130,7 @@ async fn check_plan(
     if let Some(digest) = done.lock_file_sha256 {
         wanted.push((ArtifactKind::LockFile, Some(digest)));
     }
+    wanted.extend(done.working_directory_sha256.map(|digest| (ArtifactKind::WorkingDirectory, Some(digest))));
     artifacts::require_committed(tx, caller, &wanted).await?;
     let base = done.base_lineage.as_deref().zip(done.base_serial);
     if base != run.base() {
@@ -154,7 +155,7 @@ async fn keep_plan(tx: &Tx<'_>, run: &StoredRun, done: &PlanDone) -> Result<(), 
         rules::has_changes(summary)
             || (run.run.options.refresh_only && summary.is_some_and(|summary| summary.drift > 0))
     };
-    let params: [&dyn Param; 7] = [
+    let params: [&dyn Param; 8] = [
         &run.run.id,
         &bytes(done.plan_sha256),
         &bytes(done.plan_json_sha256),
@@ -162,6 +163,7 @@ async fn keep_plan(tx: &Tx<'_>, run: &StoredRun, done: &PlanDone) -> Result<(), 
         &summary.map(|summary| json!(summary)),
         &has_changes,
         &done.risk.map(RiskClass::as_str),
+        &done.working_directory_sha256.map(bytes),
     ];
     tx.execute(KEEP_PLAN, &params).await?;
     Ok(())
@@ -265,7 +267,7 @@ async fn repeat_begin(
     begun: &ApplyBegun,
 ) -> Result<(), RunError> {
     tasks::service::lock_held(tx, caller.lease).await?;
-    if run.plan_sha256 != Some(begun.plan_sha256) {
+    if !run.is_planned(begun) {
         let actual = run.run.approval_digest.ok_or(RunError::NotFound("plan"))?;
         return Err(RunError::DigestMismatch { actual });
     }
@@ -274,7 +276,7 @@ async fn repeat_begin(
 
 async fn may_begin(tx: &Tx<'_>, deps: &Deps, run: &StoredRun, begun: &ApplyBegun) -> Result<(), RunError> {
     let actual = run.run.approval_digest.ok_or(RunError::NotFound("plan"))?;
-    if run.approved_digest != Some(actual) || run.plan_sha256 != Some(begun.plan_sha256) {
+    if run.approved_digest != Some(actual) || !run.is_planned(begun) {
         return Err(RunError::DigestMismatch { actual });
     }
     check_not_stale(tx, run).await?;

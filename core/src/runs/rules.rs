@@ -124,3 +124,11 @@ pub fn approval_digest(facts: &ApprovalFacts<'_>) -> Sha256Digest {
     }
     Sha256Digest::of(&bytes)
 }
+
+/// Binds an approval digest to the archive of the working directory. A plan without an archive keeps its digest, so that
+/// approvals given before an upgrade stay valid.
+pub(super) fn with_working_directory(digest: Sha256Digest, archive: Option<Sha256Digest>) -> Sha256Digest {
+    archive.map_or(digest, |archive| {
+        Sha256Digest::of(format!("plumbline-approval-v2\n{digest}\n{archive}\n").as_bytes())
+    })
+}

@@ -8,8 +8,8 @@ use super::ending::{self, Ending};
 use super::insertion::{self, InsertRun};
 use super::store::{self, StoredRun};
 use super::{
-    EndReason, NewRun, Run, RunError, RunFilter, RunStatus, Step, approvals, rules, steps_store, variables,
-    waiting,
+    EndReason, NewRun, Run, RunError, RunFilter, RunStatus, Step, approvals, revisions, rules, steps_store,
+    variables, waiting,
 };
 use crate::Deps;
 use crate::access::{Actor, Ctx, Permission, Scope, TraceParent};
@@ -48,8 +48,8 @@ pub async fn trigger_proven(
     create(tx, deps, ctx, new, &Origin { source: "promotion", from: proven.map(|run| run.id), commit }).await
 }
 
-/// Turns a finished plan-only run into a run that can be applied: the same branch and variables, planned anew on
-/// today's state.
+/// Turns a finished plan-only run into a run that can be applied: the same commit and variables, planned again on
+/// the current state.
 pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, RunError> {
     ctx.require(Permission::ApplyRuns)?;
     let from = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
@@ -63,7 +63,8 @@ pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<R
         allow_destroy: false,
         ..as_asked(tx, deps, &from).await?
     };
-    create(tx, deps, ctx, &new, &Origin { source: "promotion", from: Some(id), commit: None }).await
+    let commit = from.run.commit_sha.as_deref();
+    create(tx, deps, ctx, &new, &Origin { source: "promotion", from: Some(id), commit }).await
 }
 
 /// Asks for the same once more: an ended run's command, branch, variables and options, planned anew on today's state. At the
@@ -173,6 +174,7 @@ pub(super) async fn create_in(
     crate::variables::effective::measure(tx, unit, workspace.id, &new.variables).await?;
     let id = asker.run_id;
     let sealed = variables::seal_own(deps, id, &new.variables)?;
+    let (branch, commit) = revisions::choose(tx, workspace, new, origin).await?;
     let insert = InsertRun {
         id,
         unit,
@@ -180,7 +182,7 @@ pub(super) async fn create_in(
         kind: workspace.kind,
         command: new.command,
         waiting,
-        branch: new.branch.as_deref().unwrap_or(&workspace.repo_ref),
+        branch: &branch,
         message: new.message.as_deref(),
         variables_sealed: sealed.as_deref(),
         auto_approve_if_no_changes: mutates && new.auto_approve_if_no_changes,
@@ -192,7 +194,7 @@ pub(super) async fn create_in(
         traceparent: asker.traceparent.as_ref().map(TraceParent::as_str),
         break_glass: new.break_glass.as_deref(),
         options: &new.options,
-        commit: origin.commit,
+        commit: commit.as_deref(),
     };
     insertion::insert(tx, &insert).await?;
     if mutates && !waiting {

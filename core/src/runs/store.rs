@@ -13,7 +13,7 @@ use crate::gates::GateModes;
 use crate::ids::{BusinessUnitId, RunId, StateVersionId, UserId, WorkspaceId};
 use crate::page::PageRequest;
 use crate::plans::RiskClass;
-use crate::protocol::RunCommand;
+use crate::protocol::{ApplyBegun, RunCommand};
 
 /// A run with what only the server needs.
 #[derive(Clone, Debug)]
@@ -23,6 +23,7 @@ pub(super) struct StoredRun {
     pub(super) plan_sha256: Option<Sha256Digest>,
     pub(super) plan_json_sha256: Option<Sha256Digest>,
     pub(super) lock_file_sha256: Option<Sha256Digest>,
+    pub(super) working_directory_sha256: Option<Sha256Digest>,
     pub(super) base_lineage: Option<String>,
     pub(super) approved_digest: Option<Sha256Digest>,
     pub(super) apply_begun_at: Option<DateTime<Utc>>,
@@ -41,7 +42,7 @@ macro_rules! run_columns {
          r.base_serial, r.base_lineage, r.cancel_requested_at, r.auto_approve_if_no_changes,
          r.auto_approve_skip_apply, r.allow_destroy, r.gate_modes, r.gate_results, r.break_glass_by,
          r.break_glass_at, r.break_glass_reason, r.risk, r.options, r.credentials, r.created_at, r.started_at, r.planned_at, r.completed_at, r.plan_sha256,
-         r.plan_json_sha256, r.gates_sha256, r.lock_file_sha256, r.approved_digest, r.apply_begun_at,
+         r.plan_json_sha256, r.gates_sha256, r.lock_file_sha256, r.working_directory_sha256, r.approved_digest, r.apply_begun_at,
          r.traceparent, coalesce(r.plan_expires_at <= plumbline_now(), false) AS plan_expired,
          CASE WHEN r.waiting THEN 1 + (SELECT count(*) FROM runs w WHERE w.workspace_id = r.workspace_id
              AND w.waiting AND w.id < r.id) END AS waiting_position,
@@ -170,6 +171,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         plan_sha256: digest(row, "plan_sha256"),
         plan_json_sha256: digest(row, "plan_json_sha256"),
         lock_file_sha256: digest(row, "lock_file_sha256"),
+        working_directory_sha256: digest(row, "working_directory_sha256"),
         base_lineage: row.get("base_lineage"),
         approved_digest: digest(row, "approved_digest"),
         apply_begun_at: row.get("apply_begun_at"),
@@ -190,7 +192,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
 impl StoredRun {
     /// `None` until the plan is there.
     fn approval_digest(&self, gates_sha256: Option<Sha256Digest>) -> Option<Sha256Digest> {
-        Some(rules::approval_digest(&ApprovalFacts {
+        let facts = ApprovalFacts {
             plan_sha256: self.plan_sha256?,
             plan_json_sha256: self.plan_json_sha256?,
             gates_sha256,
@@ -199,7 +201,14 @@ impl StoredRun {
             tool: self.run.tool.as_deref(),
             tool_version: self.run.tool_version.as_deref()?,
             base: self.base(),
-        }))
+        };
+        Some(rules::with_working_directory(rules::approval_digest(&facts), self.working_directory_sha256))
+    }
+
+    /// Whether an executor is about to apply this run's plan in this run's working directory.
+    pub(super) fn is_planned(&self, begun: &ApplyBegun) -> bool {
+        self.plan_sha256 == Some(begun.plan_sha256)
+            && self.working_directory_sha256 == begun.working_directory_sha256
     }
 
     /// Lineage and serial of the state that was planned on.

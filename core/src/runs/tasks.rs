@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::ending::{self, Ending};
 use super::store::{self, StoredRun};
-use super::{RunError, RunOptions, RunStatus, StepPhase, gates, pipeline, rules, variables};
+use super::{RunError, RunOptions, RunStatus, StepPhase, gates, ordered, pipeline, rules, variables};
 use crate::Deps;
 use crate::access::{Actor, Scope};
 use crate::audit::{self, Action, Entry};
@@ -36,6 +36,8 @@ pub struct Attempt {
     pub policy_credentials: Vec<Opened>,
     /// The tool.
     pub tool: protocol::Tool,
+    /// Settings of a Terraform workspace.
+    pub terraform: protocol::TerraformSettings,
     /// Variables in the clear.
     pub variables: Vec<Variable>,
     /// The phase's steps.
@@ -138,18 +140,13 @@ pub async fn begin_attempt(
         source: source(deps, &workspace, &run, &git_credentials),
         git_credentials,
         tool: tool(&workspace, &run),
+        terraform: terraform_settings(&workspace, &run),
         variables: variables::for_attempt(tx, deps, &run).await?,
         steps: steps(workspace.kind, phase, run.run.command.mutates()),
         gates,
         policy_credentials,
         state,
-        plan: match phase {
-            RunPhase::Plan => None,
-            RunPhase::Apply => Some(PlanReference {
-                sha256: run.plan_sha256.ok_or(RunError::NotFound("plan"))?,
-                lock_file_sha256: run.lock_file_sha256,
-            }),
-        },
+        plan: (phase == RunPhase::Apply).then(|| approved_plan(&run)).transpose()?,
         workspace,
     })
 }
@@ -246,6 +243,22 @@ fn tool(workspace: &Workspace, run: &StoredRun) -> protocol::Tool {
         version: run.run.tool_version.clone().or_else(|| workspace.tool_version.clone()),
         pinned,
     }
+}
+
+fn terraform_settings(workspace: &Workspace, run: &StoredRun) -> protocol::TerraformSettings {
+    protocol::TerraformSettings {
+        var_files: workspace.var_files.clone(),
+        workspace_name: workspace.terraform_workspace.clone(),
+        may_have_state_elsewhere: !ordered::is_ordered(&run.run),
+    }
+}
+
+fn approved_plan(run: &StoredRun) -> Result<PlanReference, RunError> {
+    Ok(PlanReference {
+        sha256: run.plan_sha256.ok_or(RunError::NotFound("plan"))?,
+        lock_file_sha256: run.lock_file_sha256,
+        working_directory_sha256: run.working_directory_sha256,
+    })
 }
 
 fn steps(kind: WorkspaceKind, phase: RunPhase, mutates: bool) -> Vec<StepSpec> {

@@ -29,7 +29,7 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
         .step(names::PREPARE, async |log, _| {
             // For the repository's own commands; what is installed comes from the package alone.
             let (directory, _) = terraform::clone(session, log).await?;
-            let configuration = terraform::load_configuration(&directory, log)?;
+            let configuration = terraform::load_configuration(session, &directory, log)?;
             let failed = StepError::machine("the clone cannot be handed over");
             session.isolation.give(&session.layout.repo).map_err(failed)?;
             let archive = session.layout.ours.join("package.zip");
@@ -78,7 +78,7 @@ async fn apply(
         )));
     }
     // From here on the attempt is never repeated.
-    let begun = ApplyBegun { plan_sha256: reference.sha256 };
+    let begun = ApplyBegun { plan_sha256: reference.sha256, working_directory_sha256: None };
     client.session.callback.tell(Method::POST, "apply/begin", &begun).await?;
     // The release says itself how far it came, also if its `helm` is killed.
     left.is_state_whole = true;

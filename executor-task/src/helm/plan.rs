@@ -41,7 +41,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
         .await?;
     let (configuration, settings) = session
         .step(names::CONFIGURATION, async |log, _| {
-            let configuration = terraform::load_configuration(&directory, log)?;
+            let configuration = terraform::load_configuration(session, &directory, log)?;
             let settings = settings(session, configuration.as_ref())?;
             Ok((configuration, settings))
         })

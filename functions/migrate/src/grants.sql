@@ -193,7 +193,7 @@ GRANT SELECT ON user_presence, sessions, login_attempts, idempotency_keys, tasks
     executors, tickets, runs, run_steps, log_chunks, artifacts, blobs, workspaces, tfstates, state_versions, quarantined_states,
     state_uploads, audit_entries, audit_heads, audit_checkpoints, rekeys, rekey_columns TO plumbline_reconciler;
 GRANT UPDATE (expired_at) ON state_versions TO plumbline_reconciler;
-GRANT DELETE ON state_versions, quarantined_states, state_uploads TO plumbline_reconciler;
+GRANT DELETE ON state_versions, quarantined_states, state_uploads, artifacts TO plumbline_reconciler;
 GRANT DELETE ON api_keys, user_presence, sessions, login_attempts, idempotency_keys, finished_tasks, blobs, jwt_secrets
     TO plumbline_reconciler;
 GRANT SELECT (id, accepted_until) ON jwt_secrets TO plumbline_reconciler;

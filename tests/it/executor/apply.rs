@@ -54,8 +54,11 @@ async fn a_swapped_plan_file_is_refused_before_anything_is_applied() {
     let world = World::with(&[("main.tf", STACK)]);
     let planned = world.run().await;
     let fake = world.approve(&planned);
-    fake.bundle.lock().unwrap().plan =
-        Some(PlanReference { sha256: Sha256Digest::of(b"another plan"), lock_file_sha256: None });
+    fake.bundle.lock().unwrap().plan = Some(PlanReference {
+        sha256: Sha256Digest::of(b"another plan"),
+        lock_file_sha256: None,
+        working_directory_sha256: None,
+    });
     let refused = world.start_against(fake).finish().await;
     let told = refused.fake.told();
     assert!(told.failed.as_ref().expect("a report").error.contains("not the one that was approved"));

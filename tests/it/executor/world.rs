@@ -157,8 +157,11 @@ impl World {
                 version: told.steps.iter().find_map(|(_, report)| report.tool_version.clone()),
                 pinned: true,
             };
-            bundle.plan =
-                Some(PlanReference { sha256: done.plan_sha256, lock_file_sha256: done.lock_file_sha256 });
+            bundle.plan = Some(PlanReference {
+                sha256: done.plan_sha256,
+                lock_file_sha256: done.lock_file_sha256,
+                working_directory_sha256: done.working_directory_sha256,
+            });
             told.nonce = None;
             told.logs.clear();
             told.steps.clear();
@@ -284,6 +287,7 @@ fn bundle(repo: &Path) -> Bundle {
             allow_private_addresses: true,
         },
         tool: Tool { name: "terraform".into(), version: None, pinned: false },
+        terraform: TerraformSettings::default(),
         variables: Vec::new(),
         environment: BTreeMap::new(),
         aws: None,

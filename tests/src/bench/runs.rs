@@ -188,6 +188,7 @@ async fn plan(server: &Server, ticket: &str) -> anyhow::Result<usize> {
         calls += 2;
     }
     let done = PlanDone {
+        working_directory_sha256: None,
         plan_sha256: Sha256Digest::of(&file),
         plan_json_sha256: Sha256Digest::of(PLAN_JSON),
         lock_file_sha256: None,

@@ -16,7 +16,8 @@ use crate::outcome::Outcome;
 pub struct TriggerArgs {
     /// The workspace's name or id.
     workspace: String,
-    /// Another branch than the workspace's, for this run only.
+    /// Branch, refs/tags/NAME or full commit ID for this run. Default: the workspace's branch; for a destroy, the commit
+    /// that was applied last.
     #[arg(long, short)]
     branch: Option<String>,
     /// Why; kept in the history.
@@ -41,6 +42,9 @@ pub struct TriggerArgs {
     /// Change the state alone: bring it to what is there.
     #[arg(long, conflicts_with = "replace")]
     refresh_only: bool,
+    /// With --refresh=false, plan against the stored state without refreshing it first. Default: true.
+    #[arg(long, value_name = "BOOL")]
+    refresh: Option<bool>,
     /// Operations at once; terraform's own number is 10.
     #[arg(long, value_name = "NUMBER")]
     parallelism: Option<u16>,
@@ -117,6 +121,9 @@ fn options(args: &TriggerArgs) -> Value {
     }
     if args.refresh_only {
         options["refresh_only"] = true.into();
+    }
+    if let Some(refresh) = args.refresh {
+        options["refresh"] = refresh.into();
     }
     if let Some(number) = args.parallelism {
         options["parallelism"] = number.into();

@@ -1,0 +1,173 @@
+//! Carries the checkout from the plan to the apply as a gzipped tar file, streamed through the disk.
+//!
+//! It holds the checkout with `.git`, the downloaded modules and the files that the plan wrote. Providers are left out and
+//! installed again from the lock file. Credentials and variable files are never written inside the checkout.
+
+use std::fs::{File, Metadata};
+use std::io::{self, BufReader, BufWriter, Write as _};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+
+use flate2::Compression;
+use flate2::bufread::GzDecoder;
+use flate2::write::GzEncoder;
+use plumbline_core::digest::Sha256Digest;
+use plumbline_core::protocol::ArtifactKind;
+
+use crate::error::StepError;
+use crate::links;
+use crate::logs::Log;
+use crate::session::Session;
+use crate::terraform::{OVERRIDE_NAME, PROVIDERS_DIRECTORY};
+use crate::uploads::{download, upload};
+
+const FILE_NAME: &str = "working-directory.tar.gz";
+const CONTENT_BYTES_MAX: u64 = 4 << 30;
+/// The limit of every artifact.
+const ARCHIVE_BYTES_MAX: u64 = 1 << 30;
+/// What an entry takes in the archive besides its content.
+const HEADER_BYTES: u64 = 1 << 10;
+
+/// Archives the checkout and uploads it. `modules` are the directories of all modules, the root module included. No process
+/// of the child may be running.
+pub(crate) async fn save(
+    session: &Session,
+    directory: &Path,
+    modules: &[PathBuf],
+    log: &Log,
+) -> Result<Sha256Digest, StepError> {
+    let root = &session.layout.repo;
+    let mut entries = Vec::new();
+    let left_out = [directory.join(PROVIDERS_DIRECTORY), directory.join(OVERRIDE_NAME)];
+    for (path, metadata) in links::walk(root, &left_out)? {
+        let is_used = || modules.iter().any(|module| path.starts_with(module));
+        match links::require_inside(&path, &metadata, root) {
+            Err(error) if is_used() => return Err(error),
+            Err(error) => log.warn(&format!("the apply will not have this link: {error}")),
+            // The supervisor can read more than the child: a hard link must not pass such a file on.
+            Ok(())
+                if metadata.is_file() && session.isolation.uid().is_some_and(|uid| uid != metadata.uid()) =>
+            {
+                let path = links::shown(&path, root);
+                return Err(StepError::Permanent(format!(
+                    "{path} belongs to another user; use a copy of it"
+                )));
+            }
+            // Sockets and pipes have no content.
+            Ok(()) if metadata.is_file() || metadata.is_dir() || metadata.is_symlink() => {
+                entries.push((path, metadata));
+            }
+            Ok(()) => {}
+        }
+    }
+    if entries.iter().map(|(_, metadata)| metadata.len() + HEADER_BYTES).sum::<u64>() > CONTENT_BYTES_MAX {
+        return Err(too_large(&entries, root));
+    }
+    let file = session.layout.ours.join(FILE_NAME);
+    let bytes = pack(root, &entries, &file).map_err(StepError::machine("the checkout cannot be archived"))?;
+    if bytes > ARCHIVE_BYTES_MAX {
+        return Err(too_large(&entries, root));
+    }
+    let uploaded = upload(&session.callback, ArtifactKind::WorkingDirectory, &file).await?;
+    log.line(&format!("Working directory sha256 {} ({bytes} bytes)", uploaded.sha256));
+    Ok(uploaded.sha256)
+}
+
+fn too_large(entries: &[(PathBuf, Metadata)], root: &Path) -> StepError {
+    let largest = entries.iter().max_by_key(|(_, metadata)| metadata.len());
+    let largest = largest.map(|(path, metadata)| (links::shown(path, root), metadata.len() >> 20));
+    let (path, mebibytes) = largest.unwrap_or_default();
+    StepError::Permanent(format!(
+        "the checkout is too large to keep for the apply: the limit is 4 GiB, or 1 GiB compressed, and its largest \
+         file is {path} ({mebibytes} MiB). Move large files out of the repository, or write them to $TMPDIR if the \
+         apply does not need them"
+    ))
+}
+
+/// Entries are named by their absolute path, which tells the apply where the plan ran. Returns the archive's size.
+fn pack(root: &Path, entries: &[(PathBuf, Metadata)], to: &Path) -> io::Result<u64> {
+    let mut builder =
+        tar::Builder::new(GzEncoder::new(BufWriter::new(File::create(to)?), Compression::new(2)));
+    builder.follow_symlinks(false);
+    builder.sparse(false);
+    for path in [root].into_iter().chain(entries.iter().map(|(path, _)| path.as_path())) {
+        builder.append_path_with_name(path, path.strip_prefix("/").unwrap_or(path))?;
+    }
+    builder.into_inner()?.finish()?.flush()?;
+    Ok(to.metadata()?.len())
+}
+
+/// Downloads the approved archive and unpacks it into the empty checkout directory.
+pub(crate) async fn restore(session: &Session, sha256: Sha256Digest, log: &Log) -> Result<(), StepError> {
+    let file = session.layout.ours.join(FILE_NAME);
+    download(&session.callback, ArtifactKind::WorkingDirectory, &file, sha256).await?;
+    unpack(&file, &session.layout.repo).map_err(|error| {
+        let error = format!("the plan's working directory cannot be restored: {error}");
+        StepError::Permanent(format!("{error}. Nothing was applied; start a new run"))
+    })?;
+    std::fs::remove_file(&file).map_err(StepError::machine("the archive cannot be removed"))?;
+    log.line(&format!("Restored the plan's working directory, sha256 {sha256}"));
+    Ok(())
+}
+
+fn unpack(file: &Path, root: &Path) -> io::Result<()> {
+    let mut archive = tar::Archive::new(GzDecoder::new(BufReader::new(File::open(file)?)));
+    for entry in archive.entries()? {
+        let mut entry = entry?;
+        let path = Path::new("/").join(entry.path()?);
+        if !path.starts_with(root) {
+            return Err(io::Error::other(format!(
+                "it has {}, but this executor's checkout is {}; give all executors the same user and TMPDIR",
+                path.display(),
+                root.display()
+            )));
+        }
+        // Directories come before their content, so a parent that is not itself real was reached through a link or `..`.
+        let parent = path.parent().unwrap_or(root);
+        let kind = entry.header().entry_type();
+        let is_plain = kind.is_file() || kind.is_dir() || kind.is_symlink();
+        if !is_plain || path.file_name().is_none() || parent.canonicalize()? != parent || path.is_symlink() {
+            return Err(io::Error::other(format!("the entry {} is not allowed", path.display())));
+        }
+        entry.unpack(&path)?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::{PermissionsExt as _, symlink};
+
+    use super::*;
+
+    #[test]
+    fn modes_times_and_links_survive_and_nothing_is_written_through_a_link() {
+        let scratch = tempfile::tempdir().unwrap();
+        let scratch = scratch.path().canonicalize().unwrap();
+        let (root, file) = (scratch.join("repo"), scratch.join("archive"));
+        let script = root.join("é".repeat(100)).join("run.sh");
+        let reset = || std::fs::remove_dir_all(&root).and_then(|()| std::fs::create_dir(&root)).unwrap();
+        std::fs::create_dir_all(script.parent().unwrap()).unwrap();
+        std::fs::write(&script, "true").unwrap();
+        std::fs::set_permissions(&script, std::fs::Permissions::from_mode(0o755)).unwrap();
+        File::open(&script)
+            .unwrap()
+            .set_modified(std::time::UNIX_EPOCH + std::time::Duration::from_secs(9))
+            .unwrap();
+        symlink(script.parent().unwrap(), root.join("link")).unwrap();
+        let mut entries = links::walk(&root, &[]).unwrap();
+        pack(&root, &entries, &file).unwrap();
+        entries.push((root.join("link/run.sh"), script.metadata().unwrap()));
+        pack(&root, &entries, &scratch.join("through")).unwrap();
+
+        reset();
+        unpack(&file, &root).unwrap();
+        let restored = root.join("link/run.sh").metadata().unwrap();
+        assert_eq!((restored.mode() & 0o777, restored.mtime(), restored.len()), (0o755, 9, 4));
+        reset();
+        assert!(unpack(&scratch.join("through"), &root).unwrap_err().to_string().contains("is not allowed"));
+        assert!(
+            unpack(&file, &scratch.join("other")).unwrap_err().to_string().contains("same user and TMPDIR")
+        );
+    }
+}

@@ -1,0 +1,127 @@
+//! The modules that `init` installed: where they are, and what must be checked or set in them before the plan.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use plumbline_core::configurations::{self, Module};
+use serde::Deserialize;
+
+use crate::error::StepError;
+use crate::files::read_left_by_child;
+use crate::links;
+use crate::logs::Log;
+use crate::session::Session;
+
+const MANIFEST: &str = ".terraform/modules/modules.json";
+const FILE_BYTES_MAX: u64 = 16 << 20;
+
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Manifest {
+    modules: Vec<Record>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Record {
+    key: String,
+    dir: PathBuf,
+}
+
+/// Prepares every module for the plan and returns their directories, the root module's included.
+pub(crate) fn prepare(
+    session: &Session,
+    tool: &str,
+    directory: &Path,
+    log: &Log,
+) -> Result<Vec<PathBuf>, StepError> {
+    let root = &session.layout.repo;
+    let directories = installed(root, directory)?;
+    let mut uses_name = BTreeSet::new();
+    for directory in &directories {
+        let module = read(tool, directory, root)?;
+        warn_of_readers(&module, log);
+        uses_name.extend(module.uses_workspace_name.then_some(directory.as_path()));
+    }
+    match session.bundle.terraform.workspace_name.as_deref() {
+        _ if uses_name.is_empty() => {}
+        Some("default") => {}
+        Some(name) => set_workspace_name(root, uses_name, name, log)?,
+        None => log.warn(&format!(
+            "the configuration uses terraform.workspace, which is \"default\" in this run. Set the name with `plumb \
+             workspace update {} --terraform-workspace NAME`",
+            session.bundle.workspace_id
+        )),
+    }
+    Ok(directories.into_iter().collect())
+}
+
+/// What one directory declares.
+pub(crate) fn read(tool: &str, directory: &Path, root: &Path) -> Result<Module, StepError> {
+    Module::read_as(tool, directory, root).map_err(StepError::machine("a module cannot be read"))
+}
+
+fn installed(root: &Path, directory: &Path) -> Result<BTreeSet<PathBuf>, StepError> {
+    let unreadable = |error: String| StepError::Permanent(format!("{MANIFEST} cannot be read: {error}"));
+    let bytes = read_left_by_child(&directory.join(MANIFEST), FILE_BYTES_MAX);
+    let bytes = bytes.map_err(|error| unreadable(error.to_string()))?;
+    let manifest = bytes.map(|bytes| serde_json::from_slice::<Manifest>(&bytes)).transpose();
+    let mut directories = BTreeSet::from([directory.to_owned()]);
+    for record in manifest.map_err(|error| unreadable(error.to_string()))?.unwrap_or_default().modules {
+        let Some(path) = links::resolve(&directory.join(&record.dir), root)? else { continue };
+        // Git has no empty directories except submodules. Terraform would plan to destroy all of the module's resources.
+        if std::fs::read_dir(&path).is_ok_and(|mut entries| entries.next().is_none()) {
+            return Err(StepError::Permanent(format!(
+                "the module {} is the empty directory {}, a Git submodule that is not checked out; give it a url in \
+                 .gitmodules, without `update = none`",
+                record.key,
+                links::shown(&path, root)
+            )));
+        }
+        directories.insert(path);
+    }
+    Ok(directories)
+}
+
+fn warn_of_readers(module: &Module, log: &Log) {
+    for reader in &module.remote_states {
+        let backend = &reader.backend;
+        // A computed address may well be Plumbline's.
+        let is_known = backend.kind != "http" || backend.settings.contains_key("address");
+        if is_known && backend.is_foreign() {
+            log.warn(&format!(
+                "data.terraform_remote_state.{} reads {}. If that state was adopted by Plumbline, the old copy is no \
+                 longer updated: read it from Plumbline instead (`plumb workspace share-state`)",
+                reader.name,
+                backend.location()
+            ));
+        }
+    }
+}
+
+fn set_workspace_name(root: &Path, modules: BTreeSet<&Path>, name: &str, log: &Log) -> Result<(), StepError> {
+    let failed = || StepError::machine("terraform.workspace cannot be set");
+    // Several modules may link to one file.
+    let mut files = BTreeSet::new();
+    for directory in modules {
+        for entry in std::fs::read_dir(directory).map_err(failed())? {
+            let entry = entry.map_err(failed())?;
+            if configurations::is_configuration_file(&entry.file_name().to_string_lossy()) {
+                files.extend(links::resolve(&entry.path(), root)?.filter(|path| path.is_file()));
+            }
+        }
+    }
+    for path in files {
+        let bytes = read_left_by_child(&path, FILE_BYTES_MAX).map_err(failed())?.unwrap_or_default();
+        let file = links::shown(&path, root);
+        let rewritten = configurations::set_workspace_name(&file, &String::from_utf8_lossy(&bytes), name)
+            .map_err(|why| {
+                StepError::Permanent(format!("terraform.workspace cannot be set in {file}: {why}"))
+            })?;
+        if let Some(text) = rewritten {
+            std::fs::write(&path, text).map_err(failed())?;
+        }
+    }
+    log.line(&format!("terraform.workspace is {name:?}"));
+    Ok(())
+}

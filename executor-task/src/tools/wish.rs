@@ -1,0 +1,152 @@
+//! Which tool and version a run asks for.
+
+use std::path::Path;
+
+use plumbline_core::configurations::VersionConstraint;
+use plumbline_core::protocol;
+use semver::Version;
+
+use crate::configuration::Configuration;
+use crate::error::StepError;
+use crate::files::read_left_by_child;
+use crate::links;
+use crate::logs::Log;
+
+const VERSION_FILE_BYTES_MAX: u64 = 4 << 10;
+
+/// What is wanted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Wish {
+    /// `terraform`, `tofu` or `helm`.
+    pub(crate) name: String,
+    /// Exact, or the newest.
+    pub(crate) version: Option<Version>,
+    /// Version constraints, as written, that the newest must satisfy.
+    pub(crate) constraints: Vec<String>,
+}
+
+impl Wish {
+    /// Takes the version from the tool's version file, nearest to the working directory, unless one is named already.
+    pub(crate) fn follow_version_file(
+        &mut self,
+        directory: &Path,
+        root: &Path,
+        log: &Log,
+    ) -> Result<(), StepError> {
+        if self.version.is_some() {
+            return Ok(());
+        }
+        let name = if self.name == "tofu" { ".opentofu-version" } else { ".terraform-version" };
+        let Some((file, text)) = find_version_file(name, directory, root)? else {
+            if self.name != "tofu" && find_version_file(".opentofu-version", directory, root)?.is_some() {
+                log.warn("the repository has .opentofu-version, but the run uses terraform; set `tool: tofu` in plumbline.yaml");
+            }
+            return Ok(());
+        };
+        log.line(&format!("{file} asks for {text}"));
+        let numbers = text.trim_start_matches('v');
+        match Version::parse(numbers) {
+            Ok(version) => self.version = Some(version),
+            Err(_) if Version::parse(&format!("{numbers}.0")).is_ok() => {
+                self.constraints.push(format!("~> {numbers}.0"))
+            }
+            Err(_) if VersionConstraint::parse(&text).is_some() => self.constraints.push(text),
+            Err(_) if matches!(text.as_str(), "latest" | "latest-allowed" | "latest-stable") => {}
+            Err(_) if text == "min-required" || text.starts_with("latest:") => {
+                log.warn(&format!(
+                    "{file}: {text} is not supported; using the newest version that required_version allows"
+                ));
+            }
+            Err(_) => {
+                return Err(StepError::Permanent(format!("{file} must contain a version, such as 1.11.4")));
+            }
+        }
+        Ok(())
+    }
+
+    /// All constraints as one. Those that do not parse are left to the tool, which reports them.
+    pub(super) fn constraint(&self) -> VersionConstraint {
+        let valid = self.constraints.iter().filter(|text| VersionConstraint::parse(text).is_some());
+        VersionConstraint::parse(&Vec::from_iter(valid.map(String::as_str)).join(",")).unwrap_or_default()
+    }
+}
+
+/// The file's path and its first line that is not a comment.
+fn find_version_file(
+    name: &str,
+    directory: &Path,
+    root: &Path,
+) -> Result<Option<(String, String)>, StepError> {
+    for directory in directory.ancestors().take_while(|directory| directory.starts_with(root)) {
+        let path = directory.join(name);
+        let Some(real) = links::resolve(&path, root)? else { continue };
+        let file = links::shown(&path, root);
+        let bytes = read_left_by_child(&real, VERSION_FILE_BYTES_MAX)
+            .map_err(|error| StepError::Permanent(format!("{file} cannot be read: {error}")))?;
+        let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
+        let mut lines = text.trim_start_matches('\u{feff}').lines().filter_map(|line| line.split('#').next());
+        if let Some(line) = lines.find(|line| !line.trim().is_empty()) {
+            return Ok(Some((file, line.trim().to_owned())));
+        }
+    }
+    Ok(None)
+}
+
+/// What to use: a pinned version is exact; else the repository decides, then the workspace.
+pub(crate) fn wish(asked: &protocol::Tool, repository: Option<&Configuration>) -> Result<Wish, StepError> {
+    let repository = repository.filter(|_| !asked.pinned);
+    let name = repository.and_then(|found| found.tool.clone()).unwrap_or_else(|| asked.name.clone());
+    if !matches!(name.as_str(), "terraform" | "tofu") {
+        return Err(StepError::Permanent(format!("the tool must be terraform or tofu, not {name:?}")));
+    }
+    let version = match repository.and_then(|found| found.tool_version.clone()) {
+        Some(version) => Some(version),
+        // A version that the workspace names is one of its own tool.
+        None if name == asked.name => asked.version.clone(),
+        None => None,
+    };
+    Ok(Wish { name, version: exact(version)?, constraints: Vec::new() })
+}
+
+/// The same for a Helm workspace.
+pub(crate) fn helm_wish(
+    asked: &protocol::Tool,
+    repository: Option<&Configuration>,
+) -> Result<Wish, StepError> {
+    let repository = repository.filter(|_| !asked.pinned).and_then(|found| found.tool_version.clone());
+    Ok(Wish {
+        name: "helm".into(),
+        version: exact(repository.or_else(|| asked.version.clone()))?,
+        constraints: Vec::new(),
+    })
+}
+
+fn exact(version: Option<String>) -> Result<Option<Version>, StepError> {
+    version
+        .map(|text| Version::parse(text.strip_prefix('v').unwrap_or(&text)))
+        .transpose()
+        .map_err(|_| StepError::Permanent("the tool's version must be exact, like 1.11.4".into()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn asked(version: Option<&str>, pinned: bool) -> protocol::Tool {
+        protocol::Tool { name: "terraform".into(), version: version.map(Into::into), pinned }
+    }
+
+    #[test]
+    fn the_repository_decides_before_the_workspace_unless_the_plan_has_pinned() {
+        let repository = Configuration { tool_version: Some("1.9.8".into()), ..Configuration::default() };
+        let version =
+            |asked, repository| wish(&asked, repository).unwrap().version.map(|version| version.to_string());
+        assert_eq!(version(asked(Some("1.11.4"), false), Some(&repository)).as_deref(), Some("1.9.8"));
+        assert_eq!(version(asked(Some("1.11.4"), true), Some(&repository)).as_deref(), Some("1.11.4"));
+        assert_eq!(version(asked(Some("1.11.4"), false), None).as_deref(), Some("1.11.4"));
+        assert_eq!(version(asked(None, false), None), None);
+        assert!(wish(&asked(Some("~> 1.9"), false), None).is_err());
+        let tofu = Configuration { tool: Some("tofu".into()), ..Configuration::default() };
+        assert_eq!(version(asked(Some("1.11.4"), false), Some(&tofu)), None);
+    }
+}
