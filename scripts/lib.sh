@@ -146,8 +146,13 @@ node_tool() {
 # A program from conda-forge in a folder of its own: `conda_tool kubernetes-helm=4.2.0 helm` prints its path. Fails when there
 # is no micromamba, or conda-forge cannot be reached and nothing is cached.
 conda_tool() {
-  local package=$1 program=$2 place=$CACHE/conda/$1
-  if [ ! -x "$place/bin/$program" ]; then
+  conda_path "$1" "bin/$2"
+}
+
+# Any path of a package from conda-forge: `conda_path terraform-provider-archive=2.8.0 plugins` prints it.
+conda_path() {
+  local package=$1 path=$2 place=$CACHE/conda/$1
+  if [ ! -x "$place/$path" ]; then
     command -v micromamba >/dev/null || return 1
     rm -rf "$place"
     micromamba create -y -p "$place" -c conda-forge "$package" >/dev/null 2>&1 || {
@@ -155,7 +160,7 @@ conda_tool() {
       return 1
     }
   fi
-  printf '%s\n' "$place/bin/$program"
+  printf '%s\n' "$place/$path"
 }
 
 # A program out of a package of Debian's that is not installed, so that no server of it starts: `debian_tool prometheus promtool`

@@ -45,6 +45,19 @@ if [ -z "${PLUMBLINE_TEST_LEGACY_TERRAFORM:-}" ] && legacy=$(conda_tool terrafor
   export PLUMBLINE_TEST_LEGACY_TERRAFORM=$legacy
 fi
 
+# What existing repositories need: a real provider that writes files while planning, an older Terraform, Git LFS.
+if [ -z "${PLUMBLINE_TEST_ARCHIVE_PROVIDER:-}" ] && providers=$(conda_path terraform-provider-archive=2.8.0 plugins); then
+  export PLUMBLINE_TEST_ARCHIVE_PROVIDER=$providers
+fi
+if [ -z "${PLUMBLINE_TEST_OLDER_TERRAFORM:-}" ] && older=$(conda_tool terraform=1.5.7 terraform); then
+  export PLUMBLINE_TEST_OLDER_TERRAFORM=$older
+fi
+if ! command -v git-lfs >/dev/null && lfs=$(conda_tool git-lfs=3.7.1 git-lfs); then
+  mkdir -p "$CACHE/git-lfs"
+  ln -sf "$lfs" "$CACHE/git-lfs/"
+  export PATH="$PATH:$CACHE/git-lfs"
+fi
+
 # What runs look at code with.
 if [ -z "${PLUMBLINE_TEST_CHECKOV:-}" ]; then
   if checkov=$(find_checkov); then

@@ -61,7 +61,7 @@ RUN architecture=$(dpkg --print-architecture) \
 FROM ${BASE_IMAGE} AS executor
 # hadolint ignore=DL3008
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates git openssh-client \
+    && apt-get install -y --no-install-recommends ca-certificates git git-lfs openssh-client \
     && rm -rf /var/lib/apt/lists/* \
     && install -d -m 0711 /work
 COPY --from=supervisor /source/target/dist/executor-task /usr/local/bin/

@@ -36,6 +36,8 @@ pub struct FakeExecutor<'p> {
     pub launch: LaunchRequest,
     /// What it got for its ticket.
     pub bundle: Bundle,
+    /// The archive's digest that its plan reports.
+    pub working_directory: Option<Sha256Digest>,
 }
 
 /// Claims one executor task and launches nothing for it: the ticket is in the test's hands.
@@ -108,14 +110,14 @@ impl<'p> FakeExecutor<'p> {
             assert_eq!(status, StatusCode::OK, "{bundle}");
             // Work on an instance is not for executors of runs.
             if bundle["order"].is_null() {
-                return Some(Self { plane, launch, bundle: serde_json::from_value(bundle).unwrap() });
+                return Some(Self::traded(plane, launch, serde_json::from_value(bundle).unwrap()));
             }
         }
     }
 
     /// One whose ticket the test has traded.
     pub fn traded(plane: &'p TestPlane, launch: LaunchRequest, bundle: Bundle) -> Self {
-        Self { plane, launch, bundle }
+        Self { plane, launch, bundle, working_directory: None }
     }
 
     /// Any call with a JSON body.
@@ -250,7 +252,7 @@ impl<'p> FakeExecutor<'p> {
         let (gates, gates_sha256) = self.upload_gates(gates).await;
         let plan = plan_file(&self.bundle.run_id.to_string());
         let done = PlanDone {
-            working_directory_sha256: None,
+            working_directory_sha256: self.working_directory,
             plan_sha256: Sha256Digest::of(plan.as_bytes()),
             plan_json_sha256: Sha256Digest::of(plan_json.as_bytes()),
             lock_file_sha256: None,

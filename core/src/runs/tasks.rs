@@ -119,9 +119,7 @@ pub async fn begin_attempt(
         store::advance(tx, id, RunStatus::Running).await?;
     }
     reset_steps(tx, id, step_phase(phase), attempt).await?;
-    let (unit, repo_url) = (run.run.business_unit_id, &workspace.repo_url);
-    let git_credentials =
-        git_credentials::uses::find_for_run(tx, deps, unit, repo_url).await.map_err(unopened)?;
+    let git_credentials = find_git_credentials(tx, deps, &workspace, &run).await?;
     let asked = Asked { workspace: &workspace, run_id: id, phase };
     let granted = credentials::for_attempt(tx, deps, asked).await?;
     let earlier = run.run.credentials.iter().filter(|one| one.phase != phase);
@@ -209,6 +207,20 @@ const RESET_STEPS: &str = "
 async fn reset_steps(query: &impl Query, run: RunId, phase: StepPhase, attempt: i32) -> Result<(), RunError> {
     query.execute(RESET_STEPS, &[&run, &phase.as_str(), &attempt]).await?;
     Ok(())
+}
+
+/// An apply that restores its working directory needs none.
+async fn find_git_credentials(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    workspace: &Workspace,
+    run: &StoredRun,
+) -> Result<Vec<Opened>, RunError> {
+    if run.working_directory_sha256.is_some() {
+        return Ok(Vec::new());
+    }
+    let unit = run.run.business_unit_id;
+    git_credentials::uses::find_for_run(tx, deps, unit, &workspace.repo_url).await.map_err(unopened)
 }
 
 fn source(

@@ -1,7 +1,7 @@
 //! Tests of the pure half.
 
 use super::lifecycle::RunStatus;
-use super::rules::end_without_report;
+use super::rules::{end_without_report, with_working_directory};
 use super::{ApprovalFacts, EndReason, StepPhase, approval_digest, has_changes, steps_of};
 use crate::digest::Sha256Digest;
 use crate::workspaces::WorkspaceKind;
@@ -65,6 +65,9 @@ fn any_changed_fact_changes_the_approval_digest() {
     for other in &others {
         assert_ne!(approval_digest(other), base, "{other:?}");
     }
+    assert_eq!(with_working_directory(base, None), base, "approvals from before archives stay valid");
+    assert_ne!(with_working_directory(base, Some(digest(8))), base);
+    assert_ne!(with_working_directory(base, Some(digest(8))), with_working_directory(base, Some(digest(9))));
 }
 
 #[test]

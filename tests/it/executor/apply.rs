@@ -164,9 +164,12 @@ async fn a_commit_that_the_server_gives_by_branch_only_is_still_found() {
     let world = World::with(&[("main.tf", STACK)]);
     git(&world.repo(), &["config", "uploadpack.allowAnySHA1InWant", "false"]);
     let planned = world.run().await;
+    // Only the apply of a plan without an archive clones.
+    planned.fake.told().plan_done.as_mut().unwrap().working_directory_sha256 = None;
     for _ in 0..3 {
         world.commit(&[]);
     }
     let applied = world.apply(&planned).await;
     assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
+    assert!(applied.fake.log_of("Prepare Apply").contains("has no archived working directory"));
 }

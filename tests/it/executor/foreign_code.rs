@@ -67,13 +67,15 @@ impl Setup {
 }
 
 #[tokio::test]
-async fn hooks_filters_templates_and_submodules_of_a_repository_do_nothing() {
+async fn hooks_filters_and_templates_of_a_repository_and_its_submodules_do_nothing() {
     let mut world = World::with(&[("main.tf", STACK), (".gitattributes", "main.tf filter=run\n")]);
     let setup = Setup::make(&world);
     let inner = world.repo().with_file_name("inner");
     std::fs::create_dir(&inner).unwrap();
     git(&inner, &["init", "--quiet"]);
     std::fs::write(inner.join("inside.txt"), "").unwrap();
+    std::fs::write(inner.join(".gitattributes"), "inside.txt filter=run\n").unwrap();
+    setup.write_hook(&inner.join(".githooks/post-checkout"), "submodule");
     git(&inner, &["add", "-A"]);
     git(&inner, &["commit", "--quiet", "-m", "inside"]);
     let address = format!("file://{}", inner.display());
@@ -112,5 +114,5 @@ async fn hooks_filters_templates_and_submodules_of_a_repository_do_nothing() {
     assert_eq!(setup.take_signs(), Vec::<String>::new());
     assert!(told.plan_done.is_some(), "{:?}", told.failed);
     let text = String::from_utf8_lossy(&told.artifacts["plan_text"]).into_owned();
-    assert!(text.contains("+ submodule = false"), "{text}");
+    assert!(text.contains("+ submodule = true"), "{text}");
 }

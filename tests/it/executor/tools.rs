@@ -228,3 +228,33 @@ async fn a_child_cannot_change_the_tools_that_the_next_run_finds() {
         }
     }
 }
+
+#[tokio::test]
+async fn the_code_asks_for_a_version_by_constraint_or_version_file() {
+    let requires = "terraform { required_version = \">= 1.96, < 1.99\" }\n";
+    for (file, text, wanted) in [
+        ("README.md", "", "1.98.1"),
+        (".terraform-version", "# pinned\nv1.97.0\n", "1.97.0"),
+        (".terraform-version", "\u{feff}1.97\r\n", "1.97.2"),
+        (".terraform-version", "latest-allowed", "1.98.1"),
+        (".opentofu-version", "1.97.0", "1.98.1"),
+        ("stack/plumbline.yaml", "tool_version: \"1.97.0\"\n", "1.97.0"),
+    ] {
+        let files = [("stack/main.tf", requires), (file, text)];
+        let (mut world, _tools) = world_with_tools(&files, &["1.97.0", "1.97.2", "1.98.1", "1.99.0"]);
+        world.bundle.source.working_dir = "stack".into();
+        assert_eq!(version_of(&world.run().await).as_deref(), Some(wanted), "{file}: {text}");
+    }
+}
+
+#[tokio::test]
+async fn a_constraint_that_no_installed_version_meets_is_met_from_the_mirror() {
+    let index = br#"{"versions": {"1.96.0": {}, "1.96.3": {}, "1.96.4-rc1": {}, "1.97.0": {}}}"#;
+    for (index, wanted) in [(Some(index), "1.96.3"), (None, "1.96.0")] {
+        let mut files = release("terraform", wanted, true);
+        files.extend(index.map(|index| ("terraform/index.json".to_owned(), index.to_vec())));
+        let mut world = World::with(&[("main.tf", "terraform { required_version = \"~> 1.96.0\" }\n")]);
+        world.environment.push(("PLUMBLINE_TOOL_MIRROR".into(), mirror(files).await));
+        assert_eq!(version_of(&world.run().await).as_deref(), Some(wanted));
+    }
+}

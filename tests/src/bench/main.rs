@@ -15,6 +15,7 @@ mod lambda;
 mod login;
 mod machine;
 mod neighbour;
+mod plan_runs;
 mod plans;
 mod policies;
 mod processes;
@@ -29,12 +30,13 @@ use std::process::ExitCode;
 
 use harness::Report;
 
-const GROUPS: [&str; 11] = [
+const GROUPS: [&str; 12] = [
     "policy",
     "queue",
     "state",
     "terraform",
     "runs",
+    "end-to-end",
     "plans",
     "audit",
     "login",
@@ -89,6 +91,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "state" => cycles::run(report).await,
         "terraform" => terraform::run(report).await,
         "runs" => runs::run(report).await,
+        "end-to-end" => plan_runs::run(report).await,
         "plans" => plans::run(report),
         "audit" => {
             audit::run(report).await?;

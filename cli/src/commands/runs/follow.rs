@@ -3,7 +3,7 @@
 //! Watching changes nothing at the server, and Ctrl-C ends only the watching.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::view;
 use crate::api::views::{LogChunk, Run, Step, Waiting};
@@ -12,6 +12,8 @@ use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Progress, Screen};
 
+/// A young run is polled at a tenth of its age, so that the wait for a short run stays small in proportion.
+const FIRST_PAUSE: Duration = Duration::from_millis(40);
 const SHORTEST_PAUSE: Duration = Duration::from_millis(300);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
@@ -87,7 +89,7 @@ impl<'a> Follow<'a> {
 
     /// Until the run is settled; gives its last document.
     async fn watch(&mut self) -> anyhow::Result<Document> {
-        let mut pause = SHORTEST_PAUSE;
+        let (began, mut pause) = (Instant::now(), SHORTEST_PAUSE);
         loop {
             let document = self.app.client.call(routes::GET_RUN, [&self.run_id]).send().await?;
             let run: Run = document.read()?;
@@ -101,7 +103,7 @@ impl<'a> Follow<'a> {
                 return Ok(document);
             }
             pause = if moved { SHORTEST_PAUSE } else { (pause * 3 / 2).min(LONGEST_PAUSE) };
-            tokio::time::sleep(pause).await;
+            tokio::time::sleep(pause.min(FIRST_PAUSE.max(began.elapsed() / 10))).await;
         }
     }
 

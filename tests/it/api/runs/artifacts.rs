@@ -167,3 +167,79 @@ async fn names_that_no_artifact_has_are_not_found() {
     let (status, bytes) = world.download(&run, "log-2", &world.token).await;
     assert_eq!((status, bytes.len()), (StatusCode::OK, 0));
 }
+
+#[tokio::test]
+async fn an_executor_that_did_not_restore_the_approved_working_directory_may_not_apply() {
+    let world = World::new().await;
+    let archive = Sha256Digest::of(b"an archive");
+    for (restored, expected) in
+        [(None, "failed"), (Some(Sha256Digest::of(b"another")), "failed"), (Some(archive), "applying")]
+    {
+        let run = world.trigger("apply").await;
+        let mut plan = FakeExecutor::start(&world.plane).await;
+        plan.working_directory = Some(archive);
+        assert_eq!(plan.upload(ArtifactKind::WorkingDirectory, b"an archive").await, StatusCode::NO_CONTENT);
+        assert_eq!(plan.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);
+        assert_eq!(world.download(&run, "working_directory", &world.token).await.0, StatusCode::NOT_FOUND);
+        world.post(&format!("approvals/{run}/approve"), json!({})).await;
+        let apply = FakeExecutor::start(&world.plane).await;
+        let approved = apply.bundle.plan.clone().unwrap();
+        assert_eq!(approved.working_directory_sha256, Some(archive));
+
+        let begun = json!({ "plan_sha256": approved.sha256, "working_directory_sha256": restored });
+        apply.call(Method::POST, "apply/begin", begun).await;
+
+        assert_eq!(world.status(&run).await, expected);
+    }
+}
+
+#[tokio::test]
+async fn plan_files_go_when_their_run_ends_and_the_rest_after_the_configured_days() {
+    let (mut world, store) = served().await;
+    let (ended, _) = with_everything(&world).await;
+    let waiting = world.trigger("apply").await;
+    let plan = FakeExecutor::start(&world.plane).await;
+    plan.upload(ArtifactKind::WorkingDirectory, b"an archive").await;
+    plan.plan(ADDS_ONE).await;
+    let reconciler = world.plane.as_function(Function::Reconciler);
+    sweeps::compact_logs(&reconciler).await.unwrap();
+    let rows = reconciler.db.conn().await.unwrap().query("SELECT key FROM blobs", &[]).await.unwrap();
+    let stored = async || {
+        let mut count = 0;
+        for row in &rows {
+            count += usize::from(store.blobs.get(row.get(0)).await.is_ok());
+        }
+        count
+    };
+    let sweep = async || {
+        let before = stored().await;
+        let deleted = plumbline_core::runs::retention::sweep(&reconciler).await.unwrap();
+        assert_eq!(before - stored().await, deleted, "objects go with their rows");
+        deleted
+    };
+
+    assert_eq!((sweep().await, sweep().await), (1, 0), "the plan file of the ended run");
+    world.post(&format!("runs/{waiting}/cancel"), json!({})).await;
+    assert_eq!(sweep().await, 2, "the plan file and the archive of the cancelled run");
+    let day = Duration::from_hours(24);
+    world.plane.advance(day * 400).await;
+    assert_eq!(sweep().await, 0, "everything else is kept by default");
+
+    let admin = world.plane.admin_token().await;
+    for (name, days) in [("run_log_days", 401), ("run_artifact_days", 403)] {
+        let (path, body) = (format!("/api/v1/runtime-config/retention.{name}"), json!({ "value": days }));
+        assert_eq!(
+            world.plane.call_with("PUT", &path, admin.as_str(), body, &[("if-match", "*")]).await.0,
+            200
+        );
+    }
+    assert_eq!(sweep().await, 0, "not yet");
+    world.plane.advance(day * 2).await;
+    assert_eq!(sweep().await, 2, "the logs");
+    world.plane.advance(day * 2).await;
+    assert_eq!(sweep().await, 6 + 4);
+    world.token = world.plane.user(Role::Admin).await;
+    let left = world.artifacts(&ended).await;
+    assert!(left.len() == 1 && left[0]["kind"] == "errored_state", "{left:?}");
+    assert_eq!(world.download(&ended, "log-1", &world.token).await, (StatusCode::OK, Vec::new()));
+}

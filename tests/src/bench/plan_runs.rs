@@ -1,0 +1,120 @@
+//! A whole run through `plumb` against the same commands by hand, and the executor's memory with a large working directory.
+
+use std::fmt::Write as _;
+use std::io::Read as _;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, ensure};
+use plumbline_emulator::GitServer;
+use tokio::process::Command;
+
+use crate::harness::{Report, median};
+use crate::processes::memory_megabytes;
+use crate::server::Server;
+
+const RESOURCES: usize = 200;
+const ROUNDS: usize = 15;
+const LARGE_BYTES: u64 = 200 << 20;
+const BY_HAND: &str = r#"git clone -q --depth 1 "$REPOSITORY" clone && cd clone && terraform init -input=false &&
+    terraform plan -input=false -out=tfplan && terraform show -json tfplan"#;
+const COMMIT: &str = "git add -A && git -c user.name=bench -c user.email=bench@localhost commit -q -m change";
+
+pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
+    let server = Server::start(&["--wakes", "once", "--scan", "off"]).await?;
+    let root = tempfile::tempdir()?;
+    let stack = root.path().join("stack");
+    std::fs::create_dir(&stack)?;
+    let mut text = String::new();
+    for n in 0..RESOURCES {
+        writeln!(text, "resource \"terraform_data\" \"r{n}\" {{\n  input = \"value {n}\"\n}}")?;
+    }
+    std::fs::write(stack.join("main.tf"), text)?;
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
+    let repository = format!("http://{}/stack", listener.local_addr()?);
+    let git = GitServer { root: root.path().into(), credentials: None };
+    tokio::spawn(git.serve(listener, std::future::pending()));
+    let shell = Shell { server: &server, home: root.path(), repository };
+    shell.run(&stack, &format!("git init -q -b main && {COMMIT}")).await?;
+    let (email, password) = (&server.facts.admin_email, server.facts.password_file.display());
+    shell.run(&stack, &format!("\"$PLUMB\" login --email {email} --password-stdin < '{password}'")).await?;
+    shell
+        .run(&stack, r#""$PLUMB" workspace create stack --environment dev --repo-url "$REPOSITORY""#)
+        .await?;
+
+    let (mut ours, mut theirs) = (Vec::new(), Vec::new());
+    for _ in 0..ROUNDS {
+        ours.push(shell.run(&stack, r#""$PLUMB" run plan stack"#).await?);
+        theirs.push(shell.run(tempfile::tempdir()?.path(), BY_HAND).await?);
+    }
+    report.at_most(
+        &format!(
+            "`plumb run plan` against clone + init + plan + show by hand, {RESOURCES} resources, scan off"
+        ),
+        "× by hand",
+        1.5,
+        median(ours.iter().zip(&theirs).map(|(ours, theirs)| ours / theirs)),
+        format!("{:.3} s; {:.3} s by hand", median(ours), median(theirs)),
+    );
+
+    let small = shell.apply_peak(&stack, "small").await?;
+    let mut random = std::fs::File::open("/dev/urandom")?.take(LARGE_BYTES);
+    std::io::copy(&mut random, &mut std::fs::File::create(stack.join("large.bin"))?)?;
+    shell.run(&stack, COMMIT).await?;
+    let large = shell.apply_peak(&stack, "large").await?;
+    report.at_most(
+        "executor memory that a 200 MB working directory adds, plan and apply",
+        "MB",
+        50.0,
+        large - small,
+        format!("peak {large:.1} MB; {small:.1} MB without"),
+    );
+    Ok(())
+}
+
+struct Shell<'a> {
+    server: &'a Server,
+    home: &'a Path,
+    repository: String,
+}
+
+impl Shell<'_> {
+    /// Seconds that a command line takes.
+    async fn run(&self, directory: &Path, line: &str) -> anyhow::Result<f64> {
+        let mut command = Command::new("sh");
+        command
+            .args(["-c", line])
+            .current_dir(directory)
+            .env("HOME", self.home)
+            .env("CHECKPOINT_DISABLE", "1");
+        command
+            .env("PLUMB", plumbline_tests::bin("plumb-under-test"))
+            .env("PLUMB_SERVER", &self.server.facts.url);
+        command.env("PLUMB_CONFIG_DIR", self.home.join("plumb")).env("REPOSITORY", &self.repository);
+        let began = Instant::now();
+        let output = command.output().await.context("sh cannot be run")?;
+        ensure!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));
+        Ok(began.elapsed().as_secs_f64())
+    }
+
+    /// The highest resident memory of any executor process while a new workspace is planned and applied.
+    async fn apply_peak(&self, directory: &Path, name: &str) -> anyhow::Result<f64> {
+        let line = format!(
+            r#""$PLUMB" workspace create {name} --environment {name} --repo-url "$REPOSITORY" &&
+            "$PLUMB" approve --yes "$("$PLUMB" run apply {name} | sed -n 's/.*plumb approve //p')""#
+        );
+        let applied = self.run(directory, &line);
+        tokio::pin!(applied);
+        let mut peak: f64 = 0.0;
+        loop {
+            tokio::select! {
+                ended = &mut applied => return ended.map(|_| peak),
+                () = tokio::time::sleep(Duration::from_millis(10)) => {}
+            }
+            let executors = self.server.function("executor-task").into_iter();
+            peak = executors
+                .filter_map(|pid| memory_megabytes(pid).ok())
+                .fold(peak, |peak, (_, own)| peak.max(own));
+        }
+    }
+}
