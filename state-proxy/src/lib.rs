@@ -7,6 +7,7 @@
 //! - What terraform was told is kept, is on disk until the control plane has it: an outage delays a state, it loses none.
 //! - The lock is given back only after everything written under it is settled.
 
+mod adopting;
 mod delivery;
 mod digests;
 mod facts;
@@ -19,6 +20,7 @@ mod spools;
 pub mod transfers;
 mod upstream;
 
+pub use adopting::adopt_file;
 pub use delivery::Delivery;
 pub use digests::{Digests, digests};
 pub use facts::{StateFileFacts, check_file};

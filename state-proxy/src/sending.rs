@@ -6,6 +6,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use plumbline_core::ids::StateUploadId;
 use plumbline_core::protocol::{StateUploadAnswer, StateUploadBegin, StateUploadCommit};
 use reqwest::{Method, StatusCode};
 use serde::Serialize;
@@ -78,12 +79,23 @@ async fn send_large(
     found: &Digests,
     lock_id: Option<&str>,
 ) -> Result<(), Unsent> {
+    let call = Call::new(Method::POST, "/uploads").body(json(&announce(path, found, lock_id).await?));
+    let first = begin(upstream, &call).await?;
+    commit(upstream, upload(upstream, (path, found), first, || begin(upstream, &call)).await?).await
+}
+
+/// What the control plane needs to know about a state before it is uploaded.
+pub(crate) async fn announce(
+    path: &Path,
+    found: &Digests,
+    lock_id: Option<&str>,
+) -> Result<StateUploadBegin, Unsent> {
     let owned = path.to_owned();
     let facts = tokio::task::spawn_blocking(move || facts::read_written(&owned))
         .await
         .map_err(|error| Unsent::Refused(error.to_string()))?
         .map_err(unreadable)?;
-    let begin = StateUploadBegin {
+    Ok(StateUploadBegin {
         lock_id: lock_id.map(str::to_owned),
         serial: facts.serial,
         lineage: facts.lineage,
@@ -91,34 +103,41 @@ async fn send_large(
         md5: hex::encode(found.md5),
         sha256: found.sha256,
         terraform_version: facts.terraform_version,
-    };
-    let begin = Call::new(Method::POST, "/uploads").body(json(&begin));
-    let mut pauses = Pauses::up_to(PAUSE_MAX);
-    let mut last = String::new();
-    for attempt in 1..=TRIES {
-        let answer = upstream.send(&begin).await?.map_err(|refusal| refused(&refusal))?;
-        let answer: StateUploadAnswer =
-            answer.json().await.map_err(|error| Unsent::Away(error.without_url().to_string()))?;
-        if !upstream.trusts(&answer.request.url) {
-            return Err(Unsent::Refused("the object store has an address that is not encrypted".into()));
-        }
-        match transfers::put(upstream.http(), &answer.request, path, found.size_bytes).await {
-            Ok(()) => return commit(upstream, &answer).await,
-            // The URL may have expired while the store was away: ask for another.
-            Err(reason) => {
-                tracing::warn!(%reason, "a state upload did not work, trying again");
-                last = reason;
-            }
-        }
-        if attempt < TRIES {
-            pauses.pause().await;
-        }
-    }
-    Err(Unsent::Away(last))
+    })
 }
 
-async fn commit(upstream: &dyn Upstream, upload: &StateUploadAnswer) -> Result<(), Unsent> {
-    let path = format!("/uploads/{}/commit", upload.upload_id);
+async fn begin(upstream: &dyn Upstream, call: &Call) -> Result<StateUploadAnswer, Unsent> {
+    let answer = upstream.send(call).await?.map_err(|refusal| refused(&refusal))?;
+    answer.json().await.map_err(|error| Unsent::Away(error.without_url().to_string()))
+}
+
+/// Sends the file to the object store. Each retry gets a fresh presigned URL from `begin_again`.
+pub(crate) async fn upload<F: Future<Output = Result<StateUploadAnswer, Unsent>>>(
+    upstream: &dyn Upstream,
+    (path, found): (&Path, &Digests),
+    mut place: StateUploadAnswer,
+    begin_again: impl Fn() -> F,
+) -> Result<StateUploadId, Unsent> {
+    let mut pauses = Pauses::up_to(PAUSE_MAX);
+    let mut attempt = 1;
+    loop {
+        if !upstream.trusts(&place.request.url) {
+            return Err(Unsent::Refused("the object store has an address that is not encrypted".into()));
+        }
+        match transfers::put(upstream.http(), &place.request, path, found.size_bytes).await {
+            Ok(()) => return Ok(place.upload_id),
+            Err(reason) if attempt == TRIES => return Err(Unsent::Away(reason)),
+            Err(reason) => tracing::warn!(%reason, "a state upload did not work, trying again"),
+        }
+        pauses.pause().await;
+        // The URL may have expired while the store was away.
+        place = begin_again().await?;
+        attempt += 1;
+    }
+}
+
+async fn commit(upstream: &dyn Upstream, upload_id: StateUploadId) -> Result<(), Unsent> {
+    let path = format!("/uploads/{upload_id}/commit");
     let call = Call::new(Method::POST, path).body(Bytes::from_static(b"{}"));
     let answer = upstream.send(&call).await?.map_err(|refusal| refused(&refusal))?;
     match answer.json().await {
@@ -131,7 +150,7 @@ async fn commit(upstream: &dyn Upstream, upload: &StateUploadAnswer) -> Result<(
     }
 }
 
-fn json(value: &impl Serialize) -> Bytes {
+pub(crate) fn json(value: &impl Serialize) -> Bytes {
     serde_json::to_vec(value).expect("plain data is JSON").into()
 }
 

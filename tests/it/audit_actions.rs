@@ -153,10 +153,9 @@ fn row(action: Action) -> (Story, &'static str, By) {
         A::WorkspaceBlock => (Story::Lost, "workspace", System),
         A::WorkspaceUnblock => (Story::Lost, "workspace", Person),
         A::StateFlag => (Story::States, "tfstate", System),
+        A::StateQuarantine | A::StatePromote | A::StateDiscard => (Story::States, "tfstate", Person),
         A::StateWrite
-        | A::StateQuarantine
-        | A::StatePromote
-        | A::StateDiscard
+        | A::StateAdopt
         | A::StateRollback
         | A::StateRead
         | A::StateLock

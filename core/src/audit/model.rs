@@ -136,6 +136,7 @@ actions! {
     StateSharedRead => "state.shared_read",
     StateExpire => "state.expire",
     StateAcceptLineage => "state.accept_lineage",
+    StateAdopt => "state.adopt",
     StateFlag => "state.flag",
     ExecutorTicketReused => "executor.ticket_reused",
     ExecutorIdentityRefused => "executor.identity_refused",

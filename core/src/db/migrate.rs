@@ -63,6 +63,7 @@ migrations! {
     1085 "working_directories";
     1086 "run_retention";
     1090 "workspace_inputs";
+    1092 "state_adoptions";
 }
 
 const CREATE_TABLE: &str = "

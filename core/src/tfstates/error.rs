@@ -1,6 +1,6 @@
 //! What can go wrong with the state.
 
-use super::{BadLock, BadState, QuarantineReason, RefuseReason, Unreadable};
+use super::{AdoptionRefusal, BadLock, BadState, QuarantineReason, RefuseReason, Unreadable};
 use crate::access::AccessError;
 use crate::db::DbError;
 use crate::ids::QuarantinedStateId;
@@ -19,8 +19,9 @@ pub enum StateError {
     Access(#[from] AccessError),
     /// The workspace's state belongs to its runs.
     #[error(
-        "only apply runs write or lock the state of this workspace (state_writes is runs_only); \
-         to plan by hand against it, use -lock=false"
+        "only apply runs write or lock the state of this workspace (state_writes is runs_only). Move a state in with \
+         `plumb workspace adopt`, allow writes with `plumb workspace update --state-writes runs_and_people`, or plan \
+         with -lock=false"
     )]
     RunsOnly,
     /// A plan only reads.
@@ -99,6 +100,9 @@ pub enum StateError {
     /// The write contradicts the head or the lock; the writer keeps it.
     #[error("{0}")]
     Refused(RefuseReason),
+    /// The adoption would lose or duplicate a state.
+    #[error(transparent)]
+    NotAdopted(#[from] AdoptionRefusal),
     /// The write contradicts the head or the lock; we keep it.
     #[error("the state was not accepted, but kept in quarantine: {reason}")]
     Quarantined {

@@ -2,9 +2,11 @@
 //!
 //! Invariants: the lock is a row that is never deleted, with a generation that rises. Writes are fenced by lock id and
 //! generation. The live holder's write is always accepted; a write with a lost lock is quarantined, never dropped.
-//! Versions of a workspace have one lineage and rising serials; only `accept_next_lineage` lets another lineage in.
+//! Versions of a workspace have one lineage and rising serials; another lineage comes in only by `accept_next_lineage`, or by
+//! an adoption over a state that never held a resource.
 //! Bytes are in the object store before the row that names them commits, under a key that contains the workspace's id.
 
+mod adoption;
 mod body;
 mod contents;
 mod counted;
@@ -20,6 +22,9 @@ pub mod service;
 #[cfg(feature = "store")]
 mod store;
 
+pub use adoption::{
+    Adoption, AdoptionAnswer, AdoptionEffect, AdoptionRefusal, ExistingState, judge_adoption,
+};
 pub use body::{BadState, SERIAL_MAX, StateFacts, parse_state};
 pub use contents::{Addresses, Says, StateDiff, StateOutput, StateOutputs, Unreadable, Withheld};
 #[cfg(feature = "store")]

@@ -1,9 +1,11 @@
-//! Terraform's HTTP backend under `/api/v1/state/{workspace_id}`, and the uploads of states that are too large for it.
+//! Terraform's HTTP backend under `/api/v1/state/{workspace_id}`, the uploads of states that are too large for it, and
+//! adoptions.
 //!
 //! It may not write outside its tables but for named SQL functions. Nothing here ever answers 301, 302 or 303: a client
 //! that follows one of those on a write loses the state silently. Business refusals are 4xx, because clients repeat a
 //! 5xx and then hide the reason.
 
+mod adoptions;
 mod caller;
 mod protocol;
 mod uploads;
@@ -22,6 +24,7 @@ use plumbline_core::tfstates::service::{self, StateActor};
 
 use caller::Caller;
 
+pub use adoptions::ADOPTIONS;
 pub use protocol::{Call, METHODS, answer, call_of};
 pub use uploads::UPLOADS;
 
@@ -53,6 +56,7 @@ async fn respond(deps: &Deps, request: Request<Body>) -> Result<Response, Proble
         Target::Lock => answer(deps, &actor, workspace, call_of(request.method(), true)?, request).await,
         Target::Uploads => uploads::begin(deps, &actor, workspace, request).await,
         Target::Commit(upload) => uploads::commit(deps, &actor, workspace, upload, request).await,
+        Target::Adoption(upload) => adoptions::answer(deps, &ctx, workspace, upload, request).await,
     }
 }
 
@@ -62,7 +66,7 @@ async fn read_shared(deps: &Deps, reader: &RunReader, request: Request<Body>) ->
     let (workspace, target) = target(request.uri.path()).ok_or_else(|| Problem::not_found("workspace"))?;
     let is_read = match target {
         Target::State => call_of(&request.method, false)? == Call::Read,
-        Target::Lock | Target::Uploads | Target::Commit(_) => false,
+        Target::Lock | Target::Uploads | Target::Commit(_) | Target::Adoption(_) => false,
     };
     if !is_read {
         return Err(StateError::NotForExecutors.into());
@@ -77,6 +81,8 @@ enum Target {
     Lock,
     Uploads,
     Commit(StateUploadId),
+    /// The beginning of an adoption, or the commit of its upload.
+    Adoption(Option<StateUploadId>),
 }
 
 fn target(path: &str) -> Option<(WorkspaceId, Target)> {
@@ -87,6 +93,8 @@ fn target(path: &str) -> Option<(WorkspaceId, Target)> {
         ["lock"] => Target::Lock,
         ["uploads"] => Target::Uploads,
         ["uploads", upload, "commit"] => Target::Commit(upload.parse().ok()?),
+        ["adoptions"] => Target::Adoption(None),
+        ["adoptions", upload, "commit"] => Target::Adoption(Some(upload.parse().ok()?)),
         _ => return None,
     };
     Some((id.parse().ok()?, target))

@@ -47,7 +47,7 @@ pub(crate) async fn commit(
     }
 }
 
-fn require_post(request: &Request<Body>) -> Result<(), Problem> {
+pub(crate) fn require_post(request: &Request<Body>) -> Result<(), Problem> {
     if request.method() == Method::POST {
         return Ok(());
     }

@@ -4,6 +4,7 @@
 //! for people only. Each use case decides under the row lock of the workspace's `tfstates` row, and no call to the
 //! object store happens while a transaction is open.
 
+mod adoptions;
 mod bodies;
 mod contents;
 mod locks;
@@ -28,6 +29,7 @@ use crate::db::{DbError, Query, Tx};
 use crate::ids::{BusinessUnitId, ExecutorId, QuarantinedStateId, RunId, StateVersionId, WorkspaceId};
 use crate::protocol::RunPhase;
 
+pub use adoptions::{begin_adoption, commit_adoption};
 pub(crate) use contents::{look_into, note};
 pub use locks::{count_locks_of_people, force_unlock, get_lock, lock, unlock};
 pub(crate) use outputs::newest_outputs;

@@ -5,18 +5,19 @@ use super::writes::{Settled, WriteOutcome, discard_body, judge, refused, settle}
 use super::{Author, StateActor, key_of, lock_row};
 use crate::Deps;
 use crate::access::Actor;
+use crate::db::Tx;
 use crate::ids::{StateUploadId, WorkspaceId};
 use crate::ports::{self, UploadTerms};
 use crate::protocol::{StateUploadAnswer, StateUploadBegin, StateUploadCommit};
 use crate::state_stores::{self, service::Home};
 use crate::tfstates::contents::Beginning;
-use crate::tfstates::store::{self, NewUpload, NewVersion, UploadRow, UploadStatus};
+use crate::tfstates::store::{self, NewUpload, NewVersion, StateRow, UploadRow, UploadStatus};
 use crate::tfstates::{HeldBy, QuarantineReason, SERIAL_MAX, StateError, Verdict, Write, WriteFence};
 
 /// Uploads that one sweep looks at between two reads of the list.
 const SWEEP_BATCH: i64 = 100;
 /// The generation of an upload whose writer does not hold the lock: no lock has it, so the body ends in quarantine.
-const NO_GENERATION: i64 = 0;
+pub(super) const NO_GENERATION: i64 = 0;
 /// How much of a body is looked at before it is accepted, in bytes.
 const BEGINNING_BYTES: u64 = 64 << 10;
 const FIELD_LENGTH_MAX: usize = 255;
@@ -32,7 +33,7 @@ pub async fn begin_upload(
     begin: &StateUploadBegin,
 ) -> Result<StateUploadAnswer, StateError> {
     let by = actor.require_write()?;
-    let (md5, size_bytes) = checked(begin)?;
+    checked(begin)?;
     let fence = match (begin.lock_id.as_deref(), by) {
         (Some(id), by) => WriteFence::Lock { id, by },
         (None, HeldBy::Person(_)) => WriteFence::Unlocked,
@@ -41,7 +42,7 @@ pub async fn begin_upload(
         }
     };
     let author = actor.author();
-    let (upload_id, key) = {
+    let begun = {
         let mut conn = deps.db.conn().await?;
         let tx = conn.begin().await?;
         let row = lock_row(&tx, actor.unit(), workspace_id).await?;
@@ -54,27 +55,48 @@ pub async fn begin_upload(
         }
         let lock_id = begin.lock_id.as_deref();
         let holds = row.lock_facts().zip(lock_id).is_some_and(|(lock, id)| lock.lets(id, by));
-        let id: StateUploadId = deps.ids.mint();
-        let key = key_of(&row, id.0);
-        let new = NewUpload {
-            id,
-            generation: if holds { row.generation } else { NO_GENERATION },
-            lock_id,
-            key: &key,
-            serial: begin.serial,
-            lineage: &begin.lineage,
-            sha256: begin.sha256,
-            md5,
-            size_bytes,
-            terraform_version: begin.terraform_version.as_deref(),
-            run_id: author.run_id,
-            created_by: author.actor.user_id(),
-            url_age_seconds: deps.limits.upload_url_age.as_secs_f64(),
-        };
-        let begun = store::begin_upload(&tx, &row, &new).await?;
+        let generation = if holds { row.generation } else { NO_GENERATION };
+        let begun = register(&tx, deps, &author, &row, begin, generation).await?;
         tx.commit().await?;
         begun
     };
+    presign(deps, begin, begun).await
+}
+
+/// Inserts the upload, or finds the same one under way. Returns its id and object key.
+pub(super) async fn register(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    author: &Author,
+    row: &StateRow,
+    begin: &StateUploadBegin,
+    generation: i64,
+) -> Result<(StateUploadId, String), StateError> {
+    let (md5, size_bytes) = checked(begin)?;
+    let id: StateUploadId = deps.ids.mint();
+    let new = NewUpload {
+        id,
+        generation,
+        lock_id: begin.lock_id.as_deref(),
+        key: &key_of(row, id.0),
+        serial: begin.serial,
+        lineage: &begin.lineage,
+        sha256: begin.sha256,
+        md5,
+        size_bytes,
+        terraform_version: begin.terraform_version.as_deref(),
+        run_id: author.run_id,
+        created_by: author.actor.user_id(),
+        url_age_seconds: deps.limits.upload_url_age.as_secs_f64(),
+    };
+    Ok(store::begin_upload(tx, row, &new).await?)
+}
+
+pub(super) async fn presign(
+    deps: &Deps,
+    begin: &StateUploadBegin,
+    (upload_id, key): (StateUploadId, String),
+) -> Result<StateUploadAnswer, StateError> {
     let terms = UploadTerms {
         size_bytes: begin.size_bytes,
         sha256: begin.sha256,
@@ -147,7 +169,7 @@ pub async fn sweep_uploads(deps: &Deps) -> Result<usize, StateError> {
 
 /// Looks whether the announced bytes are there, and into the first of them: what their writer said of them is what the head
 /// will be judged by. `None`: not there. Other ones stay: a repeated upload replaces them.
-async fn arrived(deps: &Deps, upload: &UploadRow) -> Result<Option<Beginning>, StateError> {
+pub(super) async fn arrived(deps: &Deps, upload: &UploadRow) -> Result<Option<Beginning>, StateError> {
     let size_bytes = u64::try_from(upload.size_bytes).unwrap_or(0);
     if !ports::holds(&*deps.blobs, &upload.key, size_bytes, upload.sha256).await? {
         return Ok(None);
@@ -159,7 +181,7 @@ async fn arrived(deps: &Deps, upload: &UploadRow) -> Result<Option<Beginning>, S
 
 /// Copies an arrived body to where the workspace's state lies, under the same key: done again it finds what it did. Until the
 /// row that names the copy is there, the bytes also stay where they came.
-async fn bring_home(deps: &Deps, upload: &UploadRow) -> Result<Home, StateError> {
+pub(super) async fn bring_home(deps: &Deps, upload: &UploadRow) -> Result<Home, StateError> {
     let home = state_stores::service::home_of(deps, upload.workspace_id).await?;
     let Some(store_id) = home.store_id else { return Ok(home) };
     if upload.store_id != Some(store_id) {
@@ -171,7 +193,7 @@ async fn bring_home(deps: &Deps, upload: &UploadRow) -> Result<Home, StateError>
 }
 
 /// Removes the bytes where they came, once they lie somewhere else.
-async fn discard_staged(deps: &Deps, home: &Home, key: &str) {
+pub(super) async fn discard_staged(deps: &Deps, home: &Home, key: &str) {
     if home.store_id.is_some() {
         discard_body(&*deps.blobs, key).await;
     }
@@ -277,7 +299,12 @@ async fn commit(
     Ok(answer)
 }
 
-fn version_of<'a>(deps: &Deps, upload: &'a UploadRow, arrived: &Beginning, home: &Home) -> NewVersion<'a> {
+pub(super) fn version_of<'a>(
+    deps: &Deps,
+    upload: &'a UploadRow,
+    arrived: &Beginning,
+    home: &Home,
+) -> NewVersion<'a> {
     NewVersion {
         id: deps.ids.mint(),
         serial: upload.serial,
@@ -297,7 +324,7 @@ fn version_of<'a>(deps: &Deps, upload: &'a UploadRow, arrived: &Beginning, home:
     }
 }
 
-fn checked(begin: &StateUploadBegin) -> Result<([u8; 16], i64), StateError> {
+pub(super) fn checked(begin: &StateUploadBegin) -> Result<([u8; 16], i64), StateError> {
     let usable =
         |text: &str| !text.is_empty() && text.len() <= FIELD_LENGTH_MAX && !text.contains(char::is_control);
     if !begin.lock_id.as_deref().is_none_or(usable) || !usable(&begin.lineage) {

@@ -1,5 +1,6 @@
 //! SQL of the state: the head and the lock here, the other tables in the modules below.
 
+mod adoptions;
 mod consumers;
 mod quarantine;
 mod retention;
@@ -17,6 +18,7 @@ use crate::digest::Sha256Digest;
 use crate::ids::{BusinessUnitId, ExecutorId, RunId, UserId, WorkspaceId};
 use crate::workspaces::Locked;
 
+pub(super) use adoptions::{get_adoption_history, set_head_adopted};
 pub(super) use consumers::{is_shared, list_consumers, replace_consumers};
 pub(super) use quarantine::{
     QuarantinedRow, find_quarantined, insert_quarantined, list_quarantined, resolve_quarantined,

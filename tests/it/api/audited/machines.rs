@@ -5,7 +5,7 @@ use plumbline_core::digest::Sha256Digest;
 use plumbline_core::gates::{GateKind, GateMode, conclude};
 use plumbline_core::ids::WorkspaceId;
 use plumbline_core::protocol::{ArtifactKind, VERSION};
-use plumbline_tfstate::{Call, METHODS, UPLOADS};
+use plumbline_tfstate::{ADOPTIONS, Call, METHODS, UPLOADS};
 use serde_json::{Value, json};
 
 use super::super::cloud_accounts;
@@ -24,7 +24,10 @@ pub(super) fn routes() -> Vec<(&'static str, String)> {
         format!("/api/v1/state/{{workspace_id}}{lock}")
     };
     let protocol = METHODS.iter().map(|(method, on_lock, _)| (*method, path(on_lock)));
-    let uploads = UPLOADS.iter().map(|below| ("POST", format!("/api/v1/state/{{workspace_id}}{below}")));
+    let uploads = UPLOADS
+        .iter()
+        .chain(&ADOPTIONS)
+        .map(|below| ("POST", format!("/api/v1/state/{{workspace_id}}{below}")));
     protocol.chain(uploads).collect()
 }
 
@@ -46,7 +49,7 @@ fn some_state() -> Value {
 pub(super) async fn state_request(stage: &Stage, method: &str, path: &str) -> Request {
     let unit = &stage.fresh().await;
     let workspace = stage.workspace(unit).await;
-    if path.contains("/uploads") {
+    if path.contains("/uploads") || path.contains("/adoptions") {
         return upload(stage, unit, workspace, path).await;
     }
     let call = call_of(method, path);
@@ -70,16 +73,22 @@ pub(super) async fn state_request(stage: &Stage, method: &str, path: &str) -> Re
     }
 }
 
-/// Begins an upload of a state, or commits one whose bytes have come.
+/// Begins an upload or an adoption of a state, or commits one whose bytes have come.
 async fn upload(stage: &Stage, unit: &Unit, workspace: WorkspaceId, path: &str) -> Request {
     let body = state(1, "l", "a");
     let begin = json!({
         "serial": 1, "lineage": "l", "size_bytes": body.len(), "md5": hex::encode(md5::Md5::digest(&body)),
         "sha256": Sha256Digest::of(body.as_bytes()),
     });
-    let place = format!("state/{workspace}/uploads");
+    let (below, begin, committed) = if path.contains("/adoptions") {
+        let adoption = json!({ "source": "s3 (bucket=b)", "tfstate": begin });
+        ("adoptions", adoption.clone(), adoption)
+    } else {
+        ("uploads", begin, json!({}))
+    };
+    let place = format!("state/{workspace}/{below}");
     let begins = Request::of(&stage.admin, unit, "POST", &place).with(begin.clone());
-    if path.ends_with("/uploads") {
+    if path.ends_with(below) {
         return begins;
     }
     let headers = [("x-business-unit", unit.slug.as_str())];
@@ -87,9 +96,10 @@ async fn upload(stage: &Stage, unit: &Unit, workspace: WorkspaceId, path: &str) 
     let token = stage.admin.token.as_str();
     let (status, _, begun) = stage.plane().call_with("POST", &path, token, begin, &headers).await;
     assert!(status.is_success(), "{begun}");
+    let begun = begun.get("upload").unwrap_or(&begun);
     stage.store(&begun["request"], body.as_bytes()).await;
     let commit = format!("{place}/{}/commit", text(&begun["upload_id"]));
-    Request::of(&stage.admin, unit, "POST", &commit).with(json!({}))
+    Request::of(&stage.admin, unit, "POST", &commit).with(committed)
 }
 
 /// A request of an executor that succeeds.

@@ -342,6 +342,8 @@ rows! {
     "DELETE /api/v1/state/{workspace_id}/lock"                         unit StateUnlock;
     "POST /api/v1/state/{workspace_id}/uploads"                        nothing PROGRESS;
     "POST /api/v1/state/{workspace_id}/uploads/{upload_id}/commit"     unit StateWrite;
+    "POST /api/v1/state/{workspace_id}/adoptions"                      nothing PROGRESS;
+    "POST /api/v1/state/{workspace_id}/adoptions/{upload_id}/commit"   unit StateAdopt;
 
     "POST /executor/v1/trade"                                          system CredentialsUse GitCredentialUse RunSecretsUse;
     "POST /executor/v1/heartbeat"                                      nothing PROGRESS;
