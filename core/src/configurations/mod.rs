@@ -6,6 +6,7 @@
 
 mod files;
 mod model;
+mod reduction;
 mod syntax;
 #[cfg(test)]
 mod tests;
@@ -14,5 +15,6 @@ mod workspace_name;
 
 pub use files::resolve;
 pub use model::{Backend, Module, ModuleCall, RemoteState, Unreadable, is_configuration_file};
+pub use reduction::backend_only;
 pub use versions::VersionConstraint;
 pub use workspace_name::set_workspace_name;

@@ -41,6 +41,8 @@ fn split(name: &str) -> Option<(&str, bool, bool)> {
 pub struct Module {
     /// The `backend` or `cloud` block, after override files.
     pub backend: Option<Backend>,
+    /// Whether that block has no settings at all, literal or not.
+    pub is_backend_empty: bool,
     /// Every `required_version`; a version must satisfy all of them.
     pub required_versions: Vec<String>,
     /// The `module` blocks whose source is a literal.
@@ -175,6 +177,7 @@ impl Module {
             let clouds = each(&terraform["cloud"]).map(|body| ("cloud", body));
             if let Some((kind, body)) = labelled(&terraform["backend"]).chain(clouds).last() {
                 self.backend = Some(Backend::new(kind, body));
+                self.is_backend_empty = body.as_object().is_some_and(serde_json::Map::is_empty);
             }
         }
         for (name, body) in labelled(&file["module"]) {
