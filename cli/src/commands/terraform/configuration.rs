@@ -1,11 +1,9 @@
-//! Where a configuration says that its state goes. It is read as far as that takes: words, strings and braces.
+//! Where a configuration stores its state, as far as `plumb tf` needs to know.
 
-use std::iter::Peekable;
 use std::path::Path;
-use std::str::Chars;
 
 use anyhow::Context as _;
-use serde_json::Value;
+use plumbline_core::configurations::{Module, is_configuration_file};
 
 /// What a configuration says.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,16 +23,11 @@ pub(super) fn backend_in(directory: &Path) -> anyhow::Result<Backend> {
     for entry in std::fs::read_dir(directory).with_context(unreadable)? {
         let path = entry.with_context(unreadable)?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        if is_ignored(&name) || !path.is_file() {
+        if !is_configuration_file(&name) || super::override_file::is_ours(&name) || !path.is_file() {
             continue;
         }
-        let is_json = name.ends_with(".tf.json") || name.ends_with(".tofu.json");
-        if !is_json && !name.ends_with(".tf") && !name.ends_with(".tofu") {
-            continue;
-        }
-        let text =
-            std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
-        match if is_json { in_json(&text) } else { in_hcl(&text) } {
+        let bytes = std::fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?;
+        match in_file(&name, &bytes) {
             Backend::Other(what) => return Ok(Backend::Other(format!("{name}: {what}"))),
             Backend::EmptyHttp => found = Backend::EmptyHttp,
             Backend::Unsaid => {}
@@ -43,197 +36,14 @@ pub(super) fn backend_in(directory: &Path) -> anyhow::Result<Backend> {
     Ok(found)
 }
 
-/// Files of ours of other calls, and what terraform does not read.
-fn is_ignored(name: &str) -> bool {
-    super::override_file::is_ours(name)
-        || name.starts_with('.')
-        || name.ends_with('~')
-        || (name.starts_with('#') && name.ends_with('#'))
-}
-
-fn in_json(text: &str) -> Backend {
-    // What is no JSON terraform refuses itself.
-    let root: Value = serde_json::from_str(text).unwrap_or_default();
-    for block in each(&root["terraform"]) {
-        if !block["cloud"].is_null() {
-            return Backend::Other("cloud".into());
-        }
-        for backend in each(&block["backend"]) {
-            if let Some((kind, config)) = backend.as_object().and_then(|kinds| kinds.iter().next()) {
-                let says_nothing =
-                    |config: &&Value| config.as_object().is_some_and(serde_json::Map::is_empty);
-                return judge(kind, each(config).iter().all(says_nothing));
-            }
-        }
-    }
-    Backend::Unsaid
-}
-
-/// A block may be written as an object or as a list of them.
-fn each(value: &Value) -> Vec<&Value> {
-    match value {
-        Value::Array(items) => items.iter().collect(),
-        Value::Null => Vec::new(),
-        one => vec![one],
-    }
-}
-
-fn judge(kind: &str, is_empty: bool) -> Backend {
-    match (kind, is_empty) {
-        ("http", true) => Backend::EmptyHttp,
-        ("http", false) => Backend::Other("http, with settings of its own".into()),
-        (kind, _) => Backend::Other(kind.to_owned()),
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Token {
-    Word(String),
-    Text(String),
-    Open,
-    Close,
-    Other,
-}
-
-fn in_hcl(text: &str) -> Backend {
-    let tokens = Scanner { chars: text.chars().peekable() }.tokens();
-    // The names of the blocks that are open.
-    let mut open: Vec<String> = Vec::new();
-    let mut found = Backend::Unsaid;
-    for (index, token) in tokens.iter().enumerate() {
-        match token {
-            Token::Open => {
-                let name = header(&tokens[..index]);
-                if open == ["terraform"] {
-                    match name.as_slice() {
-                        [word] if word == "cloud" => return Backend::Other("cloud".into()),
-                        [word, kind] if word == "backend" => {
-                            let is_empty = tokens.get(index + 1) == Some(&Token::Close);
-                            match judge(kind, is_empty) {
-                                other @ Backend::Other(_) => return other,
-                                said => found = said,
-                            }
-                        }
-                        _ => {}
-                    }
-                }
-                open.push(name.join(" "));
-            }
-            Token::Close => drop(open.pop()),
-            Token::Word(_) | Token::Text(_) | Token::Other => {}
-        }
-    }
-    found
-}
-
-/// The words before a brace: a block's type and labels.
-fn header(before: &[Token]) -> Vec<String> {
-    let words = before.iter().rev().map_while(|token| match token {
-        Token::Word(text) | Token::Text(text) => Some(text.clone()),
-        Token::Open | Token::Close | Token::Other => None,
-    });
-    let mut words: Vec<String> = words.collect();
-    words.reverse();
-    words
-}
-
-struct Scanner<'a> {
-    chars: Peekable<Chars<'a>>,
-}
-
-impl Scanner<'_> {
-    fn tokens(mut self) -> Vec<Token> {
-        let mut tokens = Vec::new();
-        while let Some(next) = self.chars.next() {
-            match next {
-                '#' => self.skip_line(),
-                '/' if self.chars.peek() == Some(&'/') => self.skip_line(),
-                '/' if self.chars.peek() == Some(&'*') => self.skip_comment(),
-                '"' => tokens.push(Token::Text(self.text())),
-                '<' if self.chars.peek() == Some(&'<') => {
-                    self.skip_heredoc();
-                    tokens.push(Token::Other);
-                }
-                '{' => tokens.push(Token::Open),
-                '}' => tokens.push(Token::Close),
-                // The end of a line ends what could be a block's header.
-                '\n' => tokens.extend((tokens.last() != Some(&Token::Open)).then_some(Token::Other)),
-                blank if blank.is_whitespace() => {}
-                letter if letter.is_alphabetic() || letter == '_' => {
-                    tokens.push(Token::Word(self.word(letter)))
-                }
-                _ => tokens.push(Token::Other),
-            }
-        }
-        tokens
-    }
-
-    fn word(&mut self, first: char) -> String {
-        let mut word = String::from(first);
-        while let Some(next) = self.chars.next_if(|next| next.is_alphanumeric() || matches!(next, '_' | '-'))
-        {
-            word.push(next);
-        }
-        word
-    }
-
-    fn skip_line(&mut self) {
-        while self.chars.next_if(|next| *next != '\n').is_some() {}
-    }
-
-    fn skip_comment(&mut self) {
-        let mut before = ' ';
-        // Beyond the star of the beginning.
-        self.chars.next();
-        for next in self.chars.by_ref() {
-            if before == '*' && next == '/' {
-                return;
-            }
-            before = next;
-        }
-    }
-
-    /// The rest of a string; what a template in it holds may be strings again.
-    fn text(&mut self) -> String {
-        let mut text = String::new();
-        while let Some(next) = self.chars.next() {
-            match next {
-                '"' => break,
-                '\\' => text.extend(self.chars.next()),
-                '$' | '%' if self.chars.peek() == Some(&next) => text.extend(self.chars.next()),
-                '$' | '%' if self.chars.peek() == Some(&'{') => self.skip_template(),
-                other => text.push(other),
-            }
-        }
-        text
-    }
-
-    fn skip_template(&mut self) {
-        let mut depth = 0;
-        while let Some(next) = self.chars.next() {
-            match next {
-                '{' => depth += 1,
-                '}' if depth == 1 => return,
-                '}' => depth -= 1,
-                '"' => drop(self.text()),
-                _ => {}
-            }
-        }
-    }
-
-    fn skip_heredoc(&mut self) {
-        self.chars.next();
-        let _ = self.chars.next_if_eq(&'-');
-        let end = self.line();
-        while self.chars.peek().is_some() {
-            if self.line().trim() == end.trim() {
-                return;
-            }
-        }
-    }
-
-    fn line(&mut self) -> String {
-        self.chars.by_ref().take_while(|next| *next != '\n').collect()
+fn in_file(name: &str, bytes: &[u8]) -> Backend {
+    let module = Module::parse([(name, bytes)]);
+    match module.backend.map(|backend| backend.kind) {
+        None => Backend::Unsaid,
+        Some(kind) if kind != "http" => Backend::Other(kind),
+        Some(_) if module.is_backend_empty => Backend::EmptyHttp,
+        Some(_) if module.unreadable.is_empty() => Backend::Other("http, with settings of its own".into()),
+        Some(_) => Backend::Other("http, in a file with a syntax error".into()),
     }
 }
 
@@ -256,6 +66,12 @@ mod tests {
                 "terraform {\n backend \"http\" {\n address = \"https://a\"\n }\n}",
                 other("http, with settings of its own"),
             ),
+            (
+                "terraform {\n backend \"http\" {\n address = var.address\n }\n}",
+                other("http, with settings of its own"),
+            ),
+            // Terraform 0.11 allowed quoted argument names.
+            ("terraform {\n backend \"s3\" {\n \"key\" = \"k\"\n }\n}", other("s3")),
             ("terraform {\n required_version = \"${\"}\"}\"\n backend \"gcs\" {}\n}", other("gcs")),
             ("# terraform { backend \"s3\" {} }\n/* terraform { backend \"s3\" {} } */", Backend::Unsaid),
             ("locals {\n a = <<-EOT\n terraform { backend \"s3\" {} }\n  EOT\n}\n", Backend::Unsaid),
@@ -266,7 +82,7 @@ mod tests {
                 Backend::EmptyHttp,
             ),
         ] {
-            assert_eq!(in_hcl(text), expected, "{text}");
+            assert_eq!(in_file("main.tf", text.as_bytes()), expected, "{text}");
         }
         for (text, expected) in [
             ("{}", Backend::Unsaid),
@@ -274,7 +90,7 @@ mod tests {
             (r#"{"terraform":[{"backend":[{"s3":{"bucket":"b"}}]}]}"#, other("s3")),
             (r#"{"terraform":{"cloud":{}}}"#, other("cloud")),
         ] {
-            assert_eq!(in_json(text), expected, "{text}");
+            assert_eq!(in_file("main.tf.json", text.as_bytes()), expected, "{text}");
         }
     }
 }
