@@ -40,9 +40,10 @@ pub(super) async fn shared() -> TestPlane {
     backend.plane
 }
 
-/// A state that is written, rolled back, quarantined, unlocked by force and looked into.
+/// A state that is adopted, written, rolled back, quarantined, unlocked by force and looked into.
 pub(super) async fn states() -> TestPlane {
     let backend = Backend::start().await;
+    backend.adopt(Some("s3"), &state(0, "l", "old")).await;
     backend.lock("l-1").await;
     backend.write(Some("l-1"), &state(1, "l", "a")).await;
     backend.unlock("l-1").await;

@@ -23,6 +23,7 @@ mod round_trips;
 mod schema;
 mod sealed_columns;
 mod sessions;
+mod state_adoptions;
 pub mod state_client;
 mod state_lock_infos;
 mod state_memory;

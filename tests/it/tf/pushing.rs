@@ -67,6 +67,27 @@ async fn a_push_takes_the_lock_and_says_why_it_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_push_to_a_new_workspace_names_adopt_and_the_setting_that_allows_it() {
+    let Some(stage) = Stage::start(MODULE).await else { return };
+    let new = "workspace create fresh --environment dev --repo-url https://git.example.com/infra.git --repo-ref main";
+    let created = stage.run(&Vec::from_iter(new.split(' '))).await;
+    assert_eq!(created.code, 0, "{created:?}");
+    std::fs::write(stage.directory.path().join("old.tfstate"), state(4, "l", "a")).unwrap();
+    let push = ["state", "push", "fresh", "old.tfstate", "--yes"];
+
+    let refused = stage.run(&push).await;
+
+    assert_eq!(refused.code, 1, "{refused:?}");
+    assert!(refused.stderr.contains("plumb workspace adopt"), "{refused:?}");
+    assert!(refused.stderr.contains("--state-writes runs_and_people"), "{refused:?}");
+    assert_eq!(
+        stage.run(&["workspace", "update", "fresh", "--state-writes", "runs_and_people"]).await.code,
+        0
+    );
+    assert_eq!(stage.run(&push).await.code, 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lock_is_broken_by_rm_lock_after_a_question() {
     let Some(stage) = Stage::start(MODULE).await else { return };
     let workspace = stage.workspace();

@@ -1,0 +1,139 @@
+//! Adoptions over HTTP: who may adopt, and which state an adoption may replace.
+
+use http::StatusCode;
+use plumbline_core::access::Role;
+use plumbline_core::db::Query as _;
+use serde_json::{Value, json};
+
+use super::state_client::{Backend, announce, insert_workspace, state};
+use crate::plane::slug;
+
+const S3: Option<&str> = Some("s3 (bucket=states, key=app.tfstate)");
+const EMPTY: &str = r#"{"version":4,"serial":1,"lineage":"empty","outputs":{},"resources":[]}"#;
+
+fn adoption(source: Option<&str>, body: &str) -> Value {
+    let said: Value = serde_json::from_str(body).unwrap();
+    let tfstate = announce(None, said["serial"].as_i64().unwrap(), said["lineage"].as_str().unwrap(), body);
+    json!({ "source": source, "tfstate": tfstate })
+}
+
+impl Backend {
+    /// Begins, uploads and commits; returns the last response.
+    pub async fn adopt(&self, source: Option<&str>, body: &str) -> (StatusCode, Value) {
+        let adoption = adoption(source, body);
+        match self.begin_adoption(&adoption, body).await {
+            Ok(commit) => self.post(&commit, &adoption).await,
+            Err(response) => response,
+        }
+    }
+
+    /// Begins and uploads; returns the path of the commit, or the response if there is nothing to upload.
+    async fn begin_adoption(&self, adoption: &Value, body: &str) -> Result<String, (StatusCode, Value)> {
+        let path = format!("{}/adoptions", self.path());
+        let (status, begun) = self.post(&path, adoption).await;
+        let Some(url) = begun["upload"]["request"]["url"].as_str() else { return Err((status, begun)) };
+        let key = url.split('?').next().unwrap().split("/blobs/").nth(1).unwrap();
+        self.plane.deps.blobs.put(key, body.to_owned().into(), "application/json").await.unwrap();
+        Ok(format!("{path}/{}/commit", begun["upload"]["upload_id"].as_str().unwrap()))
+    }
+
+    async fn post(&self, path: &str, body: &Value) -> (StatusCode, Value) {
+        let (status, _, body) = self.plane.call("POST", path, self.token.as_str(), body.clone()).await;
+        (status, body)
+    }
+
+    async fn effect(&self, source: Option<&str>, body: &str) -> Value {
+        let (status, answer) = self.adopt(source, body).await;
+        assert_eq!(status, StatusCode::OK, "{answer}");
+        answer["effect"].clone()
+    }
+
+    async fn refusal(&self, source: Option<&str>, body: &str) -> String {
+        let before = self.versions().await;
+        let (status, problem) = self.adopt(source, body).await;
+        assert_eq!((status, slug(&problem)), (StatusCode::CONFLICT, "adoption-refused"), "{problem}");
+        assert_eq!(self.versions().await, before);
+        problem["detail"].as_str().unwrap().to_owned()
+    }
+}
+
+#[tokio::test]
+async fn only_an_admin_adopts_also_where_only_runs_write_and_it_is_audited() {
+    let mut backend = Backend::start().await;
+    backend.workspace = insert_workspace(&backend.plane, backend.unit, "runs_only").await;
+    let body = state(7, "l", &"x".repeat(6 << 20));
+    let adoption = adoption(S3, &body);
+    let commit = backend.begin_adoption(&adoption, &body).await.unwrap();
+
+    let operator = backend.plane.user(Role::Operator).await;
+    for path in [&format!("{}/adoptions", backend.path()), &commit] {
+        let (status, ..) = backend.plane.call("POST", path, operator.as_str(), adoption.clone()).await;
+        assert_eq!(status, StatusCode::FORBIDDEN, "{path}");
+    }
+    let as_upload = commit.replace("/adoptions/", "/uploads/");
+    assert_eq!(backend.post(&as_upload, &json!({})).await.0, StatusCode::FORBIDDEN);
+    for effect in ["stored", "unchanged"] {
+        assert_eq!(backend.post(&commit, &adoption).await.1["effect"], effect);
+    }
+
+    let versions = backend.versions().await;
+    assert_eq!((versions.len(), &versions[0]["size_bytes"]), (1, &json!(body.len())));
+    assert_eq!(backend.audited().await, ["state.adopt"]);
+    let log = backend.api("GET", "audit?action=state.adopt").await.1;
+    assert_eq!(log["items"][0]["details"]["source"].as_str(), S3);
+}
+
+#[tokio::test]
+async fn an_adoption_follows_the_old_state_until_the_state_changes_here() {
+    let backend = Backend::start().await;
+    assert_eq!(backend.effect(S3, &state(3, "l", "a")).await, "stored");
+    assert_eq!(backend.effect(S3, &state(3, "l", "a")).await, "unchanged");
+    assert_eq!(backend.effect(S3, &state(5, "l", "b")).await, "updated");
+    assert!(backend.refusal(S3, &state(4, "l", "a")).await.contains("serial 5 was adopted"));
+    assert!(backend.refusal(S3, &state(9, "other", "a")).await.contains("accept-next-lineage"));
+    assert!(backend.refusal(None, EMPTY).await.contains("cannot start empty"));
+
+    backend.write(None, &state(6, "l", "here")).await;
+
+    assert_eq!(backend.effect(S3, &state(5, "l", "b")).await, "superseded");
+    for serial in [6, 7] {
+        assert!(backend.refusal(S3, &state(serial, "l", "there")).await.contains("changed both"));
+    }
+    backend.api("POST", &format!("workspaces/{}/accept-next-lineage", backend.workspace)).await;
+    assert_eq!(backend.effect(S3, &state(1, "other", "a")).await, "stored");
+}
+
+#[tokio::test]
+async fn an_adoption_replaces_an_empty_state_only_if_it_never_held_a_resource() {
+    let mut backend = Backend::start().await;
+    assert_eq!(backend.adopt(None, &state(1, "l", "a")).await.0, StatusCode::UNPROCESSABLE_ENTITY);
+    assert_eq!(backend.effect(None, EMPTY).await, "stored");
+    assert_eq!(backend.effect(None, &EMPTY.replace("empty", "again")).await, "unchanged");
+    assert_eq!(backend.effect(S3, &state(1, "l", "a")).await, "stored");
+
+    backend.workspace = insert_workspace(&backend.plane, backend.unit, "runs_and_people").await;
+    assert!(backend.refusal(S3, &state(1, "l", "a")).await.contains("another workspace has adopted"));
+    backend.write(None, &state(0, "empty", "a")).await;
+    backend.write(None, EMPTY).await;
+    assert!(backend.refusal(S3, &state(1, "m", "a")).await.contains("another lineage"));
+}
+
+#[tokio::test]
+async fn what_happens_during_the_upload_is_not_overwritten() {
+    let backend = Backend::start().await;
+    let body = state(9, "l", "old");
+    let adoption = adoption(S3, &body);
+
+    let commit = backend.begin_adoption(&adoption, &body).await.unwrap();
+    backend.lock("held").await;
+    assert_eq!(backend.post(&commit, &adoption).await.0, StatusCode::LOCKED);
+    backend.unlock("held").await;
+    let commit = backend.begin_adoption(&adoption, &body).await.unwrap();
+    backend.write(None, &state(1, "new", "here")).await;
+    assert_eq!(slug(&backend.post(&commit, &adoption).await.1), "adoption-refused");
+
+    assert_eq!(backend.versions().await[0]["lineage"], "new");
+    let conn = backend.plane.db().conn().await.unwrap();
+    let pending = conn.query("SELECT 1 FROM state_uploads WHERE status = 'pending'", &[]).await.unwrap();
+    assert!(pending.is_empty(), "nothing is left for the sweep to quarantine");
+}
