@@ -38,7 +38,8 @@ pub fn report(error: &anyhow::Error, no_color: bool) -> ExitCode {
     if error.is::<Usage>() { ExitCode::from(2) } else { ExitCode::FAILURE }
 }
 
-fn sentence(error: &anyhow::Error) -> String {
+/// An error and its causes as one text.
+pub(crate) fn sentence(error: &anyhow::Error) -> String {
     let causes: Vec<String> = error.chain().map(ToString::to_string).collect();
     crate::output::clean(&causes.join(": "))
 }

@@ -11,6 +11,8 @@ pub enum Outcome {
     Failed,
     /// A run waits for approval: exit code 3.
     WaitsForApproval,
+    /// An adopted state is stored, but its plan has changes: exit code 4.
+    HasChanges,
     /// The person pressed Ctrl-C; what runs at the server goes on: exit code 130, as shells do.
     Interrupted,
     /// The tool that ran for the person ended with this code.
@@ -24,6 +26,7 @@ impl Outcome {
             Self::Done => 0,
             Self::Failed => 1,
             Self::WaitsForApproval => 3,
+            Self::HasChanges => 4,
             Self::Interrupted => 130,
             Self::Tool(code) => code,
         })

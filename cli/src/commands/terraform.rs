@@ -16,6 +16,7 @@ use clap::Args;
 use plumbline_state_proxy::{Backing, Child, Delivery, Live, StateProxy, Upstream};
 
 use self::child::Signals;
+pub(super) use self::child::find as find_tool;
 use self::configuration::Backend;
 use self::override_file::OverrideFile;
 use self::spool::{About, Spool};
@@ -109,7 +110,7 @@ fn add_backend(directory: &std::path::Path) -> anyhow::Result<Option<OverrideFil
         Backend::EmptyHttp => Ok(None),
         Backend::Other(what) => anyhow::bail!(
             "the configuration keeps its state elsewhere ({what}): remove that block, or leave `backend \"http\" {{}}` in its \
-             place; `terraform state pull` before and `plumb state push` after bring the state along"
+             place. Move the state first, with `plumb workspace adopt`"
         ),
     }
 }

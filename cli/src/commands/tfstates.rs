@@ -171,7 +171,7 @@ async fn pull(app: &App, workspace: &str, version: Option<Uuid>, output: PathBuf
 }
 
 /// The newest version; `None` before the first write.
-async fn find_current(app: &App, workspace_id: &str) -> anyhow::Result<Option<StateVersion>> {
+pub(super) async fn find_current(app: &App, workspace_id: &str) -> anyhow::Result<Option<StateVersion>> {
     let versions = app.client.call(routes::LIST_STATE_VERSIONS, [workspace_id]).send().await?;
     let versions: Page<StateVersion> = versions.read()?;
     Ok(versions.items.into_iter().find(|version| version.is_current))

@@ -1,5 +1,6 @@
 //! Workspaces.
 
+mod adopt;
 mod find;
 mod import;
 mod promote;
@@ -42,6 +43,8 @@ pub enum WorkspaceCommand {
     Discover(import::DiscoverArgs),
     /// Make workspaces of a repository's directories.
     Import(import::ImportArgs),
+    /// Copy existing state from its old backend into Plumbline, and verify it with a plan (admins).
+    Adopt(adopt::AdoptArgs),
     /// Change fields of a workspace; what you do not name stays.
     Update {
         /// Its name or id.
@@ -261,6 +264,7 @@ pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome
         WorkspaceCommand::Create { name, fields } => create(app, name, &fields).await,
         WorkspaceCommand::Discover(args) => import::discover(app, &args).await,
         WorkspaceCommand::Import(args) => import::import(app, &args).await,
+        WorkspaceCommand::Adopt(args) => adopt::run(app, &args).await,
         WorkspaceCommand::Update { workspace, name, fields } => update(app, &workspace, name, &fields).await,
         WorkspaceCommand::Delete { workspace, force, yes } => delete(app, &workspace, force, yes).await,
         WorkspaceCommand::Promote(args) => promote::run(app, &args).await,

@@ -1,5 +1,6 @@
 //! Tests of the emulator, one file per part.
 
+mod adoption;
 mod change;
 mod charts;
 mod footprint;

@@ -83,7 +83,7 @@ fn code(status: ExitStatus) -> u8 {
 }
 
 /// The tool that was asked for: a path, or a program on the PATH. Without a wish, whichever is there.
-pub(super) fn find(wish: Option<&str>) -> anyhow::Result<PathBuf> {
+pub(in crate::commands) fn find(wish: Option<&str>) -> anyhow::Result<PathBuf> {
     let names: &[&str] = match &wish {
         Some(wish) if wish.contains('/') => return Ok(PathBuf::from(wish)),
         Some(wish) => &[wish],

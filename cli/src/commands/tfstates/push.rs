@@ -23,6 +23,7 @@ use crate::output::{bytes, confirm};
 #[derive(Debug, Args)]
 #[command(after_help = "The file must have a higher serial than the newest version, and its lineage.
 A state of something else is let in once by: plumb state accept-next-lineage WORKSPACE
+The workspace needs --state-writes runs_and_people. To move a state in from another backend, use: plumb workspace adopt
 
 Examples:
   plumb state pull web-prod -o web-prod.tfstate

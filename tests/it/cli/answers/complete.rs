@@ -24,8 +24,8 @@ fn no_command_is_without_its_row() {
     leaves(&plumbline_cli::args::Args::command(), "", &mut all);
     // They need no server, and have tests of their own.
     assert!(all.remove("completions") && all.remove("catalog validate") && all.len() > 40, "{all:?}");
-    // They speak the state's own protocol: `tests/it/tf` runs them against the real server.
-    for own in ["tf", "backend-config", "state push"] {
+    // They speak the state's own protocol: `tests/it/tf` and `tests/it/emulator/adoption.rs` run them against the real server.
+    for own in ["tf", "backend-config", "state push", "workspace adopt"] {
         assert!(all.remove(own), "{own}");
     }
     let lines: Vec<&str> = rows().iter().map(|row| row.0).collect();

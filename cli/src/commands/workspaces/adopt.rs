@@ -1,0 +1,242 @@
+//! `plumb workspace adopt`: copies each workspace's state from its old backend, then plans to verify it.
+//!
+//! The old state and the user's checkout are only read. The server decides what may be stored, so the command keeps no
+//! progress file: running it again resumes it.
+
+mod checkouts;
+mod old_state;
+mod plans;
+mod pull;
+mod readers;
+mod report;
+
+use std::path::Path;
+
+use anyhow::Context as _;
+use clap::Args;
+use plumbline_core::tfstates::AdoptionEffect;
+use plumbline_state_proxy::{adopt_file, check_file, digests};
+use serde_json::json;
+
+use self::checkouts::Checkouts;
+use self::old_state::{Found, Location};
+use self::report::{Item, Report, Status};
+use crate::api::views::Workspace;
+use crate::api::{Page, StateUpstream, routes};
+use crate::app::App;
+use crate::commands::tfstates::find_current;
+use crate::failure::sentence;
+use crate::outcome::Outcome;
+use crate::output::Progress;
+
+/// `plumb workspace adopt`
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Reads each state with your own git, terraform or tofu, and credentials. The old state is not modified.
+Run the command again to resume it, or to pick up later changes to an old state.
+
+Examples:
+  plumb workspace adopt --all
+  plumb workspace adopt web-prod --backend-config env/prod.s3.tfbackend
+  plumb workspace adopt --start-empty web-staging
+
+Exit codes: 0 no plan has changes, 4 a plan has changes, 1 an adoption or a plan failed."
+)]
+pub struct AdoptArgs {
+    /// Workspace names or IDs.
+    #[arg(value_name = "WORKSPACE", required_unless_present = "all")]
+    workspaces: Vec<String>,
+    /// Adopt the state of every Terraform workspace in the business unit.
+    #[arg(long, conflicts_with = "workspaces")]
+    all: bool,
+    /// Complete a partial backend configuration, as `terraform init -backend-config` does; repeat for more. A relative FILE
+    /// is looked up in the workspace's directory, then in the current directory.
+    #[arg(long, value_name = "KEY=VALUE|FILE")]
+    backend_config: Vec<String>,
+    /// The binary that reads the old state (default: the workspace's tool, from the PATH).
+    #[arg(long, value_name = "terraform|tofu|PATH")]
+    tool: Option<String>,
+    /// Do not search the business unit's repositories for `terraform_remote_state` readers.
+    #[arg(long)]
+    skip_readers: bool,
+    /// Store an empty state and ignore the old backend. The next apply creates every resource.
+    #[arg(long, conflicts_with_all = ["all", "backend_config", "tool"])]
+    start_empty: bool,
+}
+
+/// One invocation.
+struct Adopter<'a> {
+    app: &'a App,
+    args: &'a AdoptArgs,
+    selected: &'a [Workspace],
+    checkouts: Checkouts,
+    progress: Progress,
+}
+
+pub(super) async fn run(app: &App, args: &AdoptArgs) -> anyhow::Result<Outcome> {
+    let report = tokio::select! {
+        report = Box::pin(adopt_all(app, args)) => report?,
+        // Dropping the work stops child processes and removes the copies of states.
+        _ = tokio::signal::ctrl_c() => {
+            eprintln!("Interrupted. Run the same command again to resume; plans that have started continue.");
+            return Ok(Outcome::Interrupted);
+        }
+    };
+    report.print(&app.screen)?;
+    Ok(report.outcome())
+}
+
+async fn adopt_all(app: &App, args: &AdoptArgs) -> anyhow::Result<Report> {
+    let selected =
+        if args.all { list_terraform(app).await? } else { get_named(app, &args.workspaces).await? };
+    let (checkouts, progress) = (Checkouts::open().await?, app.screen.progress());
+    let mut adopter = Adopter { app, args, selected: &selected, checkouts, progress };
+    let mut report = Report::default();
+    for (index, workspace) in selected.iter().enumerate() {
+        let line = format!("[{}/{}] {}", index + 1, selected.len(), workspace.name);
+        adopter.progress.now(&line);
+        let mut item = Item::new(workspace);
+        if let Err(error) = adopter.adopt(workspace, &mut item).await {
+            item.fail(sentence(&error));
+        }
+        adopter.progress.line(&format!("{line}: {}", item.headline()));
+        report.items.push(item);
+    }
+    // The plans run on the server concurrently with the search.
+    if !args.skip_readers && report.items.iter().any(|item| item.location.is_some()) {
+        let everyone = if args.all { selected.clone() } else { list_terraform(app).await? };
+        readers::search(&mut adopter.checkouts, &adopter.progress, &everyone, &mut report).await;
+    }
+    for item in report.items.iter_mut().filter(|item| item.status == Status::Planning) {
+        adopter.progress.now(&format!("{}: waiting for the plan", item.name));
+        if let Err(error) = plans::finish(app, item).await {
+            item.fail(sentence(&error));
+        }
+        adopter.progress.line(&format!("{}: {}", item.name, item.headline()));
+    }
+    Ok(report)
+}
+
+impl Adopter<'_> {
+    /// Stores the workspace's state and starts its plan.
+    async fn adopt(&mut self, workspace: &Workspace, item: &mut Item) -> anyhow::Result<()> {
+        anyhow::ensure!(workspace.kind != "helm", "a Helm workspace has no Terraform state");
+        let scratch = self.checkouts.scratch()?;
+        let file = scratch.path().join("old.tfstate");
+        if self.args.start_empty {
+            let lineage = uuid::Uuid::new_v4().to_string();
+            let empty =
+                json!({ "version": 4, "serial": 1, "lineage": lineage, "outputs": {}, "resources": [] });
+            std::fs::write(&file, empty.to_string())?;
+            item.effect = Some(self.store(workspace, &file, None).await?.0);
+            item.status = Status::StartedEmpty;
+            return Ok(());
+        }
+        let has_state = find_current(self.app, &workspace.id).await?.is_some();
+        let code = self.checkouts.fetch(workspace).await?;
+        let read =
+            old_state::Read { workspace, code: &code, args: self.args, scratch: scratch.path(), file: &file };
+        let Some(location) = self.require_found(workspace, read.read().await?, has_state, item)? else {
+            return Ok(());
+        };
+        item.source = Some(location.to_string());
+        let (effect, version) = self.store(workspace, &file, item.source.clone()).await?;
+        (item.effect, item.location, item.status) = (Some(effect), Some(location), Status::AlreadyAdopted);
+        if effect != AdoptionEffect::Superseded {
+            item.run_id = Some(plans::start(self.app, workspace, &version, effect).await?);
+            item.status = Status::Planning;
+        }
+        Ok(())
+    }
+
+    /// `None` if the workspace is skipped.
+    fn require_found(
+        &self,
+        workspace: &Workspace,
+        found: Found,
+        has_state: bool,
+        item: &mut Item,
+    ) -> anyhow::Result<Option<Location>> {
+        let (reason, is_expected) = match found {
+            Found::State { location, other_workspaces } => {
+                if !has_state {
+                    self.require_own_state(workspace)?;
+                }
+                item.other_terraform_workspaces = other_workspaces;
+                return Ok(Some(location));
+            }
+            Found::NoBackend(reason) => (reason, self.args.all),
+            Found::NoState(reason) => (reason, false),
+        };
+        anyhow::ensure!(
+            has_state || is_expected,
+            "{reason}. If nothing was applied yet, run `plumb workspace adopt --start-empty {}`",
+            workspace.name
+        );
+        item.status = Status::Skipped;
+        item.detail =
+            Some(if has_state { format!("{reason}; the state in Plumbline is kept") } else { reason });
+        Ok(None)
+    }
+
+    /// Refuses to guess which of several workspaces of one directory a state belongs to.
+    fn require_own_state(&self, workspace: &Workspace) -> anyhow::Result<()> {
+        let place = |it: &'_ Workspace| {
+            [&it.repo_url, &it.repo_ref, &it.tf_working_dir]
+                .map(String::clone)
+                .into_iter()
+                .chain(it.terraform_workspace.clone())
+        };
+        let twin =
+            self.selected.iter().find(|other| other.id != workspace.id && place(other).eq(place(workspace)));
+        let Some(twin) = twin else { return Ok(()) };
+        anyhow::bail!(
+            "workspace {} has the same directory and would get the same state. Adopt them one at a time, each with its own \
+             --backend-config, or set `plumb workspace update {} --terraform-workspace NAME`",
+            twin.name,
+            workspace.name
+        )
+    }
+
+    /// Returns the effect, and the serial and lineage as text.
+    async fn store(
+        &self,
+        workspace: &Workspace,
+        file: &Path,
+        source: Option<String>,
+    ) -> anyhow::Result<(AdoptionEffect, String)> {
+        let owned = file.to_owned();
+        let read = move || Ok::<_, std::io::Error>((check_file(&owned)?, digests(&owned)?));
+        let (facts, found) = tokio::task::spawn_blocking(read).await??;
+        let facts =
+            facts.context("the old state is not a valid Terraform state; repair it and adopt again")?;
+        let upstream = StateUpstream::new(self.app.client.clone(), &workspace.id);
+        let effect = adopt_file(&upstream, file, &found, source).await?;
+        Ok((effect, format!("serial {}, lineage {}", facts.serial, facts.lineage)))
+    }
+}
+
+async fn get_named(app: &App, names: &[String]) -> anyhow::Result<Vec<Workspace>> {
+    let mut workspaces: Vec<Workspace> = Vec::new();
+    for name in names {
+        let workspace: Workspace = super::get(app, name).await?.read()?;
+        if workspaces.iter().all(|known| known.id != workspace.id) {
+            workspaces.push(workspace);
+        }
+    }
+    Ok(workspaces)
+}
+
+async fn list_terraform(app: &App) -> anyhow::Result<Vec<Workspace>> {
+    let (mut workspaces, mut cursor) = (Vec::new(), None);
+    loop {
+        let call = app.client.call(routes::LIST_WORKSPACES, []).query("cursor", cursor);
+        let page: Page<Workspace> = call.send().await?.read()?;
+        workspaces.extend(page.items.into_iter().filter(|workspace| workspace.kind != "helm"));
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            workspaces.sort_by(|one, other| one.name.cmp(&other.name));
+            return Ok(workspaces);
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! The plan that verifies an adopted state.
+
+use std::time::Duration;
+
+use plumbline_core::tfstates::AdoptionEffect;
+use serde_json::{Value, json};
+
+use super::report::{Change, Item, Status};
+use crate::api::views::{PlanChange, Run, Workspace};
+use crate::api::{Page, routes};
+use crate::app::App;
+use crate::commands::runs;
+
+const PAUSE: Duration = Duration::from_millis(500);
+
+/// Starts a plan, or finds the one that an earlier invocation started for the same state. Returns the run's ID.
+///
+/// A plan that failed or had changes is repeated: the user may have corrected variables or code since.
+pub(super) async fn start(
+    app: &App,
+    workspace: &Workspace,
+    version: &str,
+    effect: AdoptionEffect,
+) -> anyhow::Result<String> {
+    let message = format!("Verify the adopted state ({version})");
+    if effect == AdoptionEffect::Unchanged {
+        let call = app.client.call(routes::LIST_RUNS, []).query("workspace_id", Some(&workspace.id));
+        let runs: Page<Run> = call.query("command", Some("plan")).send().await?.read()?;
+        let earlier = runs.items.into_iter().find(|run| run.message.as_ref() == Some(&message));
+        if let Some(run) = earlier.filter(|run| !run.is_settled() || has_changes(run) == Some(false)) {
+            return Ok(run.id);
+        }
+    }
+    let body = json!({ "workspace_id": workspace.id, "command": "plan", "message": message });
+    let run: Run = app.client.call(routes::TRIGGER_RUN, []).body(body).creates(None).send().await?.read()?;
+    Ok(run.id)
+}
+
+/// Waits for the item's plan and records its result.
+pub(super) async fn finish(app: &App, item: &mut Item) -> anyhow::Result<()> {
+    let id = item.run_id.clone().unwrap_or_default();
+    let (document, run) = loop {
+        let document = app.client.call(routes::GET_RUN, [&id]).send().await?;
+        let run: Run = document.read()?;
+        if run.is_settled() {
+            break (document, run);
+        }
+        tokio::time::sleep(PAUSE).await;
+    };
+    item.plan_summary = document.read::<Value>()?.get("plan_summary").cloned();
+    item.detail = run.error.clone();
+    match has_changes(&run) {
+        Some(false) => item.status = Status::NoChanges,
+        Some(true) => {
+            let changes: Page<PlanChange> =
+                app.client.call(routes::LIST_PLAN_CHANGES, [&id]).send().await?.read()?;
+            let changes =
+                changes.items.into_iter().filter(|change| change.kind != "drift" && change.action != "no_op");
+            item.changes =
+                changes.map(|change| Change { address: change.address, action: change.action }).collect();
+            item.plan_text = Some(runs::plans::plan(app, &run).await?);
+            item.status = Status::Changes;
+        }
+        None => {
+            item.fail(run.error.or(run.status_reason).unwrap_or_else(|| format!("the run is {}", run.status)))
+        }
+    }
+    Ok(())
+}
+
+/// `None` without a complete plan. A run that failed at a gate has one.
+fn has_changes(run: &Run) -> Option<bool> {
+    run.has_changes.filter(|_| run.plan_summary.as_ref().is_some_and(|summary| !summary.errored))
+}

@@ -1,0 +1,155 @@
+//! Finds the `terraform_remote_state` data sources that still read an old location.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use plumbline_core::configurations::{Backend, Module, RemoteState};
+
+use super::checkouts::{Checkouts, is_same_repository};
+use super::old_state::{Location, normalize};
+use super::report::{Reader, Report};
+use crate::api::views::Workspace;
+use crate::output::Progress;
+
+/// Backend settings that tell one state from another.
+const IDENTITY_SETTINGS: [&str; 11] = [
+    "address",
+    "bucket",
+    "container_name",
+    "key",
+    "organization",
+    "path",
+    "prefix",
+    "schema_name",
+    "secret_suffix",
+    "storage_account_name",
+    "workspaces.name",
+];
+
+/// Searches every directory of the workspaces' repositories, and adds the readers to the report.
+pub(super) async fn search(
+    checkouts: &mut Checkouts,
+    progress: &Progress,
+    workspaces: &[Workspace],
+    report: &mut Report,
+) {
+    let mut searched = BTreeSet::new();
+    for workspace in workspaces.iter().filter(|it| searched.insert((&it.repo_url, &it.repo_ref))) {
+        let (repo_url, repo_ref) = (&workspace.repo_url, &workspace.repo_ref);
+        progress.now(&format!("searching {repo_url} for terraform_remote_state"));
+        let found = checkouts.fetch(workspace).await.and_then(|code| Ok(remote_states(&code.fetched)?));
+        let Ok(found) = found else {
+            report.unsearched_repositories.insert(repo_url.clone());
+            continue;
+        };
+        for item in &mut report.items {
+            let Some(location) = &item.location else { continue };
+            item.readers.extend(found.iter().filter_map(|(directory, reader)| {
+                Some(Reader {
+                    is_certain: reads(&reader.backend, (repo_url, directory), location)?,
+                    repo_url: repo_url.clone(),
+                    repo_ref: repo_ref.clone(),
+                    directory: Some(directory.display().to_string())
+                        .filter(|it| !it.is_empty())
+                        .unwrap_or(".".into()),
+                    address: format!("data.terraform_remote_state.{}", reader.name),
+                })
+            }));
+        }
+    }
+}
+
+/// Every reader in a repository, with its directory relative to the root.
+fn remote_states(root: &Path) -> std::io::Result<Vec<(PathBuf, RemoteState)>> {
+    let (mut found, mut directories) = (Vec::new(), vec![PathBuf::new()]);
+    while let Some(directory) = directories.pop() {
+        for entry in std::fs::read_dir(root.join(&directory))? {
+            let entry = entry?;
+            if entry.file_type()?.is_dir() && !entry.file_name().to_string_lossy().starts_with('.') {
+                directories.push(directory.join(entry.file_name()));
+            }
+        }
+        let readers = Module::read(&root.join(&directory), root)?.remote_states;
+        found.extend(readers.into_iter().map(|reader| (directory.clone(), reader)));
+    }
+    found.sort_by(|one, other| one.0.cmp(&other.0));
+    Ok(found)
+}
+
+/// `None` if the reader reads another state; `Some(false)` if that depends on values that are not literals.
+fn reads(reader: &Backend, (repo_url, directory): (&str, &Path), old: &Location) -> Option<bool> {
+    // A reader uses the `remote` backend for the state of a `cloud` block.
+    let kind = if old.backend.kind == "cloud" { "remote" } else { &old.backend.kind };
+    if !reader.kind.is_empty() && reader.kind != kind {
+        return None;
+    }
+    let mut wanted = old.backend.settings.clone();
+    let mut given = reader.settings.clone();
+    if kind == "local" {
+        is_same_repository(repo_url, &old.repo_url).then_some(())?;
+        given
+            .entry("path".into())
+            .and_modify(|path| *path = normalize(&directory.join(&path)).display().to_string());
+    }
+    // The reader's `workspace` argument is unknown, unless its settings name the workspace's own object.
+    let mut is_certain = !reader.kind.is_empty() && (old.terraform_workspace.is_none() || kind == "local");
+    if let Some(name) = &old.terraform_workspace {
+        let setting = |name: &str, default| old.backend.settings.get(name).map_or(default, String::as_str);
+        let (key, value) = match kind {
+            "remote" => ("workspaces.name", format!("{}{name}", setting("workspaces.prefix", ""))),
+            _ => {
+                ("key", format!("{}/{name}/{}", setting("workspace_key_prefix", "env:"), setting("key", "")))
+            }
+        };
+        if given.get(key) == Some(&value) {
+            wanted.insert(key.into(), value);
+            is_certain = true;
+        }
+    }
+    for name in IDENTITY_SETTINGS {
+        match (wanted.get(name), given.get(name)) {
+            (Some(_), None) => is_certain = false,
+            (wanted, given) if wanted != given => return None,
+            _ => {}
+        }
+    }
+    Some(is_certain)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn backend(text: &str) -> Backend {
+        let mut words = text.split(' ');
+        let kind = words.next().unwrap().to_owned();
+        let pairs = words.map(|word| word.split_once('=').unwrap());
+        Backend { kind, settings: pairs.map(|(name, text)| (name.to_owned(), text.to_owned())).collect() }
+    }
+
+    #[test]
+    fn a_reader_matches_by_the_settings_that_identify_the_state() {
+        let (s3, cloud) = ("s3 bucket=b key=k region=r", "cloud organization=o");
+        for (old, workspace, reader, expected) in [
+            (s3, None, "s3 bucket=b key=k", Some(true)),
+            (s3, None, "s3 bucket=b key=other", None),
+            (s3, None, "gcs bucket=b", None),
+            (s3, None, "s3 key=k", Some(false)),
+            (s3, Some("prod"), "s3 bucket=b key=k", Some(false)),
+            (s3, Some("prod"), "s3 bucket=b key=env:/prod/k", Some(true)),
+            (s3, Some("prod"), "s3 bucket=b key=env:/dev/k", None),
+            (cloud, Some("w"), "remote organization=o workspaces.name=w", Some(true)),
+            (cloud, Some("w"), "remote organization=o workspaces.name=x", None),
+            ("local path=net/terraform.tfstate", None, "local path=../net/terraform.tfstate", Some(true)),
+            ("local path=net/terraform.tfstate", None, "local path=net/terraform.tfstate", None),
+        ] {
+            let terraform_workspace = workspace.map(str::to_owned);
+            let location = Location { backend: backend(old), terraform_workspace, repo_url: "r".into() };
+            assert_eq!(
+                reads(&backend(reader), ("r", Path::new("app")), &location),
+                expected,
+                "{old}: {reader}"
+            );
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! The part of the HCP Terraform API that a `cloud` block needs in order to read one workspace's state.
+
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+
+use axum::extract::Request;
+use axum::response::IntoResponse as _;
+use axum::{Json, Router};
+use hyper_util::rt::TokioIo;
+use hyper_util::service::TowerToHyperService;
+use serde_json::{Value, json};
+use tokio_rustls::TlsAcceptor;
+
+use crate::certificates;
+
+/// Serves workspace `app` of organization `acme`, and writes `ca.pem`. Returns the host name and the methods of all requests.
+pub async fn serve(directory: &Path, tfstate: Value) -> (String, Arc<Mutex<Vec<String>>>) {
+    certificates::authority(directory, "ca");
+    certificates::certificate(directory, "cloud", "subjectAltName=IP:127.0.0.1");
+    let (chain, key) = (
+        certificates::read(&directory.join("cloud.pem")),
+        certificates::read_key(&directory.join("cloud.key")),
+    );
+    let config = rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key).unwrap();
+    let acceptor = TlsAcceptor::from(Arc::new(config));
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let host = listener.local_addr().unwrap().to_string();
+    let methods = Arc::new(Mutex::new(Vec::new()));
+    let (seen, download) = (Arc::clone(&methods), format!("https://{host}/download"));
+    let router = Router::new().fallback(async move |request: Request| {
+        seen.lock().unwrap().push(request.method().to_string());
+        let object =
+            |kind, attributes| json!({ "data": { "id": "id-1", "type": kind, "attributes": attributes } });
+        let body = match request.uri().path().trim_start_matches("/api/v2") {
+            "/.well-known/terraform.json" => json!({ "tfe.v2": "/api/v2/" }),
+            "/ping" => json!({}),
+            "/organizations/acme/entitlement-set" => {
+                object("entitlement-sets", json!({ "operations": true }))
+            }
+            "/organizations/acme/workspaces/app" => {
+                object("workspaces", json!({ "name": "app", "terraform-version": "latest" }))
+            }
+            "/workspaces/id-1/current-state-version" => {
+                object("state-versions", json!({ "hosted-state-download-url": download }))
+            }
+            "/download" => tfstate,
+            _ => return http::StatusCode::NOT_FOUND.into_response(),
+        };
+        ([("tfp-api-version", "2.6")], Json(body)).into_response()
+    });
+    tokio::spawn(async move {
+        while let Ok((socket, _)) = listener.accept().await {
+            let (acceptor, service) = (acceptor.clone(), TowerToHyperService::new(router.clone()));
+            tokio::spawn(async move {
+                let Ok(stream) = acceptor.accept(socket).await else { return };
+                let _ = hyper::server::conn::http1::Builder::new()
+                    .serve_connection(TokioIo::new(stream), service)
+                    .await;
+            });
+        }
+    });
+    (host, methods)
+}
