@@ -96,7 +96,7 @@ pub struct ExistingState<'a> {
     pub lineage: &'a str,
     /// The serial of the head.
     pub serial: i64,
-    /// The serial of the last adoption, if it had this lineage.
+    /// The serial with which this lineage was last adopted, or else first pushed. `None` if a run created it.
     pub adopted_serial: Option<i64>,
     /// Whether any version held resources, or may have: encrypted and uncounted versions count.
     pub held_resources: bool,
@@ -130,7 +130,7 @@ pub fn judge_adoption(
         Some(adopted) if old < adopted => Err(AdoptionRefusal::Older { old, adopted }),
         Some(adopted) if old > adopted && here == adopted => Ok(AdoptionEffect::Updated),
         Some(adopted) if old > adopted => Err(AdoptionRefusal::Diverged { old, here }),
-        // The state was pushed by hand, so it is unknown where the copies parted.
+        // The old state is a copy of this one, and it is unknown when it was taken.
         None if old > here => Err(AdoptionRefusal::Diverged { old, here }),
         _ if old == here => Ok(AdoptionEffect::Unchanged),
         _ => Ok(AdoptionEffect::Superseded),

@@ -40,16 +40,17 @@ async fn an_s3_state_is_adopted_followed_until_a_run_changes_it_and_moved_out_ag
     stage.terraform("app", &["init", APPLY]).await;
     let (app, _) = (stage.create("app", "app").await, stage.create("reader", "reader").await);
     let before = (snapshot(&stage.bucket), snapshot(&stage.work));
+    let source = "s3 (bucket=states, key=app.tfstate)";
+    assert_says(&stage.plumb("run apply app").await, 1, &[source, "plumb workspace adopt", "--start-empty"]);
 
     let adopted = stage.plumb("workspace adopt --all").await;
 
-    let source = "s3 (bucket=states, key=app.tfstate)";
     let still = "Still reads the old state: data.terraform_remote_state.a in reader";
     assert_says(&adopted, 0, &["[1/2] app", "app: adopted, no changes", source, still, "reader: skipped"]);
     let again = stage.plumb_in(&stage.work.join("reader"), "workspace adopt app --json").await;
     assert_eq!([&item(&again, "app")["status"], &item(&again, "app")["effect"]], ["no_changes", "unchanged"]);
     assert_eq!(item(&again, "app")["readers"][0]["directory"], "reader");
-    assert_eq!(stage.ok("run list --json").await.json()["items"].as_array().unwrap().len(), 1);
+    assert_eq!(stage.ok("run list --command plan --json").await.json()["items"].as_array().unwrap().len(), 1);
     assert_eq!(stage.versions("app").await.len(), 1);
     assert!(before == (snapshot(&stage.bucket), snapshot(&stage.work)), "the bucket or the checkout changed");
     assert_eq!(
@@ -69,7 +70,28 @@ async fn an_s3_state_is_adopted_followed_until_a_run_changes_it_and_moved_out_ag
     assert_says(&stage.plumb("workspace adopt app").await, 1, &["not adopted", "changed both"]);
     assert_eq!(stage.versions("app").await.len(), versions);
 
-    // The steps of "Leave Plumbline" in the guide.
+    read_from_plumbline(&stage).await;
+    leave(&stage).await;
+    stage.emulator.stop().await.unwrap();
+}
+
+/// The guide's steps for a reader. The old backend has `three`, Plumbline has `one`.
+async fn read_from_plumbline(stage: &Stage) {
+    assert_says(
+        &stage.plumb("run plan reader").await,
+        0,
+        &["Warning:", "data.terraform_remote_state.a reads s3"],
+    );
+    stage.ok("workspace share-state app --with reader").await;
+    let block = stage.ok("backend-config app --json").await.json();
+    let address = format!("address = {}", block["terraform"]["backend"]["http"]["address"]);
+    stage.write("reader/main.tf", &reader("http", &address));
+    stage.push().await;
+    assert_says(&stage.plumb("run plan reader").await, 0, &["v = \"one\""]);
+}
+
+/// The guide's steps for leaving. Both states have changed, so the push needs `-force`.
+async fn leave(stage: &Stage) {
     stage.ok("workspace lock app --reason leaving").await;
     assert_says(
         &stage.plumb_in(&stage.work.join("app"), "state pull app -o plumbline.tfstate").await,
@@ -79,7 +101,6 @@ async fn an_s3_state_is_adopted_followed_until_a_run_changes_it_and_moved_out_ag
     let push = "state push -force plumbline.tfstate";
     stage.terraform("app", &["init -reconfigure", push, "plan -detailed-exitcode"]).await;
     stage.ok("workspace delete app --force --yes").await;
-    stage.emulator.stop().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -164,6 +185,8 @@ async fn local_states_and_a_cloud_block_are_adopted_and_a_workspace_can_start_em
     for name in ["cloud", "committed", "ignored", "provider"] {
         stage.create(name, name).await;
     }
+
+    assert_says(&stage.plumb("run apply cloud").await, 1, &["backend cloud", "plumb workspace adopt"]);
 
     let outside = stage.plumb("workspace adopt cloud committed ignored provider --json").await;
 

@@ -119,6 +119,16 @@ async fn an_adoption_replaces_an_empty_state_only_if_it_never_held_a_resource() 
 }
 
 #[tokio::test]
+async fn a_state_that_was_pushed_by_hand_counts_as_adopted() {
+    let backend = Backend::start().await;
+    for serial in [3, 9] {
+        backend.write(None, &state(serial, "l", "here")).await;
+    }
+    assert_eq!(backend.effect(S3, &state(3, "l", "here")).await, "superseded");
+    assert!(backend.refusal(S3, &state(4, "l", "there")).await.contains("changed both"));
+}
+
+#[tokio::test]
 async fn what_happens_during_the_upload_is_not_overwritten() {
     let backend = Backend::start().await;
     let body = state(9, "l", "old");

@@ -21,7 +21,7 @@ use serde_json::json;
 use self::checkouts::Checkouts;
 use self::old_state::{Found, Location};
 use self::report::{Item, Report, Status};
-use crate::api::views::Workspace;
+use crate::api::views::{StateVersion, Workspace};
 use crate::api::{Page, StateUpstream, routes};
 use crate::app::App;
 use crate::commands::tfstates::find_current;
@@ -132,11 +132,12 @@ impl Adopter<'_> {
             item.status = Status::StartedEmpty;
             return Ok(());
         }
-        let has_state = find_current(self.app, &workspace.id).await?.is_some();
+        let current = find_current(self.app, &workspace.id).await?;
         let code = self.checkouts.fetch(workspace).await?;
         let read =
             old_state::Read { workspace, code: &code, args: self.args, scratch: scratch.path(), file: &file };
-        let Some(location) = self.require_found(workspace, read.read().await?, has_state, item)? else {
+        let Some(location) = self.require_found(workspace, read.read().await?, current.as_ref(), item)?
+        else {
             return Ok(());
         };
         item.source = Some(location.to_string());
@@ -154,12 +155,12 @@ impl Adopter<'_> {
         &self,
         workspace: &Workspace,
         found: Found,
-        has_state: bool,
+        current: Option<&StateVersion>,
         item: &mut Item,
     ) -> anyhow::Result<Option<Location>> {
         let (reason, is_expected) = match found {
             Found::State { location, other_workspaces } => {
-                if !has_state {
+                if current.is_none_or(|version| version.resource_count == Some(0)) {
                     self.require_own_state(workspace)?;
                 }
                 item.other_terraform_workspaces = other_workspaces;
@@ -168,6 +169,7 @@ impl Adopter<'_> {
             Found::NoBackend(reason) => (reason, self.args.all),
             Found::NoState(reason) => (reason, false),
         };
+        let has_state = current.is_some();
         anyhow::ensure!(
             has_state || is_expected,
             "{reason}. If nothing was applied yet, run `plumb workspace adopt --start-empty {}`",

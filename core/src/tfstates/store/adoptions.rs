@@ -7,7 +7,7 @@ use crate::tfstates::Adoption;
 /// What the database knows about an adoption, beyond the head.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::tfstates) struct AdoptionHistory {
-    /// The serial of the last adoption, if the head has its lineage.
+    /// The serial with which the head's lineage came in: by the last adoption, or else by a push.
     pub adopted_serial: Option<i64>,
     pub held_resources: bool,
     /// Whether another workspace of the unit has the same lineage from the same source.
@@ -16,7 +16,10 @@ pub(in crate::tfstates) struct AdoptionHistory {
 
 // IS DISTINCT FROM: a version whose resources are not counted may hold some.
 const GET: &str = "
-    SELECT CASE WHEN t.adopted_lineage = t.head_lineage THEN t.adopted_serial END AS adopted_serial,
+    SELECT CASE WHEN t.adopted_lineage = t.head_lineage THEN t.adopted_serial
+                ELSE (SELECT CASE WHEN v.run_id IS NULL THEN v.serial END FROM state_versions v
+                      WHERE v.workspace_id = $2 AND v.lineage = t.head_lineage ORDER BY v.id LIMIT 1)
+           END AS adopted_serial,
            EXISTS (SELECT 1 FROM state_versions v
                    WHERE v.workspace_id = $2 AND v.resource_count IS DISTINCT FROM 0) AS held_resources,
            EXISTS (SELECT 1 FROM tfstates o
