@@ -38,7 +38,7 @@ async fn an_s3_state_is_adopted_followed_until_a_run_changes_it_and_moved_out_ag
     stage.write("reader/main.tf", &reader("s3", &stage.s3(APP_KEY)));
     stage.push().await;
     stage.terraform("app", &["init", APPLY]).await;
-    let (app, _) = (stage.create("app", "app").await, stage.create("reader", "reader").await);
+    let (app, reader_id) = (stage.create("app", "app").await, stage.create("reader", "reader").await);
     let before = (snapshot(&stage.bucket), snapshot(&stage.work));
     let source = "s3 (bucket=states, key=app.tfstate)";
     assert_says(&stage.plumb("run apply app").await, 1, &[source, "plumb workspace adopt", "--start-empty"]);
@@ -70,13 +70,13 @@ async fn an_s3_state_is_adopted_followed_until_a_run_changes_it_and_moved_out_ag
     assert_says(&stage.plumb("workspace adopt app").await, 1, &["not adopted", "changed both"]);
     assert_eq!(stage.versions("app").await.len(), versions);
 
-    read_from_plumbline(&stage).await;
+    read_from_plumbline(&stage, &reader_id).await;
     leave(&stage).await;
     stage.emulator.stop().await.unwrap();
 }
 
 /// The guide's steps for a reader. The old backend has `three`, Plumbline has `one`.
-async fn read_from_plumbline(stage: &Stage) {
+async fn read_from_plumbline(stage: &Stage, reader_id: &str) {
     assert_says(
         &stage.plumb("run plan reader").await,
         0,
@@ -87,7 +87,8 @@ async fn read_from_plumbline(stage: &Stage) {
     let address = format!("address = {}", block["terraform"]["backend"]["http"]["address"]);
     stage.write("reader/main.tf", &reader("http", &address));
     stage.push().await;
-    assert_says(&stage.plumb("run plan reader").await, 0, &["v = \"one\""]);
+    stage.session.apply(reader_id).await;
+    assert_eq!(stage.ok("state outputs reader --json").await.json()["items"][0]["value"], "one");
 }
 
 /// The guide's steps for leaving. Both states have changed, so the push needs `-force`.
@@ -100,6 +101,7 @@ async fn leave(stage: &Stage) {
     );
     let push = "state push -force plumbline.tfstate";
     stage.terraform("app", &["init -reconfigure", push, "plan -detailed-exitcode"]).await;
+    stage.ok("workspace unlock app").await;
     stage.ok("workspace delete app --force --yes").await;
 }
 
@@ -111,8 +113,9 @@ async fn partial_configuration_and_terraform_workspaces_select_the_state_and_bad
     stage.write("app/app.tfbackend", APP_KEY);
     stage.push().await;
     stage.terraform("app", &["init -backend-config=app.tfbackend", "workspace new prod", APPLY]).await;
-    stage.create("app", "app").await;
     stage.create("twin", "app").await;
+    stage.ok("workspace update twin --environment prod").await;
+    stage.create("app", "app").await;
     let before = snapshot(&stage.bucket);
     let adopt = "workspace adopt app --backend-config app.tfbackend";
 
