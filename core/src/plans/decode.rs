@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use serde::de::{Deserializer as _, Error as _, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 /// Why a plan could not be read.
@@ -19,8 +20,8 @@ pub enum PlanUnreadable {
     Format(String),
 }
 
-/// JSON that breaks off after more than this many bytes is a broken document, not a brace in somebody's banner.
-const BANNER_BYTES_MAX: usize = 256;
+/// After a plan, these continue a document that was closed too early. No log line starts with them.
+const CONTINUATIONS: [char; 4] = [',', '"', '}', ']'];
 
 /// Longest format version that a message repeats, in characters.
 const VERSION_CHARS_MAX: usize = 20;
@@ -125,13 +126,17 @@ fn find_plan(text: &str) -> Result<&str, PlanUnreadable> {
             Some(Ok(document)) => {
                 match (check(document.get()), found) {
                     (Ok(()), Some(_)) => return Err(not_a_plan("there is more than one plan in it")),
+                    (Ok(()), None) if is_continued(&rest[documents.byte_offset()..]) => {
+                        return Err(not_a_plan("the JSON is broken: more of it follows the closing brace"));
+                    }
                     (Ok(()), None) => found = Some(document.get()),
                     (Err(error), _) => refusal = refusal.or(Some(error)),
                 }
                 documents.byte_offset()
             }
             Some(Err(error)) => {
-                if offset_of(rest, &error) > BANNER_BYTES_MAX {
+                // A brace before a quoted key starts JSON; any other brace belongs to a banner.
+                if rest["{".len()..].trim_start().starts_with('"') {
                     return Err(not_a_plan(error.to_string()));
                 }
                 refusal = refusal.or_else(|| Some(not_a_plan(error.to_string())));
@@ -144,10 +149,29 @@ fn find_plan(text: &str) -> Result<&str, PlanUnreadable> {
     found.ok_or_else(|| refusal.unwrap_or_else(|| not_a_plan("there is no JSON object in it")))
 }
 
-/// Where parsing stopped, in bytes.
-fn offset_of(text: &str, error: &serde_json::Error) -> usize {
-    let lines_before = text.split_inclusive('\n').take(error.line().saturating_sub(1));
-    lines_before.map(str::len).sum::<usize>() + error.column()
+fn is_continued(after_plan: &str) -> bool {
+    after_plan.trim_start().starts_with(CONTINUATIONS)
+}
+
+/// The members of an object. A repeated key is an error: a parser would silently drop one of its values.
+struct UniqueKeys;
+
+impl<'de> Visitor<'de> for UniqueKeys {
+    type Value = BTreeMap<String, &'de RawValue>;
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        let mut members = BTreeMap::new();
+        while let Some((key, value)) = map.next_entry()? {
+            if members.insert(key, value).is_some() {
+                return Err(A::Error::custom("the JSON is broken: a top-level key is repeated"));
+            }
+        }
+        Ok(members)
+    }
 }
 
 /// Whether a document is a plan of a format that we read.
@@ -159,8 +183,9 @@ fn check(document: &str) -> Result<(), PlanUnreadable> {
         Some(b'n') => return Err(not_a_plan("it is null")),
         Some(_) | None => return Err(not_a_plan("it is a number or a truth value")),
     }
-    let keys: BTreeMap<String, &RawValue> =
-        serde_json::from_str(document).map_err(|error| not_a_plan(error.to_string()))?;
+    let keys = serde_json::Deserializer::from_str(document)
+        .deserialize_map(UniqueKeys)
+        .map_err(|error| not_a_plan(error.to_string()))?;
     let version = keys.get("format_version").map(|version| serde_json::from_str::<String>(version.get()));
     let is_plan = KEYS_OF_PLANS.iter().any(|key| keys.contains_key(*key));
     match version {

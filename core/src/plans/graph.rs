@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::PlanAction;
+use super::format::Part;
 use crate::text::words;
 
 /// Resources of one graph.
@@ -203,8 +204,10 @@ fn add_edges(
         for needed in list(resource, "depends_on").filter_map(Value::as_str) {
             needs.extend(target(needed, EdgeKind::DependsOn));
         }
-        for expressions in ["expressions", "count_expression", "for_each_expression"] {
-            resource.get(expressions).into_iter().for_each(|inner| add_references(inner, &mut needs));
+        for key in ["expressions", "count_expression", "for_each_expression"] {
+            if let Some(inner) = resource.get(key) {
+                add_references(inner, Part::Declaration.child(key), &mut needs);
+            }
         }
         for (keys, from) in instances {
             for (place, kind) in &needs {
@@ -231,15 +234,16 @@ fn add_edges(
     }
 }
 
-fn add_references(expression: &Value, needs: &mut BTreeSet<(String, EdgeKind)>) {
+fn add_references(expression: &Value, part: Part, needs: &mut BTreeSet<(String, EdgeKind)>) {
     match expression {
+        _ if part.is_data() => {}
         Value::Object(object) => {
             for reference in list(expression, "references").filter_map(Value::as_str) {
                 needs.extend(target(reference, EdgeKind::Ref));
             }
-            object.values().for_each(|inner| add_references(inner, needs));
+            object.iter().for_each(|(key, inner)| add_references(inner, part.child(key), needs));
         }
-        Value::Array(items) => items.iter().for_each(|item| add_references(item, needs)),
+        Value::Array(items) => items.iter().for_each(|item| add_references(item, part, needs)),
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
     }
 }

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::MASK;
-use super::repeats::holds_values;
+use crate::plans::format::Part;
 
 /// A text without the known secrets in it; `None` if it has none.
 pub type Scrub<'a> = &'a dyn Fn(&str) -> Option<String>;
@@ -12,7 +12,7 @@ pub type Scrub<'a> = &'a dyn Fn(&str) -> Option<String>;
 const WORDS: [&str; 4] = ["actions", "format_version", "mode", "type"];
 
 /// Takes them out of texts, numbers and the keys of values.
-pub(super) fn scrub(value: &mut Value, clean: Scrub<'_>, is_value: bool) {
+pub(super) fn scrub(value: &mut Value, part: Part, clean: Scrub<'_>) {
     match value {
         Value::String(text) => {
             if let Some(cleaned) = clean(text) {
@@ -24,16 +24,17 @@ pub(super) fn scrub(value: &mut Value, clean: Scrub<'_>, is_value: bool) {
                 *value = MASK.into();
             }
         }
-        Value::Array(items) => items.iter_mut().for_each(|item| scrub(item, clean, is_value)),
+        Value::Array(items) => items.iter_mut().for_each(|item| scrub(item, part, clean)),
         Value::Object(object) => {
-            let is_resource = object.contains_key("address");
             for (name, inner) in object.iter_mut() {
-                let is_value = is_value || holds_values(name, is_resource);
-                if is_value || !WORDS.contains(&name.as_str()) {
-                    scrub(inner, clean, is_value);
+                let is_word = WORDS.contains(&name.as_str())
+                    && matches!(part.child(name), Part::Record | Part::Declaration)
+                    && !inner.is_object();
+                if !is_word {
+                    scrub(inner, part.child(name), clean);
                 }
             }
-            if is_value {
+            if part.is_data() || part == Part::Shape {
                 scrub_keys(object, clean);
             }
         }

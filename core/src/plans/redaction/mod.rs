@@ -2,7 +2,7 @@
 //!
 //! Fails closed: a mark that does not fit its value hides the whole value, and a value that is hidden in one place is
 //! hidden wherever else the plan repeats it, marked there or not. Formats without marks are redacted by the names of
-//! attributes.
+//! attributes. Marks and values are found by their position in the format, never by a key alone.
 
 mod known;
 mod marks;
@@ -13,6 +13,8 @@ pub use known::Scrub;
 use marks::{redact, redact_pair};
 use repeats::Hidden;
 use serde_json::{Map, Value};
+
+use super::format::Part;
 
 /// What stands in the place of a sensitive value.
 pub(crate) const MASK: &str = "(sensitive value)";
@@ -60,12 +62,9 @@ pub(super) fn redact_plan(plan: &mut Value, known: Known<'_>) -> bool {
             }
         }
     }
-    if let Some(configuration) = plan.get_mut("configuration") {
-        pass.redact_configuration(configuration);
-    }
-    pass.redact_marked(plan);
-    pass.hidden.hide_repeats(plan);
-    known::scrub(plan, known.scrub, false);
+    pass.redact(plan, Part::Plan);
+    pass.hidden.hide_repeats(plan, Part::Plan);
+    known::scrub(plan, Part::Plan, known.scrub);
     pass.hidden_by_name
 }
 
@@ -91,81 +90,72 @@ struct Pass {
 }
 
 impl Pass {
-    /// Literals in provider blocks are often credentials; a sensitive variable's default is one.
-    fn redact_configuration(&mut self, value: &mut Value) {
-        match value {
-            Value::Object(object) => {
-                if is_true(object.get("sensitive"))
-                    && let Some(default) = object.get_mut("default")
-                {
-                    self.hidden.mask(default);
+    fn redact(&mut self, value: &mut Value, part: Part) {
+        match (part, value) {
+            (Part::Value | Part::Literal | Part::Shape, _) => {}
+            // Literals in provider blocks are often credentials.
+            (Part::Provider, value) => self.mask_constants(value, part, false),
+            (_, Value::Object(object)) => {
+                match part {
+                    Part::Change => self.redact_change(object),
+                    Part::Record | Part::Output => self.redact_pairs(object),
+                    Part::Declaration => self.redact_default(object),
+                    _ => {}
                 }
-                if let Some(providers) = object.get_mut("provider_config") {
-                    self.mask_constants(providers, false);
-                }
-                object.values_mut().for_each(|inner| self.redact_configuration(inner));
+                object.iter_mut().for_each(|(name, inner)| self.redact(inner, part.child(name)));
             }
-            Value::Array(items) => items.iter_mut().for_each(|inner| self.redact_configuration(inner)),
-            Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+            (_, Value::Array(items)) => items.iter_mut().for_each(|item| self.redact(item, part)),
+            (_, Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_)) => {}
+        }
+    }
+
+    fn redact_default(&mut self, declaration: &mut Map<String, Value>) {
+        if is_true(declaration.get("sensitive"))
+            && let Some(default) = declaration.get_mut("default")
+        {
+            self.hidden.mask(default);
         }
     }
 
     /// All literals go, but only those that are called secrets are looked for elsewhere: the region is everywhere.
-    fn mask_constants(&mut self, value: &mut Value, is_secret: bool) {
-        match value {
-            Value::Object(object) => {
+    fn mask_constants(&mut self, value: &mut Value, part: Part, is_secret: bool) {
+        match (part, value) {
+            (Part::Literal, value) if is_secret => self.hidden.mask(value),
+            (Part::Literal, value) => *value = MASK.into(),
+            (_, Value::Object(object)) => {
                 for (name, inner) in object {
-                    match name.as_str() {
-                        "constant_value" if is_secret => self.hidden.mask(inner),
-                        "constant_value" => *inner = MASK.into(),
-                        name => self.mask_constants(inner, is_secret || names::is_secret(name)),
-                    }
+                    self.mask_constants(inner, part.child(name), is_secret || names::is_secret(name));
                 }
             }
-            Value::Array(items) => items.iter_mut().for_each(|item| self.mask_constants(item, is_secret)),
-            Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+            (_, Value::Array(items)) => {
+                items.iter_mut().for_each(|item| self.mask_constants(item, part, is_secret));
+            }
+            (_, Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_)) => {}
         }
     }
 
-    fn redact_marked(&mut self, value: &mut Value) {
-        match value {
-            Value::Object(object) => {
-                let is_change = object.contains_key("before") || object.contains_key("after");
-                if is_change {
-                    self.redact_change(object);
-                }
-                let mut done = Vec::new();
-                for (name, mark) in PAIRS {
-                    let found = object.get_mut(mark).map(Value::take);
-                    let is_unmarked = found.is_none() && object.contains_key("address");
-                    if name == "values" && (is_unmarked || self.by_name) {
-                        self.redact_by_name(object.get_mut(name));
-                    }
-                    if let Some(found) = found {
-                        if let Some(value) = object.get_mut(name) {
-                            redact(value, &found, &mut self.hidden);
-                        }
-                        object.insert(mark.to_owned(), found);
-                        done.extend([name, mark]);
-                    }
-                }
-                for (name, inner) in object.iter_mut() {
-                    // Inside marked values, keys are the provider's: a `sensitive` there is no mark.
-                    let is_done = done.contains(&name.as_str())
-                        || is_change && (name == "before" || name == "after")
-                        || MARKS_OF_CHANGES.contains(&name.as_str());
-                    if !is_done {
-                        self.redact_marked(inner);
-                    }
-                }
+    /// Redacts each value of a resource, an output or an invocation by the mark beside it.
+    fn redact_pairs(&mut self, object: &mut Map<String, Value>) {
+        for (name, mark) in PAIRS {
+            let found = object.get_mut(mark).map(Value::take);
+            let is_unmarked = found.is_none() && object.contains_key("address");
+            if name == "values" && (is_unmarked || self.by_name) {
+                self.redact_by_name(object.get_mut(name));
             }
-            Value::Array(items) => items.iter_mut().for_each(|inner| self.redact_marked(inner)),
-            Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+            if let Some(found) = found {
+                if let Some(value) = object.get_mut(name) {
+                    redact(value, &found, &mut self.hidden);
+                }
+                object.insert(mark.to_owned(), found);
+            }
         }
     }
 
     /// Both sides together: what is sensitive on one side and equal on the other is hidden on both.
     fn redact_change(&mut self, change: &mut Map<String, Value>) {
+        if !change.contains_key("before") && !change.contains_key("after") {
+            return;
+        }
         let mut take = |name: &str| change.get_mut(name).map(Value::take);
         let [mut before, mut after] = [take("before"), take("after")].map(Option::unwrap_or_default);
         let marks = MARKS_OF_CHANGES.map(&mut take);

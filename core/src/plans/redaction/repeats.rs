@@ -6,20 +6,10 @@ use std::mem;
 use serde_json::Value;
 
 use super::{MASK, MASK_CHANGED};
+use crate::plans::format::Part;
 
 /// Shorter texts are only hidden where they are marked: `root` or `443` are everywhere. In bytes.
 const REPEATED_BYTES_MIN: usize = 6;
-
-/// Where values stand, as opposed to addresses, types and actions. A state's `values` are modules, not values.
-const VALUES: [&str; 6] = ["before", "after", "values", "value", "config_values", "importing"];
-
-/// Where people wrote values: there, also short ones are hidden.
-const WRITTEN: [&str; 3] = ["constant_value", "default", "variables"];
-
-/// Whether what has this name in a plan is a value, and not a part of the plan's own form.
-pub(super) fn holds_values(name: &str, is_resource: bool) -> bool {
-    VALUES.contains(&name) && (is_resource || name != "values") || WRITTEN.contains(&name)
-}
 
 /// Hidden texts and numbers. They hold secrets, so this has no `Debug`.
 #[derive(Default)]
@@ -68,26 +58,19 @@ impl Hidden {
         self.hide(value, 1);
     }
 
-    /// Hides each remembered text in the values of a whole plan.
-    pub(super) fn hide_repeats(&self, plan: &mut Value) {
+    /// Hides each remembered text in the values below a part of a plan. In literals, short texts are hidden too.
+    pub(super) fn hide_repeats(&self, value: &mut Value, part: Part) {
         if self.texts.is_empty() {
             return;
         }
-        match plan {
-            Value::Object(object) => {
-                let is_resource = object.contains_key("address");
-                for (name, inner) in object {
-                    if !holds_values(name, is_resource) {
-                        self.hide_repeats(inner);
-                    } else if WRITTEN.contains(&name.as_str()) {
-                        self.hide(inner, 1);
-                    } else {
-                        self.hide(inner, REPEATED_BYTES_MIN);
-                    }
-                }
+        match (part, value) {
+            (Part::Literal, value) => self.hide(value, 1),
+            (Part::Value, value) => self.hide(value, REPEATED_BYTES_MIN),
+            (_, Value::Object(object)) => {
+                object.iter_mut().for_each(|(name, inner)| self.hide_repeats(inner, part.child(name)));
             }
-            Value::Array(items) => items.iter_mut().for_each(|item| self.hide_repeats(item)),
-            Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+            (_, Value::Array(items)) => items.iter_mut().for_each(|item| self.hide_repeats(item, part)),
+            (_, Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_)) => {}
         }
     }
 

@@ -58,3 +58,19 @@ fn a_second_counter_finds_the_same_and_everything_else_is_refused_by_what_it_is(
     }
     assert!(counted + plans("real").len() >= PLANS_MIN, "{counted} made plans");
 }
+
+#[test]
+fn broken_json_is_refused_even_if_a_part_of_it_is_a_plan() {
+    let empty = r#"{"format_version":"1.2","planned_values":{}}"#;
+    let changes = r#""resource_changes":[{"address":"a_b.c","change":{"actions":["delete"]}}]"#;
+    for broken in [
+        format!("{empty},{changes}}}"),
+        format!("{empty}\n  {changes}\n}}"),
+        format!("{empty}}}"),
+        format!("{{{changes},\"variables\":\n{empty}"),
+        format!("{empty}\n{{{changes}"),
+        format!(r#"{{"format_version":"1.2",{changes},"resource_changes":[]}}"#),
+    ] {
+        assert!(summarise(broken.as_bytes()).is_err() && store(broken.as_bytes()).is_err(), "{broken}");
+    }
+}

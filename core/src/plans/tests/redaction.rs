@@ -131,3 +131,116 @@ fn a_known_secret_is_taken_out_of_every_value_and_the_plan_stays_a_plan() {
     let book = String::from_utf8(plan.book.bytes).unwrap();
     assert!(!book.contains("hunter2") && !book.contains("8080"), "{book}");
 }
+
+/// Every key of the plan format that a user can also choose as a name.
+const FORMAT_KEYS: [&str; 22] = [
+    "actions",
+    "address",
+    "after",
+    "after_sensitive",
+    "before",
+    "before_sensitive",
+    "change",
+    "config_values",
+    "constant_value",
+    "default",
+    "expressions",
+    "format_version",
+    "importing",
+    "mode",
+    "provider_config",
+    "references",
+    "sensitive",
+    "sensitive_values",
+    "type",
+    "value",
+    "values",
+    "variables",
+];
+
+/// A plan that uses both names for outputs, variables, modules, arguments, attributes and map keys.
+fn plan_with_names(open: &str, secret: &str) -> Value {
+    let output = |value: &str, is_sensitive: bool| {
+        json!({ "actions": ["create"], "before": null, "after": value,
+                "before_sensitive": false, "after_sensitive": is_sensitive })
+    };
+    let attributes = json!({ open: { open: "shown", secret: true }, secret: "hidden-attribute" });
+    let state = json!({
+        "outputs": {
+            open: { "sensitive": false, "value": "shown known-value" },
+            secret: { "sensitive": true, "value": "hidden-output" },
+        },
+        "root_module": { "resources": [
+            { "address": "a.b", "values": attributes, "sensitive_values": { secret: true } },
+        ] },
+    });
+    let variables =
+        json!({ open: { "default": "shown" }, secret: { "default": "hidden-default", "sensitive": true } });
+    let arguments = json!({
+        open: { "constant_value": { open: ["a.c"], secret: "shown" } },
+        secret: { "constant_value": "hidden-attribute" },
+    });
+    let call = json!({ "expressions": arguments, "module": { "variables": variables } });
+    json!({
+        "format_version": "1.2",
+        "variables": { open: { "value": "shown known-value" }, secret: { "value": "hidden-variable" } },
+        "planned_values": state,
+        "prior_state": { "values": state },
+        "output_changes": { open: output("shown known-value", false), secret: output("hidden-output", true) },
+        "resource_changes": [
+            { "address": "a.b", "change": { "actions": ["create"], "before": null, "after": attributes,
+              "before_sensitive": false, "after_sensitive": { secret: true } } },
+            { "address": "a.c", "change": { "actions": ["no-op"] } },
+        ],
+        "configuration": {
+            "provider_config": { open: { "name": "p", "expressions": { secret: { "constant_value": "hidden-p" } } } },
+            "root_module": {
+                "variables": variables,
+                "module_calls": { open: call, secret: call },
+                "resources": [{ "address": "a.b", "expressions": arguments }],
+            },
+        },
+        "manifests": [{ "data": { open: "shown", secret: "shown" } }],
+    })
+}
+
+#[test]
+fn a_name_that_a_user_chose_is_never_taken_for_a_part_of_the_format() {
+    let scrub = |text: &str| text.contains("known-value").then(|| text.replace("known-value", "***"));
+    let read = |open: &str, secret: &str| {
+        let json = plan_with_names(open, secret).to_string();
+        read_plan(json.as_bytes(), Known { variables: &[], scrub: &scrub }).unwrap()
+    };
+    let plain = read("name_1", "name_2");
+    let json = String::from_utf8(plain.json).unwrap();
+    assert!(json.contains("shown") && !json.contains("hidden") && !json.contains("known-value"), "{json}");
+    assert_eq!(plain.book.index.summary.outputs, 2);
+
+    for open in FORMAT_KEYS {
+        for secret in FORMAT_KEYS.into_iter().filter(|secret| *secret != open) {
+            let plan = read(open, secret);
+            let expected = json.replace("name_1", open).replace("name_2", secret);
+            let [found, expected] = [&plan.json[..], expected.as_bytes()]
+                .map(|json| serde_json::from_slice::<Value>(json).unwrap());
+            assert_eq!(found, expected, "{open} and {secret}");
+            let index = &plan.book.index;
+            assert_eq!((&index.summary, index.hidden_by_name), (&plain.book.index.summary, false));
+            let views = String::from_utf8(plan.book.bytes).unwrap();
+            assert!(
+                views.contains(r#""edges":[]"#) && !views.contains("hidden-"),
+                "{open} and {secret}: {views}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_known_secret_that_is_a_map_key_is_removed_from_the_marks_too() {
+    let scrub = |text: &str| (text == "hunter2").then(|| "***".to_owned());
+    let json = json!({ "format_version": "1.2", "resource_changes": [{ "address": "a.b", "change": {
+        "actions": ["create"], "after": { "hunter2": 1 }, "after_sensitive": { "hunter2": true },
+        "after_unknown": { "hunter2": false },
+    } }] });
+    let plan = read_plan(json.to_string().as_bytes(), Known { variables: &[], scrub: &scrub }).unwrap();
+    assert!(!String::from_utf8(plan.json).unwrap().contains("hunter2"));
+}
