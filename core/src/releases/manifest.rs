@@ -67,8 +67,11 @@ impl Manifest {
         let text = std::str::from_utf8(bytes).map_err(|_| ManifestError::NotText)?;
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let mut reader = Reader { namespace, places: BTreeMap::new(), objects: Vec::new() };
+        let mut template = None;
         for (document, at) in documents(text).into_iter().zip(1..) {
-            let template = document.lines().find_map(|line| line.strip_prefix(SOURCE)).map(str::trim);
+            // Helm names a file from `crds` once, however many documents it has.
+            template =
+                document.lines().find_map(|line| line.strip_prefix(SOURCE)).map(str::trim).or(template);
             let place = template.map_or_else(|| format!("document {at}"), str::to_owned);
             reader.take(read(document, &place)?, template, &place)?;
         }

@@ -113,9 +113,14 @@ impl Object {
         Some(Self { key, part, template: template.map(str::to_owned), body })
     }
 
-    /// Whether an object says that Helm leaves it where it is when it goes from the release.
-    pub(super) fn says_keep(body: &Value) -> bool {
-        annotation(body, POLICY).is_some_and(|policy| policy.trim().eq_ignore_ascii_case("keep"))
+    /// Whether `helm upgrade` leaves an object in the cluster when the chart drops it. It reads the live object.
+    pub(super) fn survives_upgrade(live: &Value) -> bool {
+        annotation(live, POLICY) == Some("keep")
+    }
+
+    /// Whether `helm uninstall` leaves this object in the cluster. It reads the release's manifest.
+    pub(super) fn survives_uninstall(&self) -> bool {
+        annotation(&self.body, POLICY).is_some_and(|policy| policy.trim().eq_ignore_ascii_case("keep"))
     }
 }
 
@@ -124,14 +129,22 @@ pub(super) fn annotation<'a>(body: &'a Value, name: &str) -> Option<&'a str> {
 }
 
 fn part(body: &Value, template: Option<&str>) -> Part {
-    let Some(hook) = annotation(body, HOOK) else {
-        let is_definition = template.is_some_and(|path| path.split('/').any(|part| part == "crds"));
-        return if is_definition { Part::Definition } else { Part::Resource };
-    };
+    if template.is_some_and(is_in_crds_directory) {
+        return Part::Definition;
+    }
+    let Some(hook) = annotation(body, HOOK) else { return Part::Resource };
     let events: Vec<String> =
         hook.split(',').map(|event| event.trim().to_lowercase()).filter(|event| !event.is_empty()).collect();
     if events.iter().all(|event| event.starts_with("test")) {
         return Part::Test;
     }
     Part::Hook { events }
+}
+
+/// Whether a path such as `app/charts/db/crds/a.yaml` is in the `crds` directory at the top of a chart or subchart.
+/// `templates/crds`, or a chart that is called `crds`, holds ordinary templates, which Helm updates and deletes.
+fn is_in_crds_directory(path: &str) -> bool {
+    // Chart names and directories alternate.
+    let mut directories = path.split('/').skip(1).step_by(2);
+    directories.find(|directory| *directory != "charts") == Some("crds")
 }

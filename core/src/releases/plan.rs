@@ -41,7 +41,7 @@ pub fn plan_upgrade(
     }
     let is_wanted = |key: &ObjectKey| wanted.manifest.resources().any(|object| object.key == *key);
     let gone = live.manifest.resources().filter(|object| !is_wanted(&object.key));
-    changes.extend(gone.filter_map(|object| sides.removal(object)));
+    changes.extend(gone.filter_map(|object| sides.removal(object, operation)));
     let latest = live.history.latest();
     let mut facts = vec![
         fact("chart", latest.map(|latest| latest.chart.as_str()), Some(wanted.chart)),
@@ -76,7 +76,12 @@ pub fn plan_uninstall(release: &ReleaseName, live: LiveRelease<'_>) -> ReleasePl
         operation: Operation::Uninstall,
         facts,
         // Helm removes in about the opposite order.
-        changes: live.manifest.resources().rev().filter_map(|object| sides.removal(object)).collect(),
+        changes: live
+            .manifest
+            .resources()
+            .rev()
+            .filter_map(|object| sides.removal(object, Operation::Uninstall))
+            .collect(),
         objects: Vec::new(),
     }
 }
@@ -143,9 +148,12 @@ impl<'a> Sides<'a> {
     }
 
     /// `None` if the object is gone already.
-    fn removal(&self, object: &Object) -> Option<ObjectChange> {
+    fn removal(&self, object: &Object, operation: Operation) -> Option<ObjectChange> {
         let live = self.live.get(&object.key)?;
-        let is_kept = Object::says_keep(live) || Object::says_keep(&object.body);
+        let is_kept = match operation {
+            Operation::Install | Operation::Upgrade => Object::survives_upgrade(live),
+            Operation::Uninstall => object.survives_uninstall(),
+        };
         let before = Some(masked(&object.key, live, None));
         Some(ObjectChange { before, ..plain(object, if is_kept { Action::Forget } else { Action::Delete }) })
     }

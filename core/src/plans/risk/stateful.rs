@@ -2,6 +2,8 @@
 
 /// Types of resources, sorted. For Kubernetes, versions such as `_v1` are left out.
 const STATEFUL: &[&str] = &[
+    // The kind in a Helm plan. Deleting a definition deletes every object of its kind in the cluster.
+    "CustomResourceDefinition",
     "alicloud_db_instance",
     "alicloud_oss_bucket",
     "aws_athena_database",

@@ -67,3 +67,22 @@ fn values_of_secrets_are_known_in_the_clear() {
     );
     assert_eq!(manifest.unwrap().secret_values(), ["hunter2hunter2", "other-other-other"]);
 }
+
+#[test]
+fn only_the_crds_directory_at_the_top_of_a_chart_holds_definitions() {
+    let object = |name: &str| format!("{{apiVersion: v1, kind: ConfigMap, metadata: {{name: {name}}}}}");
+    for (source, part) in [
+        ("app/crds/a.yaml", Part::Definition),
+        ("app/crds/templates/a.yaml", Part::Definition),
+        ("app/charts/templates/charts/db/crds/a.yaml", Part::Definition),
+        ("app/templates/crds/a.yaml", Part::Resource),
+        ("app/templates/charts/crds/a.yaml", Part::Resource),
+        ("app/charts/crds/templates/a.yaml", Part::Resource),
+        ("crds/templates/a.yaml", Part::Resource),
+    ] {
+        let text = format!("---\n# Source: {source}\n---\n{}\n---\n{}\n", object("a"), object("b"));
+        let parts: Vec<Part> =
+            parse(&text).unwrap().objects().iter().map(|object| object.part.clone()).collect();
+        assert_eq!(parts, [part.clone(), part], "{source}");
+    }
+}

@@ -252,3 +252,16 @@ fn hooks_are_told_and_a_new_one_is_a_change() {
     assert_eq!(summary(&plan).outputs, 1);
     assert_eq!(plan.objects.len(), 3, "policies judge hooks and tests, too");
 }
+
+#[test]
+fn an_upgrade_reads_the_keep_policy_from_the_live_object_and_an_uninstall_from_the_manifest() {
+    let kept = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, annotations: {helm.sh/resource-policy: keep}}}";
+    let plain = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}";
+    for (manifest, live, upgrade, uninstall) in
+        [(kept, plain, Action::Delete, Action::Forget), (plain, kept, Action::Forget, Action::Delete)]
+    {
+        let there = There::deployed(manifest, &[live]);
+        assert_eq!(actions(&there.upgrade("").unwrap()), [upgrade]);
+        assert_eq!(actions(&plan_uninstall(&release(), there.live())), [uninstall]);
+    }
+}
