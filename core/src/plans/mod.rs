@@ -25,7 +25,7 @@ pub use decode::PlanUnreadable;
 pub(crate) use decode::decode;
 pub use graph::{EdgeKind, GraphEdge, GraphNode, PlanGraph};
 pub use redaction::{Known, Scrub};
-pub(crate) use redaction::{MASK, MASK_CHANGED};
+pub(crate) use redaction::{MASK, MASK_CHANGED, is_secret_name};
 pub use risk::{PlanRisk, RiskClass};
 pub use summary::{PlanSummary, summarise};
 pub use views::{ReadPlan, read_plan};

@@ -138,6 +138,11 @@ impl Helm {
         line(&["template", "--include-crds"], options, [&release.name, chart])
     }
 
+    /// Renders a chart without a cluster, so that nothing the cluster would refuse stops it.
+    pub fn template_offline(&self, release: &ReleaseName, files: &[String], chart: &str) -> Vec<String> {
+        line(&["template"], [namespace(release)].into_iter().chain(values(files)), [&release.name, chart])
+    }
+
     /// Installs or upgrades. Values of earlier revisions are never reused: they are not in what was reviewed.
     pub fn upgrade(
         &self,

@@ -102,6 +102,14 @@ impl History {
         Some(deployed.unwrap_or(latest))
     }
 
+    /// The revisions that the last command may have touched: a failed upgrade, its rollback, and the deployed one.
+    pub fn recent(&self) -> Vec<&Revision> {
+        let mut recent: Vec<&Revision> = self.0.iter().rev().take(2).collect();
+        let older_base = self.base().filter(|base| !recent.contains(base));
+        recent.extend(older_base);
+        recent
+    }
+
     /// The revision to go back to before anything else, if the last `helm` was killed. That is the last one that was
     /// whole; else the newest itself, which is then given once more: what it made is never removed for it.
     pub fn recovery(&self) -> Option<u32> {

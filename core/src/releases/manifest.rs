@@ -6,7 +6,7 @@ use serde::Deserialize as _;
 use serde_json::{Map, Value};
 
 use super::objects::{Object, ObjectKey, Part};
-use super::secrets::{settled, values};
+use super::secrets::{InvalidSecret, check, settled, texts, values};
 
 /// The largest manifest that is read, in bytes.
 const MANIFEST_BYTES_MAX: usize = 32 << 20;
@@ -78,6 +78,12 @@ impl Manifest {
         Ok(Self { objects: reader.objects })
     }
 
+    /// The Secrets among objects that were read from the cluster.
+    pub fn of_secrets(live: &[Value], namespace: &str) -> Self {
+        let secrets = live.iter().filter(|body| body["kind"] == "Secret");
+        Self { objects: secrets.filter_map(|body| Object::new(body.clone(), None, namespace)).collect() }
+    }
+
     /// Every object.
     pub fn objects(&self) -> &[Object] {
         &self.objects
@@ -91,9 +97,22 @@ impl Manifest {
     /// The values of all Secrets, in the clear: what logs must not show. Without short ones, which are often ordinary
     /// words that stand everywhere: users, databases, hosts.
     pub fn secret_values(&self) -> Vec<String> {
-        let secrets = self.objects.iter().filter(|object| object.key.is_secret());
-        let values = secrets.flat_map(|secret| values(&settled(secret)));
+        let values = self.secrets().flat_map(|secret| values(&settled(secret)));
         values.filter(|value| value.len() >= SECRET_BYTES_MIN).collect()
+    }
+
+    /// The values of all Secrets, of any length, in the clear and in base64: what the output of `helm` must not show.
+    pub fn secret_texts(&self) -> Vec<String> {
+        self.secrets().flat_map(|secret| texts(&secret.body)).collect()
+    }
+
+    /// Refuses the first Secret whose data the API server would reject. Tests are not installed, so they are skipped.
+    pub fn check_secrets(&self) -> Result<(), InvalidSecret> {
+        self.secrets().filter(|secret| secret.part != Part::Test).try_for_each(check)
+    }
+
+    fn secrets(&self) -> impl Iterator<Item = &Object> {
+        self.objects.iter().filter(|object| object.key.is_secret())
     }
 }
 

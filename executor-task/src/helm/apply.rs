@@ -52,7 +52,8 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
         session.skip(names::HELM_STATUS).await?;
     } else {
         let status = async |log: &Log, _: &mut _| {
-            client.helm(log, client.options.status(&reviewed.release), Reach::Cluster).await
+            let args = client.options.status(&reviewed.release);
+            client.guarded(&reviewed.release, None).helm(log, args, Reach::Cluster).await
         };
         unless_fenced(session.step(names::HELM_STATUS, status).await)?;
     }
@@ -82,12 +83,13 @@ async fn apply(
     client.session.callback.tell(Method::POST, "apply/begin", &begun).await?;
     // The release says itself how far it came, also if its `helm` is killed.
     left.is_state_whole = true;
+    let guarded = client.guarded(release, Some(package));
     let Some(chart) = package.chart() else {
-        return client.helm(log, client.options.uninstall(release, reviewed.patience), Reach::Cluster).await;
+        return guarded.helm(log, client.options.uninstall(release, reviewed.patience), Reach::Cluster).await;
     };
     recover(client, release, &history, log).await?;
     let args = client.options.upgrade(release, &package.values(), reviewed.patience, &chart);
-    client.helm(log, args, Reach::Cluster).await
+    guarded.helm(log, args, Reach::Cluster).await
 }
 
 /// The history once no other `helm` can be at work any more. One that was killed never says that it is gone, so it is given
@@ -122,7 +124,8 @@ pub(super) async fn recover(
 ) -> Result<(), StepError> {
     let (Some(latest), Some(revision)) = (history.latest(), history.recovery()) else { return Ok(()) };
     log.line(&format!("The last helm was killed: {latest} is set right from revision {revision} first"));
-    let result = client.helm(log, client.options.rollback(release, revision), Reach::Cluster).await;
+    let args = client.options.rollback(release, revision);
+    let result = client.guarded(release, None).helm(log, args, Reach::Cluster).await;
     client.session.stop.check()?;
     // One that fails is no longer in the middle either, and that is all that an upgrade needs.
     match client.history(log, release).await?.recovery() {

@@ -3,20 +3,25 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use plumbline_core::releases::{Helm, History, Manifest, ReleaseName, Revision};
+use plumbline_core::releases::{Helm, History, Manifest, ReleaseName, Revision, without_secret_data};
 use serde::de::DeserializeOwned;
 use tracing::Instrument as _;
 
+use super::package::Package;
 use super::repositories::Repositories;
-use crate::child::{Ended, Output, Program};
+use super::secrets::Guarded;
+use crate::child::{Beginning, Ended, Kept, Output, Program};
 use crate::configuration::Configuration;
 use crate::error::StepError;
+use crate::log_redaction::Secrets;
 use crate::logs::Log;
 use crate::session::Session;
 use crate::tools::{self, Tool};
 
 /// The most that is read of one answer.
 const ANSWER_BYTES_MAX: usize = 64 << 20;
+/// The most that is read of standard error.
+const ERRORS_BYTES_MAX: usize = 8 << 20;
 
 /// How repositories say that they let nobody in, or not with this login.
 const NOT_LET_IN: [&str; 5] =
@@ -41,6 +46,26 @@ pub(super) struct Client<'a> {
     pub(super) options: Helm,
     helm: Tool,
     kubectl: PathBuf,
+    /// Masked in the output of `helm` and `kubectl` only. Short values such as a user name also occur in plans.
+    masked_in_output: Secrets,
+}
+
+/// The output of a finished call. None of it is in the log yet.
+pub(super) struct Captured {
+    name: String,
+    ended: Ended,
+    kept: Kept,
+}
+
+impl Captured {
+    /// Whether the call failed or printed a warning.
+    pub(super) fn has_diagnostics(&self) -> bool {
+        self.ended.code != Some(0) || !self.kept.stderr.bytes.is_empty()
+    }
+
+    pub(super) fn stdout(&self) -> &Beginning {
+        &self.kept.stdout
+    }
 }
 
 impl<'a> Client<'a> {
@@ -59,7 +84,7 @@ impl<'a> Client<'a> {
         let kubectl = tools::find(session, "kubectl")?
             .ok_or_else(|| StepError::Permanent("kubectl is not installed here".into()))?;
         log.line(&format!("Using helm {}", helm.version));
-        Ok(Self { session, options, helm, kubectl })
+        Ok(Self { session, options, helm, kubectl, masked_in_output: Secrets::new([]) })
     }
 
     /// The exact version of `helm`.
@@ -67,7 +92,37 @@ impl<'a> Client<'a> {
         self.helm.version.to_string()
     }
 
-    /// A call of `helm` whose output people see.
+    /// For the commands that handle the values or the objects of a release.
+    pub(super) fn guarded(
+        &'a self,
+        release: &'a ReleaseName,
+        package: Option<&'a Package<'a>>,
+    ) -> Guarded<'a> {
+        Guarded { client: self, release, package }
+    }
+
+    /// From now on, masks the long values of these Secrets everywhere, and all of them in the output of calls.
+    pub(super) fn mask_secrets_of(&self, manifest: &Manifest) {
+        self.session.secrets.add(manifest.secret_values().iter().map(String::as_str));
+        self.mask_in_output(&manifest.secret_texts());
+    }
+
+    /// From now on, masks these values in the output of calls.
+    pub(super) fn mask_in_output(&self, values: &[String]) {
+        self.masked_in_output.add(values.iter().map(String::as_str));
+    }
+
+    /// Captured output as users may see it.
+    pub(super) fn masked(&self, output: &Beginning) -> String {
+        let text = String::from_utf8_lossy(&output.bytes);
+        // A value that was cut in half would not be recognized.
+        let text = if output.is_cut { text.rsplit_once('\n').map_or("", |(whole, _)| whole) } else { &text };
+        let text = self.session.secrets.redact(without_secret_data(text).as_bytes());
+        String::from_utf8_lossy(&self.masked_in_output.redact(&text)).into_owned()
+    }
+
+    /// A call of `helm` that fetches or packages a chart. Its output goes to the log as it arrives, so a call that
+    /// reads values belongs in [`Self::guarded`].
     pub(super) async fn helm(&self, log: &Log, args: Vec<String>, reach: Reach<'_>) -> Result<(), StepError> {
         let name = format!("helm {}", args[0]);
         let ended = self.run(&self.helm.path, log, Output::Log, args, reach).await?;
@@ -77,7 +132,11 @@ impl<'a> Client<'a> {
             let why = "does not let this run in: store a Git credential of the kind token for its host";
             return Err(StepError::Permanent(format!("a repository of charts {why}")));
         }
-        self.check(&name, &ended)
+        check(
+            &name,
+            &ended,
+            &String::from_utf8_lossy(&self.session.secrets.redact(ended.last_words.as_bytes())),
+        )
     }
 
     /// What `helm` answers.
@@ -87,15 +146,13 @@ impl<'a> Client<'a> {
         args: Vec<String>,
         reach: Reach<'_>,
     ) -> Result<Vec<u8>, StepError> {
-        let name = format!("helm {}", args[0]);
-        self.answer(&self.helm.path, &name, log, args, reach).await
+        self.conclude(log, self.capture_helm(log, args, reach).await?)
     }
 
     /// What `kubectl` answers.
     pub(super) async fn kubectl(&self, log: &Log, args: &[&str]) -> Result<Vec<u8>, StepError> {
-        let name = format!("kubectl {}", args[0]);
         let args = args.iter().map(|word| (*word).to_owned()).collect();
-        self.answer(&self.kubectl, &name, log, args, Reach::Cluster).await
+        self.conclude(log, self.capture("kubectl", &self.kubectl, log, args, Reach::Cluster).await?)
     }
 
     /// Every revision of a release; none if it is not there.
@@ -122,37 +179,40 @@ impl<'a> Client<'a> {
         Ok([parse(&manifest, release)?, parse(&hooks, release)?])
     }
 
-    async fn answer(
+    /// Runs `helm` and holds its output back.
+    pub(super) async fn capture_helm(
         &self,
-        program: &Path,
-        name: &str,
         log: &Log,
         args: Vec<String>,
         reach: Reach<'_>,
-    ) -> Result<Vec<u8>, StepError> {
-        let mut answer = Vec::new();
-        let mut keep = |bytes: &[u8]| {
-            if answer.len() <= ANSWER_BYTES_MAX {
-                answer.extend_from_slice(bytes);
-            }
-        };
-        let ended = self.run(program, log, Output::Reader(&mut keep), args, reach).await?;
-        self.check(name, &ended)?;
-        if answer.len() > ANSWER_BYTES_MAX {
-            return Err(StepError::Permanent(format!("{name} answers more than 64 MiB")));
-        }
-        Ok(answer)
+    ) -> Result<Captured, StepError> {
+        self.capture("helm", &self.helm.path, log, args, reach).await
     }
 
-    /// Only 0 is success: `helm` has no code that says "nothing to do".
-    fn check(&self, name: &str, ended: &Ended) -> Result<(), StepError> {
-        ended.check_stopped(ended.code == Some(0))?;
-        if ended.code == Some(0) {
-            return Ok(());
+    /// Logs the standard error of a call, and returns its standard output if it succeeded.
+    pub(super) fn conclude(&self, log: &Log, captured: Captured) -> Result<Vec<u8>, StepError> {
+        let Captured { name, ended, kept } = captured;
+        let errors = self.masked(&kept.stderr);
+        log.write(errors.as_bytes());
+        if kept.stdout.is_cut {
+            return Err(StepError::Permanent(format!("{name} answers more than 64 MiB")));
         }
-        let why = ended.last_words.lines().rev().find(|line| line.starts_with("Error: ")).unwrap_or_default();
-        let why = self.session.secrets.redact(why.as_bytes());
-        Err(StepError::Permanent(format!("{name} {} {}", ended.describe(), String::from_utf8_lossy(&why))))
+        check(&name, &ended, &errors).map(|()| kept.stdout.bytes)
+    }
+
+    async fn capture(
+        &self,
+        tool: &str,
+        program: &Path,
+        log: &Log,
+        args: Vec<String>,
+        reach: Reach<'_>,
+    ) -> Result<Captured, StepError> {
+        let name = format!("{tool} {}", args[0]);
+        let mut kept =
+            Kept { stdout: Beginning::of(ANSWER_BYTES_MAX), stderr: Beginning::of(ERRORS_BYTES_MAX) };
+        let ended = self.run(program, log, Output::Kept(&mut kept), args, reach).await?;
+        Ok(Captured { name, ended, kept })
     }
 
     async fn run(
@@ -191,6 +251,20 @@ impl<'a> Client<'a> {
         };
         program.run(log, output, &session.stop).instrument(span).await
     }
+}
+
+/// Only 0 is success: `helm` has no code that says "nothing to do". `errors` must be masked already.
+fn check(name: &str, ended: &Ended, errors: &str) -> Result<(), StepError> {
+    ended.check_stopped(ended.code == Some(0))?;
+    if ended.code == Some(0) {
+        return Ok(());
+    }
+    let lines: Vec<&str> = errors.lines().collect();
+    let first = lines.iter().rposition(|line| line.starts_with("Error: ")).unwrap_or(lines.len());
+    // "1 error occurred:" has its cause on the next line.
+    let why: Vec<&str> =
+        lines[first..].iter().map(|line| line.trim()).take_while(|line| !line.is_empty()).collect();
+    Err(StepError::Permanent(format!("{name} {} {}", ended.describe(), why.join(" "))))
 }
 
 /// Reads what a program said in JSON.

@@ -40,7 +40,8 @@ pub(crate) async fn work(
         }
         Operation::Verify => verify(&client, order, patience, log).await.map(|()| InstanceDone::default()),
         Operation::Deprovision => {
-            client.helm(log, client.options.uninstall(&order.release, patience), Reach::Cluster).await?;
+            let args = client.options.uninstall(&order.release, patience);
+            client.guarded(&order.release, None).helm(log, args, Reach::Cluster).await?;
             Ok(InstanceDone::default())
         }
     }
@@ -105,7 +106,8 @@ async fn install(
     }
     let chart = package.chart().unwrap_or_default();
     let args = client.options.upgrade(&order.release, &package.values(), patience, &chart);
-    client.helm(log, args, Reach::Cluster).await.map_err(|error| explained(error, patience))?;
+    let guarded = client.guarded(&order.release, Some(package));
+    guarded.helm(log, args, Reach::Cluster).await.map_err(|error| explained(error, patience))?;
     Ok(InstanceDone { outputs: outputs(client, order, log).await?, unmade: None })
 }
 
@@ -165,7 +167,10 @@ async fn verify(
         return Err(StepError::Permanent(why));
     }
     if order.helm_test {
-        client.helm(log, client.options.test(release, patience), Reach::Cluster).await?;
+        client
+            .guarded(release, None)
+            .helm(log, client.options.test(release, patience), Reach::Cluster)
+            .await?;
     }
     Ok(())
 }

@@ -13,6 +13,7 @@ mod instances;
 mod package;
 mod plan;
 mod repositories;
+mod secrets;
 
 pub(crate) use apply::run as apply;
 pub(crate) use instances::work;

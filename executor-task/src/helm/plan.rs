@@ -67,7 +67,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
         let lint = async |log: &Log, _: &mut _| {
             let chart = package.chart().unwrap_or_default();
             let args = client.options.lint(&settings.release, &package.values(), &chart);
-            client.helm(log, args, Reach::Files).await
+            client.guarded(&settings.release, Some(&package)).helm(log, args, Reach::Files).await
         };
         session.step(names::HELM_LINT, lint).await?;
     }
@@ -223,7 +223,7 @@ async fn compare(
     publish(session, &at("package.zip"), log).await
 }
 
-/// Renders the package and compares three sides. Also returns the values of all Secrets that it met.
+/// Renders the package and compares three sides. Also returns the long values of the rendered and the last Secrets.
 pub(super) async fn render(
     client: &Client<'_>,
     release: &ReleaseName,
@@ -239,8 +239,10 @@ pub(super) async fn render(
             let definitions = client.ask(log, client.options.show_definitions(&chart), Reach::Files).await?;
             let told = cluster.told(&parse(&definitions, release)?).await?;
             let args = client.options.template(release, &package.values(), is_upgrade, told.as_ref(), &chart);
-            let rendered = client.ask(log, args, Reach::Cluster).await?;
-            Some((chart_name(client, &chart, log).await?, parse(&rendered, release)?))
+            let rendered = client.guarded(release, Some(package)).ask(log, args).await?;
+            let manifest = parse(&rendered, release)?;
+            manifest.check_secrets().map_err(|invalid| StepError::Permanent(invalid.to_string()))?;
+            Some((chart_name(client, &chart, log).await?, manifest))
         }
     };
     let [last, hooks] = match history.base() {
@@ -249,8 +251,9 @@ pub(super) async fn render(
     };
     let manifests: Vec<&Manifest> = wanted.iter().map(|(_, manifest)| manifest).chain([&last]).collect();
     let secrets: Vec<String> = manifests.iter().flat_map(|manifest| manifest.secret_values()).collect();
-    client.session.secrets.add(secrets.iter().map(String::as_str));
+    manifests.iter().chain([&&hooks]).for_each(|manifest| client.mask_secrets_of(manifest));
     let objects = cluster.live(&manifests).await?;
+    client.mask_secrets_of(&Manifest::of_secrets(&objects, &release.namespace));
     let live = LiveRelease { history, manifest: &last, hooks: &hooks, objects: &objects };
     let plan = match &wanted {
         Some((chart, manifest)) => plan_upgrade(release, WantedRelease { chart, manifest }, live)

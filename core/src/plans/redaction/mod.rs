@@ -11,6 +11,7 @@ mod repeats;
 
 pub use known::Scrub;
 use marks::{redact, redact_pair};
+pub(crate) use names::is_secret as is_secret_name;
 use repeats::Hidden;
 use serde_json::{Map, Value};
 

@@ -23,7 +23,7 @@ const SECRET_WORDS: [&str; 16] = [
 ];
 
 /// Whether an attribute of this name is taken for a secret.
-pub(super) fn is_secret(name: &str) -> bool {
+pub(crate) fn is_secret(name: &str) -> bool {
     let name = name.to_ascii_lowercase();
     SECRET_WORDS.iter().any(|word| name.contains(word))
 }

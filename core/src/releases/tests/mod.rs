@@ -3,4 +3,5 @@
 mod histories;
 mod manifests;
 mod plans;
+mod secrets;
 mod settings;
