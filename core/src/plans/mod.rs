@@ -8,6 +8,7 @@ mod book;
 mod changes;
 mod decode;
 mod diff;
+mod drift;
 mod format;
 mod graph;
 mod redaction;

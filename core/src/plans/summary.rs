@@ -11,6 +11,7 @@ use serde_json::Value;
 
 use super::actions::PlanAction;
 use super::decode::{PlanUnreadable, decode};
+use super::drift;
 
 /// Counts of a plan. Source: `resource_changes`, `output_changes` and friends of `terraform show -json`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
@@ -36,7 +37,7 @@ pub struct PlanSummary {
     pub no_op: u32,
     /// Outputs that change.
     pub outputs: u32,
-    /// Resources that differ from the state before the plan (reported, not changed).
+    /// Resources that were changed outside of Terraform, not counting differences that the plan leaves alone.
     pub drift: u32,
     /// Changes that Terraform put off.
     pub deferred: u32,
@@ -87,14 +88,15 @@ struct ActionsJson {
 
 /// Counts a plan's changes.
 pub fn summarise(json: &[u8]) -> Result<PlanSummary, PlanUnreadable> {
-    let plan = serde_json::from_str(&decode(json)?);
-    plan.map(|plan| PlanSummary::of(&plan)).map_err(|error| PlanUnreadable::unfit(&error))
+    let plan = serde_json::from_str(&decode(json)?).map_err(|error| PlanUnreadable::unfit(&error))?;
+    summarise_value(&plan, &drift::counted(&plan))
 }
 
-/// Counts the changes of a plan that is parsed already.
-pub(super) fn summarise_value(plan: &Value) -> Result<PlanSummary, PlanUnreadable> {
-    let plan = PlanJson::deserialize(plan);
-    plan.map(|plan| PlanSummary::of(&plan)).map_err(|error| PlanUnreadable::unfit(&error))
+/// Counts the changes of a plan that is parsed already. `drift` says which entries of `resource_drift` count.
+pub(super) fn summarise_value(plan: &Value, drift: &[bool]) -> Result<PlanSummary, PlanUnreadable> {
+    let plan = PlanJson::deserialize(plan).map_err(|error| PlanUnreadable::unfit(&error))?;
+    let drift = count(plan.resource_drift.iter().zip(drift).filter(|(_, counts)| **counts).count());
+    Ok(PlanSummary { drift, ..PlanSummary::of(&plan) })
 }
 
 fn count(n: usize) -> u32 {
@@ -108,7 +110,6 @@ impl PlanSummary {
             // Older formats do not say; then the plan is all there is.
             complete: plan.complete.unwrap_or(!plan.errored),
             applyable: plan.applyable,
-            drift: count(plan.resource_drift.len()),
             deferred: count(plan.deferred_changes.len()),
             invoke: count(plan.action_invocations.len()),
             ..Self::default()

@@ -6,6 +6,7 @@ use super::book::{Entry, Facts as BookFacts, PlanBook};
 use super::changes::{ChangeKind, PlanChange};
 use super::decode::decode;
 use super::diff::{Differences, differences};
+use super::drift;
 use super::graph::graph;
 use super::redaction::{Known, redact_plan};
 use super::risk::{self, Facts, PlanRisk, RiskClass};
@@ -23,13 +24,14 @@ pub struct ReadPlan {
 /// Reads the output of `terraform show -json <plan>`, hides what is sensitive, and makes the views.
 pub fn read_plan(json: &[u8], known: Known<'_>) -> Result<ReadPlan, PlanUnreadable> {
     let mut plan = serde_json::from_str(&decode(json)?).map_err(|error| PlanUnreadable::unfit(&error))?;
+    let drift = drift::counted(&plan);
     let hidden_by_name = redact_plan(&mut plan, known);
-    let book = write(&plan, hidden_by_name)?;
+    let book = write(&plan, &drift, hidden_by_name)?;
     Ok(ReadPlan { json: to_json(&plan), book })
 }
 
-fn write(plan: &Value, hidden_by_name: bool) -> Result<PlanBook, PlanUnreadable> {
-    let summary = summarise_value(plan)?;
+fn write(plan: &Value, drift: &[bool], hidden_by_name: bool) -> Result<PlanBook, PlanUnreadable> {
+    let summary = summarise_value(plan, drift)?;
     let mut entries = Entries::default();
     for resource in list(plan, "resource_changes") {
         entries.add_resource(resource, ChangeKind::Resource, None);
@@ -47,7 +49,7 @@ fn write(plan: &Value, hidden_by_name: bool) -> Result<PlanBook, PlanUnreadable>
     }
     let classes = entries.0.iter().flat_map(|entry| entry.classes.iter().copied());
     let risk = if summary.errored { PlanRisk::unknown() } else { PlanRisk::of(classes) };
-    for resource in list(plan, "resource_drift") {
+    for (resource, _) in list(plan, "resource_drift").zip(drift).filter(|(_, counts)| **counts) {
         entries.add_resource(resource, ChangeKind::Drift, None);
     }
     let terraform_version = text(plan, "terraform_version");

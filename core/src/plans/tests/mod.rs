@@ -3,6 +3,7 @@
 mod books;
 mod corpus;
 mod counts;
+mod drift;
 mod goldens;
 mod redaction;
 
