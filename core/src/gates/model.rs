@@ -167,16 +167,17 @@ impl GateResult {
 
     /// The verdict in a few words.
     pub fn describe(&self) -> String {
-        let findings =
-            |count: u32| if count == 1 { "1 finding".to_owned() } else { format!("{count} findings") };
+        let counted = |count: u32, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
         match self.verdict {
             Verdict::Off => "it was not checked".to_owned(),
             Verdict::Passed => "passed".to_owned(),
-            Verdict::Warned => format!("{} to look at", findings(self.counts.warn)),
-            Verdict::Violated => format!("{} that must not be", findings(self.counts.block)),
+            Verdict::Warned => counted(self.counts.warn, "warning"),
+            Verdict::Violated => counted(self.counts.block, "blocking finding"),
             Verdict::Broken => {
-                let reason = self.reason.as_deref().unwrap_or("no reason was given");
-                format!("it could not be checked: {reason}")
+                format!(
+                    "the check did not complete: {}",
+                    self.reason.as_deref().unwrap_or("no reason was given")
+                )
             }
         }
     }

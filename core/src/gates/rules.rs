@@ -75,13 +75,13 @@ fn count(findings: &[Finding]) -> FindingCounts {
 pub struct Refused {
     /// Which.
     pub gate: GateKind,
-    /// A sentence for people.
+    /// The cause, and the next step.
     pub why: String,
 }
 
 impl std::fmt::Display for Refused {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "the {} gate is closed: {}", self.gate, self.why)
+        write!(f, "the {} gate failed: {}", self.gate, self.why)
     }
 }
 
@@ -98,7 +98,10 @@ pub fn refused(modes: GateModes, results: &[GateResult], break_glass: bool) -> O
 /// nothing about now.
 pub fn refused_now(now: GateModes, results: &[GateResult], break_glass: bool) -> Option<Refused> {
     refused(now, results, break_glass).map(|refused| Refused {
-        why: format!("{} (as the gates are set now: plan again)", refused.why),
+        why: format!(
+            "{}. The gate was set to enforce after this plan was made; start a new run",
+            refused.why
+        ),
         ..refused
     })
 }
@@ -121,9 +124,35 @@ fn closed(gate: GateKind, results: &[GateResult]) -> Option<Refused> {
     let result = results.iter().find(|result| result.gate == gate);
     match result {
         Some(GateResult { verdict: Verdict::Passed | Verdict::Warned, .. }) => None,
-        Some(result) => Some(Refused { gate, why: result.describe() }),
-        None => Some(Refused { gate, why: "it was not checked".into() }),
+        Some(result @ GateResult { verdict: Verdict::Violated | Verdict::Broken, .. }) => {
+            Some(Refused { gate, why: format!("{}. {}", result.describe(), next_steps(result)) })
+        }
+        Some(GateResult { verdict: Verdict::Off, .. }) | None => {
+            Some(Refused { gate, why: "it was not checked".into() })
+        }
     }
+}
+
+fn next_steps(result: &GateResult) -> String {
+    let gate = result.gate;
+    let remedy = match (result.verdict, gate) {
+        (Verdict::Broken, _) => "Fix the cause and start a new run".to_owned(),
+        (_, GateKind::Budget) => {
+            "See the findings with `plumb run findings RUN`. Reduce the cost, raise the budget \
+                                  (`plumb integration set budget monthly_increase_max=AMOUNT`)"
+                .to_owned()
+        }
+        (_, GateKind::Scan | GateKind::Policy) => format!(
+            "See them with `plumb run findings RUN`. Fix them, add a waiver \
+             (`plumb waiver create {gate} RULE --reason TEXT`)"
+        ),
+    };
+    let integration = match gate {
+        GateKind::Scan => "checkov",
+        GateKind::Policy => "opa",
+        GateKind::Budget => "budget",
+    };
+    format!("{remedy}, or change the gate mode (`plumb integration set {integration} mode=warn`)")
 }
 
 /// Marks what does not count because a person said so. Findings that the code itself waives stay as they are.

@@ -131,3 +131,28 @@ fn waived_findings_are_shown_and_do_not_count() {
     let waived = waive(GateKind::Scan, vec![skipped], &[waiver(GateKind::Scan, "*", Some("*"))]);
     assert_eq!(waived[0].waived, Some(own));
 }
+
+#[test]
+fn a_failed_gate_names_waivers_only_where_they_help_and_always_its_mode() {
+    let violated = results(GateMode::Enforce, || Ok(vec![finding("a", Severity::Block)]));
+    let broken = results(GateMode::Enforce, || Err("it crashed".into()));
+    let only_policy = GateModes { policy: GateMode::Enforce, ..GateModes::OFF };
+    let only_budget = GateModes { budget: GateMode::Enforce, ..GateModes::OFF };
+    for (modes, results, start, has_waiver, integration) in [
+        (modes(GateMode::Enforce), &violated, "the scan gate failed: 1 blocking finding. ", true, "checkov"),
+        (only_policy, &violated, "the policy gate failed: 1 blocking finding. ", true, "opa"),
+        (only_budget, &violated, "the budget gate failed: 1 blocking finding. ", false, "budget"),
+        (
+            only_policy,
+            &broken,
+            "the policy gate failed: the check did not complete: it crashed. ",
+            false,
+            "opa",
+        ),
+    ] {
+        let message = refused(modes, results, false).unwrap().to_string();
+        assert!(message.starts_with(start), "{message}");
+        assert_eq!(message.contains("plumb waiver create"), has_waiver, "{message}");
+        assert!(message.contains(&format!("plumb integration set {integration} mode=warn")), "{message}");
+    }
+}

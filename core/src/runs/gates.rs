@@ -15,7 +15,7 @@ use crate::db::{Query, Tx};
 use crate::digest::Sha256Digest;
 use crate::executors::ExecutorCaller;
 use crate::gates::service::Facts;
-use crate::gates::{self, GateKind, GateModes, GateReport, GateResult, Refused, Verdict};
+use crate::gates::{self, GateKind, GateMode, GateModes, GateReport, GateResult, Refused, Verdict};
 use crate::git_credentials::uses::Opened;
 use crate::ids::RunId;
 use crate::protocol::{ArtifactKind, GateSettings, PlanBlocked, RunCommand, RunPhase};
@@ -37,15 +37,24 @@ pub(super) async fn for_attempt(
         allow_destroy: run.allow_destroy,
         branch: &run.run.branch,
     };
-    let (settings, opened) = match run.run.command {
+    let (mut settings, opened) = match run.run.command {
         // It proposes nothing that a gate could keep out.
         RunCommand::Drift => (GateSettings::off(), Vec::new()),
         RunCommand::Plan | RunCommand::Apply | RunCommand::Destroy => {
             gates::service::for_attempt(tx, deps, workspace, &facts).await?
         }
     };
+    settings.modes = applicable(settings.modes, run.run.command);
     tx.execute(PIN_MODES, &[&run.run.id, &json!(settings.modes)]).await?;
     Ok((settings, opened))
+}
+
+/// A destroy is not scanned: the findings are about the very resources that it removes.
+fn applicable(modes: GateModes, command: RunCommand) -> GateModes {
+    match command {
+        RunCommand::Destroy => GateModes { scan: GateMode::Off, ..modes },
+        RunCommand::Plan | RunCommand::Apply | RunCommand::Drift => modes,
+    }
 }
 
 const STORE: &str = "UPDATE runs SET gate_results = $2, gates_sha256 = $3 WHERE id = $1";
@@ -75,7 +84,10 @@ pub(super) async fn keep(
     let modes = run.gate_modes.unwrap_or(GateModes::OFF);
     if let Some(gate) = gates::missing(modes, results) {
         // Fails closed: an executor that forgot to ask has not been let through.
-        return Ok(Some(Refused { gate, why: "its result was not reported as it was asked for".into() }));
+        return Ok(Some(Refused {
+            gate,
+            why: "the executor did not report its result. Start a new run".into(),
+        }));
     }
     match digest {
         Some(digest) => store_results(tx, caller, run.run.id, results, digest).await?,
@@ -99,8 +111,10 @@ pub async fn blocked(deps: &Deps, caller: &ExecutorCaller, blocked: &PlanBlocked
     let modes = run.gate_modes.unwrap_or(GateModes::OFF);
     // Those that were not asked any more come after the one that is closed.
     let refused = gates::refused(modes, &blocked.gates, run.run.break_glass.is_some());
-    let refused =
-        refused.unwrap_or(Refused { gate: GateKind::Scan, why: "its executor was not let through".into() });
+    let refused = refused.unwrap_or(Refused {
+        gate: GateKind::Scan,
+        why: "the executor stopped before the plan. Start a new run".into(),
+    });
     close(&tx, deps, caller, &run, &refused).await?;
     tx.commit().await?;
     deps.waker.wake(Duration::ZERO).await;
@@ -146,7 +160,8 @@ pub async fn findings(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<GateRepor
 /// Refuses a plan that would not pass the gates as they are set now: one may have been closed since it was made.
 pub(super) async fn check_now(query: &impl Query, deps: &Deps, run: &StoredRun) -> Result<(), RunError> {
     let now = gates::service::modes(query, run.run.business_unit_id, &deps.limits).await?;
-    match gates::refused_now(now, &run.run.gates, run.run.break_glass.is_some()) {
+    match gates::refused_now(applicable(now, run.run.command), &run.run.gates, run.run.break_glass.is_some())
+    {
         Some(refused) => Err(RunError::GateClosed(refused)),
         None => Ok(()),
     }
