@@ -75,6 +75,8 @@ pub struct ModuleCall {
     pub name: String,
     /// The module source address.
     pub source: String,
+    /// The version constraint of a registry module, as written.
+    pub version: Option<String>,
 }
 
 /// A `terraform_remote_state` data source.
@@ -183,7 +185,8 @@ impl Module {
         for (name, body) in labelled(&file["module"]) {
             if let Some(source) = body["source"].as_str() {
                 self.calls.retain(|call| call.name != name);
-                self.calls.push(ModuleCall { name: name.to_owned(), source: source.to_owned() });
+                let version = body["version"].as_str().map(str::to_owned);
+                self.calls.push(ModuleCall { name: name.to_owned(), source: source.to_owned(), version });
             }
         }
         self.variables.extend(labelled(&file["variable"]).map(|(name, _)| name.to_owned()));
