@@ -173,9 +173,9 @@ async fn plan(
     let out = format!("-out={}", session.layout.made.join(PLAN_NAME).display());
     let mut args = vec!["plan", "-input=false", "-no-color", "-detailed-exitcode", &out];
     match session.bundle.command {
-        RunCommand::Plan | RunCommand::Apply => {}
+        // A drift check is a normal plan: only that shows which differences matter.
+        RunCommand::Plan | RunCommand::Apply | RunCommand::Drift => {}
         RunCommand::Destroy => args.push("-destroy"),
-        RunCommand::Drift => args.push("-refresh-only"),
     }
     let more = session.bundle.options.plan_arguments();
     args.extend(more.iter().map(String::as_str));
