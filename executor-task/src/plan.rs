@@ -49,7 +49,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     let terraform = set_version(session, &directory, &wish).await?;
     hooks::run(session, configuration, Point::PrePlan, &directory, &[]).await?;
     let mut gates = Gates::new(session);
-    gates.scan(&directory).await?;
+    gates.scan(&terraform).await?;
     if gates.is_closed() {
         return gates.give_up().await;
     }

@@ -181,6 +181,19 @@ impl<'a> Terraform<'a> {
         self.run_init(log, &[], [proxy.environment(), modules.environment.clone()].concat()).await
     }
 
+    /// `get`: downloads the modules alone, for the scan. It needs the same credentials as `init`, which keeps them.
+    pub(crate) async fn get(&self, log: &Log) -> Result<(), StepError> {
+        let Session { git_access, layout, isolation, .. } = self.session;
+        let modules = git_access.for_modules(layout, *isolation)?;
+        let ended =
+            self.run(log, Output::Log, &["get", "-no-color"], modules.environment.clone(), true).await?;
+        ended.check_stopped(false)?;
+        match ended.code {
+            Some(0) => Ok(()),
+            _ => Err(StepError::Permanent(format!("terraform get {}", ended.describe()))),
+        }
+    }
+
     /// `init` in a restored working directory: the modules are there, and providers must match the lock file.
     pub(crate) async fn init_restored(&self, log: &Log, proxy: &StateProxy) -> Result<(), StepError> {
         self.run_init(log, &["-get=false", "-lockfile=readonly"], proxy.environment()).await
