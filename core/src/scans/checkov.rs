@@ -15,6 +15,11 @@ pub const CHECKOV: Scanner = Scanner {
         // Else it asks PyPI for a newer version of itself.
         ("CKV_SKIP_PACKAGE_UPDATE_CHECK", "true"),
         ("LOG_LEVEL", "ERROR"),
+        // It finds downloaded modules in `.terraform/modules/modules.json`, and evaluates them with their arguments.
+        ("CHECKOV_EXPERIMENTAL_TERRAFORM_MANAGED_MODULES", "true"),
+        // It is given planned code only, so a module whose call it cannot follow must be scanned wherever it is.
+        ("CKV_IGNORE_HIDDEN_DIRECTORIES", "false"),
+        ("CKV_IGNORED_DIRECTORIES", ""),
     ],
     arguments,
     findings,

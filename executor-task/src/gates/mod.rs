@@ -2,6 +2,7 @@
 //! follows from the answers is the control plane's to decide.
 
 mod cost;
+mod planned_code;
 mod policy;
 mod scan;
 
