@@ -57,11 +57,22 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
 
 /// The plan's summary and what it does to each resource, the most dangerous first.
 pub(in crate::commands) async fn plan(app: &App, run: &Run) -> anyhow::Result<String> {
-    let changes = app.client.call(routes::LIST_PLAN_CHANGES, [&run.id]).send().await?;
-    let changes: Page<PlanChange> = changes.read()?;
+    // The result of a drift check is its drift, which has no risk. Its plan may also have commits that are not applied.
+    let is_drift_check = run.command == "drift";
+    let call = app
+        .client
+        .call(routes::LIST_PLAN_CHANGES, [&run.id])
+        .query("risk", is_drift_check.then_some("no_op"));
+    let changes: Page<PlanChange> = call.send().await?.read()?;
     let mut lines = vec![summary(run)];
     // What is only read or has changed outside comes last, and is nothing to approve.
-    let real = changes.items.iter().filter(|change| change.risk.first().is_none_or(|risk| risk != "no_op"));
+    let real = changes.items.iter().filter(|change| {
+        if is_drift_check {
+            change.kind == "drift"
+        } else {
+            change.risk.first().is_none_or(|risk| risk != "no_op")
+        }
+    });
     lines.extend(real.map(|change| headline(&app.screen, change, &dangers(change))));
     if changes.next_cursor.is_some() {
         lines.push(format!("  and more: plumb run changes {}", run.id));
