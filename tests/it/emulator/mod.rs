@@ -13,6 +13,7 @@ mod notifications;
 mod private_repository;
 pub mod program;
 mod promotions;
+mod reviews;
 pub mod session;
 mod shared_outputs;
 mod sign_in;

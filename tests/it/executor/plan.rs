@@ -4,7 +4,8 @@ use plumbline_core::digest::Sha256Digest;
 use plumbline_core::protocol::{FailureKind, RunCommand, StepStatus};
 use plumbline_core::runs::pipeline::names;
 
-use super::world::World;
+use super::fake_tool;
+use super::world::{World, open_directory};
 
 const STACK: &str = r#"
 variable "password" {
@@ -106,4 +107,19 @@ async fn a_state_that_is_not_the_pinned_one_is_refused() {
     fake.told().states.push(bytes::Bytes::from_static(b"{\"version\":4}"));
     let planned = world.start_against(fake).finish().await;
     assert!(planned.fake.told().failed.as_ref().expect("a report").error.contains("not the version"));
+}
+
+#[tokio::test]
+async fn plan_json_that_is_closed_early_fails_the_run() {
+    let broken = r#"{"format_version":"1.2","planned_values":{}},"resource_changes":[{"change":{"actions":["delete"]}}]}"#;
+    let script =
+        fake_tool::script("1.99.0", "echo plan > \"$out\"; exit 2").replace(fake_tool::PLAN_JSON, broken);
+    let (mut world, tools) = (World::with(&[("main.tf", "")]), open_directory());
+    fake_tool::install(tools.path(), "1.99.0", "terraform", &script);
+    world.environment.push(("PLUMBLINE_TOOL_DIRS".into(), tools.path().display().to_string()));
+    world.bundle.tool.version = Some("1.99.0".into());
+    let planned = world.run().await;
+    let told = planned.fake.told();
+    let error = &told.failed.as_ref().expect("a report").error;
+    assert!(error.contains("the JSON is broken") && told.plan_done.is_none(), "{error}");
 }

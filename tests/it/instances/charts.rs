@@ -41,6 +41,12 @@ spec:
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: {{ .Release.Name }} }
+{{- else if eq .Values.odd "quotes-a-secret" }}
+{{- $password := print "hunter2-" .Release.Name }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: "{{ $password }}_{{ b64enc $password }}"}
 {{- end }}
 "#;
 

@@ -14,6 +14,7 @@ mod previews;
 mod races;
 mod releases;
 mod rollouts;
+mod secrets;
 pub(crate) mod seeds;
 mod storm;
 mod story;

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::half_way::Plane;
 use super::{Mirror, world};
+use crate::cli::server::{Plumb, ran};
 use crate::emulator::program::DEADLINE;
 use crate::executor::world::open_directory;
 
@@ -118,5 +119,52 @@ async fn a_schedule_sees_what_somebody_did_behind_terraforms_back_and_that_it_wa
     }
     let versions = session.get(&format!("{workspace}/state-versions")).await;
     assert_eq!(versions["items"].as_array().unwrap().len(), 1, "looking writes no state");
+    plane.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_drift_check_reports_outside_changes_and_not_what_the_apply_did_or_a_pending_commit() {
+    let Some(mirror) = Mirror::find() else { return };
+    let outside = open_directory();
+    let [shared, motd] = ["shared", "motd"].map(|name| outside.path().join(name));
+    // Like a bucket and its versioning: the second resource changes an attribute that the first one leaves alone.
+    let main = format!(
+        r#"
+resource "plumbtest_file" "bucket" {{
+  path    = "{}"
+  content = "disabled"
+  lifecycle {{ ignore_changes = [content] }}
+}}
+resource "plumbtest_file" "versioning" {{
+  path    = plumbtest_file.bucket.id
+  content = "enabled"
+}}
+resource "plumbtest_file" "motd" {{
+  path    = "{}"
+  content = "as applied"
+}}
+"#,
+        shared.display(),
+        motd.display()
+    );
+    let plane = Plane::start(mirror, &main).await;
+    plane.session.apply(&plane.workspace).await;
+    plane.push(&format!("{main}resource \"terraform_data\" \"pending\" {{}}\n"));
+    let facts = &plane.emulator.facts;
+    let plumb = Plumb::new(&facts.url);
+    let password = std::fs::read_to_string(&facts.password_file).unwrap();
+    plumb.run_with(&["login", "--email", &facts.admin_email, "--password-stdin"], &password).await;
+
+    for (content, status, listed) in
+        [("as applied", "clean", &[][..]), ("by hand", "drifted", &["~ plumbtest_file.motd"])]
+    {
+        std::fs::write(&motd, content).unwrap();
+        let mut command = plumb.command(&["run", "drift", &plane.workspace]);
+        let checked = ran(command.env("PLUMB_BUSINESS_UNIT", "default").output().await.unwrap());
+        let resources: Vec<&str> = checked.stdout.lines().skip(1).map(str::trim).collect();
+        assert_eq!((checked.code, &resources[..]), (0, listed), "{checked:?}");
+        let workspace = plane.session.get(&format!("workspaces/{}", plane.workspace)).await;
+        assert_eq!(workspace["drift_status"], status);
+    }
     plane.stop().await;
 }

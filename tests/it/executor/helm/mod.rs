@@ -6,5 +6,6 @@ mod eks;
 mod failures;
 mod lifecycle;
 mod private;
+mod secrets;
 mod sources;
 pub(crate) mod world;
