@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use aho_corasick::{AhoCorasick, AhoCorasickBuilder, MatchKind};
 use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 
 /// Shorter values are not taken out: they would eat ordinary words.
 const SECRET_BYTES_MIN: usize = 4;
@@ -141,6 +141,8 @@ fn forms(value: &str) -> Vec<Vec<u8>> {
     let lower = percent.clone().map(|text| lower_case_escapes(&text));
     let mut forms: Vec<Vec<u8>> = percent.into_iter().chain(lower).map(String::into_bytes).collect();
     forms.extend([hex::encode(value).into_bytes(), hex::encode_upper(value).into_bytes()]);
+    // On its own, as in a Kubernetes Secret: this includes the last characters, which the forms below leave out.
+    forms.push(STANDARD.encode(value).into_bytes());
     // Inside a longer text the same value has one of three encodings; their borders mix with the neighbours'.
     for shift in 0..3 {
         let mut shifted = vec![0; shift];
@@ -276,10 +278,11 @@ mod tests {
         let value = "p@ss word/with+signs";
         let secrets = Secrets::new([value]);
         for lead in ["", "a", "ab", "abc"] {
-            let encoded = base64::engine::general_purpose::STANDARD.encode(format!("{lead}{value}tail"));
+            let encoded = STANDARD.encode(format!("{lead}{value}tail"));
             let shown = in_chunks(&secrets, encoded.as_bytes(), 7);
             assert!(shown.contains("(secret)"), "{lead}: {shown}");
         }
+        assert_eq!(in_chunks(&secrets, STANDARD.encode(value).as_bytes(), 7), "(secret)");
         let percent = percent_encoded(value);
         let lower = percent.clone().map(|text| lower_case_escapes(&text));
         assert_eq!(lower[0], "p%40ss%20word%2fwith%2bsigns");
