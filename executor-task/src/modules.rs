@@ -12,7 +12,8 @@ use crate::links;
 use crate::logs::Log;
 use crate::session::Session;
 
-const MANIFEST: &str = ".terraform/modules/modules.json";
+/// Where `init` and `get` list every module call.
+pub(crate) const MANIFEST: &str = ".terraform/modules/modules.json";
 const FILE_BYTES_MAX: u64 = 16 << 20;
 
 #[derive(Default, Deserialize)]
@@ -21,11 +22,14 @@ struct Manifest {
     modules: Vec<Record>,
 }
 
+/// One module call.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Record {
-    key: String,
-    dir: PathBuf,
+pub(crate) struct Record {
+    /// The names of the calls from the root module, joined by dots. Empty for the root module.
+    pub(crate) key: String,
+    /// Relative to the working directory.
+    pub(crate) dir: PathBuf,
 }
 
 /// Prepares every module for the plan and returns their directories, the root module's included.
@@ -61,13 +65,18 @@ pub(crate) fn read(tool: &str, directory: &Path, root: &Path) -> Result<Module, 
     Module::read_as(tool, directory, root).map_err(StepError::machine("a module cannot be read"))
 }
 
-fn installed(root: &Path, directory: &Path) -> Result<BTreeSet<PathBuf>, StepError> {
+/// The calls in the manifest of a working directory. Empty if it calls no module.
+pub(crate) fn records(directory: &Path) -> Result<Vec<Record>, StepError> {
     let unreadable = |error: String| StepError::Permanent(format!("{MANIFEST} cannot be read: {error}"));
     let bytes = read_left_by_child(&directory.join(MANIFEST), FILE_BYTES_MAX);
     let bytes = bytes.map_err(|error| unreadable(error.to_string()))?;
     let manifest = bytes.map(|bytes| serde_json::from_slice::<Manifest>(&bytes)).transpose();
+    Ok(manifest.map_err(|error| unreadable(error.to_string()))?.unwrap_or_default().modules)
+}
+
+fn installed(root: &Path, directory: &Path) -> Result<BTreeSet<PathBuf>, StepError> {
     let mut directories = BTreeSet::from([directory.to_owned()]);
-    for record in manifest.map_err(|error| unreadable(error.to_string()))?.unwrap_or_default().modules {
+    for record in records(directory)? {
         let Some(path) = links::resolve(&directory.join(&record.dir), root)? else { continue };
         // Git has no empty directories except submodules. Terraform would plan to destroy all of the module's resources.
         if std::fs::read_dir(&path).is_ok_and(|mut entries| entries.next().is_none()) {
