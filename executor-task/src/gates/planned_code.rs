@@ -10,17 +10,15 @@ use std::path::{Path, PathBuf};
 
 use plumbline_core::configurations::{Module, is_configuration_file, resolve};
 use plumbline_core::gates::{Finding, Severity};
-use serde::Deserialize;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::files::read_left_by_child;
 use crate::isolation::Isolation;
+use crate::modules::{self, MANIFEST, Record};
 use crate::session::Session;
 use crate::terraform::Terraform;
 
-/// Where `terraform get` lists every module call, and where Checkov looks up downloaded modules.
-const MANIFEST: &str = ".terraform/modules/modules.json";
 const FILE_BYTES_MAX: u64 = 16 << 20;
 const COPY_BYTES_MAX: usize = 256 << 20;
 
@@ -34,20 +32,6 @@ pub(super) struct PlannedCode {
     copied_bytes: usize,
     /// Files and modules that the scanner will not see.
     pub(super) unscanned: Vec<Finding>,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Manifest {
-    modules: Vec<Installed>,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Installed {
-    /// The names of the calls from the root module, joined by dots. Empty for the root module.
-    key: String,
-    dir: PathBuf,
 }
 
 impl PlannedCode {
@@ -65,6 +49,9 @@ impl PlannedCode {
         for (key, directory) in &modules {
             code.copy_module(directory, key.is_empty() || terraform.name() == "tofu")?;
         }
+        if let Some(root_module) = modules.get("") {
+            code.copy_var_files(root_module, &session.bundle.terraform.var_files)?;
+        }
         let downloads = code.downloads(&modules)?;
         code.write(Path::new(MANIFEST), json!({ "Modules": downloads }).to_string().as_bytes())?;
         Ok(code)
@@ -77,13 +64,10 @@ impl PlannedCode {
 
     /// The directory of each module by its key, relative to the repository's root.
     fn find_modules(&mut self, working_dir: &Path) -> io::Result<BTreeMap<String, PathBuf>> {
-        let mut manifest = match self.read(&working_dir.join(MANIFEST))? {
-            Some(bytes) => serde_json::from_slice(&bytes)?,
-            None => Manifest::default(),
-        };
-        manifest.modules.push(Installed { key: String::new(), dir: ".".into() });
+        let mut records = modules::records(working_dir).map_err(io::Error::other)?;
+        records.push(Record { key: String::new(), dir: ".".into() });
         let mut modules = BTreeMap::new();
-        for Installed { key, dir } in manifest.modules {
+        for Record { key, dir } in records {
             let real = working_dir.join(dir).canonicalize().ok();
             if let Some(relative) = real.as_ref().and_then(|real| real.strip_prefix(&self.root).ok()) {
                 modules.insert(key, relative.to_owned());
@@ -124,6 +108,18 @@ impl PlannedCode {
             };
             let place = Some(file.display().to_string());
             self.unscanned.push(Finding { place, ..blocking("unreadable-file", &why) });
+        }
+        Ok(())
+    }
+
+    /// Copies the workspace's var files under names that are loaded automatically, last and in their order.
+    fn copy_var_files(&mut self, root_module: &Path, files: &[String]) -> io::Result<()> {
+        for (position, file) in files.iter().enumerate() {
+            // The plan reports a missing one.
+            let Some(bytes) = self.read(&self.root.join(root_module).join(file))? else { continue };
+            let json =
+                if Path::new(file).extension().is_some_and(|end| end == "json") { ".json" } else { "" };
+            self.write(&root_module.join(format!("~var-file-{position:03}.auto.tfvars{json}")), &bytes)?;
         }
         Ok(())
     }

@@ -125,6 +125,31 @@ async fn a_scan_blocks_a_known_mistake_and_passes_what_has_none() {
 }
 
 #[tokio::test]
+async fn a_scan_uses_the_var_files_and_blocks_a_module_that_it_cannot_read() {
+    let elsewhere = open_directory();
+    std::fs::write(elsewhere.path().join("main.tf"), PLAIN).unwrap();
+    let main = format!(
+        "variable \"key\" {{ default = \"\" }}\n\
+         resource \"aws_sns_topic\" \"it\" {{ kms_master_key_id = var.key }}\n\
+         module \"outside\" {{ source = {:?} }}\n",
+        elsewhere.path().display().to_string()
+    );
+    let files =
+        [("main.tf", &*main), ("z.auto.tfvars", "key = \"\"\n"), ("env/prod.tfvars", "key = \"alias/a\"\n")];
+    let mut world = World::with(&files);
+    if !with_checkov(&mut world) {
+        return;
+    }
+    world.bundle.terraform.var_files = vec!["env/prod.tfvars".into()];
+    set(&mut world, GateKind::Scan, GateMode::Enforce);
+    let report = told(&world.run().await, GateKind::Scan).expect("it was asked");
+    let of_resources = report.findings.iter().filter(|finding| !finding.rule.starts_with("CKV_TF_"));
+    let found: Vec<_> =
+        of_resources.map(|finding| (finding.rule.as_str(), finding.resource.as_deref())).collect();
+    assert_eq!(found, [("module-not-scanned", Some("module.outside"))], "{report:?}");
+}
+
+#[tokio::test]
 async fn a_scanner_that_is_gone_killed_or_answers_garbage_has_not_looked() {
     for does in ["kill -9 $$", "echo garbage", "exit 0", "echo '{}'", "exec cat /dev/zero"] {
         let mut world = World::with(&[("main.tf", PLAIN)]);
