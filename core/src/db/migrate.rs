@@ -63,6 +63,7 @@ migrations! {
     1085 "working_directories";
     1086 "run_retention";
     1090 "workspace_inputs";
+    1091 "variable_categories";
     1092 "state_adoptions";
 }
 
