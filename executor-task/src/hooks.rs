@@ -11,6 +11,7 @@ use serde::Deserialize;
 
 use crate::child::{Output, Program};
 use crate::configuration::Configuration;
+use crate::environment;
 use crate::error::StepError;
 use crate::logs::Log;
 use crate::session::{Report, Session, Stop};
@@ -145,7 +146,7 @@ async fn run_one(
     log: &Log,
 ) -> Result<(), StepError> {
     log.line(&format!("+ {}", hook.line));
-    let mut environment = session.plain_environment();
+    let mut environment = environment::complete(session, environment::for_hooks(&session.bundle)?);
     environment.extend(more.iter().map(|(name, path)| (OsString::from(name), path.as_os_str().to_owned())));
     let program = Program {
         path: "/bin/sh".into(),

@@ -86,6 +86,7 @@ fn bundle(instance: &InstanceBundle) -> Bundle {
         tool: Tool { name: "helm".into(), version: None, pinned: false },
         terraform: TerraformSettings::default(),
         variables: Vec::new(),
+        environment_variables: Vec::new(),
         environment: std::collections::BTreeMap::new(),
         aws: None,
         cluster: Some(instance.cluster.clone()),

@@ -22,6 +22,7 @@ mod child;
 mod configuration;
 mod credentials;
 mod eks_tokens;
+mod environment;
 mod error;
 mod files;
 mod gates;

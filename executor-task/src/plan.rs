@@ -254,7 +254,9 @@ async fn upload_lock_file(session: &Session, lock_file: Option<&[u8]>) -> Result
 fn redact(session: &Session, at: impl Fn(&str) -> PathBuf) -> Result<PlanIndex, StepError> {
     let failed = || StepError::machine("the plan cannot be redacted");
     let secret = session.bundle.variables.iter().filter(|variable| variable.is_secret);
-    let variables: Vec<&str> = secret.map(|variable| variable.key.as_str()).collect();
+    let inputs = crate::environment::inputs(&session.bundle).filter(|(_, variable)| variable.is_secret);
+    let variables: Vec<&str> =
+        secret.map(|variable| variable.key.as_str()).chain(inputs.map(|(name, _)| name)).collect();
     let scrub = |text: &str| session.secrets.redact_text(text);
     let json = std::fs::read(at(RAW_JSON)).map_err(failed())?;
     let plan = read_plan(&json, Known { variables: &variables, scrub: &scrub })

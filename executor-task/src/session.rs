@@ -348,6 +348,7 @@ pub(crate) fn secrets_of(bundle: &Bundle, git_access: &GitAccess, cloud: &Cloud)
         .filter(|(name, _)| SECRET_WORDS.iter().any(|word| name.to_uppercase().contains(word)));
     let policies = bundle.gates.policies.repository.iter().flat_map(|policies| &policies.source.credentials);
     let of_clouds = cloud.secrets();
+    let of_users = crate::environment::secrets(bundle);
     let values = variables
         .map(|variable| variable.value.as_str())
         .chain(parts.iter().map(String::as_str))
@@ -357,7 +358,7 @@ pub(crate) fn secrets_of(bundle: &Bundle, git_access: &GitAccess, cloud: &Cloud)
         .chain(policies.map(|credential| credential.secret.words()))
         .chain(bundle.gates.costs.infracost_key.as_deref())
         .chain(bundle.secrets.iter().map(String::as_str))
-        .chain(of_clouds.iter().map(String::as_str))
+        .chain(of_clouds.iter().chain(&of_users).map(String::as_str))
         .chain(
             [bundle.token.as_str(), bundle.run_password.as_str()].into_iter().filter(|word| !word.is_empty()),
         );

@@ -11,6 +11,7 @@ use serde_json::Value;
 use crate::backend;
 use crate::child::{Ended, Output, Program};
 use crate::configuration::{self, Configuration};
+use crate::environment;
 use crate::error::StepError;
 use crate::files::read_left_by_child;
 use crate::git;
@@ -174,7 +175,7 @@ impl<'a> Terraform<'a> {
         self.directory.join(name)
     }
 
-    /// `init`. It runs no provider, so it gets no credentials but those of the host that its modules come from.
+    /// `init`. It runs no provider, so it gets no credentials but those of registries and of its modules' host.
     pub(crate) async fn init(&self, log: &Log, proxy: &StateProxy) -> Result<(), StepError> {
         let Session { git_access, layout, isolation, .. } = self.session;
         let modules = git_access.for_modules(layout, *isolation)?;
@@ -206,6 +207,7 @@ impl<'a> Terraform<'a> {
         environment: Vec<(OsString, OsString)>,
     ) -> Result<(), StepError> {
         let args = [&["init", "-input=false", "-no-color"], options].concat();
+        let environment = [environment::for_init(&self.session.bundle)?, environment].concat();
         let ended = self.run(log, Output::Log, &args, environment, true).await?;
         ended.check_stopped(false)?;
         if ended.code == Some(0) {
@@ -264,10 +266,10 @@ impl<'a> Terraform<'a> {
         proxy: &StateProxy,
     ) -> Result<Ended, StepError> {
         let cloud = self.session.cloud.open(self.session).await?;
-        let given = Given::write(self.session, &self.directory)?;
-        let mut environment = self.session.credentials();
+        let given = Given::write(self.session, &self.tool.name, &self.directory, log)?;
+        let mut environment = given.environment.clone();
+        environment.extend(self.session.credentials());
         environment.extend(cloud.environment());
-        environment.extend(given.environment.iter().cloned());
         environment.extend(proxy.environment());
         // Later files win, so Plumbline's variables come last.
         let mut files = if args[0] == "plan" { self.var_file_arguments()? } else { Vec::new() };
@@ -323,9 +325,7 @@ impl<'a> Terraform<'a> {
         more: Vec<(OsString, OsString)>,
         has_network: bool,
     ) -> Result<Ended, StepError> {
-        // Ours last: a bundle cannot move HOME or the proxy's address.
-        let mut environment = more;
-        environment.extend(self.session.plain_environment());
+        let environment = environment::complete(self.session, more);
         self.run_in(log, output, args, environment, has_network).await
     }
 

@@ -139,6 +139,7 @@ async fn issue_run(
         tool: attempt.tool,
         terraform: attempt.terraform,
         variables: attempt.variables,
+        environment_variables: attempt.environment_variables,
         environment: attempt.granted.environment,
         aws: attempt.granted.aws,
         cluster: attempt.granted.cluster,

@@ -74,6 +74,9 @@ pub struct Bundle {
     pub terraform: TerraformSettings,
     /// Values of the root module's variables.
     pub variables: Vec<Variable>,
+    /// Environment variables that users set.
+    #[serde(default)]
+    pub environment_variables: Vec<Variable>,
     /// More environment for the child in plan and apply: cloud credentials.
     pub environment: BTreeMap<String, String>,
     /// How plan and apply get into AWS.
@@ -233,10 +236,10 @@ pub struct TerraformSettings {
     pub may_have_state_elsewhere: bool,
 }
 
-/// One Terraform variable.
+/// One Terraform variable or environment variable.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Variable {
-    /// The name without `TF_VAR_`.
+    /// Its name.
     pub key: String,
     /// Exactly what Terraform is to see, or an expression.
     pub value: String,
@@ -245,6 +248,9 @@ pub struct Variable {
     /// Whether the value is an HCL expression.
     #[serde(default)]
     pub is_hcl: bool,
+    /// Whether it was set on the run or its workspace. Shared variables are expected to go unused in some workspaces.
+    #[serde(default)]
+    pub warn_if_unused: bool,
 }
 
 /// One step of the phase.

@@ -152,5 +152,12 @@ fn variable(key: &str, value: &Value) -> RunVariable {
         // JSON is HCL, but for templates in its strings: what a tenant has written is never evaluated.
         other => other.to_string().replace('$', r"\u0024").replace('%', r"\u0025"),
     };
-    RunVariable { key: key.to_owned(), value: text.into(), is_secret: false, is_hcl: !value.is_string() }
+    let category = crate::variables::VariableCategory::Terraform;
+    RunVariable {
+        key: key.to_owned(),
+        category,
+        value: text.into(),
+        is_secret: false,
+        is_hcl: !value.is_string(),
+    }
 }

@@ -40,6 +40,8 @@ pub struct Attempt {
     pub terraform: protocol::TerraformSettings,
     /// Variables in the clear.
     pub variables: Vec<Variable>,
+    /// Environment variables in the clear.
+    pub environment_variables: Vec<Variable>,
     /// The phase's steps.
     pub steps: Vec<StepSpec>,
     /// The state that a plan reads.
@@ -131,6 +133,7 @@ pub async fn begin_attempt(
         RunPhase::Plan => gates::for_attempt(tx, deps, &run, &workspace).await?,
         RunPhase::Apply => (GateSettings::off(), Vec::new()),
     };
+    let (variables, environment_variables) = variables::for_attempt(tx, deps, &run).await?;
     Ok(Attempt {
         granted,
         command: run.run.command,
@@ -139,7 +142,8 @@ pub async fn begin_attempt(
         git_credentials,
         tool: tool(&workspace, &run),
         terraform: terraform_settings(&workspace, &run),
-        variables: variables::for_attempt(tx, deps, &run).await?,
+        variables,
+        environment_variables,
         steps: steps(workspace.kind, phase, run.run.command.mutates()),
         gates,
         policy_credentials,
@@ -157,8 +161,8 @@ pub async fn record_secrets(
     number: i32,
     attempt: &Attempt,
 ) -> Result<(), RunError> {
-    let secrets: Vec<&str> =
-        attempt.variables.iter().filter(|one| one.is_secret).map(|one| one.key.as_str()).collect();
+    let all = attempt.variables.iter().chain(&attempt.environment_variables);
+    let secrets: Vec<&str> = all.filter(|one| one.is_secret).map(|one| one.key.as_str()).collect();
     if secrets.is_empty() {
         return Ok(());
     }

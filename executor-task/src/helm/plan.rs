@@ -42,6 +42,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     let (configuration, settings) = session
         .step(names::CONFIGURATION, async |log, _| {
             let configuration = terraform::load_configuration(session, &directory, log)?;
+            crate::variables::warn_of_helm(&session.bundle, log);
             let settings = settings(session, configuration.as_ref())?;
             Ok((configuration, settings))
         })

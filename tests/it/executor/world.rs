@@ -95,6 +95,7 @@ impl World {
             value: value.into(),
             is_secret: true,
             is_hcl: false,
+            warn_if_unused: false,
         });
     }
 
@@ -289,6 +290,7 @@ fn bundle(repo: &Path) -> Bundle {
         tool: Tool { name: "terraform".into(), version: None, pinned: false },
         terraform: TerraformSettings::default(),
         variables: Vec::new(),
+        environment_variables: Vec::new(),
         environment: BTreeMap::new(),
         aws: None,
         cluster: None,

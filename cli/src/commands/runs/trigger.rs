@@ -33,6 +33,12 @@ pub struct TriggerArgs {
     /// name: command lines can be read by everybody on a machine.
     #[arg(long = "secret-var", value_name = "KEY")]
     secret_variables: Vec<String>,
+    /// Environment variable for this run only, such as `TF_LOG=debug`; repeat for more.
+    #[arg(long = "env-var", value_name = "KEY=VALUE", value_parser = pair)]
+    env_variables: Vec<(String, String)>,
+    /// Secret environment variable for this run only, copied from your environment; repeat for more.
+    #[arg(long = "secret-env-var", value_name = "KEY")]
+    secret_env_variables: Vec<String>,
     /// Only this resource and what it needs, by address; repeat for more.
     #[arg(long = "target", value_name = "ADDRESS")]
     targets: Vec<String>,
@@ -143,20 +149,24 @@ fn variables(args: &TriggerArgs) -> anyhow::Result<Vec<Value>> {
         variables.push(json!({ "key": key, "value": value, "is_secret": false, "is_hcl": true }));
     }
     for text in &args.secret_variables {
-        let (key, value) = secret(text)?;
+        let (key, value) = secret("--secret-var", text)?;
         variables.push(json!({ "key": key, "value": value, "is_secret": true }));
+    }
+    for (key, value) in &args.env_variables {
+        variables.push(json!({ "key": key, "category": "env", "value": value, "is_secret": false }));
+    }
+    for text in &args.secret_env_variables {
+        let (key, value) = secret("--secret-env-var", text)?;
+        variables.push(json!({ "key": key, "category": "env", "value": value, "is_secret": true }));
     }
     Ok(variables)
 }
 
-fn secret(text: &str) -> anyhow::Result<(String, String)> {
+fn secret(flag: &str, text: &str) -> anyhow::Result<(String, String)> {
     if let Some((key, _)) = text.split_once('=') {
-        return Err(Usage::error(format!(
-            "--secret-var takes a name only: export {key} and say --secret-var {key}"
-        )));
+        return Err(Usage::error(format!("{flag} takes a name only: export {key} and say {flag} {key}")));
     }
-    let value = std::env::var(text).map_err(|_| {
-        Usage::error(format!("--secret-var {text}: no environment variable of that name is set"))
-    })?;
+    let value = std::env::var(text)
+        .map_err(|_| Usage::error(format!("{flag} {text}: no environment variable of that name is set")))?;
     Ok((text.into(), value))
 }
