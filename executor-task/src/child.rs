@@ -206,8 +206,9 @@ impl Program {
         self,
         output: &mut Output<'_>,
     ) -> io::Result<(tokio::process::Child, Option<Receiver>, Option<Receiver>)> {
-        let mut command = keeper::command(self.isolation, self.has_network, &self.path, &self.args);
-        command.current_dir(&self.directory).env_clear().envs(self.environment).stdin(Stdio::null());
+        let mut command =
+            keeper::command(self.isolation, self.has_network, &self.path, &self.args, &self.environment);
+        command.current_dir(&self.directory).stdin(Stdio::null());
         let (stderr, stderr_writer) = pipe()?;
         let mut stdout = None;
         match output {

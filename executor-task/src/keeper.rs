@@ -2,9 +2,13 @@
 //!
 //! It confines the program, passes an interrupt on to it, and ends with its exit code. If the supervisor is killed,
 //! the kernel tells the keeper, and it kills the program and everything below it: a dead supervisor leaves nothing.
+//!
+//! The keeper starts with the supervisor's privileges, so the program's environment, which users can add to, must not act
+//! on it. Every name in it is prefixed, and the keeper removes the prefix for the program alone.
 
 use std::ffi::{OsStr, OsString};
 use std::io;
+use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -18,6 +22,8 @@ use crate::processes::end_leftovers;
 
 /// The first argument of a keeper.
 pub(crate) const MODE: &str = "keep";
+/// Hides a variable of the program from the keeper's dynamic loader, libc and runtime.
+const ENVIRONMENT_PREFIX: &str = "FOR_CHILD_";
 /// Exit code when the program could not be started; the reason is on standard error.
 const NOT_STARTED: u8 = 127;
 /// Exit codes of programs that a signal ended begin here, as in shells.
@@ -28,8 +34,14 @@ const OPEN_FILES_MAX: libc::rlim_t = 16_384;
 /// Largest file that a child may write.
 const FILE_BYTES_MAX: libc::rlim_t = 20 << 30;
 
-/// A command that runs the program under a keeper.
-pub(crate) fn command(isolation: Isolation, has_network: bool, program: &Path, args: &[OsString]) -> Command {
+/// A command that runs the program under a keeper, with exactly this environment. A later duplicate of a name wins.
+pub(crate) fn command(
+    isolation: Isolation,
+    has_network: bool,
+    program: &Path,
+    args: &[OsString],
+    environment: &[(OsString, OsString)],
+) -> Command {
     // Our own file, even when it was replaced since we started.
     let mut command = Command::new("/proc/self/exe");
     command.arg0("executor-task");
@@ -37,6 +49,12 @@ pub(crate) fn command(isolation: Isolation, has_network: bool, program: &Path, a
     command.arg(isolation.uid().map_or_else(|| "-".into(), |uid| uid.to_string()));
     command.arg(if has_network { "network" } else { "offline" });
     command.arg(program).args(args);
+    command.env_clear();
+    for (name, value) in environment {
+        let mut prefixed = OsString::from(ENVIRONMENT_PREFIX);
+        prefixed.push(name);
+        command.env(prefixed, value);
+    }
     let supervisor = std::process::id().cast_signed();
     // SAFETY: the closure makes system calls only; it allocates nothing and takes no lock.
     unsafe {
@@ -81,7 +99,12 @@ async fn run(
 ) -> io::Result<ExitCode> {
     let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
     let mut command = Command::new(program);
-    command.args(args);
+    command.args(args).env_clear();
+    for (prefixed, value) in std::env::vars_os() {
+        if let Some(name) = prefixed.as_bytes().strip_prefix(ENVIRONMENT_PREFIX.as_bytes()) {
+            command.env(OsStr::from_bytes(name), value);
+        }
+    }
     let keeper = std::process::id().cast_signed();
     // SAFETY: the closure makes system calls only; it allocates nothing and takes no lock.
     unsafe {
