@@ -2,50 +2,59 @@
 //!
 //! Files rather than the environment, because there terraform reads a text as an expression or not by the type of the
 //! variable, and because files given by name win over every file of the repository. Texts are in a JSON file, where
-//! nothing is interpreted; expressions in a native one, each between brackets that it was found not to close. What the
-//! root module mentions nowhere goes by the environment all the same, where terraform ignores what is not declared:
-//! in a file it would warn of each.
+//! nothing is interpreted; expressions in a native one, each between brackets that it was found not to close. Variables
+//! that the root module does not declare are passed in the environment, where terraform ignores them: in a file it would
+//! warn of each, including the shared ones.
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-use plumbline_core::protocol::Variable;
+use plumbline_core::configurations::Module;
+use plumbline_core::protocol::{Bundle, RunPhase, Variable};
 use plumbline_core::variables::hcl;
 
+use crate::environment;
 use crate::error::StepError;
-use crate::files::read_left_by_child;
+use crate::logs::Log;
 use crate::session::Session;
 
 const TEXTS_NAME: &str = "variables.tfvars.json";
 const EXPRESSIONS_NAME: &str = "variables.tfvars";
-const CONFIGURATION_ENDINGS: [&str; 4] = [".tf", ".tf.json", ".tofu", ".tofu.json"];
-/// More or longer files of a root module are not looked through.
-const FILES_MAX: usize = 1_000;
-const FILE_BYTES_MAX: u64 = 1 << 20;
 
 /// How one command gets the variables. The files are gone when this is.
 pub(crate) struct Given {
     files: Vec<PathBuf>,
-    /// For what the root module does not mention.
+    /// The environment variables, and the Terraform variables that the root module does not declare.
     pub(crate) environment: Vec<(OsString, OsString)>,
 }
 
 impl Given {
-    /// Writes the files for a command in the given working directory.
-    pub(crate) fn write(session: &Session, directory: &Path) -> Result<Self, StepError> {
-        let words = words_of(directory);
-        let is_mentioned = |one: &&Variable| words.as_ref().is_none_or(|words| words.contains(&one.key));
-        let (mentioned, others): (Vec<&Variable>, Vec<&Variable>) =
-            session.bundle.variables.iter().partition(is_mentioned);
-        let environment = others
+    /// Writes the files for a command of the named tool in the given working directory.
+    pub(crate) fn write(
+        session: &Session,
+        tool: &str,
+        directory: &Path,
+        log: &Log,
+    ) -> Result<Self, StepError> {
+        let bundle = &session.bundle;
+        let has_inputs = !bundle.variables.is_empty() || environment::inputs(bundle).next().is_some();
+        let names = if has_inputs { declared(session, tool, directory) } else { None };
+        let is_declared = |key: &str| names.as_ref().is_none_or(|names| names.contains(key));
+        if bundle.phase == RunPhase::Plan {
+            warn_of_unused(bundle, is_declared, log);
+        }
+        let (used, unused): (Vec<&Variable>, Vec<&Variable>) =
+            bundle.variables.iter().partition(|one| is_declared(&one.key));
+        let environment = unused
             .into_iter()
             .map(|one| (format!("TF_VAR_{}", one.key).into(), one.value.clone().into()))
+            .chain(environment::for_providers(bundle)?)
             .collect();
         let mut given = Self { files: Vec::new(), environment };
         let (expressions, texts): (Vec<&Variable>, Vec<&Variable>) =
-            mentioned.into_iter().partition(|one| one.is_hcl);
+            used.into_iter().partition(|one| one.is_hcl);
         given.add(session, TEXTS_NAME, &texts, texts_file)?;
         given.add(session, EXPRESSIONS_NAME, &expressions, expressions_file)?;
         Ok(given)
@@ -104,27 +113,44 @@ fn expressions_file(variables: &[&Variable]) -> Result<String, StepError> {
     Ok(text)
 }
 
-/// Every word of the root module's configuration; `None` if it could not be looked through.
-fn words_of(directory: &Path) -> Option<BTreeSet<String>> {
-    let mut words = BTreeSet::new();
-    let mut files = 0;
-    for entry in std::fs::read_dir(directory).ok()? {
-        let path = entry.ok()?.path();
-        let name = path.file_name()?.to_string_lossy().into_owned();
-        if !CONFIGURATION_ENDINGS.iter().any(|ending| name.ends_with(ending)) {
-            continue;
-        }
-        files += 1;
-        // A link is not followed; what it leads to may declare anything.
-        let bytes = read_left_by_child(&path, FILE_BYTES_MAX).ok()??;
-        if files > FILES_MAX {
-            return None;
-        }
-        let is_word = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_';
-        let found = bytes.split(|byte| !is_word(byte)).filter(|word| !word.is_empty());
-        words.extend(found.map(|word| String::from_utf8_lossy(word).into_owned()));
+/// The variables that the root module declares; `None` if a file cannot be read, which may declare any.
+fn declared(session: &Session, tool: &str, directory: &Path) -> Option<BTreeSet<String>> {
+    let module = Module::read_as(tool, directory, &session.layout.repo).ok()?;
+    module.unreadable.is_empty().then_some(module.variables)
+}
+
+/// Warns of variables of the run or its workspace that have no effect.
+fn warn_of_unused(bundle: &Bundle, is_declared: impl Fn(&str) -> bool, log: &Log) {
+    for Variable { key, .. } in
+        bundle.variables.iter().filter(|one| one.warn_if_unused && !is_declared(&one.key))
+    {
+        log.warn(&format!(
+            "the variable {key} has no effect: the root module does not declare it. Correct its name, declare it, \
+             or set it as an environment variable if a provider reads it"
+        ));
     }
-    Some(words)
+    for (name, Variable { key, .. }) in environment::inputs(bundle).filter(|(_, one)| one.warn_if_unused) {
+        let reason = if !is_declared(name) {
+            format!("the root module does not declare the variable {name}")
+        } else if bundle.variables.iter().any(|one| one.key == name) {
+            format!("the Terraform variable {name} is also set and takes precedence")
+        } else {
+            continue;
+        };
+        log.warn(&format!("the environment variable {key} has no effect: {reason}"));
+    }
+}
+
+/// Warns of variables that were set on a Helm workspace or its run.
+pub(crate) fn warn_of_helm(bundle: &Bundle, log: &Log) {
+    let all = bundle.variables.iter().chain(&bundle.environment_variables);
+    let keys: Vec<&str> = all.filter(|one| one.warn_if_unused).map(|one| one.key.as_str()).collect();
+    if !keys.is_empty() {
+        log.warn(&format!(
+            "variables have no effect in a Helm workspace ({}): set chart values in the files that plumbline.yaml names",
+            keys.join(", ")
+        ));
+    }
 }
 
 #[cfg(test)]
@@ -132,7 +158,13 @@ mod tests {
     use super::*;
 
     fn variable(key: &str, value: &str) -> Variable {
-        Variable { key: key.into(), value: value.into(), is_secret: false, is_hcl: false }
+        Variable {
+            key: key.into(),
+            value: value.into(),
+            is_secret: false,
+            is_hcl: false,
+            warn_if_unused: false,
+        }
     }
 
     #[test]
@@ -151,19 +183,5 @@ mod tests {
         let hostile = variable("a", "1)\nother = (2");
         assert!(expressions_file(&[&hostile]).is_err());
         assert_eq!(expressions_file(&[&variable("a", "[1]")]).unwrap(), "a = (\n[1]\n)\n");
-    }
-
-    #[test]
-    fn words_are_those_of_the_configuration_and_links_are_not_followed() {
-        let directory = tempfile::tempdir().unwrap();
-        let write = |name: &str, text: &str| std::fs::write(directory.path().join(name), text).unwrap();
-        write("main.tf", "variable \"one\" {}\n# variable two\n");
-        write("more.tf.json", "{\"variable\": {\"three\": {}}}");
-        write("readme.md", "four");
-        let words = words_of(directory.path()).unwrap();
-        let has = |word: &str| words.contains(word);
-        assert!(has("one") && has("two") && has("three") && !has("four") && !has("on"));
-        std::os::unix::fs::symlink("main.tf", directory.path().join("linked.tf")).unwrap();
-        assert_eq!(words_of(directory.path()), None);
     }
 }

@@ -1,4 +1,4 @@
-//! Variables of the business unit, of variable sets and of workspaces.
+//! Terraform and environment variables of the business unit, of variable sets and of workspaces.
 
 use std::io::Read as _;
 use std::path::PathBuf;
@@ -19,6 +19,8 @@ use crate::output::{Screen, Table, ago, confirm};
 
 /// Longer values are refused by the server; reading stops there.
 const VALUE_BYTES_MAX: u64 = 64 << 10;
+/// The API's category of environment variables.
+const ENV: &str = "env";
 
 /// `plumb var …`
 #[derive(Debug, Subcommand)]
@@ -39,13 +41,18 @@ Examples:
   plumb var set region eu-west-1
   plumb var set sizes '[1, 2]' --hcl --workspace web-prod
   printf %s \"$PASSWORD\" | plumb var set db_password --secret --value-stdin --workspace web-prod
-  plumb var set tls_key --secret --value-file key.pem --variable-set certificates"
+  plumb var set tls_key --secret --value-file key.pem --variable-set certificates
+  plumb var set TF_LOG debug --env --workspace web-prod
+  plumb var set CLOUDFLARE_API_TOKEN --env --secret --value-file token.txt"
     )]
     Set(SetArgs),
     /// Delete a variable.
     Delete {
         /// Its key.
         key: String,
+        /// Delete the environment variable with this key, not the Terraform variable.
+        #[arg(long)]
+        env: bool,
         #[command(flatten)]
         owner: OwnerArgs,
         /// Do not ask.
@@ -73,7 +80,7 @@ pub struct OwnerArgs {
 /// What to set.
 #[derive(Debug, Args)]
 pub struct SetArgs {
-    /// Its key: the name of the Terraform variable.
+    /// Name of the Terraform variable, or with --env of the environment variable.
     key: String,
     /// Its value, exactly as it stands; not for secrets.
     #[arg(conflicts_with_all = ["value_file", "value_stdin"])]
@@ -84,6 +91,9 @@ pub struct SetArgs {
     /// Read the value from stdin, byte for byte.
     #[arg(long)]
     value_stdin: bool,
+    /// Set an environment variable for Terraform and its providers, not a Terraform variable.
+    #[arg(long, conflicts_with = "hcl")]
+    env: bool,
     /// Never show the value again.
     #[arg(long)]
     secret: bool,
@@ -112,13 +122,22 @@ pub async fn run(app: &App, command: VariableCommand) -> anyhow::Result<Outcome>
             app.show(&document, table)
         }
         VariableCommand::Set(args) => set(app, &args).await,
-        VariableCommand::Delete { key, owner, yes } => delete(app, &key, &owner, yes).await,
+        VariableCommand::Delete { key, env, owner, yes } => {
+            delete(app, Name { key: &key, is_env: env }, &owner, yes).await
+        }
         VariableCommand::Effective { workspace } => {
             let id = workspaces::find_id(app, &workspace).await?;
             let document = app.client.call(routes::GET_EFFECTIVE_VARIABLES, [&id]).send().await?;
             app.show(&document, effective)
         }
     }
+}
+
+/// Identifies a variable of one owner: a Terraform variable and an environment variable may share a key.
+#[derive(Clone, Copy)]
+struct Name<'a> {
+    key: &'a str,
+    is_env: bool,
 }
 
 /// Whose variables, by id.
@@ -182,12 +201,13 @@ impl Owner {
         self.send(app, [routes::GET_VARIABLE], two, id, None).await
     }
 
-    /// The variable with this key, if there is one.
-    async fn find_key(&self, app: &App, key: &str) -> anyhow::Result<Option<Variable>> {
+    /// The variable with this name, if there is one.
+    async fn find_name(&self, app: &App, name: Name<'_>) -> anyhow::Result<Option<Variable>> {
+        let is_named = |one: &Variable| one.key == name.key && is_env(one.category.as_deref()) == name.is_env;
         let mut cursor = None;
         loop {
             let page: Page<Variable> = self.page(app, None, cursor).await?.read()?;
-            if let Some(found) = page.items.into_iter().find(|variable| variable.key == key) {
+            if let Some(found) = page.items.into_iter().find(is_named) {
                 return Ok(Some(found));
             }
             cursor = page.next_cursor;
@@ -210,7 +230,7 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
     let value = value(app, args)?;
     let owner = Owner::find(app, &args.owner).await?;
     let mut body = named(args, value);
-    match owner.find_key(app, &args.key).await? {
+    let outcome = match owner.find_name(app, Name { key: &args.key, is_env: args.env }).await? {
         Some(existing) => {
             if existing.is_secret && args.value.is_some() && !args.no_secret {
                 return Err(refuse());
@@ -222,7 +242,7 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
             let two = [routes::UPDATE_SET_VARIABLE, routes::UPDATE_WORKSPACE_VARIABLE];
             let edit = Some((&seen, body.into()));
             let changed = owner.send(app, [routes::UPDATE_VARIABLE], two, &existing.id, edit).await?;
-            tell(app, &changed, "Changed")
+            tell(app, &changed, "Changed")?
         }
         None => {
             if !body.contains_key("value") {
@@ -231,9 +251,34 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
                 ));
             }
             body.insert("key".into(), args.key.clone().into());
-            tell(app, &owner.create(app, body.into()).await?, "Created")
+            if args.env {
+                body.insert("category".into(), ENV.into());
+            }
+            tell(app, &owner.create(app, body.into()).await?, "Created")?
         }
+    };
+    if !args.env && looks_like_env(&args.key) {
+        app.screen.note(&format!(
+            "{0} looks like an environment variable, but was set as the Terraform variable var.{0}. \
+             To set the environment variable, repeat the command with --env.",
+            args.key
+        ));
     }
+    Ok(outcome)
+}
+
+/// Terraform variables are lower case by convention, and environment variables upper case.
+fn looks_like_env(key: &str) -> bool {
+    let is_upper_case = key.contains(char::is_uppercase) && !key.contains(char::is_lowercase);
+    is_upper_case || key.starts_with("TF_")
+}
+
+fn is_env(category: Option<&str>) -> bool {
+    category == Some(ENV)
+}
+
+fn noun(is_env: bool) -> &'static str {
+    if is_env { "environment variable" } else { "variable" }
 }
 
 /// The fields that were named, under the API's names.
@@ -272,26 +317,29 @@ fn value(app: &App, args: &SetArgs) -> anyhow::Result<Option<String>> {
     Ok(Some(text))
 }
 
-async fn delete(app: &App, key: &str, args: &OwnerArgs, yes: bool) -> anyhow::Result<Outcome> {
+async fn delete(app: &App, name: Name<'_>, args: &OwnerArgs, yes: bool) -> anyhow::Result<Outcome> {
     let owner = Owner::find(app, args).await?;
-    let found = owner.find_key(app, key).await?;
+    let (key, noun) = (name.key, noun(name.is_env));
+    let hint = if name.is_env { "" } else { ", and add --env for an environment variable" };
+    let found = owner.find_name(app, name).await?;
     let found =
-        found.ok_or_else(|| anyhow::anyhow!("there is no variable `{key}` here; see plumb var list"))?;
-    if !yes && !confirm(&format!("Delete the variable {key}?"), "--yes").await? {
+        found.ok_or_else(|| anyhow::anyhow!("there is no {noun} `{key}` here; see plumb var list{hint}"))?;
+    if !yes && !confirm(&format!("Delete the {noun} {key}?"), "--yes").await? {
         app.screen.note("Nothing was deleted.");
         return Ok(Outcome::Failed);
     }
     let two = [routes::DELETE_SET_VARIABLE, routes::DELETE_WORKSPACE_VARIABLE];
     owner.send(app, [routes::DELETE_VARIABLE], two, &found.id, None).await?;
     if !app.screen.json {
-        app.screen.print(&format!("Deleted the variable {key}."))?;
+        app.screen.print(&format!("Deleted the {noun} {key}."))?;
     }
     Ok(Outcome::Done)
 }
 
 fn tell(app: &App, document: &Document, done: &str) -> anyhow::Result<Outcome> {
     app.show(document, |screen, variable: Variable| {
-        screen.print(&format!("{done} the variable {}, id {}.", variable.key, variable.id))
+        let noun = noun(is_env(variable.category.as_deref()));
+        screen.print(&format!("{done} the {noun} {}, id {}.", variable.key, variable.id))
     })
 }
 
@@ -299,7 +347,8 @@ fn table(screen: &Screen, page: Page<Variable>) -> anyhow::Result<()> {
     let mut table = Table::new(&["KEY", "VALUE", "KIND", "DESCRIPTION"]).shrinking("VALUE");
     for one in page.items {
         let shown = shown(one.value, one.masked_tail.as_deref(), one.is_secret, one.is_readable);
-        table.row([one.key, shown, kind(one.is_secret, one.is_hcl), one.description.unwrap_or_default()]);
+        let kind = kind(one.category.as_deref(), one.is_secret, one.is_hcl);
+        table.row([one.key, shown, kind, one.description.unwrap_or_default()]);
     }
     table.print(screen, "No variables.", page.next_cursor.as_deref())
 }
@@ -313,7 +362,7 @@ pub(super) fn effective(screen: &Screen, all: Effective) -> anyhow::Result<()> {
             None => shown(one.value, one.masked_tail.as_deref(), one.is_secret, one.is_readable),
         };
         let overrides: Vec<String> = one.overrides.iter().map(ToString::to_string).collect();
-        let kind = kind(one.is_secret, one.is_hcl);
+        let kind = kind(one.category.as_deref(), one.is_secret, one.is_hcl);
         table.row([one.key, shown, kind, one.source.to_string(), overrides.join(", ")]);
     }
     table.print(screen, "No variables.", None)?;
@@ -339,7 +388,7 @@ fn shown(value: Option<String>, tail: Option<&str>, is_secret: bool, is_readable
     }
 }
 
-fn kind(is_secret: bool, is_hcl: bool) -> String {
-    let words = [(is_secret, "secret"), (is_hcl, "hcl")];
+fn kind(category: Option<&str>, is_secret: bool, is_hcl: bool) -> String {
+    let words = [(is_env(category), ENV), (is_secret, "secret"), (is_hcl, "hcl")];
     words.iter().filter(|(is, _)| *is).map(|(_, word)| *word).collect::<Vec<_>>().join(" ")
 }

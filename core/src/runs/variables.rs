@@ -11,7 +11,7 @@ use crate::ids::RunId;
 use crate::protocol::Variable;
 use crate::secrets::{Domain, Place, SealError};
 use crate::variables::pins::{self, PinnedVariables};
-use crate::variables::{self, EffectiveVariables, VariableError};
+use crate::variables::{EffectiveVariables, Origin, VariableCategory, VariableError};
 
 /// Variables that a request may give a run.
 const OWN_MAX: usize = 200;
@@ -31,32 +31,41 @@ pub async fn list(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<EffectiveVariable
     Ok(EffectiveVariables { removed_at, ..pins::show(deps, id, pinned.as_ref(), &own)? })
 }
 
-/// What an attempt gets. The first one merges and pins it; every later one, an apply's included, gets the same.
+/// The Terraform variables and the environment variables of an attempt. The first attempt merges and pins them; every later
+/// one, including the apply, gets the same.
 pub(super) async fn for_attempt(
     tx: &Tx<'_>,
     deps: &Deps,
     run: &StoredRun,
-) -> Result<Vec<Variable>, RunError> {
+) -> Result<(Vec<Variable>, Vec<Variable>), RunError> {
     let id = run.run.id;
-    let values = match pinned_variables(tx, id).await? {
-        Some(pinned) => pins::replay(deps, id, &pinned)?,
+    let (values, pinned) = match pinned_variables(tx, id).await? {
+        Some(pinned) => (pins::replay(deps, id, &pinned)?, pinned),
         None => {
             let own = all_own(tx, deps, &run.run).await?;
             let (unit, workspace) = (run.run.business_unit_id, run.run.workspace_id);
             let (pinned, values) = pins::pin(tx, deps, unit, workspace, id, own).await?;
             pin_variables(tx, id, &pinned).await?;
-            values
+            (values, pinned)
         }
     };
-    Ok(values.into_iter().map(for_executor).collect())
+    let (mut inputs, mut environment) = (Vec::new(), Vec::new());
+    for (variable, pin) in values.into_iter().zip(&pinned.pins) {
+        match variable.category {
+            VariableCategory::Terraform => inputs.push(for_executor(variable, &pin.source)),
+            VariableCategory::Env => environment.push(for_executor(variable, &pin.source)),
+        }
+    }
+    Ok((inputs, environment))
 }
 
-fn for_executor(variable: RunVariable) -> Variable {
+fn for_executor(variable: RunVariable, source: &Origin) -> Variable {
     Variable {
         key: variable.key,
         value: variable.value.as_str().to_owned(),
         is_secret: variable.is_secret,
         is_hcl: variable.is_hcl,
+        warn_if_unused: matches!(source, Origin::Workspace | Origin::Run),
     }
 }
 
@@ -69,11 +78,10 @@ pub(super) fn check_own(own: &[RunVariable]) -> Result<(), RunError> {
     let mut keys = std::collections::BTreeSet::new();
     for variable in own {
         let field = format!("variables.{}", variable.key);
-        let value = || variables::check_value(variable.value.as_str(), variable.is_hcl);
-        if let Err(reason) = variables::check_key(&variable.key).and_then(|()| value()) {
-            return invalid(field, reason);
+        if let Err(error) = variable.category.check(&variable.key, variable.value.as_str(), variable.is_hcl) {
+            return invalid(field, &error.reason);
         }
-        if !keys.insert(&variable.key) {
+        if !keys.insert((variable.category, &variable.key)) {
             return invalid(field, "given twice");
         }
     }

@@ -41,6 +41,7 @@ pub async fn copy(
             set: None,
             workspace: Some(to),
             key: &variable.key,
+            category: variable.category,
             value_sealed: &service::seal(deps, id, &value)?,
             value_bytes: variable.value_bytes,
             is_secret: false,

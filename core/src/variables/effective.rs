@@ -4,8 +4,8 @@ use std::collections::HashMap;
 
 use super::service::{open_sealed, readable};
 use super::{
-    EffectiveVariable, EffectiveVariables, Merged, Origin, RunVariable, VariableError, VariableValue,
-    check_total, masked_tail, merge, size_of, store,
+    EffectiveVariable, EffectiveVariables, Merged, Origin, Pin, RunVariable, VariableError, VariableValue,
+    check_total, masked_tail, merge_categories, size_of, store,
 };
 use crate::Deps;
 use crate::access::{Ctx, Permission};
@@ -24,7 +24,7 @@ pub async fn of_workspace(
     let workspace = workspaces::service::find(&conn, ctx.scope, id).await?;
     let workspace = workspace.ok_or(VariableError::NotFound("workspace"))?;
     let unit = workspace.business_unit_id;
-    let merged = merge(store::of_workspace(&conn, unit, id).await?);
+    let merged = merge_categories(store::of_workspace(&conn, unit, id).await?, |value| value.category);
     let total_bytes = total(&merged, |value| usize::try_from(value.value_bytes).unwrap_or(0));
     let fits = check_total(merged.len(), total_bytes).is_ok();
     // Values that no run may have would be too long for this answer as well.
@@ -41,31 +41,20 @@ pub async fn of_workspace(
             None => None,
         };
         let is_readable = opened.is_some() || !fits;
-        let (is_secret, is_hcl) = (one.value.is_secret, one.value.is_hcl);
-        let merged = Merged { key: one.key, source: one.source, value: opened, overrides: one.overrides };
-        items.push(shown(merged, is_readable, is_secret, is_hcl));
+        let store::Contender { category, is_secret, is_hcl, .. } = one.value;
+        let pin =
+            Pin { key: one.key, category, is_secret, is_hcl, source: one.source, overrides: one.overrides };
+        items.push(shown(pin, opened, is_readable));
     }
     Ok(EffectiveVariables { items, total_bytes, fits, pinned: None, removed_at: None })
 }
 
 /// One merged variable as people see it.
-pub(super) fn shown(
-    merged: Merged<Option<VariableValue>>,
-    is_readable: bool,
-    is_secret: bool,
-    is_hcl: bool,
-) -> EffectiveVariable {
-    let tail = merged.value.as_ref().filter(|_| is_secret).and_then(|value| masked_tail(value.as_str()));
-    EffectiveVariable {
-        key: merged.key,
-        value: merged.value.filter(|_| !is_secret),
-        masked_tail: tail,
-        is_readable,
-        is_secret,
-        is_hcl,
-        source: merged.source,
-        overrides: merged.overrides,
-    }
+pub(super) fn shown(pin: Pin, value: Option<VariableValue>, is_readable: bool) -> EffectiveVariable {
+    let Pin { key, category, is_secret, is_hcl, source, overrides } = pin;
+    let masked_tail = value.as_ref().filter(|_| is_secret).and_then(|value| masked_tail(value.as_str()));
+    let value = value.filter(|_| !is_secret);
+    EffectiveVariable { key, category, value, masked_tail, is_readable, is_secret, is_hcl, source, overrides }
 }
 
 /// Keys and values together, in bytes.
@@ -81,10 +70,10 @@ pub async fn measure(
     own: &[RunVariable],
 ) -> Result<(), VariableError> {
     let others = store::of_workspace(query, unit, workspace).await?;
-    let others = others
-        .into_iter()
-        .map(|(origin, key, value)| (origin, key, usize::try_from(value.value_bytes).unwrap_or(0)));
-    let own = own.iter().map(|one| (Origin::Run, one.key.clone(), one.value.as_str().len()));
-    let merged = merge(others.chain(own));
-    check_total(merged.len(), total(&merged, |length| *length)).map_err(VariableError::TooMuch)
+    let others = others.into_iter().map(|(origin, key, value)| {
+        (origin, key, (value.category, usize::try_from(value.value_bytes).unwrap_or(0)))
+    });
+    let own = own.iter().map(|one| (Origin::Run, one.key.clone(), (one.category, one.value.as_str().len())));
+    let merged = merge_categories(others.chain(own), |(category, _)| *category);
+    check_total(merged.len(), total(&merged, |(_, length)| *length)).map_err(VariableError::TooMuch)
 }

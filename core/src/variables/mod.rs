@@ -1,10 +1,11 @@
-//! Terraform variables of business units, variable sets and workspaces, and what of them a run gets.
+//! Terraform and environment variables of business units, variable sets and workspaces, and which of them a run gets.
 //!
 //! Invariants: every value is sealed for its row, secret or not. A secret is replaced or deleted, never shown and never
-//! turned into something that is shown. What wins is decided by [`merge`] alone. A run's variables are merged when it
+//! turned into something that is shown. What wins is decided by [`merge`] alone, within each category. A run's variables are merged when it
 //! first begins and pinned with it: a retry and the apply get exactly what the first plan got. A value that cannot be
 //! opened fails the run; none is ever left out.
 
+pub mod environment;
 #[cfg(feature = "store")]
 mod error;
 pub mod hcl;
@@ -32,6 +33,10 @@ mod tests;
 pub use error::VariableError;
 pub use model::{
     Attachment, EffectiveVariable, EffectiveVariables, NewVariable, NewVariableSet, Origin, Owner, Pin,
-    RunVariable, Variable, VariableChange, VariableScope, VariableSet, VariableSetChange, VariableValue,
+    RunVariable, Variable, VariableCategory, VariableChange, VariableScope, VariableSet, VariableSetChange,
+    VariableValue,
 };
-pub use rules::{InvalidVariable, Merged, check_key, check_total, check_value, masked_tail, merge, size_of};
+pub use rules::{
+    InvalidVariable, Merged, check_key, check_total, check_value, masked_tail, merge, merge_categories,
+    size_of,
+};

@@ -55,6 +55,34 @@ pub enum VariableScope {
     Run,
 }
 
+/// How a variable reaches Terraform. Each category has its own keys.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema,
+)]
+#[serde(rename_all = "snake_case")]
+pub enum VariableCategory {
+    /// An input variable of the root module.
+    #[default]
+    Terraform,
+    /// An environment variable of the Terraform process.
+    Env,
+}
+
+impl VariableCategory {
+    /// The value in the database and in the API.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Terraform => "terraform",
+            Self::Env => "env",
+        }
+    }
+
+    /// Whether this is the default, which stored runs omit.
+    pub fn is_terraform(&self) -> bool {
+        *self == Self::Terraform
+    }
+}
+
 /// Where variables are kept, as a path names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Owner {
@@ -81,9 +109,12 @@ impl Owner {
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewVariable {
-    /// The name without `TF_VAR_`; cannot be changed later.
-    #[schema(pattern = "^[A-Za-z_][A-Za-z0-9_]*$", max_length = 255)]
+    /// The name of the Terraform variable or environment variable; cannot be changed later.
+    #[schema(min_length = 1, max_length = 255)]
     pub key: String,
+    /// `terraform` (the default) or `env`; cannot be changed later.
+    #[serde(default)]
+    pub category: VariableCategory,
     /// At most 64 KiB, without NUL; text in Unicode's composed form (NFC), or with `is_hcl` one HCL expression.
     #[schema(value_type = String, max_length = 65536)]
     pub value: VariableValue,
@@ -103,9 +134,12 @@ pub struct NewVariable {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RunVariable {
-    /// The name without `TF_VAR_`.
-    #[schema(pattern = "^[A-Za-z_][A-Za-z0-9_]*$", max_length = 255)]
+    /// The name of the Terraform variable or environment variable.
+    #[schema(min_length = 1, max_length = 255)]
     pub key: String,
+    /// `terraform` (the default) or `env`.
+    #[serde(default, skip_serializing_if = "VariableCategory::is_terraform")]
+    pub category: VariableCategory,
     /// At most 64 KiB, without NUL; text in Unicode's composed form (NFC), or with `is_hcl` one HCL expression.
     #[schema(value_type = String, max_length = 65536)]
     pub value: VariableValue,
@@ -146,8 +180,10 @@ pub struct Variable {
     pub workspace_id: Option<WorkspaceId>,
     /// The variable set, if it belongs to one.
     pub variable_set_id: Option<VariableSetId>,
-    /// The name without `TF_VAR_`.
+    /// The name of the Terraform variable or environment variable.
     pub key: String,
+    /// Whether it is a Terraform variable or an environment variable.
+    pub category: VariableCategory,
     /// The value; `null` for a secret.
     #[schema(value_type = Option<String>)]
     pub value: Option<VariableValue>,
@@ -275,8 +311,11 @@ impl std::fmt::Display for Origin {
 /// One variable that a run was pinned with, without its value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pin {
-    /// The name without `TF_VAR_`.
+    /// The name of the Terraform variable or environment variable.
     pub key: String,
+    /// Whether it is a Terraform variable or an environment variable.
+    #[serde(default, skip_serializing_if = "VariableCategory::is_terraform")]
+    pub category: VariableCategory,
     /// Whether the value is never shown.
     pub is_secret: bool,
     /// Whether the value is an HCL expression.
@@ -290,8 +329,10 @@ pub struct Pin {
 /// One variable of the merged view.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct EffectiveVariable {
-    /// The name without `TF_VAR_`.
+    /// The name of the Terraform variable or environment variable.
     pub key: String,
+    /// Whether it is a Terraform variable or an environment variable.
+    pub category: VariableCategory,
     /// The value; `null` for a secret, for one that cannot be opened, and if all together are too long.
     #[schema(value_type = Option<String>)]
     pub value: Option<VariableValue>,
@@ -312,7 +353,7 @@ pub struct EffectiveVariable {
 /// What terraform gets, by key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct EffectiveVariables {
-    /// All of them, by key.
+    /// Terraform variables, then environment variables, each sorted by key.
     pub items: Vec<EffectiveVariable>,
     /// Keys and values together, in bytes.
     pub total_bytes: i64,

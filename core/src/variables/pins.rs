@@ -4,8 +4,8 @@ use super::effective::{shown, total};
 use super::service::open_sealed;
 use super::store::{self, Contender};
 use super::{
-    EffectiveVariables, Merged, Origin, Pin, RunVariable, VariableError, VariableValue, check_total, merge,
-    size_of,
+    EffectiveVariables, Merged, Origin, Pin, RunVariable, VariableError, VariableValue, check_total,
+    merge_categories, size_of,
 };
 use crate::Deps;
 use crate::db::{DbError, Query};
@@ -40,7 +40,10 @@ pub async fn pin(
     let stored = store::of_workspace(query, unit, workspace).await?;
     let stored = stored.into_iter().map(|(origin, key, value)| (origin, key, Candidate::Stored(value)));
     let own = own.into_iter().map(|one| (Origin::Run, one.key.clone(), Candidate::Own(one)));
-    let merged = merge(stored.chain(own));
+    let merged = merge_categories(stored.chain(own), |value| match value {
+        Candidate::Stored(stored) => stored.category,
+        Candidate::Own(own) => own.category,
+    });
     let bytes = total(&merged, |value| match value {
         Candidate::Stored(stored) => usize::try_from(stored.value_bytes).unwrap_or(0),
         Candidate::Own(own) => own.value.as_str().len(),
@@ -55,19 +58,16 @@ pub async fn pin(
     for Merged { key, source, value, overrides } in merged {
         let variable = match value {
             Candidate::Own(variable) => variable,
-            Candidate::Stored(stored) => {
+            Candidate::Stored(Contender { id, category, is_secret, is_hcl, .. }) => {
                 let gone = || DbError::TryAgain("a variable was removed while it was read".into());
-                let sealed = sealed.get(&stored.id).ok_or_else(gone)?;
-                match open_sealed(deps, stored.id, sealed) {
-                    Ok(value) => {
-                        RunVariable { key, value, is_secret: stored.is_secret, is_hcl: stored.is_hcl }
-                    }
+                let sealed = sealed.get(&id).ok_or_else(gone)?;
+                match open_sealed(deps, id, sealed) {
+                    Ok(value) => RunVariable { key, category, value, is_secret, is_hcl },
                     Err(cause) => return Err(VariableError::Unreadable { key, origin: source, cause }),
                 }
             }
         };
-        let (is_secret, is_hcl) = (variable.is_secret, variable.is_hcl);
-        pins.push(Pin { key: variable.key.clone(), is_secret, is_hcl, source, overrides });
+        pins.push(pin_of(&variable, source, overrides));
         values.push(variable);
     }
     let sealed = match values.as_slice() {
@@ -106,7 +106,7 @@ pub fn show(
     pinned: Option<&PinnedVariables>,
     own: &[RunVariable],
 ) -> Result<EffectiveVariables, VariableError> {
-    let (pins, values) = match pinned {
+    let (pins, values): (Vec<Pin>, Vec<Option<VariableValue>>) = match pinned {
         Some(pinned) => {
             let values = match replay(deps, run, pinned) {
                 Ok(values) => values.into_iter().map(|one| Some(one.value)).collect(),
@@ -118,36 +118,17 @@ pub fn show(
         }
         None => {
             let mut own = own.to_vec();
-            own.sort_by(|one, other| one.key.cmp(&other.key));
-            let pin = |one: &RunVariable| Pin {
-                key: one.key.clone(),
-                is_secret: one.is_secret,
-                is_hcl: one.is_hcl,
-                source: Origin::Run,
-                overrides: Vec::new(),
-            };
+            own.sort_by(|one, other| (one.category, &one.key).cmp(&(other.category, &other.key)));
+            let pin = |one| pin_of(one, Origin::Run, Vec::new());
             (own.iter().map(pin).collect(), own.into_iter().map(|one| Some(one.value)).collect())
         }
     };
-    let merged: Vec<(Merged<Option<VariableValue>>, bool, bool)> = pins
-        .into_iter()
-        .zip(values)
-        .map(|(pin, value)| {
-            let merged = Merged { key: pin.key, source: pin.source, value, overrides: pin.overrides };
-            (merged, pin.is_secret, pin.is_hcl)
-        })
-        .collect();
-    let total_bytes = merged
-        .iter()
-        .map(|(one, ..)| size_of(&one.key, one.value.as_ref().map_or(0, |value| value.as_str().len())));
-    let total_bytes = total_bytes.sum();
-    let items = merged
-        .into_iter()
-        .map(|(one, is_secret, is_hcl)| {
-            let is_readable = one.value.is_some();
-            shown(one, is_readable, is_secret, is_hcl)
-        })
-        .collect();
+    let (mut items, mut total_bytes) = (Vec::new(), 0);
+    for (pin, value) in pins.into_iter().zip(values) {
+        total_bytes += size_of(&pin.key, value.as_ref().map_or(0, |value| value.as_str().len()));
+        let is_readable = value.is_some();
+        items.push(shown(pin, value, is_readable));
+    }
     Ok(EffectiveVariables {
         items,
         total_bytes,
@@ -155,6 +136,11 @@ pub fn show(
         pinned: Some(pinned.is_some()),
         removed_at: None,
     })
+}
+
+fn pin_of(variable: &RunVariable, source: Origin, overrides: Vec<Origin>) -> Pin {
+    let RunVariable { category, is_secret, is_hcl, .. } = *variable;
+    Pin { key: variable.key.clone(), category, is_secret, is_hcl, source, overrides }
 }
 
 fn place(run: RunId) -> Place {

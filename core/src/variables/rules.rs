@@ -2,11 +2,11 @@
 
 use unicode_normalization::is_nfc;
 
-use super::hcl;
-use super::model::{NewVariable, NewVariableSet, Origin};
+use super::model::{NewVariable, NewVariableSet, Origin, VariableCategory};
+use super::{environment, hcl};
 
 /// Longest key, in characters.
-const KEY_CHARS_MAX: usize = 255;
+pub(super) const KEY_CHARS_MAX: usize = 255;
 /// Longest value, in bytes.
 const VALUE_BYTES_MAX: usize = 64 << 10;
 /// Variables of one unit, set, workspace or run.
@@ -43,24 +43,19 @@ impl InvalidVariable {
     }
 }
 
-/// Refuses what cannot be the name of a Terraform variable here.
+/// Refuses a name that is not an HCL identifier, as Terraform does.
 pub fn check_key(key: &str) -> Result<(), &'static str> {
-    let is_first = |c: char| c.is_ascii_alphabetic() || c == '_';
-    let is_next = |c: char| is_first(c) || c.is_ascii_digit();
-    if key.starts_with(is_first) && key.chars().all(is_next) && key.len() <= KEY_CHARS_MAX {
+    if key.chars().count() <= KEY_CHARS_MAX && hcl_edit::Ident::try_new(key).is_ok() {
         return Ok(());
     }
-    Err("a variable's name has at most 255 letters, digits and underscores, and no digit first")
+    Err(
+        "a variable's name has 1 to 255 letters, digits, underscores and dashes, and starts with a letter or underscore",
+    )
 }
 
 /// Refuses what Terraform would not see as it is written.
 pub fn check_value(value: &str, is_hcl: bool) -> Result<(), &'static str> {
-    if value.len() > VALUE_BYTES_MAX {
-        return Err("a value has at most 64 KiB");
-    }
-    if value.contains('\0') {
-        return Err("a value has no NUL");
-    }
+    check_bytes(value)?;
     if is_hcl {
         return hcl::check(value);
     }
@@ -69,6 +64,44 @@ pub fn check_value(value: &str, is_hcl: bool) -> Result<(), &'static str> {
     }
     Err("Terraform keeps text in Unicode's composed form (NFC) and would change this value: \
          send it composed, or in an encoding such as base64")
+}
+
+fn check_bytes(value: &str) -> Result<(), &'static str> {
+    if value.len() > VALUE_BYTES_MAX {
+        return Err("a value has at most 64 KiB");
+    }
+    if value.contains('\0') {
+        return Err("a value has no NUL");
+    }
+    Ok(())
+}
+
+impl VariableCategory {
+    /// Refuses a key or value that a variable of this category cannot have.
+    pub fn check(self, key: &str, value: &str, is_hcl: bool) -> Result<(), InvalidVariable> {
+        let named = match self {
+            Self::Terraform => check_key(key).map_err(String::from),
+            Self::Env => environment::check_name(key),
+        };
+        named.map_err(|reason| InvalidVariable::new("key", reason))?;
+        self.check_syntax(is_hcl)?;
+        let checked = if self == Self::Terraform || key.starts_with(environment::INPUT_PREFIX) {
+            check_value(value, is_hcl)
+        } else {
+            check_bytes(value)
+        };
+        checked.map_err(|reason| InvalidVariable::new("value", reason))
+    }
+
+    /// Refuses an HCL expression as the value of an environment variable.
+    pub(super) fn check_syntax(self, is_hcl: bool) -> Result<(), InvalidVariable> {
+        if self == Self::Env && is_hcl {
+            let reason =
+                "an environment variable is always text; use a Terraform variable for an HCL expression";
+            return Err(InvalidVariable::new("is_hcl", reason));
+        }
+        Ok(())
+    }
 }
 
 /// Refuses more than one owner or one run may have.
@@ -117,9 +150,7 @@ pub(super) fn check_description(description: Option<&str>) -> Result<(), Invalid
 impl NewVariable {
     /// Checks every field.
     pub(super) fn check(&self) -> Result<(), InvalidVariable> {
-        check_key(&self.key).map_err(|reason| InvalidVariable::new("key", reason))?;
-        check_value(self.value.as_str(), self.is_hcl)
-            .map_err(|reason| InvalidVariable::new("value", reason))?;
+        self.category.check(&self.key, self.value.as_str(), self.is_hcl)?;
         check_description(self.description.as_deref())
     }
 }
@@ -172,4 +203,14 @@ pub fn merge<T>(all: impl IntoIterator<Item = (Origin, String, T)>) -> Vec<Merge
         }
     }
     merged
+}
+
+/// [`merge`] for each category on its own: Terraform variables first, then environment variables.
+pub fn merge_categories<T>(
+    all: impl IntoIterator<Item = (Origin, String, T)>,
+    category_of: impl Fn(&T) -> VariableCategory,
+) -> Vec<Merged<T>> {
+    let (inputs, environment): (Vec<_>, Vec<_>) =
+        all.into_iter().partition(|(_, _, value)| category_of(value).is_terraform());
+    merge(inputs).into_iter().chain(merge(environment)).collect()
 }

@@ -47,6 +47,7 @@ pub async fn create(
             Owner::Unit | Owner::Set(_) => None,
         },
         key: &new.key,
+        category: new.category,
         value_sealed: &sealed,
         value_bytes: i32::try_from(length).unwrap_or(i32::MAX),
         is_secret: new.is_secret,
@@ -130,8 +131,9 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, owner: Owner, id: VariableId) -> Res
 /// Puts an edit into a row. A secret stays one unless it gets a new value: what was sealed as a secret is never shown.
 fn apply(deps: &Deps, row: &mut StoredVariable, change: &VariableChange) -> Result<(), VariableError> {
     let is_hcl = change.is_hcl.unwrap_or(row.is_hcl);
+    row.category.check_syntax(is_hcl)?;
     if let Some(value) = &change.value {
-        rules::check_value(value.as_str(), is_hcl).map_err(|reason| InvalidVariable::new("value", reason))?;
+        row.category.check(&row.key, value.as_str(), is_hcl)?;
         row.value_sealed = seal(deps, row.id, value)?;
         row.value_bytes = i32::try_from(value.as_str().len()).unwrap_or(i32::MAX);
     } else if row.is_secret && change.is_secret == Some(false) {
@@ -263,6 +265,7 @@ fn show(deps: &Deps, row: StoredVariable) -> Result<Variable, VariableError> {
         workspace_id: row.workspace,
         variable_set_id: row.set,
         key: row.key,
+        category: row.category,
         value: opened.filter(|_| !row.is_secret),
         masked_tail: tail,
         is_readable,
@@ -317,6 +320,7 @@ async fn record(
         run_id: None,
         details: json!({
             "key": row.key,
+            "category": row.category,
             "scope": scope,
             "variable_set_id": row.set,
             "is_secret": row.is_secret,

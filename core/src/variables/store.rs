@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use chrono::{DateTime, Utc};
 use uuid::Uuid;
 
-use super::Origin;
+use super::{Origin, VariableCategory};
 use crate::access::Scope;
 use crate::db::{DbError, Query, Row, Tx};
 use crate::ids::{BusinessUnitId, VariableId, VariableSetId, WorkspaceId};
@@ -18,6 +18,7 @@ pub(super) struct StoredVariable {
     pub set: Option<VariableSetId>,
     pub workspace: Option<WorkspaceId>,
     pub key: String,
+    pub category: VariableCategory,
     pub value_sealed: String,
     pub value_bytes: i32,
     pub is_secret: bool,
@@ -30,8 +31,8 @@ pub(super) struct StoredVariable {
 
 macro_rules! columns {
     () => {
-        "id, business_unit_id, variable_set_id, workspace_id, key, value_sealed, value_bytes, is_secret, is_hcl,
-         description, version, created_at, updated_at"
+        "id, business_unit_id, variable_set_id, workspace_id, key, category, value_sealed, value_bytes, is_secret,
+         is_hcl, description, version, created_at, updated_at"
     };
 }
 
@@ -42,6 +43,7 @@ fn stored(row: &Row) -> StoredVariable {
         set: row.get("variable_set_id"),
         workspace: row.get("workspace_id"),
         key: row.get("key"),
+        category: category(row),
         value_sealed: row.get("value_sealed"),
         value_bytes: row.get("value_bytes"),
         is_secret: row.get("is_secret"),
@@ -51,6 +53,12 @@ fn stored(row: &Row) -> StoredVariable {
         created_at: row.get("created_at"),
         updated_at: row.get("updated_at"),
     }
+}
+
+// The constraint `variables_category` allows no third value.
+fn category(row: &Row) -> VariableCategory {
+    let is_env = row.get::<_, &str>("category") == VariableCategory::Env.as_str();
+    if is_env { VariableCategory::Env } else { VariableCategory::Terraform }
 }
 
 /// Whose variables a statement is about: of one owner, or of every unit itself, which only superadmins ask for.
@@ -127,7 +135,7 @@ pub(super) async fn lock(
 }
 
 const ROOM: &str = "
-    SELECT count(*), coalesce(sum(length(key) + value_bytes), 0)::bigint FROM variables WHERE owner_id = $1";
+    SELECT count(*), coalesce(sum(octet_length(key) + value_bytes), 0)::bigint FROM variables WHERE owner_id = $1";
 
 /// How many an owner has, and how long they are together. Exact while the owner is locked.
 pub(super) async fn room(tx: &Tx<'_>, owner: Uuid) -> Result<(i64, i64), DbError> {
@@ -142,6 +150,7 @@ pub(super) struct InsertVariable<'a> {
     pub set: Option<VariableSetId>,
     pub workspace: Option<WorkspaceId>,
     pub key: &'a str,
+    pub category: VariableCategory,
     pub value_sealed: &'a str,
     pub value_bytes: i32,
     pub is_secret: bool,
@@ -151,8 +160,8 @@ pub(super) struct InsertVariable<'a> {
 
 const INSERT: &str = concat!(
     "INSERT INTO variables (id, business_unit_id, variable_set_id, workspace_id, key, value_sealed, value_bytes,
-                            is_secret, is_hcl, description)
-     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
+                            is_secret, is_hcl, description, category)
+     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)
      RETURNING ",
     columns!()
 );
@@ -172,6 +181,7 @@ pub(super) async fn insert(tx: &Tx<'_>, new: &InsertVariable<'_>) -> Result<Stor
                 &new.is_secret,
                 &new.is_hcl,
                 &new.description,
+                &new.category.as_str(),
             ],
         )
         .await?;
@@ -210,6 +220,7 @@ pub(super) async fn delete(tx: &Tx<'_>, id: VariableId) -> Result<(), DbError> {
 #[derive(Clone, Debug)]
 pub(super) struct Contender {
     pub id: VariableId,
+    pub category: VariableCategory,
     pub value_bytes: i32,
     pub is_secret: bool,
     pub is_hcl: bool,
@@ -218,6 +229,7 @@ pub(super) struct Contender {
 fn reaching(row: &Row) -> (Origin, String, Contender) {
     let value = Contender {
         id: row.get("id"),
+        category: category(row),
         value_bytes: row.get("value_bytes"),
         is_secret: row.get("is_secret"),
         is_hcl: row.get("is_hcl"),

@@ -46,12 +46,44 @@ fn what_was_won_over_is_named_the_strongest_first_and_keys_are_sorted() {
 
 #[test]
 fn keys_are_names_of_terraform_variables() {
-    for key in ["a", "_", "A_9", &"k".repeat(255)] {
+    for key in ["a", "_", "A_9", "instance-type", "a-", "größe", "名前", &"ü".repeat(255)] {
         assert_eq!(check_key(key), Ok(()), "{key}");
     }
-    for key in ["", "9a", "a-b", "a.b", "a b", "ü", "a=b", "a\n", &"k".repeat(256)] {
+    for key in ["", "9a", "-a", "a.b", "a b", "a\u{202e}", "a=b", "a\n", &"k".repeat(256)] {
         assert!(check_key(key).is_err(), "{key:?}");
     }
+}
+
+#[test]
+fn environment_variable_names_are_well_formed_and_not_reserved() {
+    let allowed = "CLOUDFLARE_API_TOKEN _x lower TF_LOG TF_LOG_PROVIDER TF_VAR_instance-type TF_VAR_path TZ \
+                   TF_TOKEN_my-registry_example_com GITHUB_TOKEN LDAP_HOST AWS_ENDPOINT_URL PATH_PREFIX";
+    for name in allowed.split(' ') {
+        assert_eq!(environment::check_name(name), Ok(()), "{name}");
+    }
+    for name in
+        ["", "9A", "A-B", "A=B", "A B", "Ü", "A\0", "TF_VAR_", "TF_VAR_a=b", "TF_TOKEN_", &"A".repeat(256)]
+    {
+        assert!(environment::check_name(name).unwrap_err().contains("1 to 255"), "{name:?}");
+    }
+    let reserved = "TF_HTTP_ADDRESS TF_CLI_ARGS TF_CLI_ARGS_plan TF_CLI_CONFIG_FILE TERRAFORM_CONFIG TF_DATA_DIR \
+                    TF_WORKSPACE TF_REATTACH_PROVIDERS TF_PLUGIN_CACHE_DIR TF_LOG_PATH TF_ENCRYPTION PLUMBLINE_X \
+                    LD_PRELOAD PATH HOME TMPDIR GIT_SSH_COMMAND HTTP_PROXY https_proxy No_Proxy \
+                    AWS_EC2_METADATA_DISABLED";
+    for name in reserved.split(' ') {
+        let reason = environment::check_name(name).unwrap_err();
+        assert!(reason.contains(&format!("{name} cannot be set: ")), "{reason}");
+    }
+}
+
+#[test]
+fn an_environment_variable_is_any_text_unless_terraform_reads_it_as_a_variable() {
+    let refused =
+        |key, value, is_hcl| VariableCategory::Env.check(key, value, is_hcl).err().map(|error| error.field);
+    assert_eq!(refused("A", "e\u{301}", false), None);
+    assert_eq!(refused("TF_VAR_a", "e\u{301}", false), Some("value"));
+    assert_eq!(refused("A", "a\0b", false), Some("value"));
+    assert_eq!(refused("A", "[1]", true), Some("is_hcl"));
 }
 
 #[test]
@@ -79,6 +111,7 @@ fn what_holds_a_value_prints_none() {
     let value = VariableValue::from("hunter2-hunter2".to_owned());
     let new = NewVariable {
         key: "password".into(),
+        category: VariableCategory::Terraform,
         value: value.clone(),
         is_secret: true,
         is_hcl: false,

@@ -105,6 +105,7 @@ async fn a_copy_has_accounts_tags_versions_and_plain_variables_and_no_secret() {
     let variables = format!("workspaces/{}/variables", world.workspace);
     world.made(&variables, json!({ "key": "size", "value": "{ n = 2 }", "is_hcl": true })).await;
     world.made(&variables, json!({ "key": "password", "value": "hush", "is_secret": true })).await;
+    world.made(&variables, json!({ "key": "TZ", "category": "env", "value": "UTC" })).await;
     let set = world.made("variable-sets", json!({ "name": "of-dev" })).await;
     let attach = format!("/api/v1/variable-sets/{set}/workspaces/{}", world.workspace);
     assert_eq!(world.plane.call("PUT", &attach, &*world.token, None).await.0, StatusCode::NO_CONTENT);
@@ -123,7 +124,8 @@ async fn a_copy_has_accounts_tags_versions_and_plain_variables_and_no_secret() {
     assert_eq!(promotion["variables_not_copied"], json!(["password"]));
     assert_eq!(promotion["variable_sets_not_attached"], json!(["of-dev"]));
     let (_, copied) = world.get(&format!("workspaces/{target}/variables")).await;
-    let [size] = copied["items"].as_array().unwrap().as_slice() else { panic!("one, not {copied}") };
+    let [size, zone] = copied["items"].as_array().unwrap().as_slice() else { panic!("two, not {copied}") };
+    assert_eq!((&zone["key"], &zone["category"]), (&json!("TZ"), &json!("env")));
     assert_eq!((&size["value"], &size["is_hcl"]), (&json!("{ n = 2 }"), &json!(true)));
 }
 

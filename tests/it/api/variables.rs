@@ -2,6 +2,7 @@
 
 mod callers;
 mod effective;
+mod environment;
 mod runs;
 mod sets;
 
@@ -99,12 +100,16 @@ async fn keys_and_values_that_cannot_be_are_refused_and_name_the_field() {
     let world = World::new().await;
     let long = "x".repeat((64 << 10) + 1);
     for (new, field) in [
-        (json!({"key": "a-b", "value": "v"}), "key"),
+        (json!({"key": "-a", "value": "v"}), "key"),
         (json!({"key": "9a", "value": "v"}), "key"),
         (json!({"key": "", "value": "v"}), "key"),
-        (json!({"key": "ü", "value": "v"}), "key"),
+        (json!({"key": "a.b", "value": "v"}), "key"),
         (json!({"key": "k".repeat(256), "value": "v"}), "key"),
         (json!({"key": "a\u{0}", "value": "v"}), "key"),
+        (json!({"key": "A-B", "category": "env", "value": "v"}), "key"),
+        (json!({"key": "TF_HTTP_ADDRESS", "category": "env", "value": "v"}), "key"),
+        (json!({"key": "A", "category": "env", "value": "[1]", "is_hcl": true}), "is_hcl"),
+        (json!({"key": "A", "category": "shell", "value": "v"}), "category"),
         (json!({"key": "a", "value": "nul \u{0}"}), "value"),
         (json!({"key": "a", "value": long}), "value"),
         (json!({"key": "a", "value": "decomposed e\u{301}"}), "value"),

@@ -177,8 +177,8 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
     };
     let pair =
         TokenPair { access_token: planted(), refresh_token: planted(), token_type: "bearer", expires_in: 1 };
-    let variable =
-        RunVariable { key: "name".into(), value: planted().into(), is_secret: true, is_hcl: false };
+    let variable = serde_json::from_value::<RunVariable>(json!({ "key": "name", "value": PLANTED }))
+        .expect("a variable");
     let session = plumbline_cli::session::Session {
         server: "http://127.0.0.1:9".into(),
         email: "a@example.com".into(),

@@ -18,5 +18,6 @@ pub mod session;
 mod shared_outputs;
 mod sign_in;
 mod tofu;
+mod variables;
 mod wakes;
 mod with_postgres;

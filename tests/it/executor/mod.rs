@@ -7,6 +7,7 @@ mod archives;
 mod clone;
 pub(crate) mod confinement;
 mod credentials;
+mod environment;
 pub(crate) mod fake_callback;
 pub(crate) mod fake_tool;
 mod floods;

@@ -171,8 +171,8 @@ output "all" {
     assert_eq!(seen, expected);
 }
 
-fn variable(key: &str, value: &str, is_secret: bool, is_hcl: bool) -> Variable {
-    Variable { key: key.into(), value: value.into(), is_secret, is_hcl }
+pub(super) fn variable(key: &str, value: &str, is_secret: bool, is_hcl: bool) -> Variable {
+    Variable { key: key.into(), value: value.into(), is_secret, is_hcl, warn_if_unused: false }
 }
 
 #[tokio::test]

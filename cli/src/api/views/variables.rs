@@ -3,11 +3,13 @@
 use chrono::{DateTime, Utc};
 use serde::Deserialize;
 
-/// A Terraform variable as it is kept.
+/// A stored Terraform variable or environment variable.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Variable {
     pub id: String,
     pub key: String,
+    /// `terraform` or `env`; absent in responses of older servers.
+    pub category: Option<String>,
     pub value: Option<String>,
     pub masked_tail: Option<String>,
     #[serde(default)]
@@ -50,6 +52,8 @@ pub struct Effective {
 #[derive(Clone, Debug, Deserialize)]
 pub struct EffectiveVariable {
     pub key: String,
+    /// `terraform` or `env`; absent in responses of older servers.
+    pub category: Option<String>,
     pub value: Option<String>,
     pub masked_tail: Option<String>,
     #[serde(default)]

@@ -129,7 +129,7 @@ async fn list_variables(
         ("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
     responses(
         (status = 201, body = Variable, description = "It was made"),
-        (status = 409, description = "The set has one with this key"),
+        (status = 409, description = "The set has a variable with this key and category"),
     ))]
 async fn create_variable(
     State(deps): State<Deps>,

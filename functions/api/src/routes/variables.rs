@@ -87,7 +87,7 @@ async fn list(
     params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
     responses(
         (status = 201, body = Variable, description = "It was made"),
-        (status = 409, description = "The unit has one with this key"),
+        (status = 409, description = "The unit has a variable with this key and category"),
     ))]
 async fn create(
     State(deps): State<Deps>,
@@ -162,7 +162,7 @@ async fn list_of_workspace(
         ("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
     responses(
         (status = 201, body = Variable, description = "It was made"),
-        (status = 409, description = "The workspace has one with this key"),
+        (status = 409, description = "The workspace has a variable with this key and category"),
     ))]
 async fn create_in_workspace(
     State(deps): State<Deps>,

@@ -8,4 +8,5 @@ mod lifecycle;
 mod private;
 mod secrets;
 mod sources;
+mod variables;
 pub(crate) mod world;

@@ -1,0 +1,132 @@
+//! Decides which programs of a run get the environment variables that users set.
+//!
+//! `plan` and `apply` get all of them. `init` holds the Git login, so it gets only names that Terraform itself reads. Hooks
+//! get those that are not secret. Git, scanners, `show`, `output` and Helm runs get none. A reserved name, or one that
+//! conflicts with a linked cloud account, fails the run: no variable is dropped or overridden silently.
+
+use std::ffi::OsString;
+
+use plumbline_core::protocol::{Bundle, Variable};
+use plumbline_core::variables::environment::{INPUT_PREFIX, check_name, matches_any};
+use plumbline_core::variables::hcl;
+use plumbline_core::workspaces::WorkspaceKind;
+
+use crate::error::StepError;
+use crate::session::Session;
+
+type Environment = Vec<(OsString, OsString)>;
+
+/// Read by `init`. OpenTofu also evaluates variables there.
+const FOR_INIT: &[&str] =
+    &["TF_TOKEN_*", "TF_LOG*", "TF_REGISTRY_*", "TF_PROVIDER_DOWNLOAD_RETRY", "TF_VAR_*"];
+/// Inherited from the executor unless a user sets them.
+const DEFAULTS: [&str; 4] = ["LANG", "TZ", "SSL_CERT_FILE", "SSL_CERT_DIR"];
+
+/// Names that a linked account sets, or that would make a provider choose other credentials.
+const AWS: &[&str] = &[
+    "AWS_ACCESS_KEY*",
+    "AWS_SECRET_ACCESS_KEY",
+    "AWS_SECRET_KEY",
+    "AWS_SESSION_TOKEN",
+    "AWS_SECURITY_TOKEN",
+    "AWS_PROFILE",
+    "AWS_DEFAULT_PROFILE",
+    "AWS_ROLE_ARN",
+    "AWS_WEB_IDENTITY_TOKEN_FILE",
+    "AWS_SHARED_CREDENTIALS_FILE",
+    "AWS_CONFIG_FILE",
+    "AWS_REGION",
+    "AWS_DEFAULT_REGION",
+];
+const AZURE: &[&str] = &[
+    "ARM_CLIENT_*",
+    "ARM_TENANT_ID*",
+    "ARM_SUBSCRIPTION_ID",
+    "ARM_OIDC_*",
+    "ARM_USE_OIDC",
+    "ARM_USE_MSI",
+    "ARM_USE_CLI",
+    "ARM_USE_AKS_WORKLOAD_IDENTITY",
+];
+const GCP: &[&str] = &[
+    "GOOGLE_CREDENTIALS",
+    "GOOGLE_APPLICATION_CREDENTIALS",
+    "GOOGLE_CLOUD_KEYFILE_JSON",
+    "GCLOUD_KEYFILE_JSON",
+    "GOOGLE_OAUTH_ACCESS_TOKEN",
+    "GOOGLE_IMPERSONATE_SERVICE_ACCOUNT",
+    "GOOGLE_PROJECT",
+    "GOOGLE_CLOUD_PROJECT",
+    "GCLOUD_PROJECT",
+    "CLOUDSDK_CORE_PROJECT",
+    "GOOGLE_REGION",
+];
+const CLUSTER: &[&str] = &["KUBECONFIG", "KUBE_*"];
+
+/// The variables of `plan` and `apply`.
+pub(crate) fn for_providers(bundle: &Bundle) -> Result<Environment, StepError> {
+    select(bundle, |_| true)
+}
+
+/// The variables of `init`.
+pub(crate) fn for_init(bundle: &Bundle) -> Result<Environment, StepError> {
+    select(bundle, |variable| matches_any(&variable.key, FOR_INIT))
+}
+
+/// The variables of hooks.
+pub(crate) fn for_hooks(bundle: &Bundle) -> Result<Environment, StepError> {
+    match bundle.kind {
+        WorkspaceKind::Terraform => select(bundle, |variable| !variable.is_secret),
+        WorkspaceKind::Helm => Ok(Vec::new()),
+    }
+}
+
+/// Adds what every program gets. It comes last and so wins, except for [`DEFAULTS`].
+pub(crate) fn complete(session: &Session, mut environment: Environment) -> Environment {
+    let mut plain = session.plain_environment();
+    plain.retain(|(name, _)| {
+        !(DEFAULTS.iter().any(|default| name == default) && environment.iter().any(|(set, _)| set == name))
+    });
+    environment.extend(plain);
+    environment
+}
+
+/// The `TF_VAR_` variables, each with the name of the Terraform variable that it sets.
+pub(crate) fn inputs(bundle: &Bundle) -> impl Iterator<Item = (&str, &Variable)> {
+    bundle.environment_variables.iter().filter_map(|one| Some((one.key.strip_prefix(INPUT_PREFIX)?, one)))
+}
+
+/// The values to redact. Terraform shows the strings of a list or map in a `TF_VAR_` variable one by one.
+pub(crate) fn secrets(bundle: &Bundle) -> Vec<String> {
+    let whole = bundle.environment_variables.iter().filter(|one| one.is_secret).map(|one| one.value.clone());
+    let parts = inputs(bundle)
+        .filter(|(_, one)| one.is_secret && one.value.trim_start().starts_with(['[', '{']))
+        .flat_map(|(_, one)| hcl::quoted_strings(&one.value));
+    whole.chain(parts).collect()
+}
+
+/// Checks every variable, so that a run fails at its first program, and returns the wanted ones.
+fn select(bundle: &Bundle, is_wanted: impl Fn(&Variable) -> bool) -> Result<Environment, StepError> {
+    for Variable { key, .. } in &bundle.environment_variables {
+        check_name(key).map_err(StepError::Permanent)?;
+        if let Some(account) = conflicting_account(bundle, key) {
+            return Err(StepError::Permanent(format!(
+                "the environment variable {key} conflicts with the {account} linked to this workspace: remove the \
+                 variable (`plumb var effective` shows where it is set), or unlink the {account}"
+            )));
+        }
+    }
+    let wanted = bundle.environment_variables.iter().filter(|variable| is_wanted(variable));
+    Ok(wanted.map(|variable| (variable.key.clone().into(), variable.value.clone().into())).collect())
+}
+
+fn conflicting_account(bundle: &Bundle, name: &str) -> Option<&'static str> {
+    let accounts = [
+        ("AWS account", bundle.aws.is_some(), AWS),
+        ("Azure subscription", bundle.environment.contains_key("ARM_SUBSCRIPTION_ID"), AZURE),
+        ("GCP project", bundle.environment.contains_key("GOOGLE_PROJECT"), GCP),
+        ("cluster", bundle.cluster.is_some(), CLUSTER),
+    ];
+    let found = accounts.into_iter().find(|(_, is_linked, names)| *is_linked && matches_any(name, names));
+    found.map(|(account, ..)| account)
+}
