@@ -271,9 +271,13 @@ impl<'a> Terraform<'a> {
         environment.extend(self.session.credentials());
         environment.extend(cloud.environment());
         environment.extend(proxy.environment());
-        // Later files win, so Plumbline's variables come last.
-        let mut files = if args[0] == "plan" { self.var_file_arguments()? } else { Vec::new() };
-        files.extend(given.args().into_iter().filter(|_| self.takes_variables(args[0])));
+        // Later files win, so Plumbline's variables come last. The apply needs the same files: it compares what it
+        // is given with the plan, and a `TF_VAR_` value that a file overrode would differ.
+        let files = if self.takes_variables(args[0]) {
+            [self.var_file_arguments()?, given.args()].concat()
+        } else {
+            Vec::new()
+        };
         // After the command's name: a plan file must stay the last argument.
         let (name, rest) = args.split_at(1);
         let args: Vec<&str> = name

@@ -152,3 +152,17 @@ async fn init_downloads_a_module_from_a_private_registry_with_a_tf_token_variabl
     let logs = world.run().await.fake.all_logs();
     assert!(logs.contains("module.m.terraform_data.private will be created"), "{logs}");
 }
+
+#[tokio::test]
+async fn a_var_file_overrides_a_tf_var_in_the_plan_and_in_the_apply() {
+    let stack = "variable \"size\" {}\nresource \"terraform_data\" \"one\" { input = var.size }\n";
+    let mut world = World::with(&[("main.tf", stack), ("prod.tfvars", "size = \"large\"\n")]);
+    world.bundle.terraform.var_files = vec!["prod.tfvars".into()];
+    world.bundle.environment_variables = vec![variable("TF_VAR_size", "small", false, false)];
+
+    let applied = world.apply(&world.run().await).await;
+
+    let logs = applied.fake.all_logs();
+    assert!(applied.fake.told().apply_done && !logs.contains("Ignoring variable"), "{logs}");
+    assert!(String::from_utf8_lossy(applied.fake.told().states.last().unwrap()).contains("large"));
+}
