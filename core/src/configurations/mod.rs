@@ -16,5 +16,6 @@ mod workspace_name;
 pub use files::resolve;
 pub use model::{Backend, Module, ModuleCall, RemoteState, Unreadable, is_configuration_file};
 pub use reduction::backend_only;
+pub(crate) use syntax::parse_literals;
 pub use versions::VersionConstraint;
 pub use workspace_name::set_workspace_name;

@@ -7,6 +7,11 @@ use hcl_edit::expr::{Expression, ObjectKey};
 use hcl_edit::structure::Body;
 use serde_json::{Map, Value, json};
 
+/// Parses a file that is not part of a module, such as a var file. A name that ends in `.json` selects the JSON syntax.
+pub(crate) fn parse_literals(name: &str, bytes: &[u8]) -> Result<Value, String> {
+    parse(&String::from_utf8_lossy(bytes), name.ends_with(".json"))
+}
+
 /// Parses one file. The error gives the position and never quotes the text, which may hold credentials.
 pub(super) fn parse(text: &str, is_json: bool) -> Result<Value, String> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
@@ -82,6 +87,9 @@ pub(super) fn literals(prefix: &str, value: &Value, found: &mut BTreeMap<String,
 pub(super) fn find_backend_kind(text: &str) -> Option<&str> {
     text.lines().find_map(|line| {
         let line = line.trim_start().trim_start_matches("terraform").trim_start_matches([' ', '{']);
+        if line.strip_prefix("cloud").is_some_and(|rest| rest.trim_start().starts_with('{')) {
+            return Some("cloud");
+        }
         let kind = line.strip_prefix("backend")?.trim_start().strip_prefix('"')?.split_once('"')?.0;
         kind.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_').then_some(kind)
     })

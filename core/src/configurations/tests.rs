@@ -58,6 +58,8 @@ fn a_file_that_does_not_parse_is_reported_and_keeps_its_backend() {
     let module = parse(&[("old.tf", "terraform {\n  backend \"s3\" {\n    \"key\" = \"word\"\n  }\n}")]);
     assert_eq!(module.backend.unwrap().kind, "s3");
     assert_eq!(module.unreadable[0].reason, "invalid HCL at line 3");
+    let hosted = parse(&[("main.tf", "terraform {\n  cloud {}\n}\nlocals {")]);
+    assert_eq!(hosted.backend.unwrap().kind, "cloud");
     for opening in ["(", "[", "!", "{a=", "\"${", "a?", "1+"] {
         assert_eq!(parse(&[("deep.tf", &format!("a = {}", opening.repeat(100_000)))]).unreadable.len(), 1);
     }
