@@ -157,6 +157,12 @@ impl Client {
         self.business_unit.as_deref()
     }
 
+    /// The caller's business unit, if they can act in exactly one. Archived units do not count.
+    pub async fn only_business_unit(&self) -> anyhow::Result<Option<super::views::BusinessUnit>> {
+        let mut page: super::Page<_> = self.call(routes::LIST_BUSINESS_UNITS, []).send().await?.read()?;
+        Ok(page.items.pop().filter(|_| page.items.is_empty() && page.next_cursor.is_none()))
+    }
+
     /// What is sent as the proof of who calls. Never printed unless the person asks for it.
     pub fn credential(&self) -> anyhow::Result<String> {
         Ok(self.access_token()?)

@@ -107,6 +107,16 @@ pub(super) async fn find(app: &App, text: &str) -> anyhow::Result<BusinessUnit> 
     find_in(app, text, false).await
 }
 
+/// The specified business unit, or the caller's only one.
+pub(super) async fn find_or_only(app: &App, text: Option<&str>) -> anyhow::Result<BusinessUnit> {
+    match text {
+        Some(text) => find(app, text).await,
+        None => app.client.only_business_unit().await?.ok_or_else(|| {
+            crate::failure::Usage::error("specify the business unit; see plumb business-unit list")
+        }),
+    }
+}
+
 async fn find_in(app: &App, text: &str, archived: bool) -> anyhow::Result<BusinessUnit> {
     let mut cursor = None;
     loop {

@@ -98,8 +98,8 @@ Example:
     Grant {
         /// Their e-mail or id.
         user: String,
-        /// The business unit (slug or id).
-        #[arg(required_unless_present = "superadmin", requires = "role")]
+        /// Business unit (slug or id). If you have only one, give just the role.
+        #[arg(required_unless_present = "superadmin")]
         unit: Option<String>,
         /// The role there.
         role: Option<Role>,
@@ -111,8 +111,7 @@ Example:
     Revoke {
         /// Their e-mail or id.
         user: String,
-        /// The business unit (slug or id).
-        #[arg(required_unless_present = "superadmin")]
+        /// Business unit (slug or id; default: your only one).
         unit: Option<String>,
         /// They are no superadmin any more (superadmins).
         #[arg(long)]
@@ -131,8 +130,8 @@ pub struct NewUserArgs {
     /// Their name for people.
     #[arg(long)]
     name: Option<String>,
-    /// A business unit (slug or id) and their role there; may be given several times.
-    #[arg(long = "member", value_name = "UNIT=ROLE")]
+    /// Business unit (slug or id; default: your only one) and role. Repeat for more.
+    #[arg(long = "member", value_name = "[UNIT=]ROLE")]
     members: Vec<Member>,
     /// Make them superadmin (superadmins).
     #[arg(long)]
@@ -163,7 +162,7 @@ impl Role {
 /// A unit and a role in it.
 #[derive(Clone, Debug)]
 struct Member {
-    unit: String,
+    unit: Option<String>,
     role: Role,
 }
 
@@ -171,8 +170,11 @@ impl FromStr for Member {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let (unit, role) = text.split_once('=').ok_or("write UNIT=ROLE, such as payments=operator")?;
-        Ok(Self { unit: unit.into(), role: Role::from_str(role, false)? })
+        let (unit, role) =
+            text.split_once('=').map_or((None, text), |(unit, role)| (Some(unit.into()), role));
+        let role = Role::from_str(role, false)
+            .map_err(|error| format!("{error}; write UNIT=ROLE, such as payments=operator"))?;
+        Ok(Self { unit, role })
     }
 }
 
@@ -262,7 +264,7 @@ async fn create(
 ) -> anyhow::Result<Document> {
     let mut memberships = Vec::new();
     for member in &new.members {
-        memberships.push(membership(app, &member.unit, member.role).await?);
+        memberships.push(membership(app, member.unit.as_deref(), member.role).await?);
     }
     let mut body = json!({ "email": email, "memberships": memberships, "is_superadmin": new.superadmin });
     if let Some(name) = &new.name {
@@ -304,8 +306,16 @@ async fn grant(
     if superadmin {
         body["is_superadmin"] = json!(true);
     }
-    if let (Some(unit), Some(role)) = (unit, role) {
-        body["add_memberships"] = json!([membership(app, &unit, role).await?]);
+    let member = match (unit, role) {
+        (unit, Some(role)) => Some(Member { unit, role }),
+        (Some(role), None) => {
+            let missing = |_| Usage::error("specify a role: viewer, operator or admin");
+            Some(Member { unit: None, role: Role::from_str(&role, false).map_err(missing)? })
+        }
+        (None, None) => None,
+    };
+    if let Some(Member { unit, role }) = member {
+        body["add_memberships"] = json!([membership(app, unit.as_deref(), role).await?]);
     }
     update(app, user, body).await
 }
@@ -315,8 +325,8 @@ async fn revoke(app: &App, user: &str, unit: Option<String>, superadmin: bool) -
     if superadmin {
         body["is_superadmin"] = json!(false);
     }
-    if let Some(unit) = unit {
-        body["remove_memberships"] = json!([business_units::find(app, &unit).await?.id]);
+    if unit.is_some() || !superadmin {
+        body["remove_memberships"] = json!([business_units::find_or_only(app, unit.as_deref()).await?.id]);
     }
     update(app, user, body).await
 }
@@ -327,8 +337,8 @@ async fn update(app: &App, user: &str, body: Value) -> anyhow::Result<Outcome> {
     app.show(&after, |screen, user: User| screen.print(&card(&user)))
 }
 
-async fn membership(app: &App, unit: &str, role: Role) -> anyhow::Result<Value> {
-    let unit = business_units::find(app, unit).await?;
+async fn membership(app: &App, unit: Option<&str>, role: Role) -> anyhow::Result<Value> {
+    let unit = business_units::find_or_only(app, unit).await?;
     Ok(json!({ "business_unit_id": unit.id, "role": role.as_str() }))
 }
 
