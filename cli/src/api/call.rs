@@ -92,9 +92,10 @@ impl<'c> Call<'c> {
         Box::pin(async move {
             let mut renewed = false;
             let mut attempt = 1;
+            let mut unit = self.client.business_unit.clone();
             loop {
                 let token = if self.anonymous { None } else { Some(self.client.access_token()?) };
-                let pause = match self.attempt(token.as_deref()).await {
+                let pause = match self.attempt(token.as_deref(), unit.as_deref()).await {
                     Ok(response)
                         if response.status() == StatusCode::UNAUTHORIZED
                             && !renewed
@@ -110,7 +111,15 @@ impl<'c> Call<'c> {
                     }
                     Ok(response) => match self.pause_after(&response, attempt) {
                         Some(pause) => pause,
-                        None => return Err(self.refused(response).await),
+                        None => {
+                            let error = self.refused(response).await;
+                            // A superadmin's requests span all business units. The rejected one changed nothing.
+                            if unit.is_some() || !needs_unit(&error) {
+                                return Err(error);
+                            }
+                            unit = Some(self.client.only_business_unit().await?.ok_or(error)?.slug);
+                            continue;
+                        }
                     },
                     // A connection that was never made has carried nothing to the server.
                     Err(error) if attempt < ATTEMPTS_MAX && (self.repeatable() || error.is_connect()) => {
@@ -127,7 +136,7 @@ impl<'c> Call<'c> {
         })
     }
 
-    async fn attempt(&self, token: Option<&str>) -> Result<Response, reqwest::Error> {
+    async fn attempt(&self, token: Option<&str>, unit: Option<&str>) -> Result<Response, reqwest::Error> {
         let method = match self.method {
             Method::Get => reqwest::Method::GET,
             Method::Post => reqwest::Method::POST,
@@ -149,7 +158,7 @@ impl<'c> Call<'c> {
         if let Some(token) = token {
             request = request.bearer_auth(token);
         }
-        if let Some(unit) = self.client.business_unit.as_deref().filter(|_| !self.anonymous) {
+        if let Some(unit) = unit.filter(|_| !self.anonymous) {
             request = request.header("X-Business-Unit", unit);
         }
         if let Some(key) = &self.idempotency_key {
@@ -189,6 +198,10 @@ impl<'c> Call<'c> {
     pub(super) fn unreachable(&self, error: &reqwest::Error) -> ApiError {
         ApiError::unreachable(&self.client.server.to_string(), error)
     }
+}
+
+fn needs_unit(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref(), Some(ApiError::Problem(problem)) if problem.slug() == "unit-required")
 }
 
 fn backoff(attempt: u32) -> Duration {
