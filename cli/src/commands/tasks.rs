@@ -85,6 +85,24 @@ impl Started {
 
 /// Waits for a short task and gives the document of its end; a task that did not work is an error.
 pub async fn wait(app: &App, started: &Document, doing: &str) -> anyhow::Result<(Document, Task)> {
+    poll(app, started, doing, true).await
+}
+
+/// Like [`wait`], but a failed attempt is an error even if the server retries the task.
+pub async fn wait_for_first_attempt(
+    app: &App,
+    started: &Document,
+    doing: &str,
+) -> anyhow::Result<(Document, Task)> {
+    poll(app, started, doing, false).await
+}
+
+async fn poll(
+    app: &App,
+    started: &Document,
+    doing: &str,
+    awaits_retries: bool,
+) -> anyhow::Result<(Document, Task)> {
     let started: Started = started.read()?;
     let progress = app.screen.progress();
     progress.now(doing);
@@ -94,7 +112,7 @@ pub async fn wait(app: &App, started: &Document, doing: &str) -> anyhow::Result<
         let task: Task = document.read()?;
         match task.status.as_str() {
             "done" => return Ok((document, task)),
-            "queued" | "running" => {}
+            "queued" | "running" if awaits_retries || task.last_error.is_none() => {}
             ended => {
                 let why = task.last_error.unwrap_or_else(|| format!("the task ended as {ended}"));
                 anyhow::bail!("{doing} did not work: {why} (plumb tasks show {})", task.id)

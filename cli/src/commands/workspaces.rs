@@ -1,6 +1,8 @@
 //! Workspaces.
 
 mod adopt;
+mod candidates;
+mod default_branch;
 mod find;
 mod import;
 mod promote;
@@ -132,7 +134,7 @@ pub struct Fields {
     /// Where its code is.
     #[arg(long, value_name = "URL")]
     repo_url: Option<String>,
-    /// The branch or tag to clone.
+    /// Branch or tag to clone (default for a new workspace: the repository's default branch).
     #[arg(long, value_name = "REF")]
     repo_ref: Option<String>,
     /// The directory with the Terraform module.
@@ -311,7 +313,10 @@ async fn create(app: &App, name: String, fields: &Fields) -> anyhow::Result<Outc
     let mut body = fields.named();
     body.insert("name".into(), name.into());
     let call = app.client.call(routes::CREATE_WORKSPACE, []).body(body.into()).creates(None);
-    let created = call.send().await?;
+    let mut created = call.send().await?;
+    if fields.repo_ref.is_none() {
+        created = default_branch::select(app, created).await?;
+    }
     app.show(&created, |screen, workspace: Workspace| {
         screen.print(&format!("Created workspace {}, id {}.", workspace.name, workspace.id))?;
         screen.note(&format!("Next: plumb run plan {}", workspace.name));

@@ -9,5 +9,6 @@ pub mod web;
 
 pub use directory_store::{DirectoryStore, Grant, GrantError};
 pub use git::{Branches, FileList, Git, GitError, GitLogin};
+pub(crate) use git::{EntryKind, Snapshot};
 pub use local_launcher::LocalLauncher;
 pub use wakers::{InProcessWaker, NoWaker};

@@ -1,10 +1,16 @@
-//! Looking into a repository for directories that could become workspaces, and importing them.
+//! Finds the directories of a repository that can become workspaces, and imports them.
 //!
-//! The algorithm ([`discover`]) is pure: paths of files in, candidates and oddities out. What looks like a mistake is
-//! reported, never dropped. Invariant: a login that comes with a request is sealed into its task and goes nowhere
-//! else: not in clear into the database, not into logs, addresses or arguments.
+//! The analysis is pure: the files of one commit in, candidates and skipped paths out. Invariants: every directory with
+//! code is a candidate or is listed with a reason. An environment that the path does not state is flagged as a guess. A
+//! credential that comes with a request is encrypted into its task and never reaches a log, URL or command line.
 
+mod directories;
+#[cfg(feature = "store")]
+mod entries;
+mod environments;
 mod model;
+mod names;
+mod places;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
@@ -12,9 +18,11 @@ pub mod service;
 pub mod tasks;
 #[cfg(test)]
 mod tests;
+mod tree;
+mod var_files;
 
 pub use model::{
-    Candidate, DiscoverRequest, Discovered, ImportEntry, ImportRequest, ImportResult, ImportedWorkspace,
-    Oddity, SkippedEntry,
+    Candidate, DeclaredBackend, DiscoverRequest, Discovered, ImportEntry, ImportRequest, ImportResult,
+    ImportedWorkspace, Oddity, SkippedEntry,
 };
 pub use rules::{CANDIDATES_MAX, Found, candidate_at, discover, repository_name};

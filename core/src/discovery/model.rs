@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::WorkspaceId;
 use crate::secrets::SecretText;
-use crate::workspaces::WorkspaceKind;
+use crate::workspaces::{Tool, WorkspaceKind};
 
 /// Which repository to look into.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
@@ -45,7 +45,7 @@ pub struct ImportRequest {
     pub entries: Option<Vec<ImportEntry>>,
 }
 
-/// One directory to import. What is absent is what discovery suggests.
+/// One directory to import. Absent fields get the values that discovery suggests. Every candidate is a valid entry.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the fields are those of a workspace")]
@@ -66,6 +66,20 @@ pub struct ImportEntry {
     pub var_files: Option<Vec<String>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub terraform_workspace: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tool: Option<Tool>,
+    /// Reports the environment as a guess in the result, if it is still the suggested one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub environment_guessed: bool,
+    /// Skips the entry.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub already_imported: bool,
+    /// Ignored.
+    #[serde(default, skip_serializing)]
+    pub backend: Option<DeclaredBackend>,
+    /// Ignored.
+    #[serde(default, skip_serializing)]
+    pub warnings: Vec<String>,
 }
 
 /// A directory that could become a workspace.
@@ -73,18 +87,49 @@ pub struct ImportEntry {
 pub struct Candidate {
     /// The directory; `.` is the root of the repository.
     pub path: String,
-    /// A name made from the path.
+    /// Derived from the path and unique in the business unit; the existing name if it is already imported.
     pub name: String,
     /// Twelve digits, or `global`.
     pub aws_account_id: String,
     /// A region, or `global`.
     pub region: String,
-    /// A guess from whole words of the path.
+    /// Derived from the path and the var files.
     pub environment: String,
+    /// The path names no environment, several, or only hints at one. Check it: approval rules depend on the environment.
+    #[serde(default)]
+    pub environment_guessed: bool,
     /// What lies in it.
     pub kind: WorkspaceKind,
-    /// Whether a workspace of this unit has this directory of this repository, in this place.
+    /// `tofu` if the directory has `.tofu` files.
+    #[serde(default = "terraform_tool")]
+    pub tool: Tool,
+    /// Files to pass as `-var-file`, in order, relative to the directory.
+    #[serde(default)]
+    pub var_files: Vec<String>,
+    /// A guess from the var file's name, if the code uses `terraform.workspace`.
+    pub terraform_workspace: Option<String>,
+    /// The `backend` or `cloud` block, if there is one.
+    pub backend: Option<DeclaredBackend>,
+    /// What to check before the first run.
+    #[serde(default)]
+    pub warnings: Vec<String>,
+    /// Whether the business unit has a workspace for this directory and these var files.
     pub already_imported: bool,
+}
+
+fn terraform_tool() -> Tool {
+    Tool::Terraform
+}
+
+/// The backend that a directory declares.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct DeclaredBackend {
+    /// Such as `s3`; `cloud` for a `cloud` block.
+    pub kind: String,
+    /// The kind and the settings that identify the state, without credentials.
+    pub location: String,
+    /// Whether the state is stored outside Plumbline and must be adopted.
+    pub is_foreign: bool,
 }
 
 /// Something that looks like a mistake, or cannot be a workspace.
@@ -110,6 +155,9 @@ pub struct Discovered {
     pub candidates: Vec<Candidate>,
     /// What was not understood, by path.
     pub errors: Vec<Oddity>,
+    /// Modules, examples, Terragrunt units, unused var files and unreadable files, by path.
+    #[serde(default)]
+    pub skipped: Vec<SkippedEntry>,
 }
 
 /// What an import did: the result of its task.
@@ -128,12 +176,24 @@ pub struct ImportedWorkspace {
     pub id: WorkspaceId,
     pub path: String,
     pub name: String,
+    #[serde(default)]
+    pub environment: String,
+    /// The environment is discovery's guess.
+    #[serde(default)]
+    pub environment_guessed: bool,
+    #[serde(default)]
+    pub var_files: Vec<String>,
+    /// The `backend` or `cloud` block, if there is one.
+    pub backend: Option<DeclaredBackend>,
+    /// What to check before the first run.
+    #[serde(default)]
+    pub warnings: Vec<String>,
 }
 
-/// A directory that an import left out.
+/// A directory or file that was left out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct SkippedEntry {
-    /// The directory.
+    /// Its path in the repository.
     pub path: String,
     /// Why.
     pub reason: String,

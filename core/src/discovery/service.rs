@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use uuid::Uuid;
 
-use super::rules::clouds_of;
+use super::places::clouds_of;
 use super::{DiscoverRequest, ImportEntry, ImportRequest};
 use crate::Deps;
 use crate::access::{Actor, Ctx, Permission};
@@ -22,7 +22,7 @@ use crate::workspaces::{
 };
 
 /// Entries that one import takes at most.
-const ENTRIES_MAX: usize = 500;
+const ENTRIES_MAX: usize = super::CANDIDATES_MAX;
 const USERNAME_CHARS_MAX: usize = 255;
 const TOKEN_BYTES_MAX: usize = 4096;
 /// What forges take as the name beside a token.
@@ -99,7 +99,7 @@ pub(super) fn settings_for(entry: ImportEntry, repo_url: &str, repo_ref: &str) -
         tf_working_dir: entry.path,
         var_files: entry.var_files.unwrap_or_default(),
         terraform_workspace: entry.terraform_workspace,
-        tool: Tool::Terraform,
+        tool: entry.tool.unwrap_or(Tool::Terraform),
         tool_version: None,
         tags: std::collections::BTreeMap::new(),
         state_writes: StateWrites::RunsOnly,
@@ -233,7 +233,7 @@ fn login(
 /// Every field as strictly as when a workspace is made.
 fn check_entries(entries: &[ImportEntry], repo_url: &str, deps: &Deps) -> Result<(), InvalidField> {
     if entries.is_empty() || entries.len() > ENTRIES_MAX {
-        return Err(InvalidField::new("entries", "must be 1 to 500, or absent for everything"));
+        return Err(InvalidField::new("entries", "must be 1 to 1,000, or absent for everything"));
     }
     for (at, entry) in entries.iter().enumerate() {
         Settings::validate(settings_for(entry.clone(), repo_url, "main"), local_repos(deps)).map_err(

@@ -1,166 +1,137 @@
-//! What queued tasks about repositories do: look, and import.
+//! The queued tasks of discovery and import.
 
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
+use super::rules::Survey;
 use super::service::{Payload, settings_for};
+use super::tree::Tree;
 use super::{
-    Candidate, Discovered, ImportEntry, ImportResult, ImportedWorkspace, SkippedEntry, candidate_at,
-    discover, repository_name,
+    Candidate, Discovered, ImportResult, ImportedWorkspace, SkippedEntry, directories, entries,
+    repository_name,
 };
 use crate::Deps;
-use crate::access::Actor;
-use crate::adapters::{FileList, Git};
+use crate::adapters::{EntryKind, Git, GitError, Snapshot};
 use crate::git_credentials;
 use crate::ids::WorkspaceId;
 use crate::tasks::{ClaimedTask, FailedAttempt};
-use crate::workspaces::imports::{self, BATCH_MAX, Batch, ImportError};
+use crate::workspaces::imports::{self, BATCH_MAX, Batch, Existing, ImportError};
 use crate::workspaces::service::local_repos;
 use crate::workspaces::tasks::{database, git};
 use crate::workspaces::{RepoUrl, Settings};
 
-/// Looks into a repository: a [`Discovered`].
+/// Discovers the candidates of a repository: a [`Discovered`].
 pub async fn look(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
-    let payload = payload(task)?;
-    let files = list(deps, task, &payload).await?;
-    let mut found = discover(files.paths.iter().map(String::as_str), repository_name(&payload.repo_url));
-    mark_imported(deps, task, &payload.repo_url, &mut found.candidates).await?;
-    Ok(json!(Discovered {
-        repo_url: payload.repo_url,
-        reference: files.reference,
-        commit_sha: files.commit_sha,
-        candidates: found.candidates,
-        errors: found.oddities,
-    }))
+    Ok(json!(discover(deps, task, &payload(task)?).await?))
 }
 
-/// Makes workspaces of the named directories, or of every candidate: an [`ImportResult`]. Doing it again gives the
+/// Creates workspaces for the request's entries, or for every candidate: an [`ImportResult`]. A repeated attempt gives the
 /// same result and no second workspace.
 pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let payload = payload(task)?;
-    let files = list(deps, task, &payload).await?;
-    let mut result = ImportResult::default();
-    let chosen = choose(&payload, &files, &mut result.skipped);
-    let mut valid: Vec<(WorkspaceId, Settings)> = Vec::new();
-    let mut seen = BTreeSet::new();
-    for entry in chosen {
-        let path = entry.path.clone();
-        match Settings::validate(settings_for(entry, &payload.repo_url, &files.reference), local_repos(deps))
-        {
+    let found = discover(deps, task, &payload).await?;
+    let errors =
+        found.errors.into_iter().map(|error| SkippedEntry { path: error.path, reason: error.reason });
+    let mut result = ImportResult { created: Vec::new(), skipped: errors.chain(found.skipped).collect() };
+    let (mut valid, mut candidates, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
+    for candidate in found.candidates {
+        let new = settings_for(candidate.clone().into(), &payload.repo_url, &found.reference);
+        let reason = match Settings::validate(new, local_repos(deps)) {
+            _ if candidate.already_imported => format!("already imported as {}", candidate.name),
             Ok(settings) => {
-                let id = derived_id(deps, task, &settings);
+                let id = derived_id(deps, task, &payload.repo_url, &Existing::from(&settings));
                 if seen.insert(id) {
                     valid.push((id, settings));
-                } else {
-                    result.skipped.push(SkippedEntry { path, reason: "named twice".into() });
+                    candidates.push(candidate);
+                    continue;
                 }
+                "named twice".into()
             }
-            Err(wrong) => result.skipped.push(SkippedEntry { path, reason: wrong.to_string() }),
-        }
+            Err(wrong) => wrong.to_string(),
+        };
+        result.skipped.push(SkippedEntry { path: candidate.path, reason });
     }
-    for batch in valid.chunks(BATCH_MAX) {
-        store_batch(deps, task, &payload.actor, batch, &mut result).await?;
+    let mut made = BTreeSet::new();
+    for workspaces in valid.chunks(BATCH_MAX) {
+        let batch =
+            Batch { unit: task.business_unit_id, actor: &payload.actor, lease: task.lease, workspaces };
+        let stored = deps.db.transaction(async |tx| imports::import(tx, &batch).await).await;
+        made.extend(stored.map_err(|error| match error {
+            ImportError::Db(error) => database(error),
+            ImportError::Task(error) => FailedAttempt::Retry(error.to_string()),
+        })?);
     }
-    Ok(json!(result))
-}
-
-async fn store_batch(
-    deps: &Deps,
-    task: &ClaimedTask,
-    actor: &Actor,
-    workspaces: &[(WorkspaceId, Settings)],
-    result: &mut ImportResult,
-) -> Result<(), FailedAttempt> {
-    let batch = Batch { unit: task.business_unit_id, actor, lease: task.lease, workspaces };
-    let stored = deps.db.transaction(async |tx| imports::import(tx, &batch).await).await;
-    let made = stored.map_err(|error| match error {
-        ImportError::Db(error) => database(error),
-        ImportError::Task(error) => FailedAttempt::Retry(error.to_string()),
-    })?;
-    for (id, settings) in workspaces {
-        let path = settings.tf_working_dir().to_owned();
-        if made.contains(id) {
-            result.created.push(ImportedWorkspace { id: *id, path, name: settings.name().to_owned() });
+    for ((id, _), candidate) in valid.into_iter().zip(candidates) {
+        let Candidate { path, name, environment, environment_guessed, var_files, backend, warnings, .. } =
+            candidate;
+        if made.contains(&id) {
+            let created = ImportedWorkspace {
+                id,
+                path,
+                name,
+                environment,
+                environment_guessed,
+                var_files,
+                backend,
+                warnings,
+            };
+            result.created.push(created);
         } else {
             let reason =
                 "a workspace for this directory in this account, region and environment exists".into();
             result.skipped.push(SkippedEntry { path, reason });
         }
     }
-    Ok(())
+    Ok(json!(result))
+}
+
+/// The candidates of the repository, or the completed entries if the request has any.
+async fn discover(deps: &Deps, task: &ClaimedTask, payload: &Payload) -> Result<Discovered, FailedAttempt> {
+    let (reference, commit_sha, tree) = read_repository(deps, task, payload).await?;
+    let conn = deps.db.conn().await.map_err(database)?;
+    let existing =
+        imports::existing(&conn, task.business_unit_id, &payload.repo_url).await.map_err(database)?;
+    drop(conn);
+    // What an earlier attempt of this task stored must not change the names or the result of this one.
+    let existing: Vec<Existing> = existing
+        .into_iter()
+        .filter(|(id, workspace)| *id != derived_id(deps, task, &payload.repo_url, workspace))
+        .map(|(_, workspace)| workspace)
+        .collect();
+    let (repo_url, requested) = (payload.repo_url.clone(), payload.entries.clone());
+    // Parsing a large repository takes seconds, in which the runtime must keep serving.
+    let parsing = tokio::task::spawn_blocking(move || {
+        let survey = Survey::new(&tree, repository_name(&repo_url));
+        let mut found = super::Found::default();
+        if let Some(requested) = requested {
+            found.candidates = entries::complete(&survey, &requested, &existing, &mut found.skipped);
+        } else {
+            found = survey.found();
+            entries::mark_imported(&survey, &mut found.candidates, &existing);
+        }
+        found
+    });
+    let found =
+        parsing.await.map_err(|_| FailedAttempt::Permanent("the repository could not be parsed".into()))?;
+    Ok(Discovered {
+        repo_url: payload.repo_url.clone(),
+        reference,
+        commit_sha,
+        candidates: found.candidates,
+        errors: found.oddities,
+        skipped: found.skipped,
+    })
 }
 
 /// The same in every attempt, so that what an earlier one stored is recognised.
-fn derived_id(deps: &Deps, task: &ClaimedTask, settings: &Settings) -> WorkspaceId {
-    let mut place = vec![
-        settings.aws_account_id(),
-        settings.region(),
-        settings.environment(),
-        settings.repo_url(),
-        settings.tf_working_dir(),
-    ];
-    place.extend(settings.var_files().iter().map(String::as_str));
+fn derived_id(deps: &Deps, task: &ClaimedTask, repo_url: &str, workspace: &Existing) -> WorkspaceId {
+    let Existing { aws_account_id, region, environment, tf_working_dir, .. } = workspace;
+    let mut place = vec![aws_account_id.as_str(), region, environment, repo_url, tf_working_dir];
+    place.extend(workspace.var_files.iter().map(String::as_str));
     // No var file is empty, so the separator keeps a workspace name from being read as one.
-    place.extend(settings.terraform_workspace().into_iter().flat_map(|name| ["", name]));
+    place.extend(workspace.terraform_workspace.iter().flat_map(|name| ["", name.as_str()]));
     deps.ids.derive(task.lease.task_id.into(), &place.join("\n"))
-}
-
-/// The entries to import, completed by what discovery suggests.
-fn choose(payload: &Payload, files: &FileList, skipped: &mut Vec<SkippedEntry>) -> Vec<ImportEntry> {
-    let repository = repository_name(&payload.repo_url);
-    let paths = || files.paths.iter().map(String::as_str);
-    let Some(entries) = &payload.entries else {
-        let found = discover(paths(), repository);
-        skipped.extend(
-            found.oddities.into_iter().map(|odd| SkippedEntry { path: odd.path, reason: odd.reason }),
-        );
-        return found.candidates.into_iter().map(|candidate| completed(None, candidate)).collect();
-    };
-    let mut chosen = Vec::new();
-    for entry in entries {
-        // The request was checked; this gives the one spelling of the path.
-        let path = crate::workspaces::check_working_dir(&entry.path).unwrap_or_else(|_| entry.path.clone());
-        match candidate_at(paths(), &path, repository) {
-            Some(candidate) => chosen.push(completed(Some(entry), candidate)),
-            None => skipped.push(SkippedEntry {
-                path,
-                reason: "there is no Terraform code and no Helm chart in this directory".into(),
-            }),
-        }
-    }
-    chosen
-}
-
-fn completed(entry: Option<&ImportEntry>, candidate: Candidate) -> ImportEntry {
-    let wish = |of: fn(&ImportEntry) -> &Option<String>| entry.and_then(|entry| of(entry).clone());
-    ImportEntry {
-        path: candidate.path,
-        name: wish(|entry| &entry.name).or(Some(candidate.name)),
-        aws_account_id: wish(|entry| &entry.aws_account_id).or(Some(candidate.aws_account_id)),
-        region: wish(|entry| &entry.region).or(Some(candidate.region)),
-        environment: wish(|entry| &entry.environment).or(Some(candidate.environment)),
-        kind: entry.and_then(|entry| entry.kind).or(Some(candidate.kind)),
-        var_files: entry.and_then(|entry| entry.var_files.clone()),
-        terraform_workspace: wish(|entry| &entry.terraform_workspace),
-    }
-}
-
-async fn mark_imported(
-    deps: &Deps,
-    task: &ClaimedTask,
-    repo_url: &str,
-    candidates: &mut [Candidate],
-) -> Result<(), FailedAttempt> {
-    let conn = deps.db.conn().await.map_err(database)?;
-    let places = imports::places(&conn, task.business_unit_id, repo_url).await.map_err(database)?;
-    let places: BTreeSet<_> = places.into_iter().collect();
-    for candidate in candidates {
-        let Candidate { aws_account_id, region, environment, path, .. } = &*candidate;
-        let place = (aws_account_id.clone(), region.clone(), environment.clone(), path.clone());
-        candidate.already_imported = places.contains(&place);
-    }
-    Ok(())
 }
 
 fn payload(task: &ClaimedTask) -> Result<Payload, FailedAttempt> {
@@ -168,7 +139,12 @@ fn payload(task: &ClaimedTask) -> Result<Payload, FailedAttempt> {
         .map_err(|_| FailedAttempt::Permanent("the task's payload cannot be read".into()))
 }
 
-async fn list(deps: &Deps, task: &ClaimedTask, payload: &Payload) -> Result<FileList, FailedAttempt> {
+/// The branch or tag, the commit and its files.
+async fn read_repository(
+    deps: &Deps,
+    task: &ClaimedTask,
+    payload: &Payload,
+) -> Result<(String, String, Tree), FailedAttempt> {
     let repository = RepoUrl::parse(&payload.repo_url, local_repos(deps))
         .map_err(|reason| FailedAttempt::Permanent(format!("repo_url: {reason}")))?;
     let sent = payload
@@ -179,5 +155,41 @@ async fn list(deps: &Deps, task: &ClaimedTask, payload: &Payload) -> Result<File
         Some(login) => Some(login),
         None => git_credentials::tasks::login(deps, task, &repository).await?,
     };
-    Git::new(deps).list_files(&repository, payload.reference.as_deref(), login.as_ref()).await.map_err(git)
+    let client = Git::new(deps);
+    let snapshot = Snapshot::open(&client, &repository, payload.reference.as_deref(), login.as_ref())
+        .await
+        .map_err(git)?;
+    let tree = read_tree(&snapshot).await.map_err(git)?;
+    Ok((snapshot.reference, snapshot.commit_sha, tree))
+}
+
+/// Reads the symlinks first, because they decide which other files are needed.
+async fn read_tree(snapshot: &Snapshot<'_>) -> Result<Tree, GitError> {
+    let links: Vec<&str> = snapshot.paths(EntryKind::Symlink).collect();
+    let targets = snapshot.read(&links).await?;
+    let link = |(path, target): (&&str, Option<Vec<u8>>)| {
+        Some(((*path).to_owned(), String::from_utf8_lossy(&target?).into_owned()))
+    };
+    let mut tree = Tree {
+        paths: snapshot.paths(EntryKind::File).chain(links.iter().copied()).map(str::to_owned).collect(),
+        links: links.iter().zip(targets).filter_map(link).collect(),
+        submodules: snapshot.paths(EntryKind::Submodule).map(str::to_owned).collect(),
+        ..Tree::default()
+    };
+    let mut files = Vec::new();
+    for path in tree.paths.iter().filter(|path| directories::is_read(path)) {
+        match tree.resolve(path).filter(|target| tree.paths.contains(target)) {
+            Some(target) => files.push((path.clone(), target)),
+            None => {
+                tree.contents
+                    .insert(path.clone(), Err("the symlink does not lead to a file in the repository"));
+            }
+        }
+    }
+    let contents =
+        snapshot.read(&files.iter().map(|(_, target)| target.as_str()).collect::<Vec<_>>()).await?;
+    let too_large = "it is larger than 4 MiB, or the repository's code exceeds the size limit of discovery";
+    tree.contents
+        .extend(files.into_iter().zip(contents).map(|((path, _), bytes)| (path, bytes.ok_or(too_large))));
+    Ok(tree)
 }

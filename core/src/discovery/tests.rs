@@ -1,5 +1,7 @@
 //! The algorithm, as tables.
 
+mod layouts;
+
 use super::{CANDIDATES_MAX, Candidate, candidate_at, discover, repository_name};
 use crate::workspaces::WorkspaceKind;
 
@@ -33,7 +35,12 @@ fn a_path_says_account_region_and_name() {
         ("account-123456789012/ap-southeast-5/vpc/main.tf", "123456789012", "ap-southeast-5", "vpc"),
         ("account-123456789012/us-isob-east-1/vpc/main.tf", "123456789012", "us-isob-east-1", "vpc"),
         ("account-123456789012/global/iam/main.tf", "123456789012", "global", "iam"),
-        ("account-123456789012/eu-west-1/main.tf", "123456789012", "eu-west-1", "eu-west-1"),
+        (
+            "account-123456789012/eu-west-1/main.tf",
+            "123456789012",
+            "eu-west-1",
+            "account-123456789012-eu-west-1",
+        ),
         ("account-123456789012/main.tf", "123456789012", "global", "account-123456789012"),
         ("network/main.tf", "global", "global", "network"),
         ("prod/eu-west-1/vpc/main.tf", "global", "eu-west-1", "vpc"),
@@ -54,7 +61,7 @@ fn a_path_says_account_region_and_name() {
 
 #[test]
 fn what_makes_a_directory_a_candidate() {
-    for file in ["a/main.tf", "a/main.tf.json", "a/x.tf"] {
+    for file in ["a/main.tf", "a/main.tf.json", "a/x.tf", "a/x.tofu", "a/x.tofu.json"] {
         assert_eq!(only(file).kind, WorkspaceKind::Terraform, "{file}");
     }
     assert_eq!(only("a/Chart.yaml").kind, WorkspaceKind::Helm);
@@ -78,28 +85,58 @@ fn a_charts_own_dependencies_are_not_candidates() {
 }
 
 #[test]
-fn an_environment_is_a_whole_word_of_the_path() {
-    let cases = [
-        ("prod/vpc", "prod"),
-        ("Production/vpc", "prod"),
-        ("product/vpc", "dev"),
-        ("latest/vpc", "dev"),
-        ("nonprod/vpc", "dev"),
-        ("devices/prod", "prod"),
-        ("prod/dev", "dev"),
-        ("pre_prod/vpc", "preprod"),
-        ("stage/vpc", "staging"),
-        ("prod/iam", "shared"),
-        ("qa/vpc", "dev"),
-        ("cust12/vpc", "prod"),
-        ("customers/vpc", "dev"),
-        ("rc1/vpc", "prod"),
-        ("archive/vpc", "dev"),
-        ("vpc", "dev"),
+fn an_environment_is_recognized_anywhere_in_the_path_or_flagged_as_a_guess() {
+    let stated = [
+        (
+            "prod",
+            "prod/vpc Production/vpc devices/prod prod/iam apps-prd/dns prod_eu/vpc myProdAccount/x prod2/x",
+        ),
+        ("prod", "prod/shared shared/prod-dns prod/test-runner a/b/c/eu.prd/d live/prod"),
+        ("preprod", "pre_prod/vpc app-pre-production"),
+        ("staging", "stage/vpc uat/vpc staging-eu/vpc nonprod/staging staging/dev-tools"),
+        ("dev", "qa/vpc apps-dev/dns live/dev test/vpc dev/iam"),
+        ("shared", "shared/dns"),
     ];
-    for (directory, environment) in cases {
-        assert_eq!(only(&format!("{directory}/main.tf")).environment, environment, "{directory}");
+    let guessed = [
+        ("prod", "prod/dev dev/prod-mirror live/web cust12/vpc rc1/vpc prodeu/vpc appprod/vpc live/iam"),
+        (
+            "dev",
+            "product/vpc latest/vpc nonprod/vpc non-prod/vpc customers/vpc archive/vpc vpc dev-portal load-test",
+        ),
+        ("dev", "prodeu/test"),
+        ("shared", "iam"),
+    ];
+    for (cases, is_guess) in [(stated.as_slice(), false), (guessed.as_slice(), true)] {
+        for (environment, directories) in cases {
+            for directory in directories.split(' ') {
+                let found = only(&format!("{directory}/main.tf"));
+                assert_eq!(
+                    (found.environment.as_str(), found.environment_guessed),
+                    (*environment, is_guess),
+                    "{directory}"
+                );
+            }
+        }
     }
+    let of_repository = &discover(["main.tf"], "infra-prod").candidates[0];
+    assert_eq!((of_repository.environment.as_str(), of_repository.environment_guessed), ("prod", true));
+}
+
+#[test]
+fn names_are_short_and_unique() {
+    let expected = [
+        ("a-b", "a-b"),
+        ("a_b", "a-b-2"),
+        ("api/terraform", "api"),
+        ("apps-dev/dns", "apps-dev-dns"),
+        ("apps-prd/dns", "apps-prd-dns"),
+        ("network/envs/prod", "network-prod"),
+        ("prod/iam", "iam"),
+        ("terraform", "infra"),
+    ];
+    let files = expected.map(|(directory, _)| format!("{directory}/main.tf"));
+    let found = candidates(&files.each_ref().map(String::as_str));
+    assert_eq!(found.iter().map(|one| (one.path.as_str(), one.name.as_str())).collect::<Vec<_>>(), expected);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::Settings;
-use super::store::{self, Import};
+use super::imports_store::{self as store, Import};
 use crate::access::Actor;
 use crate::audit::{self, Action, Entry};
 use crate::db::{DbError, Query, Tx};
@@ -53,7 +53,47 @@ pub async fn places(
     unit: BusinessUnitId,
     repo_url: &str,
 ) -> Result<Vec<(String, String, String, String)>, DbError> {
-    store::places(query, unit, repo_url).await
+    let all = existing(query, unit, repo_url).await?.into_iter().map(|(_, workspace)| workspace);
+    let own = all.filter(|workspace| workspace.is_of_repository);
+    Ok(own.map(|it| (it.aws_account_id, it.region, it.environment, it.tf_working_dir)).collect())
+}
+
+/// What discovery needs to know about a workspace.
+#[derive(Clone, Debug)]
+pub(crate) struct Existing {
+    pub name: String,
+    /// Whether it belongs to the repository that is imported.
+    pub is_of_repository: bool,
+    pub aws_account_id: String,
+    pub region: String,
+    pub environment: String,
+    pub tf_working_dir: String,
+    pub var_files: Vec<String>,
+    pub terraform_workspace: Option<String>,
+}
+
+impl From<&Settings> for Existing {
+    fn from(settings: &Settings) -> Self {
+        Self {
+            name: settings.name().to_owned(),
+            is_of_repository: true,
+            aws_account_id: settings.aws_account_id().to_owned(),
+            region: settings.region().to_owned(),
+            environment: settings.environment().to_owned(),
+            tf_working_dir: settings.tf_working_dir().to_owned(),
+            var_files: settings.var_files().to_vec(),
+            terraform_workspace: settings.terraform_workspace().map(str::to_owned),
+        }
+    }
+}
+
+/// Every workspace of the business unit, oldest first.
+pub(crate) async fn existing(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    repo_url: &str,
+) -> Result<Vec<(WorkspaceId, Existing)>, DbError> {
+    store::list_existing(query, unit, repo_url).await
 }
 
 /// Why a batch was not stored.

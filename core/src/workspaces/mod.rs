@@ -26,6 +26,8 @@ pub(crate) mod hidden;
 #[cfg(feature = "store")]
 pub mod imports;
 #[cfg(feature = "store")]
+mod imports_store;
+#[cfg(feature = "store")]
 pub mod locks;
 #[cfg(feature = "store")]
 mod locks_store;

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{Blocked, Links, Locked, Settings, Workspace, WorkspaceFilter};
+use super::{Blocked, Locked, Settings, Workspace, WorkspaceFilter};
 use crate::access::Scope;
 use crate::db::{DbError, Query, Row, Tx};
 use crate::ids::{BusinessUnitId, InstanceId, RunId, UserId, WorkspaceId};
@@ -134,79 +134,6 @@ pub(super) async fn insert(
     )
     .await?;
     Ok(())
-}
-
-/// What all workspaces of one import share.
-pub(super) struct Import<'a> {
-    pub unit: BusinessUnitId,
-    pub created_by: Option<UserId>,
-    pub repo_url: &'a str,
-    pub repo_ref: &'a str,
-}
-
-/// Inserts those that are not there yet and returns their ids.
-pub(super) async fn import(
-    tx: &Tx<'_>,
-    import: &Import<'_>,
-    new: &[(WorkspaceId, Settings)],
-) -> Result<Vec<WorkspaceId>, DbError> {
-    fn column<'a>(new: &'a [(WorkspaceId, Settings)], of: impl Fn(&'a Settings) -> &'a str) -> Vec<&'a str> {
-        new.iter().map(|(_, settings)| of(settings)).collect()
-    }
-    let link = |of: fn(&Links) -> &Option<String>| -> Vec<Option<String>> {
-        new.iter().map(|(_, settings)| of(settings.links()).clone()).collect()
-    };
-    let ids: Vec<WorkspaceId> = new.iter().map(|(id, _)| *id).collect();
-    let rows = tx
-        .query(
-            include_str!("sql/import.sql"),
-            &[
-                &ids,
-                &import.unit,
-                &import.created_by,
-                &import.repo_url,
-                &import.repo_ref,
-                &column(new, Settings::name),
-                &column(new, |settings| settings.kind().as_str()),
-                &column(new, Settings::environment),
-                &column(new, Settings::aws_account_id),
-                &column(new, Settings::region),
-                &column(new, Settings::tf_working_dir),
-                &link(|links| &links.azure_subscription_id),
-                &link(|links| &links.gcp_project_id),
-                &new.iter().map(|(_, settings)| json!(settings.var_files())).collect::<Vec<_>>(),
-                &new.iter().map(|(_, settings)| settings.terraform_workspace()).collect::<Vec<_>>(),
-            ],
-        )
-        .await?;
-    Ok(rows.iter().map(|row| row.get("id")).collect())
-}
-
-const EXISTING: &str = "SELECT id FROM workspaces WHERE business_unit_id = $1 AND id = ANY ($2)";
-
-pub(super) async fn existing(
-    tx: &Tx<'_>,
-    unit: BusinessUnitId,
-    ids: Vec<WorkspaceId>,
-) -> Result<Vec<WorkspaceId>, DbError> {
-    Ok(tx.query(EXISTING, &[&unit, &ids]).await?.iter().map(|row| row.get("id")).collect())
-}
-
-/// A workspace's place, without the repository.
-pub(super) type Place = (String, String, String, String);
-
-const PLACES: &str = "
-    SELECT aws_account_id, region, environment, tf_working_dir FROM workspaces
-    WHERE business_unit_id = $1 AND repo_url = $2 AND instance_id IS NULL";
-
-/// Account, region, environment and directory of every workspace of a repository.
-pub(super) async fn places(
-    query: &impl Query,
-    unit: BusinessUnitId,
-    repo_url: &str,
-) -> Result<Vec<Place>, DbError> {
-    let rows = query.query(PLACES, &[&unit, &repo_url]).await?;
-    Ok(rows.iter().map(|row| (row.get(0), row.get(1), row.get(2), row.get(3))).collect())
 }
 
 // `id < $2` with the greatest id on the first page, rather than a NULL test: an index can serve it.

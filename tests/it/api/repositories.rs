@@ -214,7 +214,8 @@ async fn an_import_takes_everything_and_a_second_one_nothing() {
 
     let second = plane.short("/api/v1/workspaces/import", &admin, request.clone()).await;
     assert_eq!(second["created"], json!([]));
-    assert_eq!(second["skipped"].as_array().map(Vec::len), Some(5));
+    // The four workspaces, the malformed account, the module and the file that is not JSON.
+    assert_eq!(second["skipped"].as_array().map(Vec::len), Some(7), "{second}");
     let found = plane.short("/api/v1/workspaces/discover", &admin, request).await;
     let all = found["candidates"].as_array().unwrap();
     assert!(all.iter().all(|candidate| candidate["already_imported"] == true));

@@ -1,11 +1,12 @@
 //! Looking into repositories: short tasks that the command waits for.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
 use serde_json::{Map, Value, json};
 
+use super::candidates::{print_discovered, print_imported};
 use super::find::find_id;
 use crate::api::{Document, routes};
 use crate::app::App;
@@ -42,15 +43,17 @@ pub struct DiscoverArgs {
 
 /// `plumb workspace import`
 #[derive(Debug, Args)]
-#[command(after_help = "Without --entries, everything that discover finds is imported. To choose:
-  plumb workspace discover URL --json > found.json     keep the entries that you want, as a list
-  plumb workspace import URL --entries entries.json
+#[command(after_help = "Without --entries, every candidate is imported. To select or correct candidates:
+  plumb workspace discover URL --json > found.json
+  (edit result.candidates in found.json)
+  plumb workspace import URL --entries found.json
 
-An entry is {\"path\", \"name\", \"aws_account_id\", \"region\", \"environment\", \"kind\"}.")]
+An entry needs a path. It can set name, environment, aws_account_id, region, kind, tool, var_files and
+terraform_workspace.")]
 pub struct ImportArgs {
     #[command(flatten)]
     repository: Repository,
-    /// A JSON file with the list of entries to import.
+    /// JSON file with a list of entries, or with the output of `discover --json`.
     #[arg(long, value_name = "FILE")]
     entries: Option<PathBuf>,
 }
@@ -66,11 +69,11 @@ pub(super) async fn discover(app: &App, args: &DiscoverArgs) -> anyhow::Result<O
 pub(super) async fn import(app: &App, args: &ImportArgs) -> anyhow::Result<Outcome> {
     let mut body = body(&args.repository)?;
     if let Some(path) = &args.entries {
-        let text =
-            std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
-        let entries: Vec<Value> =
-            serde_json::from_str(&text).with_context(|| format!("{} is not a JSON list", path.display()))?;
-        body.insert("entries".into(), entries.into());
+        let (entries, reference) = read_entries(path)?;
+        body.insert("entries".into(), entries);
+        if let Some(reference) = reference {
+            body.entry("ref").or_insert(reference);
+        }
     }
     let call = app.client.call(routes::IMPORT_WORKSPACES, []).body(body.into()).creates(None);
     let started = call.send().await?;
@@ -82,6 +85,21 @@ pub(super) async fn branches(app: &App, workspace: &str, no_wait: bool) -> anyho
     let id = find_id(app, workspace).await?;
     let started = app.client.call(routes::LIST_BRANCHES, [&id]).creates(None).send().await?;
     finish(app, started, no_wait, "listing branches", print_branches).await
+}
+
+/// The entries in a file, and the ref that they were discovered at if the file has it.
+fn read_entries(path: &Path) -> anyhow::Result<(Value, Option<Value>)> {
+    let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let file: Value =
+        serde_json::from_str(&text).with_context(|| format!("{} is not JSON", path.display()))?;
+    let result = file.get("result").unwrap_or(&file);
+    let entries = result.get("candidates").unwrap_or(result);
+    anyhow::ensure!(
+        entries.is_array(),
+        "{} is neither a JSON list of entries nor the output of `plumb workspace discover --json`",
+        path.display()
+    );
+    Ok((entries.clone(), result.get("ref").cloned()))
 }
 
 fn body(repository: &Repository) -> anyhow::Result<Map<String, Value>> {
@@ -118,33 +136,6 @@ async fn finish(
     Ok(Outcome::Done)
 }
 
-fn print_discovered(screen: &Screen, result: &Value) -> anyhow::Result<()> {
-    let mut table =
-        Table::new(&["PATH", "NAME", "ENVIRONMENT", "REGION", "ACCOUNT", "KIND"]).shrinking("PATH");
-    for entry in rows(result, &["entries", "items", "workspaces", "candidates"]) {
-        table.row(
-            ["path", "name", "environment", "region", "aws_account_id", "kind"].map(|name| text(entry, name)),
-        );
-    }
-    table.print(screen, "Nothing in this repository looks like a workspace.", None)
-}
-
-fn print_imported(screen: &Screen, result: &Value) -> anyhow::Result<()> {
-    let created = rows(result, &["created"]);
-    let mut table = Table::new(&["ID", "NAME", "PATH"]).shrinking("PATH");
-    for entry in created {
-        table.row(["id", "name", "path"].map(|name| text(entry, name)));
-    }
-    table.print(screen, "Nothing was imported.", None)?;
-    for entry in rows(result, &["skipped"]) {
-        screen.note(&format!("skipped {}: {}", text(entry, "path"), text(entry, "reason")));
-    }
-    if let Some(first) = created.first() {
-        screen.note(&format!("Next: plumb run plan {}", text(first, "name")));
-    }
-    Ok(())
-}
-
 fn print_branches(screen: &Screen, result: &Value) -> anyhow::Result<()> {
     let default = text(result, "default_branch");
     let mut table = Table::new(&["BRANCH", ""]);
@@ -156,11 +147,11 @@ fn print_branches(screen: &Screen, result: &Value) -> anyhow::Result<()> {
     table.print(screen, "The repository has no branches.", None)
 }
 
-fn rows<'v>(result: &'v Value, names: &[&str]) -> &'v [Value] {
+pub(super) fn rows<'v>(result: &'v Value, names: &[&str]) -> &'v [Value] {
     let list = names.iter().find_map(|name| result.get(name)?.as_array()).or_else(|| result.as_array());
     list.map(Vec::as_slice).unwrap_or_default()
 }
 
-fn text(value: &Value, name: &str) -> String {
+pub(super) fn text(value: &Value, name: &str) -> String {
     value.get(name).and_then(Value::as_str).unwrap_or_default().to_owned()
 }

@@ -122,6 +122,16 @@ impl Command {
         self.process.env(name, value);
     }
 
+    /// Sets the standard input. A file needs no writer that runs concurrently with the reader of the output.
+    pub(super) fn input(&mut self, scratch: &Scratch, text: &str) -> Result<(), GitError> {
+        let path = scratch.path().join("input");
+        let file = std::fs::write(&path, text)
+            .and_then(|()| std::fs::File::open(&path))
+            .map_err(|_| GitError::Unavailable("the scratch directory cannot be written".into()))?;
+        self.process.stdin(file);
+        Ok(())
+    }
+
     pub(super) fn use_password(
         &mut self,
         scratch: &Scratch,

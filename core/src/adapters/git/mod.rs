@@ -1,4 +1,4 @@
-//! Reading from other people's repositories with the real `git`: lists of branches and of files, never contents.
+//! Reads users' repositories with the real `git`: branches, file lists and selected files. Nothing is checked out or run.
 //!
 //! Git gets an environment of its own: no prompts, no system or user configuration, no hooks, `http`, `https` and
 //! `ssh` alone. A host is resolved first, refused if it is ours to protect, and pinned to what it resolved to.
@@ -6,11 +6,13 @@
 
 mod addresses;
 mod command;
+mod snapshot;
 
 use std::path::{Path, PathBuf};
 
 use self::addresses::resolve;
 use self::command::{Command, Scratch};
+pub(crate) use self::snapshot::{EntryKind, Snapshot};
 use crate::Deps;
 use crate::limits::Limits;
 use crate::secrets::SecretText;
@@ -108,37 +110,13 @@ impl<'a> Git<'a> {
         reference: Option<&str>,
         login: Option<&GitLogin>,
     ) -> Result<FileList, GitError> {
-        let scratch = Scratch::new()?;
-        let (mut clone, address) = self.prepare(&scratch, repository, login).await?;
-        clone.args(["clone", "--quiet", "--bare", "--depth=1", "--filter=blob:none", "--single-branch"]);
-        clone.args(["--no-tags", "--template="]);
-        if let Some(reference) = reference {
-            clone.args(["--branch", reference]);
-        }
-        let copy = scratch.path().join("copy.git").display().to_string();
-        clone.args(["--", &address, &copy]);
-        clone.run().await?;
-
-        let reference = match reference {
-            Some(reference) => reference.to_owned(),
-            None => text(&self.inside(&scratch, &copy, &["symbolic-ref", "--short", "HEAD"]).await?),
-        };
-        let commit = self.inside(&scratch, &copy, &["rev-parse", "--verify", "--quiet", "HEAD"]).await;
-        let commit = commit.map_err(|_| GitError::Refused("the repository is empty".into()))?;
-        let listing = self.inside(&scratch, &copy, &["ls-tree", "-r", "-z", "--name-only", "HEAD"]).await?;
-        let names = listing.split(|byte| *byte == 0).filter(|name| !name.is_empty());
-        let paths = names.filter_map(|name| String::from_utf8(name.to_vec()).ok()).collect();
-        Ok(FileList { reference, commit_sha: text(&commit), paths })
-    }
-
-    /// A command about the copy: it reaches nothing outside.
-    async fn inside(&self, scratch: &Scratch, copy: &str, args: &[&str]) -> Result<Vec<u8>, GitError> {
-        let mut command = Command::new(scratch, self.limits);
-        // Without this, a tree that the server left out would be fetched now.
-        command.env("GIT_NO_LAZY_FETCH", "1");
-        command.args(["--git-dir", copy]);
-        command.args(args.iter().copied());
-        command.run().await
+        let snapshot = Snapshot::open(self, repository, reference, login).await?;
+        let kinds = [EntryKind::File, EntryKind::Symlink, EntryKind::Submodule];
+        let paths = kinds.into_iter().flat_map(|kind| snapshot.paths(kind));
+        let mut paths: Vec<String> =
+            paths.filter(|path| !path.contains(char::REPLACEMENT_CHARACTER)).map(str::to_owned).collect();
+        paths.sort();
+        Ok(FileList { reference: snapshot.reference, commit_sha: snapshot.commit_sha, paths })
     }
 
     /// A command that may reach the repository and nothing else, and the address to give it.

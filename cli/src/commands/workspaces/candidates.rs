@@ -1,0 +1,129 @@
+//! Prints the results of discovery and import.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::import::{rows, text};
+use crate::output::{Screen, Table};
+
+/// A header and the cell of a row.
+type Column = (&'static str, fn(&Value) -> String);
+
+const PATH: Column = ("PATH", |row| text(row, "path"));
+const NAME: Column = ("NAME", |row| text(row, "name"));
+const ENVIRONMENT: Column = ("ENVIRONMENT", |row| {
+    let flag = if is_guess(row) { " (guess)" } else { "" };
+    format!("{}{flag}", text(row, "environment"))
+});
+const VAR_FILES: Column = ("VAR FILES", |row| texts(row, "var_files").collect::<Vec<_>>().join(","));
+const BACKEND: Column = ("BACKEND", |row| text(&row["backend"], "location"));
+
+pub(super) fn print_discovered(screen: &Screen, result: &Value) -> anyhow::Result<()> {
+    let candidates = rows(result, &["entries", "items", "workspaces", "candidates"]);
+    let columns: [Column; 9] = [
+        PATH,
+        NAME,
+        ENVIRONMENT,
+        ("REGION", |row| text(row, "region")),
+        ("ACCOUNT", |row| text(row, "aws_account_id")),
+        ("KIND", |row| text(row, "kind")),
+        ("IMPORTED", |row| if row["already_imported"] == true { "yes".into() } else { String::new() }),
+        VAR_FILES,
+        BACKEND,
+    ];
+    table(candidates, &columns).print(screen, "Nothing in this repository looks like a workspace.", None)?;
+    note_skipped(screen, rows(result, &["errors"]).iter().chain(rows(result, &["skipped"])));
+    note_warnings(screen, candidates);
+    if candidates.iter().any(is_guess) {
+        screen.note(
+            "Check each environment marked (guess): approval rules depend on it. To correct it before the import, see \
+             plumb workspace import --help",
+        );
+    }
+    Ok(())
+}
+
+pub(super) fn print_imported(screen: &Screen, result: &Value) -> anyhow::Result<()> {
+    let created = rows(result, &["created"]);
+    let columns: [Column; 6] = [("ID", |row| text(row, "id")), NAME, ENVIRONMENT, PATH, VAR_FILES, BACKEND];
+    table(created, &columns).print(screen, "Nothing was imported.", None)?;
+    note_skipped(screen, rows(result, &["skipped"]).iter());
+    note_warnings(screen, created);
+    let guessed: Vec<String> =
+        created.iter().filter(|row| is_guess(row)).map(|row| text(row, "name")).collect();
+    if !guessed.is_empty() {
+        screen.note(&format!(
+            "The environment is a guess for: {}. Approval rules depend on it. To correct it:\n  \
+             plumb workspace update NAME --environment ENVIRONMENT",
+            guessed.join(", ")
+        ));
+    }
+    let (foreign, ready): (Vec<&Value>, Vec<&Value>) =
+        created.iter().partition(|row| row["backend"]["is_foreign"] == true);
+    if !foreign.is_empty() {
+        let lines = foreign.iter().map(|row| format!("  {}: {}\n", NAME.1(row), BACKEND.1(row)));
+        screen.note(&format!(
+            "These workspaces declare another backend. Their runs cannot be approved until the state is adopted:\n{}\
+             To copy the existing state: plumb workspace adopt --all (or plumb workspace adopt NAME...)\n\
+             If nothing is deployed yet: plumb workspace adopt --start-empty NAME",
+            lines.collect::<String>()
+        ));
+    }
+    if let Some(first) = ready.first() {
+        screen.note(&format!("Next: plumb run plan {}", text(first, "name")));
+    }
+    Ok(())
+}
+
+/// Leaves out the columns that are empty in every row.
+fn table(items: &[Value], columns: &[Column]) -> Table {
+    let columns: Vec<&Column> =
+        columns.iter().filter(|(_, cell)| items.iter().any(|row| !cell(row).is_empty())).collect();
+    let headers: Vec<&'static str> = columns.iter().map(|(header, _)| *header).collect();
+    let widest = if headers.contains(&BACKEND.0) { BACKEND.0 } else { PATH.0 };
+    let mut table = Table::new(&headers).shrinking(widest);
+    for row in items {
+        table.row(
+            columns
+                .iter()
+                .map(|(_, cell)| cell(row))
+                .map(|cell| if cell.is_empty() { "-".into() } else { cell }),
+        );
+    }
+    table
+}
+
+fn note_skipped<'v>(screen: &Screen, skipped: impl Iterator<Item = &'v Value>) {
+    let mut skipped = skipped.peekable();
+    if skipped.peek().is_none() {
+        return;
+    }
+    for entry in skipped {
+        screen.note(&format!("skipped {}: {}", text(entry, "path"), text(entry, "reason")));
+    }
+    screen.note(
+        "To import a skipped directory anyway, list it in a file for plumb workspace import --entries.",
+    );
+}
+
+/// Prints each warning once, with the workspaces that it applies to.
+fn note_warnings(screen: &Screen, items: &[Value]) {
+    let mut names: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for row in items {
+        for warning in texts(row, "warnings") {
+            names.entry(warning).or_default().push(text(row, "name"));
+        }
+    }
+    for (warning, names) in names {
+        screen.note(&format!("warning: {}: {warning}", names.join(", ")));
+    }
+}
+
+fn is_guess(row: &Value) -> bool {
+    row["environment_guessed"] == true
+}
+
+fn texts<'v>(row: &'v Value, name: &str) -> impl Iterator<Item = &'v str> + use<'v> {
+    rows(row, &[name]).iter().filter_map(Value::as_str)
+}
