@@ -3,9 +3,11 @@
 mod adoption;
 mod change;
 mod charts;
+mod first_steps;
 mod footprint;
 mod gateway;
 mod git_server;
+mod imports;
 mod keyless;
 mod lambda;
 mod lifecycle;
