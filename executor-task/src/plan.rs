@@ -209,8 +209,9 @@ async fn derive(
     session.isolation.share(&plan).map_err(StepError::machine("the plan cannot be shared"))?;
     let name = plan.to_string_lossy().into_owned();
     let at = |name: &str| layout.ours.join(name);
-    terraform.derive(log, &["show", "-json", &name], &at(RAW_JSON)).await?;
-    terraform.derive(log, &["show", "-no-color", &name], &at(RAW_TEXT)).await?;
+    let show = async |format, to| terraform.derive(log, &["show", format, &name], &at(to)).await;
+    let (json, text) = tokio::join!(show("-json", RAW_JSON), show("-no-color", RAW_TEXT));
+    json.and(text)?;
     let mut done = publish(session, &plan, log).await?;
     done.lock_file_sha256 = upload_lock_file(session, lock_file).await?.map(|found| found.sha256);
     Ok(done)
@@ -221,11 +222,14 @@ pub(crate) async fn publish(session: &Session, plan: &Path, log: &Log) -> Result
     let at = |name: &str| session.layout.ours.join(name);
     let views = redact(session, at)?;
     let callback = &session.callback;
-    let plan_file = upload(callback, ArtifactKind::PlanFile, plan).await?;
-    let plan_json = upload(callback, ArtifactKind::PlanJson, &at(RAW_JSON)).await?;
-    upload(callback, ArtifactKind::PlanJsonRedacted, &at(REDACTED_JSON)).await?;
-    upload(callback, ArtifactKind::PlanViews, &at("plan.views")).await?;
-    upload(callback, ArtifactKind::PlanText, &at("plan.txt")).await?;
+    let send = async |kind, name| upload(callback, kind, &at(name)).await;
+    let (plan_file, plan_json, ..) = tokio::try_join!(
+        upload(callback, ArtifactKind::PlanFile, plan),
+        send(ArtifactKind::PlanJson, RAW_JSON),
+        send(ArtifactKind::PlanJsonRedacted, REDACTED_JSON),
+        send(ArtifactKind::PlanViews, "plan.views"),
+        send(ArtifactKind::PlanText, "plan.txt"),
+    )?;
     log.line(&format!("Plan sha256 {}", plan_file.sha256));
     Ok(PlanDone {
         plan_sha256: plan_file.sha256,

@@ -186,8 +186,9 @@ impl<'a> Terraform<'a> {
     pub(crate) async fn get(&self, log: &Log) -> Result<(), StepError> {
         let Session { git_access, layout, isolation, .. } = self.session;
         let modules = git_access.for_modules(layout, *isolation)?;
-        let ended =
-            self.run(log, Output::Log, &["get", "-no-color"], modules.environment.clone(), true).await?;
+        let environment =
+            [environment::for_init(&self.session.bundle)?, modules.environment.clone()].concat();
+        let ended = self.run(log, Output::Log, &["get", "-no-color"], environment, true).await?;
         ended.check_stopped(false)?;
         match ended.code {
             Some(0) => Ok(()),

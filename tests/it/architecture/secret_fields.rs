@@ -51,7 +51,7 @@ const HARMLESS_ENDS: [&str; 8] = ["_prefix", "_hash", "_age", "_sealed", "_id", 
 const PLAIN: [&str; 5] = ["String", "str", "u8", "Bytes", "Value"];
 
 /// Fields that are called so and hold none, and why.
-const NO_SECRETS: [(&str, &str); 17] = [
+const NO_SECRETS: [(&str, &str); 18] = [
     ("cli/src/api/views.rs Promotion", "names of variables"),
     ("cli/src/api/views/administration.rs ConfigChange", "the history holds no secret's values"),
     ("cli/src/api/views/administration.rs Tunable", "the API shows no secret's value"),
@@ -67,6 +67,7 @@ const NO_SECRETS: [(&str, &str); 17] = [
     ("core/src/catalog/model.rs OutputSource", "where a secret is, not what it says"),
     ("core/src/config/views.rs HistoryEntry", "the history holds no secret's values"),
     ("core/src/config/views.rs SettingView", "its value is absent for secrets"),
+    ("core/src/configurations/model.rs Module", "names of variables"),
     ("core/src/issuer_keys/model.rs Discovery", "published: names of algorithms"),
     ("core/src/promotions/model.rs Promotion", "names of variables"),
     ("core/src/protocol/instances.rs OutputKey", "where a secret is, not what it says"),

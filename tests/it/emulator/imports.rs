@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::first_steps::Terminal;
+use super::terminal::Terminal;
 
 const CALLER: &str = "module \"network\" {\n  source = \"../../shared-modules/network\"\n}\n";
 const FOREIGN_LAYOUT: [(&str, &str); 6] = [

@@ -3,6 +3,7 @@
 mod adoption;
 mod change;
 mod charts;
+mod estates;
 mod first_steps;
 mod footprint;
 mod gateway;
@@ -19,6 +20,7 @@ mod reviews;
 pub mod session;
 mod shared_outputs;
 mod sign_in;
+mod terminal;
 mod tofu;
 mod variables;
 mod wakes;

@@ -188,7 +188,7 @@ pub(super) fn summary(run: &Run) -> String {
         return "The plan is incomplete: planning ended with an error.".into();
     }
     if run.has_changes == Some(false) {
-        return "No changes: what stands is what was drawn.".into();
+        return "No changes. The infrastructure matches the configuration.".into();
     }
     if run.command == "drift" {
         return format!("{} changed outside.", plan.drift);

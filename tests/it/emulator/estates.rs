@@ -1,0 +1,97 @@
+//! Terraform repositories that were not written for Plumbline, through the CLI.
+
+mod approved;
+mod checkouts;
+mod inputs;
+
+use std::path::PathBuf;
+
+use plumbline_emulator::Options;
+use serde_json::Value;
+
+use super::session::Repository;
+use super::terminal::Terminal;
+
+const PLAIN: &str = "resource \"terraform_data\" \"it\" {}\n";
+
+/// A signed-in user, and a served repository whose directories become workspaces.
+struct Estate {
+    terminal: Terminal,
+    repository: Repository,
+}
+
+impl Estate {
+    async fn with(files: &[(&str, &str)]) -> Self {
+        Self::adjusted(files, |_| {}).await
+    }
+
+    async fn adjusted(files: &[(&str, &str)], adjust: impl FnOnce(&mut Options)) -> Self {
+        let terminal = Terminal::adjusted(adjust).await;
+        Self { repository: terminal.repository(files).await, terminal }
+    }
+
+    /// Creates the workspace of a directory, named like it.
+    async fn create(&self, directory: &str, options: &str) {
+        let url = &self.repository.url;
+        let create =
+            format!("workspace create {directory} --environment dev --dir {directory} --repo-url {url}");
+        self.plumb(&format!("{create} {options}"), 0).await;
+    }
+
+    /// Runs `plumb`, requires the exit code and returns all output. `RUN` stands for the newest run.
+    async fn plumb(&self, arguments: &str, code: i32) -> String {
+        let mut line = format!("plumb {arguments}");
+        if line.contains("RUN") {
+            line = line.replace("RUN", self.newest().await["id"].as_str().expect("a run"));
+        }
+        let printed = self.terminal.run(&line).await;
+        let output = printed.stderr + &printed.stdout;
+        assert_eq!(printed.code, Some(code), "{line}:\n{output}");
+        output
+    }
+
+    /// The same, and requires some texts in the output.
+    async fn expect(&self, arguments: &str, code: i32, texts: &[&str]) -> String {
+        let output = self.plumb(arguments, code).await;
+        for text in texts {
+            assert!(output.contains(text), "{arguments}: {text:?} is missing in:\n{output}");
+        }
+        output
+    }
+
+    /// Plans and approves; returns the output of the apply.
+    async fn apply(&self, arguments: &str) -> String {
+        self.plumb(&format!("run apply {arguments}"), 3).await;
+        self.expect("approve RUN --yes", 0, &["Applied."]).await
+    }
+
+    async fn newest(&self) -> Value {
+        self.terminal.json("plumb run list").await["items"][0].take()
+    }
+
+    /// Commits files to the repository `demo` and returns the commit.
+    fn commit(&self, files: &[(&str, &str)]) -> String {
+        self.terminal.commit("demo", files)
+    }
+
+    fn url_of(&self, repository: &str) -> String {
+        self.repository.url.replace("demo.git", &format!("{repository}.git"))
+    }
+
+    fn work_tree(&self) -> PathBuf {
+        self.repository.root.join("demo")
+    }
+
+    async fn stop(self) {
+        self.terminal.emulator.stop().await.expect("it stops");
+    }
+}
+
+/// A program or directory that `make test` installs.
+fn installed(setting: &str) -> Option<PathBuf> {
+    let path = std::env::var_os(setting);
+    if path.is_none() {
+        eprintln!("SKIP: {setting} is not set; `make test` sets it");
+    }
+    path.map(PathBuf::from)
+}
