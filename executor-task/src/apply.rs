@@ -15,6 +15,7 @@ use crate::configuration::Configuration;
 use crate::error::StepError;
 use crate::hooks::{self, Point};
 use crate::logs::Log;
+use crate::outside_files::{self, Restored};
 use crate::session::Session;
 use crate::terraform::{self, LOCK_FILE, Terraform};
 use crate::uploads::{download, upload};
@@ -39,7 +40,7 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
     let delivery = Delivery::start(Arc::clone(&upstream), &session.layout.ours);
     let live = Live { upstream, delivery, child: Child::Run, unlock_patience: None };
     let proxy = terraform::start_proxy(session, Backing::Live(live)).await?;
-    let Prepared { terraform, configuration, _occupied } = session
+    let Prepared { terraform, configuration, _occupied, _restored } = session
         .step(names::PREPARE, async |log, report| {
             terraform::tell(&proxy, log);
             let prepared = prepare(session, &proxy, log).await?;
@@ -89,6 +90,7 @@ struct Prepared<'a> {
     terraform: Terraform<'a>,
     configuration: Option<Configuration>,
     _occupied: Occupied,
+    _restored: Restored,
 }
 
 async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Result<Prepared<'a>, StepError> {
@@ -128,7 +130,8 @@ async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Res
     let plan = session.layout.given.join(PLAN_NAME);
     download(&session.callback, ArtifactKind::PlanFile, &plan, reference.sha256).await?;
     session.isolation.share(&plan).map_err(failed())?;
-    Ok(Prepared { terraform, configuration, _occupied: occupied })
+    let restored = outside_files::restore(session, terraform.directory(), log).await?;
+    Ok(Prepared { terraform, configuration, _occupied: occupied, _restored: restored })
 }
 
 async fn apply(

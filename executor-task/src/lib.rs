@@ -39,6 +39,7 @@ mod links;
 mod log_redaction;
 mod logs;
 mod modules;
+mod outside_files;
 mod plan;
 mod prior_state;
 mod processes;

@@ -36,7 +36,8 @@ pub(crate) fn require_inside(path: &Path, metadata: &Metadata, root: &Path) -> R
     if real.starts_with(root) { Ok(()) } else { Err(leaves(path, root)) }
 }
 
-fn normalise(path: &Path) -> PathBuf {
+/// Removes `..` without reading the file system.
+pub(crate) fn normalise(path: &Path) -> PathBuf {
     path.components().fold(PathBuf::new(), |mut normal, part| {
         if part == Component::ParentDir {
             normal.pop();

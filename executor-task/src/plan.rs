@@ -21,7 +21,7 @@ use crate::session::Session;
 use crate::terraform::{self, LOCK_FILE, Terraform};
 use crate::tools::{self, Wish};
 use crate::uploads::upload;
-use crate::{archive, checkout_path, modules, prior_state};
+use crate::{archive, checkout_path, modules, outside_files, prior_state};
 
 /// `-detailed-exitcode`: nothing to do, or something.
 const PLANNED: [Option<i32>; 2] = [Some(0), Some(2)];
@@ -80,15 +80,16 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
                     "{LOCK_FILE} changed while planning; the plan is not trusted"
                 )));
             }
-            // Before `show`, which runs providers again. A plan-only run is never applied.
-            let mut working_directory_sha256 = None;
-            if session.bundle.command.mutates() {
-                working_directory_sha256 = Some(archive::save(session, &directory, &modules, log).await?);
+            let mut done = derive(session, &terraform, lock_file.as_deref(), log).await?;
+            if lock_file.as_ref().is_some_and(|lock| String::from_utf8_lossy(lock).contains("/archive\"")) {
+                outside_files::collect(session, &directory, &session.layout.ours.join(RAW_JSON), log).await?;
             }
-            Ok(PlanDone {
-                working_directory_sha256,
-                ..derive(session, &terraform, lock_file.as_deref(), log).await?
-            })
+            // A plan-only run is never applied.
+            if session.bundle.command.mutates() {
+                done.working_directory_sha256 =
+                    Some(archive::save(session, &directory, &modules, log).await?);
+            }
+            Ok(done)
         })
         .await?;
     let plan_json = session.layout.ours.join(REDACTED_JSON);

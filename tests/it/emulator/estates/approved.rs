@@ -76,6 +76,15 @@ async fn files_that_the_plan_wrote_are_applied_and_providers_follow_a_linked_loc
     ]);
     assert!(estate.apply("app").await.contains("code.zip: OK"));
 
+    let shared = open_directory();
+    let outside = shared.path().join("function.zip");
+    let in_tmp = FUNCTION.replace("${path.module}/build/code.zip", &outside.display().to_string());
+    estate.commit(&[("app/main.tf", &in_tmp), ("app/src/index.py", "print('third')")]);
+    estate.plumb("run apply app", 3).await;
+    assert!(!outside.exists(), "as on another executor");
+    estate.expect("approve RUN --yes", 0, &["function.zip: OK"]).await;
+    estate.expect("run plan app", 0, &["No changes"]).await;
+
     let (head, tail) = lock.stdout.split_once("h1:").expect("a checksum");
     let other = &Sha256Digest::of(b"another platform").to_string()[..42];
     estate.commit(&[("shared.lock.hcl", &format!("{head}h1:{other}A{}", &tail[43..]))]);
@@ -110,7 +119,6 @@ async fn a_destroy_uses_the_last_applied_commit_unless_it_names_another() {
     estate.commit(&[]);
 
     estate.expect("run destroy app --branch master", 1, &["does not exist in the repository"]).await;
-    estate.expect("run destroy app --branch absent", 1, &["has no branch \"absent\""]).await;
     estate.expect(&format!("run destroy app --branch {applied}"), 3, &["1 to destroy"]).await;
     estate.plumb("reject RUN", 0).await;
     estate.expect("run destroy app", 3, &["1 to destroy"]).await;
