@@ -18,9 +18,26 @@ pub(super) fn parse(text: &str, is_json: bool) -> Result<Value, String> {
     if is_json {
         return serde_json::from_str(text).map_err(|error| format!("invalid JSON: {error}"));
     }
-    match hcl_edit::parser::parse_body(&text.replace("\r\n", "\n")) {
-        Ok(parsed) => Ok(body(&parsed)),
-        Err(error) => Err(format!("invalid HCL at line {}", error.location().line())),
+    parse_native(&text.replace("\r\n", "\n")).map(|parsed| body(&parsed))
+}
+
+/// Parses the native syntax. Terraform accepts an object with a repeated key and the parser does not, so the repetition is
+/// renamed; every position in the text stays the same.
+pub(super) fn parse_native(text: &str) -> Result<Body, String> {
+    let (mut text, mut letters) = (text.to_owned(), ('A'..='Z').chain('a'..='z'));
+    loop {
+        let error = match hcl_edit::parser::parse_body(&text) {
+            Ok(parsed) => return Ok(parsed),
+            Err(error) => error,
+        };
+        let rest = text.get(error.location().offset()..).unwrap_or_default().trim_start_matches([' ', '"']);
+        let is_renamable = error.message().contains("redefined object key")
+            && rest.starts_with(|c: char| c.is_ascii_alphanumeric());
+        let Some(letter) = letters.next().filter(|_| is_renamable) else {
+            return Err(format!("invalid HCL at line {}", error.location().line()));
+        };
+        let at = text.len() - rest.len();
+        text.replace_range(at..=at, &letter.to_string());
     }
 }
 

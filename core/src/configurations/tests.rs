@@ -120,3 +120,12 @@ fn only_references_to_the_workspace_name_are_rewritten() {
     }
     assert!(set_workspace_name("a.tf", "a = = terraform.workspace", "prod").is_err());
 }
+
+#[test]
+fn an_object_may_repeat_a_key() {
+    let text = "module \"m\" {\n  source = \"./m\"\n  tags = {\n    a = 1\n    a = 2\n    \"b\" = 1, \"b\" = terraform.workspace\n  }\n}\n";
+    let module = parse(&[("main.tf", text)]);
+    assert_eq!((module.unreadable, module.calls.len()), (Vec::new(), 1));
+    let expected = text.replace("terraform.workspace", "(true ? \"x\" : terraform.workspace)");
+    assert_eq!(set_workspace_name("main.tf", text, "x"), Ok(Some(expected)));
+}

@@ -26,8 +26,7 @@ pub fn set_workspace_name(file: &str, text: &str, name: &str) -> Result<Option<S
     let rewritten = if file.ends_with(".json") {
         in_json(text, name)?
     } else {
-        let body = hcl_edit::parser::parse_body(text)
-            .map_err(|error| format!("invalid HCL at line {}", error.location().line()))?;
+        let body = super::syntax::parse_native(text)?;
         substitute(text, name, |found| found.visit_body(&body))?
     };
     Ok((rewritten != text).then_some(rewritten))
