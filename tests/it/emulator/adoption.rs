@@ -43,14 +43,22 @@ async fn an_s3_state_is_adopted_followed_until_a_run_changes_it_and_moved_out_ag
     let source = "s3 (bucket=states, key=app.tfstate)";
     assert_says(&stage.plumb("run apply app").await, 1, &[source, "plumb workspace adopt", "--start-empty"]);
 
+    // A gate that no plan can pass does not hide the result.
+    stage.ok("integration set budget mode=enforce").await;
+    stage.ok("integration set checkov mode=enforce").await;
     let adopted = stage.plumb("workspace adopt --all").await;
+    stage.ok("integration set budget mode=off").await;
+    stage.ok("integration set checkov mode=off").await;
 
     let still = "Still reads the old state: data.terraform_remote_state.a in reader";
     assert_says(&adopted, 0, &["[1/2] app", "app: adopted, no changes", source, still, "reader: skipped"]);
     let again = stage.plumb_in(&stage.work.join("reader"), "workspace adopt app --json").await;
     assert_eq!([&item(&again, "app")["status"], &item(&again, "app")["effect"]], ["no_changes", "unchanged"]);
     assert_eq!(item(&again, "app")["readers"][0]["directory"], "reader");
-    assert_eq!(stage.ok("run list --command plan --json").await.json()["items"].as_array().unwrap().len(), 1);
+    assert_eq!(
+        stage.ok("run list --command drift --json").await.json()["items"].as_array().unwrap().len(),
+        1
+    );
     assert_eq!(stage.versions("app").await.len(), 1);
     assert!(before == (snapshot(&stage.bucket), snapshot(&stage.work)), "the bucket or the checkout changed");
     assert_eq!(

@@ -94,7 +94,12 @@ impl Stage {
             .kill_on_drop(true)
             .env_clear();
         command.env("PATH", std::env::var_os("PATH").unwrap()).env("HOME", &self.outside);
-        command.env("TMPDIR", self.outside.join("tmp")).env("SSL_CERT_FILE", self.outside.join("ca.pem"));
+        command.env("TMPDIR", self.outside.join("tmp"));
+        command.envs(
+            Some(self.outside.join("ca.pem"))
+                .filter(|file| file.exists())
+                .map(|file| ("SSL_CERT_FILE", file)),
+        );
         command.env("CHECKPOINT_DISABLE", "1").env("AWS_EC2_METADATA_DISABLED", "true");
         command.env("PLUMB_SERVER", &self.session.url).env("PLUMB_API_KEY", &self.session.token);
         ran(command.env("PLUMB_BUSINESS_UNIT", "default").output().await.unwrap())

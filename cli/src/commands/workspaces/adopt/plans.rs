@@ -1,8 +1,12 @@
 //! The plan that verifies an adopted state.
+//!
+//! It runs as a drift check, which is a normal plan without gates: scan findings in existing code must not hide the result.
 
 use std::time::Duration;
 
+use plumbline_core::plans::PlanSummary;
 use plumbline_core::tfstates::AdoptionEffect;
+use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use super::report::{Change, Item, Status};
@@ -25,13 +29,15 @@ pub(super) async fn start(
     let message = format!("Verify the adopted state ({version})");
     if effect == AdoptionEffect::Unchanged {
         let call = app.client.call(routes::LIST_RUNS, []).query("workspace_id", Some(&workspace.id));
-        let runs: Page<Run> = call.query("command", Some("plan")).send().await?.read()?;
-        let earlier = runs.items.into_iter().find(|run| run.message.as_ref() == Some(&message));
-        if let Some(run) = earlier.filter(|run| !run.is_settled() || has_changes(run) == Some(false)) {
-            return Ok(run.id);
+        let runs: Page<Value> = call.query("command", Some("drift")).send().await?.read()?;
+        if let Some(earlier) = runs.items.iter().find(|run| run["message"] == message.as_str()) {
+            let run = Run::deserialize(earlier)?;
+            if !run.is_settled() || has_changes(&earlier["plan_summary"]) == Some(false) {
+                return Ok(run.id);
+            }
         }
     }
-    let body = json!({ "workspace_id": workspace.id, "command": "plan", "message": message });
+    let body = json!({ "workspace_id": workspace.id, "command": "drift", "message": message });
     let run: Run = app.client.call(routes::TRIGGER_RUN, []).body(body).creates(None).send().await?.read()?;
     Ok(run.id)
 }
@@ -49,7 +55,7 @@ pub(super) async fn finish(app: &App, item: &mut Item) -> anyhow::Result<()> {
     };
     item.plan_summary = document.read::<Value>()?.get("plan_summary").cloned();
     item.detail = run.error.clone();
-    match has_changes(&run) {
+    match item.plan_summary.as_ref().and_then(has_changes) {
         Some(false) => item.status = Status::NoChanges,
         Some(true) => {
             let changes: Page<PlanChange> =
@@ -58,7 +64,8 @@ pub(super) async fn finish(app: &App, item: &mut Item) -> anyhow::Result<()> {
                 changes.items.into_iter().filter(|change| change.kind != "drift" && change.action != "no_op");
             item.changes =
                 changes.map(|change| Change { address: change.address, action: change.action }).collect();
-            item.plan_text = Some(runs::plans::plan(app, &run).await?);
+            let as_plan = Run { command: "plan".into(), has_changes: Some(true), ..run };
+            item.plan_text = Some(runs::plans::plan(app, &as_plan).await?);
             item.status = Status::Changes;
         }
         None => {
@@ -68,7 +75,8 @@ pub(super) async fn finish(app: &App, item: &mut Item) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// `None` without a complete plan. A run that failed at a gate has one.
-fn has_changes(run: &Run) -> Option<bool> {
-    run.has_changes.filter(|_| run.plan_summary.as_ref().is_some_and(|summary| !summary.errored))
+/// `None` without a complete plan. The run's own `has_changes` covers only drift.
+fn has_changes(summary: &Value) -> Option<bool> {
+    let summary = PlanSummary::deserialize(summary).ok().filter(|summary| !summary.errored)?;
+    Some(summary.has_changes())
 }
