@@ -193,8 +193,13 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
             app.show(&run, |screen, run: Run| screen.print(&view::cancelled(&run)))
         }
         RunCommand::Promote { run, no_wait } => {
-            let promoted =
-                app.client.call(routes::PROMOTE_RUN, [&run.to_string()]).creates(None).send().await?;
+            let promoted = app
+                .client
+                .call(routes::PROMOTE_RUN, [&run.to_string()])
+                .body(json!({}))
+                .creates(None)
+                .send()
+                .await?;
             trigger::started(app, &promoted, no_wait).await
         }
         RunCommand::Repeat { run, same_commit, no_wait } => {
