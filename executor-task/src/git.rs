@@ -192,7 +192,7 @@ impl Git<'_> {
                 fetched => return fetched,
             }
         }
-        Err(StepError::Permanent(format!(
+        Err(StepError::Transient(format!(
             "the repository has no branch {name:?}; name an existing branch, refs/tags/NAME or a full commit ID"
         )))
     }

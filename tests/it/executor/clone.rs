@@ -45,7 +45,7 @@ async fn a_branch_that_is_not_there_may_come_and_says_so() {
     world.bundle.source.branch = "absent".into();
     let finished = world.run().await;
     assert_eq!(finished.fake.told().failed.as_ref().map(|failed| failed.kind), Some(FailureKind::Transient));
-    assert!(finished.fake.log_of("Git Clone").contains("absent"));
+    assert!(finished.fake.log_of("Git Clone").contains("has no branch \"absent\""));
 }
 
 #[tokio::test]
