@@ -990,6 +990,7 @@ CREATE TABLE runs (
     break_glass_reason text,
     risk text,
     options jsonb DEFAULT '{}'::jsonb NOT NULL,
+    working_directory_sha256 bytea,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
@@ -1262,6 +1263,9 @@ CREATE TABLE tfstates (
     head_resource_count bigint,
     head_store_id uuid,
     retention_checked_at timestamp with time zone,
+    adopted_from text,
+    adopted_lineage text,
+    adopted_serial bigint,
     CONSTRAINT tfstates_head CHECK ((num_nonnulls(head_version_id, head_serial, head_lineage, head_key, head_size_bytes, head_md5, head_sha256) = ANY (ARRAY[0, 7]))),
     CONSTRAINT tfstates_lock CHECK (((lock_id IS NULL) = (lock_info IS NULL))),
     CONSTRAINT tfstates_pkey PRIMARY KEY (workspace_id, business_unit_id),
@@ -1417,9 +1421,10 @@ CREATE TABLE variables (
     version integer DEFAULT 1 NOT NULL,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     updated_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    category text DEFAULT 'terraform'::text NOT NULL,
     CONSTRAINT variables_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
-    CONSTRAINT variables_key UNIQUE (owner_id, key),
-    CONSTRAINT variables_key_check CHECK ((key ~ '^[A-Za-z_][A-Za-z0-9_]{0,254}$'::text)),
+    CONSTRAINT variables_category CHECK (((category = 'terraform'::text) OR ((category = 'env'::text) AND (NOT is_hcl)))) NOT VALID,
+    CONSTRAINT variables_key_check CHECK ((((length(key) >= 1) AND (length(key) <= 255)) AND (strpos(key, '='::text) = 0))) NOT VALID,
     CONSTRAINT variables_one_owner CHECK (((variable_set_id IS NULL) OR (workspace_id IS NULL))),
     CONSTRAINT variables_pkey PRIMARY KEY (id),
     CONSTRAINT variables_set FOREIGN KEY (business_unit_id, variable_set_id) REFERENCES variable_sets(business_unit_id, id) ON DELETE CASCADE,
@@ -1467,6 +1472,8 @@ CREATE TABLE workspaces (
     drift_checked_at timestamp with time zone,
     is_drift_stale boolean DEFAULT false NOT NULL,
     instance_id uuid,
+    var_files jsonb DEFAULT '[]'::jsonb NOT NULL,
+    terraform_workspace text,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
@@ -1505,6 +1512,10 @@ CREATE INDEX audit_entries_time ON public.audit_entries USING btree (created_at,
 CREATE INDEX audit_entries_workspace ON public.audit_entries USING btree (workspace_id, sequence DESC) WHERE (workspace_id IS NOT NULL);
 
 CREATE INDEX blobs_pending ON public.blobs USING btree (upload_expires_at) WHERE (committed_at IS NULL);
+
+CREATE INDEX blobs_run_artifacts ON public.blobs USING btree (split_part(key, '/'::text, 5), created_at) WHERE ((key ~~ 'runs/%'::text) AND (key !~~ 'runs/%/logs/%'::text));
+
+CREATE INDEX blobs_run_logs ON public.blobs USING btree (created_at) WHERE (key ~~ 'runs/%/logs/%'::text);
 
 CREATE INDEX ci_trust_rule_workspaces_workspace ON public.ci_trust_rule_workspaces USING btree (workspace_id);
 
@@ -1630,9 +1641,11 @@ CREATE INDEX user_presence_seen ON public.user_presence USING btree (last_seen_a
 
 CREATE INDEX variable_set_workspaces_of_workspace ON public.variable_set_workspaces USING btree (workspace_id);
 
+CREATE UNIQUE INDEX variables_key ON public.variables USING btree (owner_id, key, category);
+
 CREATE INDEX variables_of_owner ON public.variables USING btree (owner_id, id DESC);
 
-CREATE UNIQUE INDEX workspaces_identity ON public.workspaces USING btree (business_unit_id, aws_account_id, region, environment, repo_url, tf_working_dir) WHERE (instance_id IS NULL);
+CREATE UNIQUE INDEX workspaces_identity ON public.workspaces USING btree (business_unit_id, aws_account_id, region, environment, repo_url, tf_working_dir, md5(((var_files)::text || COALESCE(terraform_workspace, ''::text)))) WHERE (instance_id IS NULL);
 
 CREATE INDEX workspaces_of_azure_subscription ON public.workspaces USING btree (business_unit_id, azure_subscription_id) WHERE (azure_subscription_id IS NOT NULL);
 
