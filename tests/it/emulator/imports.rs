@@ -122,7 +122,7 @@ async fn backends_var_files_and_guesses_are_shown_and_a_corrected_guess_is_not_i
     assert_eq!(again["result"]["created"], json!([]), "{again}");
 
     // The same names in another repository of the business unit.
-    super::session::git(&repository.root, &["clone", "-q", "--bare", "work", "fork.git"]);
+    super::session::git(&repository.root, &["clone", "-q", "--bare", "demo", "fork.git"]);
     let fork =
         terminal.json(&format!("plumb workspace import {}", url.replace("demo.git", "fork.git"))).await;
     assert_eq!(names(&fork["result"]["created"]), expected.map(|name| format!("fork-{name}")));

@@ -125,9 +125,11 @@ resource "terraform_data" "one" { input = "password: ${var.login.password}" }
 async fn init_downloads_a_module_from_a_private_registry_with_a_tf_token_variable() {
     const TOKEN: &str = "planted-registry-token";
     let shared = open_directory();
-    let module = shared.path().join("module");
-    std::fs::create_dir(&module).unwrap();
-    std::fs::write(module.join("main.tf"), "resource \"terraform_data\" \"private\" {}\n").unwrap();
+    let module = shared.path().join("module.zip");
+    let mut archive = zip::ZipWriter::new(std::fs::File::create(&module).unwrap());
+    archive.start_file("main.tf", zip::write::SimpleFileOptions::default()).unwrap();
+    std::io::Write::write_all(&mut archive, b"resource \"terraform_data\" \"private\" {}\n").unwrap();
+    archive.finish().unwrap();
     let location = format!("file://{}", module.display());
     let registry = axum::Router::new().fallback(async move |headers: HeaderMap| {
         let is_known = headers.get("authorization").is_some_and(|value| *value == format!("Bearer {TOKEN}"));

@@ -225,7 +225,7 @@ async fn plan_files_go_when_their_run_ends_and_the_rest_after_the_configured_day
     world.plane.advance(day * 400).await;
     assert_eq!(sweep().await, 0, "everything else is kept by default");
 
-    let admin = world.plane.admin_token().await;
+    let admin = world.plane.login(crate::plane::ADMIN_EMAIL).await;
     for (name, days) in [("run_log_days", 401), ("run_artifact_days", 403)] {
         let (path, body) = (format!("/api/v1/runtime-config/retention.{name}"), json!({ "value": days }));
         assert_eq!(
