@@ -62,7 +62,7 @@ pub(super) fn assign<'t>(
     roots: &BTreeSet<&'t str>,
     skipped: &mut Vec<SkippedEntry>,
 ) -> BTreeMap<&'t str, Vec<Deployment>> {
-    // Terraform loads these by itself, usually through a symlink if they are outside the module.
+    // Terraform loads these automatically, usually through a symlink if they are outside the module.
     let linked: BTreeSet<String> = tree
         .links
         .keys()

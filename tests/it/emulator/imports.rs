@@ -106,7 +106,7 @@ async fn backends_var_files_and_guesses_are_shown_and_a_corrected_guess_is_not_i
     let expected = ["app-dev@dev", "app-prod@prod", "billing@dev?", "hosted@dev?"];
     assert_eq!(names(&found["result"]["candidates"]), expected);
     assert!(!found.to_string().contains("hush"), "{found}");
-    std::fs::write(terminal.checkout.join("found.json"), found.to_string()).expect("written");
+    std::fs::write(terminal.checkout.join("found.json"), format!("\u{feff}{found}")).expect("written");
     let imported = terminal.ok(&format!("plumb workspace import {url} --entries found.json")).await;
     assert_has(&imported.stdout, &["billing dev (guess)", "app-prod prod app env/prod.tfvars"]);
     let adopt = ["plumb workspace adopt --all", "plumb workspace adopt --start-empty NAME"];

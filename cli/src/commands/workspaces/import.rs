@@ -91,7 +91,7 @@ pub(super) async fn branches(app: &App, workspace: &str, no_wait: bool) -> anyho
 fn read_entries(path: &Path) -> anyhow::Result<(Value, Option<Value>)> {
     let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
     let file: Value =
-        serde_json::from_str(&text).with_context(|| format!("{} is not JSON", path.display()))?;
+        serde_json::from_str(text.trim_start_matches('\u{feff}')).with_context(|| format!("{} is not JSON", path.display()))?;
     let result = file.get("result").unwrap_or(&file);
     let entries = result.get("candidates").unwrap_or(result);
     anyhow::ensure!(
