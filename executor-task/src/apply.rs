@@ -121,6 +121,7 @@ async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Res
         std::fs::copy(&ours, &path).map_err(failed())?;
     }
     terraform::hand_over(session, &directory)?;
+    terraform::write_cli_config(session)?;
     let wish = tools::wish(&session.bundle.tool, configuration.as_ref())?;
     let terraform = Terraform::choose(session, log, directory, &wish).await?;
     match reference.working_directory_sha256 {

@@ -7,13 +7,13 @@ use std::io;
 use std::os::fd::OwnedFd;
 use std::path::PathBuf;
 use std::process::Stdio;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tokio::io::AsyncReadExt as _;
 use tokio::net::unix::pipe::Receiver;
+use tokio::sync::RwLock;
 
 use crate::error::StepError;
 use crate::isolation::Isolation;
@@ -27,28 +27,9 @@ const DRAIN_PATIENCE: Duration = Duration::from_secs(5);
 const READ_BYTES: usize = 64 << 10;
 const LAST_WORDS_BYTES_MAX: usize = 4 << 10;
 
-/// Programs that are awaited. Leftovers cannot be told from a sibling's processes, so the last program to end removes them.
-static AWAITED: AtomicUsize = AtomicUsize::new(0);
-
-struct Awaited;
-
-impl Awaited {
-    fn begin() -> Self {
-        AWAITED.fetch_add(1, Ordering::SeqCst);
-        Self
-    }
-
-    /// Whether no other program is awaited.
-    fn end(self) -> bool {
-        AWAITED.load(Ordering::SeqCst) == 1
-    }
-}
-
-impl Drop for Awaited {
-    fn drop(&mut self) {
-        AWAITED.fetch_sub(1, Ordering::SeqCst);
-    }
-}
+/// Shared while a program is awaited, exclusive while leftovers are ended. Those cannot be told from the processes of a
+/// concurrent program, so the last program to end removes the leftovers of all.
+static PROGRAMS: RwLock<()> = RwLock::const_new(());
 
 /// Where standard output goes. Standard error goes to the log, if not both are kept.
 pub(crate) enum Output<'a> {
@@ -158,7 +139,7 @@ impl Ended {
 }
 
 impl Program {
-    /// Runs it. Programs may run concurrently only if they all start before the first ends.
+    /// Runs it.
     pub(crate) async fn run(
         self,
         log: &Log,
@@ -167,8 +148,8 @@ impl Program {
     ) -> Result<Ended, StepError> {
         let start = StepError::machine("a program could not be started");
         let isolation = self.isolation;
+        let awaited = PROGRAMS.read().await;
         let (mut child, mut stdout, mut stderr) = self.spawn(&mut output).map_err(start)?;
-        let awaited = Awaited::begin();
         let keeper = Pid::from_raw(child.id().unwrap_or_default().cast_signed());
         let (mut from_out, mut from_err) = (vec![0; READ_BYTES], vec![0; READ_BYTES]);
         let mut stop_wanted = stop.clone();
@@ -205,7 +186,11 @@ impl Program {
                 }
             }
         };
-        let leftovers = if awaited.end() { end_leftovers(isolation).await? } else { Vec::new() };
+        drop(awaited);
+        let leftovers = match PROGRAMS.try_write() {
+            Ok(_alone) => end_leftovers(isolation).await?,
+            Err(_) => Vec::new(),
+        };
         let drain = async {
             while stderr.is_some() {
                 let length = read(&mut stderr, &mut from_err).await;

@@ -35,6 +35,5 @@ pub(crate) fn copy_left_by_child(from: &Path, to: &Path) -> io::Result<bool> {
     let Some(mut source) = find_left_by_child(from)? else { return Ok(false) };
     let mut target = File::create(to)?;
     io::copy(&mut source, &mut target)?;
-    target.sync_all()?;
     Ok(true)
 }

@@ -153,11 +153,14 @@ struct Git<'a> {
 
 impl Git<'_> {
     async fn fetch(&self, source: &Source) -> Result<String, StepError> {
-        self.need(&["init", "--quiet", "."]).await?;
         // A tag by its full name is that tag: no branch can stand in for it.
         let places = if source.branch.starts_with("refs/tags/") { &[""] } else { self.places };
         let branch = [places[0], &source.branch].concat();
-        self.need(&["check-ref-format", &branch]).await.map_err(|error| match error {
+        let check = ["check-ref-format", &branch];
+        let (created, checked) =
+            tokio::join!(self.need(&["init", "--quiet", "--template=", "."]), self.need(&check));
+        created?;
+        checked.map_err(|error| match error {
             StepError::Transient(_) => {
                 StepError::Permanent(format!("{:?} is not a valid branch name", source.branch))
             }
@@ -180,8 +183,9 @@ impl Git<'_> {
             }),
             None => error,
         })?;
-        self.fetch_large_files().await?;
-        Ok(self.output(&["rev-parse", "--verify", "HEAD"]).await?.trim().to_owned())
+        let (head, fetched) =
+            tokio::join!(self.output(&["rev-parse", "--verify", "HEAD"]), self.fetch_large_files());
+        Ok(fetched.and(head)?.trim().to_owned())
     }
 
     async fn fetch_branch(&self, name: &str, places: &[&str]) -> Result<(), StepError> {
@@ -283,9 +287,11 @@ impl Git<'_> {
     fn environment(&self) -> Result<Vec<(OsString, OsString)>, StepError> {
         let ours = &self.session.layout.ours;
         let config = ours.join("gitconfig");
-        // A local repository may belong to another user of this machine.
-        std::fs::write(&config, "[safe]\n\tdirectory = *\n")
-            .map_err(StepError::machine("git cannot be configured"))?;
+        // A local repository may belong to another user of this machine. A concurrent git may be reading the file.
+        if !config.exists() {
+            std::fs::write(&config, "[safe]\n\tdirectory = *\n")
+                .map_err(StepError::machine("git cannot be configured"))?;
+        }
         let mut environment = passed_on();
         let mut set = |name: &str, value: OsString| environment.push((name.into(), value));
         set("HOME", ours.clone().into());

@@ -38,7 +38,10 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     let (_occupied, directory) = session
         .step(names::CLONE, async |log, report| {
             let occupied = checkout_path::occupy(session, log).await?;
-            let (directory, commit) = terraform::clone(session, log).await?;
+            terraform::write_cli_config(session)?;
+            let (cloned, asked) =
+                tokio::join!(terraform::clone(session, log), tools::ask_versions(session, log));
+            let (directory, commit) = asked.and(cloned)?;
             report.commit = Some(commit);
             Ok((occupied, directory))
         })

@@ -4,6 +4,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use nix::errno::Errno;
 use nix::sys::signal::{Signal, kill};
 use nix::sys::wait::{WaitPidFlag, waitpid};
 use nix::unistd::Pid;
@@ -56,6 +57,10 @@ pub(crate) async fn end_leftovers(isolation: Isolation) -> Result<Vec<String>, S
 /// Every living process below us or of the child's user, after reaping the dead ones.
 fn scan(isolation: Isolation) -> Vec<Leftover> {
     while waitpid(None, Some(WaitPidFlag::WNOHANG)).is_ok_and(|status| status.pid().is_some()) {}
+    // Without a user of its own, everything that the child left is below us.
+    if isolation.uid().is_none() && waitpid(None, Some(WaitPidFlag::WNOHANG)) == Err(Errno::ECHILD) {
+        return Vec::new();
+    }
     let own = std::process::id().cast_signed();
     let table = table();
     let below_us = |mut pid: i32| {

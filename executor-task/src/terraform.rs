@@ -99,11 +99,15 @@ pub(crate) fn hand_over(session: &Session, directory: &std::path::Path) -> Resul
         return Err(StepError::Permanent(format!("the repository must not contain {OVERRIDE_NAME}")));
     }
     std::fs::write(&path, OVERRIDE).map_err(failed())?;
-    isolation.share(&path).map_err(failed())?;
+    isolation.share(&path).map_err(failed())
+}
+
+/// Writes the CLI configuration, which every call of the tool reads.
+pub(crate) fn write_cli_config(session: &Session) -> Result<(), StepError> {
     let path = session.cli_config();
-    std::fs::write(&path, cli_config(session)?).map_err(failed())?;
-    isolation.share(&path).map_err(failed())?;
-    Ok(())
+    std::fs::write(&path, cli_config(session)?)
+        .and_then(|()| session.isolation.share(&path))
+        .map_err(StepError::machine("the CLI configuration cannot be written"))
 }
 
 /// The CLI configuration that the operator gave, or one that names their mirror of providers, or an empty one: without

@@ -2,10 +2,12 @@
 
 mod wish;
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::{Read as _, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use semver::Version;
@@ -38,6 +40,15 @@ pub(crate) struct Tool {
 pub(crate) fn find(session: &Session, name: &str) -> Result<Option<PathBuf>, StepError> {
     let first = candidates(session, name).into_iter().next();
     first.map(|path| usable(session, path)).transpose()
+}
+
+/// Asks the workspace's tool for its versions ahead of time, unless a version is named: then the search can end early.
+pub(crate) async fn ask_versions(session: &Session, log: &Log) -> Result<(), StepError> {
+    let tool = &session.bundle.tool;
+    for path in candidates(session, &tool.name).iter().filter(|_| tool.version.is_none()) {
+        version_of(session, log, &tool.name, path).await?;
+    }
+    Ok(())
 }
 
 /// Finds or downloads the tool.
@@ -93,7 +104,7 @@ pub(crate) async fn provide(session: &Session, log: &Log, wish: &Wish) -> Result
 async fn list_mirror(session: &Session, mirror: &str, name: &str) -> Result<Vec<Version>, StepError> {
     #[derive(Default, serde::Deserialize)]
     struct Index {
-        versions: std::collections::BTreeMap<String, serde::de::IgnoredAny>,
+        versions: BTreeMap<String, serde::de::IgnoredAny>,
     }
     let index: Index = match fetch(session, &format!("{mirror}/{name}/index.json")).await {
         Ok(bytes) => serde_json::from_slice(&bytes).unwrap_or_default(),
@@ -150,13 +161,18 @@ fn question(name: &str) -> (&'static [&'static str], &'static str) {
     }
 }
 
-/// `None` if the program does not say.
+/// `None` if the program does not say. Each program is asked once.
 async fn version_of(
     session: &Session,
     log: &Log,
     name: &str,
     path: &Path,
 ) -> Result<Option<Version>, StepError> {
+    static KNOWN: Mutex<BTreeMap<PathBuf, Version>> = Mutex::new(BTreeMap::new());
+    let known = || KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(version) = known().get(path) {
+        return Ok(Some(version.clone()));
+    }
     let mut text = Vec::new();
     let mut keep = |bytes: &[u8]| text.extend_from_slice(&bytes[..bytes.len().min(64 << 10)]);
     let (args, field) = question(name);
@@ -179,6 +195,7 @@ async fn version_of(
         let mut version = Version::parse(version.strip_prefix('v').unwrap_or(version)).ok()?;
         // Who built it makes no other version of it.
         version.build = semver::BuildMetadata::EMPTY;
+        known().insert(path.to_owned(), version.clone());
         Some(version)
     }))
 }

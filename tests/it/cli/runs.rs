@@ -130,7 +130,8 @@ fn chunk(offset: usize, text: &str, complete: bool) -> Reply {
 
 /// One step whose log grows while the run is watched.
 async fn server_with_growing_log() -> FakeServer {
-    let server = server_with("plan", &["planning", "planning", "planned"]).await;
+    // The status is polled at most ten times between two reads of the steps.
+    let server = server_with("plan", &[&["planning"; 12][..], &["planned"]].concat()).await;
     let steps = [("running", 6), ("running", 6), ("succeeded", 22)];
     let steps = steps.map(|(status, bytes)| Reply::json(&step(status, bytes)));
     server.on("GET", &format!("/runs/{RUN}/steps"), steps);

@@ -12,8 +12,8 @@ use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Progress, Screen};
 
-/// A young run is polled at a tenth of its age, so that the wait for a short run stays small in proportion.
-const FIRST_PAUSE: Duration = Duration::from_millis(40);
+/// The status of a young run is polled more often than its logs, so that its end is noticed within a thirtieth of its age.
+const FIRST_PAUSE: Duration = Duration::from_millis(30);
 const SHORTEST_PAUSE: Duration = Duration::from_millis(300);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
@@ -89,21 +89,25 @@ impl<'a> Follow<'a> {
 
     /// Until the run is settled; gives its last document.
     async fn watch(&mut self) -> anyhow::Result<Document> {
-        let (began, mut pause) = (Instant::now(), SHORTEST_PAUSE);
+        let began = Instant::now();
+        let (mut pause, mut steps_due) = (SHORTEST_PAUSE, began);
         loop {
             let document = self.app.client.call(routes::GET_RUN, [&self.run_id]).send().await?;
             let run: Run = document.read()?;
             self.report_waiting(&run);
-            let mut moved = false;
-            // Read after the run: when the run has settled, these are the last steps.
-            for step in self.steps().await? {
-                moved |= self.report(&step, run.is_settled()).await?;
+            if run.is_settled() || Instant::now() >= steps_due {
+                let mut moved = false;
+                // Read after the run: when the run has settled, these are the last steps.
+                for step in self.steps().await? {
+                    moved |= self.report(&step, run.is_settled()).await?;
+                }
+                pause = if moved { SHORTEST_PAUSE } else { (pause * 3 / 2).min(LONGEST_PAUSE) };
+                steps_due = Instant::now() + pause;
             }
             if run.is_settled() {
                 return Ok(document);
             }
-            pause = if moved { SHORTEST_PAUSE } else { (pause * 3 / 2).min(LONGEST_PAUSE) };
-            tokio::time::sleep(pause.min(FIRST_PAUSE.max(began.elapsed() / 10))).await;
+            tokio::time::sleep(pause.min(FIRST_PAUSE.max(began.elapsed() / 30))).await;
         }
     }
 

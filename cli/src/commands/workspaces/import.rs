@@ -90,8 +90,8 @@ pub(super) async fn branches(app: &App, workspace: &str, no_wait: bool) -> anyho
 /// The entries in a file, and the ref that they were discovered at if the file has it.
 fn read_entries(path: &Path) -> anyhow::Result<(Value, Option<Value>)> {
     let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
-    let file: Value =
-        serde_json::from_str(text.trim_start_matches('\u{feff}')).with_context(|| format!("{} is not JSON", path.display()))?;
+    let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}'))
+        .with_context(|| format!("{} is not JSON", path.display()))?;
     let result = file.get("result").unwrap_or(&file);
     let entries = result.get("candidates").unwrap_or(result);
     anyhow::ensure!(
