@@ -208,7 +208,7 @@ fn runs() -> Vec<Row> {
         ),
         (
             "run promote R --no-wait",
-            "POST /runs/R/promote",
+            "POST /runs/R/promote {}",
             Get("POST /runs/R/promote"),
             "Started run R (apply).",
         ),

@@ -126,6 +126,16 @@ impl<'a> Snapshot<'a> {
         if missing.is_empty() {
             return Ok(());
         }
+        match self.run_fetch(&["--filter=blob:none"], &missing).await {
+            // Git's original protocol, which some SSH servers still use, can filter a clone but not send single objects.
+            Err(GitError::Unavailable(_)) => {
+                self.run_fetch(&["--refetch", "--no-filter", "--depth=1"], &lines([&*self.commit_sha])).await
+            }
+            fetched => fetched,
+        }
+    }
+
+    async fn run_fetch(&self, options: &[&str], objects: &str) -> Result<(), GitError> {
         let scratch = Scratch::new()?;
         let (mut fetch, _) = self.git.prepare(&scratch, self.repository, self.login).await?;
         fetch.args([
@@ -136,9 +146,15 @@ impl<'a> Snapshot<'a> {
             "fetch",
             "--quiet",
         ]);
-        fetch.args(["--no-tags", "--no-write-fetch-head", "--recurse-submodules=no", "--filter=blob:none"]);
+        fetch.args([
+            "--no-tags",
+            "--no-write-fetch-head",
+            "--recurse-submodules=no",
+            "--no-auto-maintenance",
+        ]);
+        fetch.args(options.iter().copied());
         fetch.args(["--stdin", "origin"]);
-        fetch.input(&scratch, &missing)?;
+        fetch.input(&scratch, objects)?;
         fetch.run().await.map(drop)
     }
 
