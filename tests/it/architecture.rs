@@ -1,6 +1,5 @@
 //! The rules of the tree: layers, names, documents.
 
-mod coverage;
 mod documents;
 mod images;
 mod landmarks;

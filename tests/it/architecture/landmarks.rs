@@ -66,9 +66,7 @@ fn every_part_of_the_tree_and_every_function_is_in_the_map() {
         let page = read("docs/configuration.md");
         assert!(page.contains(&format!("`{function}`")), "docs/configuration.md has no `{function}`");
     }
-    for document in
-        ["ARCHITECTURE.md", "docs/cli.md", "docs/configuration.md", "docs/coverage.md", "docs/guides/"]
-    {
+    for document in ["ARCHITECTURE.md", "docs/cli.md", "docs/configuration.md", "docs/guides/"] {
         assert!(readme.contains(&format!("`{document}`")), "README.md does not lead to {document}");
     }
 }
