@@ -97,7 +97,7 @@ pub(super) enum PriceList {
 impl Catalogue {
     /// The few prices that come with Plumbline, to start from. They say that they are examples.
     pub fn example() -> Self {
-        Self::parse(include_bytes!("../../../examples/prices.json")).expect("a test reads it")
+        Self::parse(include_bytes!("../../../docs/examples/prices.json")).expect("a test reads it")
     }
 
     /// Reads a catalogue.

@@ -122,7 +122,7 @@ fn what_is_no_plan_is_an_error_and_never_free() {
 
 #[test]
 fn a_wrong_catalogue_is_refused_with_the_place() {
-    let good = include_str!("../../../examples/prices.json");
+    let good = include_str!("../../../docs/examples/prices.json");
     assert!(Catalogue::parse(good.as_bytes()).is_ok());
     for (was, is, expected) in [
         ("\"format\": 1", "\"format\": 2", "wrong at format: 2 is not known"),

@@ -123,7 +123,7 @@ fn every_setting_is_documented() {
         "PLUMBLINE_WORK_DIR",
     ];
     let page = std::fs::read_to_string(root().join("docs/configuration.md")).expect("the page");
-    let read = settings(&["functions", "adapters", "executor-task/src"]);
+    let read = settings(&["functions", "core/crates", "executor-task/src"]);
     assert!(read.len() > 20, "settings are found: {read:?}");
     for name in read.iter().filter(|name| !inner.contains(&name.as_str())) {
         assert!(page.contains(name.as_str()), "docs/configuration.md does not have {name}");

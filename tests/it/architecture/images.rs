@@ -18,7 +18,7 @@ fn value<'a>(text: &'a str, name: &str) -> &'a str {
 #[test]
 fn images_have_the_versions_that_the_rest_of_the_tree_names() {
     let (dockerfile, recipes, manifest) =
-        (read("infra/images/Dockerfile"), read("scripts/lib.sh"), read("Cargo.toml"));
+        (read("infra/images/Dockerfile"), read("infra/scripts/lib.sh"), read("Cargo.toml"));
     let image = |name: &str| value(&dockerfile, &format!("ARG {name}"));
     assert_eq!(image("TERRAFORM_VERSION"), value(&recipes, "TERRAFORM_DOWNLOADED"));
     let quoted = |name: &str| value(&manifest, &format!("{name} ")).trim().trim_matches('"');

@@ -66,7 +66,7 @@ fn edges_know_no_sql() {
         edges.extend(files(&format!("functions/{function}/src")));
     }
     edges.extend(files("executor-task/src"));
-    edges.extend(files("state-proxy/src"));
+    edges.extend(files("core/crates/state-proxy/src"));
     let forbidden = ["tokio_postgres", "SELECT ", "INSERT INTO", "UPDATE ", "DELETE FROM", "query_opt("];
     assert_eq!(offences(&edges, &forbidden), Vec::<String>::new());
 }
@@ -75,9 +75,14 @@ fn edges_know_no_sql() {
 fn cloud_sdks_stay_in_their_adapters() {
     let mut others = Vec::new();
     // Everything but the adapters; the wiring names them, and still sees no SDK.
-    for folder in
-        ["core/src", "functions", "executor-task/src", "state-proxy/src", "cli/src", "local-emulator/src"]
-    {
+    for folder in [
+        "core/src",
+        "functions",
+        "executor-task/src",
+        "core/crates/state-proxy/src",
+        "cli/src",
+        "local-emulator/src",
+    ] {
         others.extend(files(folder));
     }
     let wired = others.iter().filter(|path| path.starts_with(root().join("functions/runtime"))).count();
@@ -119,7 +124,7 @@ fn nothing_hangs_on_a_connection() {
 fn servers_send_their_answers_at_once() {
     let mut all = files("local-emulator/src");
     all.extend(files("executor-task/src"));
-    all.extend(files("state-proxy/src"));
+    all.extend(files("core/crates/state-proxy/src"));
     let serves = |text: &str| text.contains("axum::serve(") || text.contains(".serve_connection(");
     let sends_at_once = |text: &str| text.contains("send_at_once") || text.contains("set_nodelay(true)");
     let read = |path: &PathBuf| std::fs::read_to_string(path).expect("a source file");
@@ -134,11 +139,10 @@ fn no_file_is_a_place_for_everything() {
     let mut all = Vec::new();
     for folder in [
         "core",
-        "adapters",
+        "core/crates",
         "functions",
         "executor-task",
         "local-emulator",
-        "local-kubernetes",
         "cli",
         "tests/src",
         "tests/it",

@@ -33,7 +33,7 @@ fn machine(tools: &[(&str, &str)]) -> tempfile::TempDir {
 /// Runs a line after the recipes' functions were read, on that machine, with that mirror.
 async fn bash(machine: &Path, mirror: &str, line: &str) -> Output {
     // Reading them adds usual places to PATH, which may have a terraform.
-    let script = format!(". scripts/lib.sh; PATH='{0}'; CACHE='{0}/cache'; {line}", machine.display());
+    let script = format!(". infra/scripts/lib.sh; PATH='{0}'; CACHE='{0}/cache'; {line}", machine.display());
     let mut bash = tokio::process::Command::new("bash");
     bash.args(["-c", &script]).current_dir(root()).env("PLUMBLINE_TOOL_MIRROR", mirror).kill_on_drop(true);
     bash.output().await.expect("bash runs")

@@ -137,11 +137,10 @@ fn all_sources() -> Vec<(PathBuf, String)> {
         "core/src",
         "functions",
         "executor-task/src",
-        "state-proxy/src",
-        "adapters",
+        "core/crates",
         "cli/src",
         "local-emulator/src",
-        "local-kubernetes/src",
+        "local-emulator/kubernetes/src",
     ]
     .into_iter()
     .flat_map(shipped_sources)

@@ -122,7 +122,7 @@ pub async fn demo_repository(root: &Path) -> Repository {
     let work = root.join("work");
     git(root, &["init", "-q", "--bare", "-b", "main", "demo.git"]);
     git(root, &["init", "-q", "-b", "main", "work"]);
-    let stack = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/demo-stack/.");
+    let stack = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/examples/demo-stack/.");
     let copied = Command::new("cp").arg("-r").arg(stack).arg(&work).status().expect("cp runs");
     assert!(copied.success());
     git(&work, &["remote", "add", "origin", &served.url]);

@@ -35,7 +35,7 @@ impl Mirror {
         if !built.is_dir() {
             assert!(
                 Command::new("protoc").arg("--version").output().is_err(),
-                "the provider is not built: run scripts/provider.sh, or the tests with `make test`"
+                "the provider is not built: run infra/scripts/provider.sh, or the tests with `make test`"
             );
             eprintln!("SKIP: protoc is missing");
             return None;

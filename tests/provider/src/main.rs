@@ -1,5 +1,5 @@
 //! A Terraform provider for tests only: resources that are slow, fail half-way, drift or keep a secret, a data source
-//! that is huge and one that runs any program. Built by `scripts/provider.sh`.
+//! that is huge and one that runs any program. Built by `infra/scripts/provider.sh`.
 
 mod file;
 mod managed;

@@ -54,7 +54,7 @@ say "Ids of nothing:"
 hostile "$scratch/schemathesis.toml" || status=1
 # Deleting the workspace, or archiving the unit, would turn every later answer into the same refusal.
 skipped+=(--exclude-path-regex '^/api/v1/(auth|health|server-info)')
-python3 scripts/fuzz_fixtures.py "$url" >"$scratch/operations.toml"
+python3 infra/scripts/fuzz_fixtures.py "$url" >"$scratch/operations.toml"
 cat "$scratch/schemathesis.toml" "$scratch/operations.toml" >"$scratch/known.toml"
 cat >>"$scratch/known.toml" <<'TOML'
 

@@ -99,7 +99,7 @@ fuzz() {
     skip "schemathesis is not cached and PyPI cannot be reached"
     return 0
   fi
-  scripts/fuzz.sh "$schemathesis"
+  infra/scripts/fuzz.sh "$schemathesis"
 }
 
 demo() {
@@ -107,7 +107,7 @@ demo() {
     skip "no terraform on this machine, and no mirror to download it from"
     return 0
   fi
-  scripts/demo.sh
+  infra/scripts/demo.sh
 }
 
 check "format" format
@@ -118,8 +118,8 @@ check "licences and sources" deny
 check "migrations" migrations
 check "images" images
 check "alerts" alerts
-check "schema and API document are fresh" scripts/generate.sh --check
-check "tests" scripts/test.sh
+check "schema and API document are fresh" infra/scripts/generate.sh --check
+check "tests" infra/scripts/test.sh
 counts=$(tail -n 1 "$output")
 check "demo" demo
 check "hostile requests" fuzz

@@ -1,6 +1,6 @@
 # Shared by the recipes: finding tools, saying what is missing. Sourced, never run.
 
-ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 CACHE=$ROOT/.cache
 export PATH="$PATH:${CARGO_HOME:-$HOME/.cargo}/bin:/usr/local/cargo/bin:/usr/local/bin"
 BIN=${CARGO_TARGET_DIR:-$ROOT/target}/debug

@@ -1,6 +1,6 @@
 """Stands in for the nodes of a cluster that has none: `kubernetes_nodes.py SERVER TOKEN`.
 
-Pods run, end or wait as local-kubernetes/src/readiness.rs decides it, and claims of volumes are bound at once.
+Pods run, end or wait as local-emulator/kubernetes/src/readiness.rs decides it, and claims of volumes are bound at once.
 """
 
 import json

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs a command, by default the tests of local-kubernetes, against a real Kubernetes API server with its controllers. Both come
-# from conda-forge and listen on loopback; pods run nowhere, scripts/kubernetes_nodes.py says that they do.
+# from conda-forge and listen on loopback; pods run nowhere, infra/scripts/kubernetes_nodes.py says that they do.
 set -euo pipefail
 . "$(dirname "$0")/lib.sh"
 
@@ -59,7 +59,7 @@ done
 # Without nodes there are no volumes to bind claims to: the stand-in for nodes does it.
 start controllers "${apiserver%/*}/kube-controller-manager" --kubeconfig="$KUBECONFIG" --leader-elect=false \
   --bind-address=127.0.0.1 --secure-port=0 --controllers='*,-persistentvolume-binder-controller'
-start nodes python3 scripts/kubernetes_nodes.py "https://127.0.0.1:$port" "$token"
+start nodes python3 infra/scripts/kubernetes_nodes.py "https://127.0.0.1:$port" "$token"
 
 export PLUMBLINE_TEST_KUBECONFIG=$KUBECONFIG PLUMBLINE_TEST_KUBECTL=$kubectl
 PLUMBLINE_TEST_HELM3=${PLUMBLINE_TEST_HELM3:-$(helm_tool 3 || true)}

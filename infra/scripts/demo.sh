@@ -92,7 +92,7 @@ pids+=($!)
 repository=$(wait_for "$scratch/git.out" '^\(http.*\)$' $!)/infrastructure.git || die "the Git server did not start"
 work=$scratch/work
 git clone -q "$repository" "$work" 2>/dev/null
-cp -r examples/demo-stack/. "$work"
+cp -r docs/examples/demo-stack/. "$work"
 commit() {
   git -C "$work" add -A
   git -C "$work" -c user.name=demo -c user.email=demo@localhost commit -q -m "$1"
@@ -162,7 +162,7 @@ run plumb state diff "$(plumb state list "$workspace" --json | field id)"
 expect '\+ module.service\["worker"\].terraform_data.replica\[0\]$'
 expect '~ module.service\["web"\].terraform_data.address$'
 
-[ -z "$has_helm" ] || . scripts/demo_services.sh
+[ -z "$has_helm" ] || . infra/scripts/demo_services.sh
 
 step "Runs, and the audit chain"
 run plumb run list
@@ -187,5 +187,5 @@ step "Done in $took s"
 say "Nothing is left running. To look around for yourself:"
 say "  make up                      the same, on http://127.0.0.1:8080, until you stop it"
 say "  plumb --help                 every command; the programs lie in $BIN"
-say "  examples/demo-stack          the stack of this demo"
-say "  examples/services            its catalog and chart"
+say "  docs/examples/demo-stack          the stack of this demo"
+say "  docs/examples/services            its catalog and chart"
