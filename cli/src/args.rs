@@ -77,7 +77,7 @@ pub struct GlobalArgs {
     pub quiet: bool,
 }
 
-/// What to do. Adding one: `docs/guides/add-a-cli-command.md`.
+/// What to do. Adding one: `docs/contributing/extending.md`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Sign in; the session is kept in a file that only you can read.

@@ -145,7 +145,7 @@ fn every_test_that_a_document_names_exists() {
     for file in files {
         known.push_str(&std::fs::read_to_string(file).expect("a source file"));
     }
-    for document in ["ARCHITECTURE.md", "docs/security.md"] {
+    for document in ["ARCHITECTURE.md", "docs/operations/security.md"] {
         let text = std::fs::read_to_string(root().join(document)).expect("a document");
         let named = named_tests(&text);
         assert!(named.len() > 5, "{document} names tests");

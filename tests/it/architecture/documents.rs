@@ -122,18 +122,18 @@ fn every_setting_is_documented() {
         "PLUMBLINE_TICKET",
         "PLUMBLINE_WORK_DIR",
     ];
-    let page = std::fs::read_to_string(root().join("docs/configuration.md")).expect("the page");
+    let page = std::fs::read_to_string(root().join("docs/reference/configuration.md")).expect("the page");
     let read = settings(&["functions", "core/crates", "executor-task/src"]);
     assert!(read.len() > 20, "settings are found: {read:?}");
     for name in read.iter().filter(|name| !inner.contains(&name.as_str())) {
-        assert!(page.contains(name.as_str()), "docs/configuration.md does not have {name}");
+        assert!(page.contains(name.as_str()), "docs/reference/configuration.md does not have {name}");
     }
 }
 
 #[test]
 fn every_limit_is_documented_with_its_name() {
     let limits = std::fs::read_to_string(root().join("core/src/limits.rs")).expect("the limits");
-    let page = std::fs::read_to_string(root().join("docs/configuration.md")).expect("the page");
+    let page = std::fs::read_to_string(root().join("docs/reference/configuration.md")).expect("the page");
     let names: Vec<&str> = limits
         .lines()
         .filter_map(|line| line.trim().strip_prefix("pub "))
@@ -143,7 +143,7 @@ fn every_limit_is_documented_with_its_name() {
     assert!(names.len() > 25, "limits are found: {names:?}");
     for name in names {
         let row = format!("| `{}` |", name.to_uppercase());
-        assert!(page.contains(&row), "docs/configuration.md has no row {row}");
+        assert!(page.contains(&row), "docs/reference/configuration.md has no row {row}");
     }
 }
 

@@ -63,10 +63,15 @@ fn every_part_of_the_tree_and_every_function_is_in_the_map() {
     }
     let readme = read("README.md");
     for function in folders("functions").iter().filter(|name| *name != "runtime") {
-        let page = read("docs/configuration.md");
-        assert!(page.contains(&format!("`{function}`")), "docs/configuration.md has no `{function}`");
+        let page = read("docs/reference/configuration.md");
+        assert!(
+            page.contains(&format!("`{function}`")),
+            "docs/reference/configuration.md has no `{function}`"
+        );
     }
-    for document in ["ARCHITECTURE.md", "docs/cli.md", "docs/configuration.md", "docs/guides/"] {
+    for document in
+        ["ARCHITECTURE.md", "docs/reference/cli.md", "docs/reference/configuration.md", "docs/guides/"]
+    {
         assert!(readme.contains(&format!("`{document}`")), "README.md does not lead to {document}");
     }
 }
@@ -77,16 +82,16 @@ fn the_documents_that_everybody_looks_for_exist_and_are_about_something() {
         "README.md",
         "ARCHITECTURE.md",
         "CHANGELOG.md",
-        "docs/cli.md",
-        "docs/configuration.md",
-        "docs/faults.md",
+        "docs/reference/cli.md",
+        "docs/reference/configuration.md",
+        "docs/operations/faults.md",
         "docs/guides/add-an-endpoint.md",
-        "docs/guides/add-a-task-kind.md",
+        "docs/contributing/extending.md",
         "docs/guides/add-a-migration.md",
         "docs/guides/add-a-run-step.md",
-        "docs/guides/add-a-cli-command.md",
-        "docs/guides/use-the-state-backend.md",
-        "docs/runbook/README.md",
+        "docs/contributing/extending.md",
+        "docs/guides/state-backend.md",
+        "docs/operations/runbook.md",
     ] {
         let text = read(document);
         assert!(

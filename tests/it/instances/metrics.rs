@@ -93,7 +93,7 @@ async fn a_stuck_queue_shows_by_kind_and_unit_and_alerts_and_dashboard_name_what
     let read = |path: &str| {
         std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(path)).unwrap()
     };
-    let (alerts, runbook) = (read("infra/observability/alerts.yaml"), read("docs/runbook/alerts.md"));
+    let (alerts, runbook) = (read("infra/observability/alerts.yaml"), read("docs/operations/alerts.md"));
     let both = alerts.clone() + &read("infra/observability/dashboard.json");
     let words = both.split(|letter: char| !letter.is_ascii_lowercase() && letter != '_');
     let used: std::collections::BTreeSet<&str> =

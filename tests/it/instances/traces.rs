@@ -97,8 +97,9 @@ async fn a_collector_that_is_away_stops_nothing_and_every_command_of_the_alerts_
     };
     let (scratch, facts) = (machine.scratch.path(), machine.up.facts());
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_plumb-under-test"), scratch.join("plumb")).unwrap();
-    let commands =
-        include_str!("../../../docs/runbook/alerts.md").lines().filter_map(|line| line.strip_prefix("    "));
+    let commands = include_str!("../../../docs/operations/alerts.md")
+        .lines()
+        .filter_map(|line| line.strip_prefix("    "));
     let login = format!("plumb login --email {} --password-stdin < home/admin-password", facts.admin_email);
     let script: Vec<&str> = [login.as_str()].into_iter().chain(commands).collect();
     assert!(script.len() > 10, "{script:?}");

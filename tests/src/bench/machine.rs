@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-/// `docs/benchmarks.md`. It names no date: figures are compared by what is beside them, not by age.
+/// `docs/reference/benchmarks.md`. It names no date: figures are compared by what is beside them, not by age.
 pub(crate) fn document(table: &str) -> String {
     format!(
         "# Benchmarks\n\n\

@@ -1,5 +1,5 @@
 //! Measures the budgets of the design and fails over budget. Words on the command line choose groups by their names;
-//! only a whole run writes `docs/benchmarks.md`.
+//! only a whole run writes `docs/reference/benchmarks.md`.
 //!
 //! The figure that counts is CPU time of the server's processes, or a ratio to a baseline of the same run: both stay
 //! what they are on a busy machine, wall time does not.
@@ -44,7 +44,7 @@ const GROUPS: [&str; 12] = [
     "services",
     "emulator",
 ];
-const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/benchmarks.md");
+const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/benchmarks.md");
 
 fn main() -> anyhow::Result<ExitCode> {
     // Policies are evaluated by this program, started again.
