@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use chrono::Utc;
-use plumbline_core::protocol::{AwsCredentials, AwsKeys, EksAccess, TokenFor};
+use plumbline_core::formats::protocol::{AwsCredentials, AwsKeys, EksAccess, TokenFor};
 use plumbline_sts::eks_token;
 use tokio::time::Instant;
 

@@ -8,8 +8,8 @@ use std::ffi::OsString;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Component, Path, PathBuf};
 
-use plumbline_core::git_credentials::ssh;
-use plumbline_core::protocol::Source;
+use plumbline_core::formats::protocol::Source;
+use plumbline_core::targets::git_credentials::ssh;
 
 use crate::askpass;
 use crate::child::{Output, Program};

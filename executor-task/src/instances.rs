@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use plumbline_core::ids::{RunId, WorkspaceId};
-use plumbline_core::protocol::{
+use plumbline_core::delivery::runs::RunOptions;
+use plumbline_core::formats::ids::{RunId, WorkspaceId};
+use plumbline_core::formats::protocol::{
     Bundle, GateSettings, InstanceBundle, RunCommand, RunPhase, Source, TerraformSettings, Tool,
 };
-use plumbline_core::runs::RunOptions;
-use plumbline_core::workspaces::WorkspaceKind;
+use plumbline_core::targets::workspaces::WorkspaceKind;
 use reqwest::Method;
 use tracing::Instrument as _;
 

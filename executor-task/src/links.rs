@@ -4,7 +4,7 @@
 use std::fs::Metadata;
 use std::path::{Component, Path, PathBuf};
 
-use plumbline_core::configurations;
+use plumbline_core::formats::configurations;
 
 use crate::error::StepError;
 

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use plumbline_core::plans::{Known, PlanIndex, read_plan};
-use plumbline_core::protocol::{ArtifactKind, PlanDone, RunCommand};
-use plumbline_core::runs::pipeline::names;
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::plans::{Known, PlanIndex, read_plan};
+use plumbline_core::formats::protocol::{ArtifactKind, PlanDone, RunCommand};
 use plumbline_state_proxy::{Backing, Digests, ReadError, StateProxy, digests};
 use reqwest::Method;
 use serde_json::json;

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::fs::File;
 use std::path::PathBuf;
 
-use plumbline_core::protocol::ArtifactKind;
+use plumbline_core::formats::protocol::ArtifactKind;
 use plumbline_state_proxy::{Backing, Digests, StateProxy};
 use serde_json::Value;
 

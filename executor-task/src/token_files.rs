@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use plumbline_core::protocol::TokenFor;
+use plumbline_core::formats::protocol::TokenFor;
 use tokio::task::JoinHandle;
 
 use crate::callback::Callback;

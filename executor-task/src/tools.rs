@@ -206,7 +206,8 @@ fn usable(session: &Session, program: PathBuf) -> Result<PathBuf, StepError> {
         return Ok(program);
     }
     let name = program.file_name().unwrap_or_default();
-    let digest = plumbline_core::digest::Sha256Digest::of(program.as_os_str().as_encoded_bytes()).to_string();
+    let digest =
+        plumbline_core::formats::digest::Sha256Digest::of(program.as_os_str().as_encoded_bytes()).to_string();
     let directory = session.layout.given.join(format!("tool-{}", &digest[..12]));
     let path = directory.join(name);
     let failed = || StepError::machine("the tool cannot be copied for the child");
@@ -236,7 +237,7 @@ async fn download(session: &Session, log: &Log, name: &str, version: &Version) -
         let (digest, file) = line.split_once(char::is_whitespace)?;
         (file.trim().trim_start_matches('*') == archive).then(|| digest.to_lowercase())
     });
-    let actual = plumbline_core::digest::Sha256Digest::of(&bytes).to_string();
+    let actual = plumbline_core::formats::digest::Sha256Digest::of(&bytes).to_string();
     if wanted.as_deref() != Some(actual.as_str()) {
         return Err(StepError::Permanent(format!(
             "the checksum of {archive} is wrong or missing; it is not used"

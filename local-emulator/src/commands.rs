@@ -9,8 +9,8 @@ use anyhow::{Context as _, bail};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use plumbline_core::gates::GateMode;
-use plumbline_core::limits::Limits;
+use plumbline_core::delivery::gates::GateMode;
+use plumbline_core::platform::limits::Limits;
 use plumbline_emulator::{
     Emulator, Facts, GatewayMode, GitServer, Hosting, Options, Wakes, find_running, scanner, with_postgres,
 };

@@ -6,7 +6,7 @@ use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
-use plumbline_core::secrets::{Keyring, SecretText};
+use plumbline_core::platform::secrets::{Keyring, SecretText};
 use serde::{Deserialize, Serialize};
 
 /// What `status` shows: written when everything is ready, removed at a clean stop.

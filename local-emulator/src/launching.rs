@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use plumbline_core::adapters::LocalLauncher;
-use plumbline_core::ports::Launcher as _;
+use plumbline_core::platform::adapters::LocalLauncher;
+use plumbline_core::platform::ports::Launcher as _;
 use tokio::time::Instant;
 
 const POLL: Duration = Duration::from_millis(50);

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::ValueEnum;
-use plumbline_core::gates::GateMode;
-use plumbline_core::limits::Limits;
+use plumbline_core::delivery::gates::GateMode;
+use plumbline_core::platform::limits::Limits;
 
 /// Which requests the gateway lets through.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
 use plumbline_core::Deps;
-use plumbline_core::db::{Connect, Db, PgMode};
+use plumbline_core::platform::db::{Connect, Db, PgMode};
 use plumbline_runtime::Function;
 
 use crate::home::random_word;

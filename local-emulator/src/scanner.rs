@@ -3,7 +3,7 @@
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
-use plumbline_core::scans::CHECKOV;
+use plumbline_core::formats::scans::CHECKOV;
 
 /// Why code cannot be scanned here; `None` if it can.
 pub fn missing() -> Option<String> {

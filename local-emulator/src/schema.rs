@@ -1,7 +1,7 @@
 //! What a database looks like after all migrations, as text: read from the catalogue rather than from `pg_dump`, whose
 //! words change with its version.
 
-use plumbline_core::db::{Connect, Db, DbError, PgMode, Query as _, migrate};
+use plumbline_core::platform::db::{Connect, Db, DbError, PgMode, Query as _, migrate};
 
 const HEADER: &str = "-- A fresh database after all migrations. Written by `make schema`; a test compares it. Not for running.\n";
 const DESCRIBE: &str = include_str!("sql/schema.sql");

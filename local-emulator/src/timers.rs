@@ -6,7 +6,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
-use plumbline_core::adapters::InProcessWaker;
+use plumbline_core::platform::adapters::InProcessWaker;
 use tokio_util::sync::CancellationToken;
 
 use crate::options::Wakes;

@@ -9,11 +9,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::audit::Action;
-use plumbline_core::protocol::ArtifactKind;
-use plumbline_core::rekeys;
-use plumbline_core::runs::sweeps;
-use plumbline_core::tasks::{self, FailedAttempt, TaskClass};
+use plumbline_core::delivery::runs::sweeps;
+use plumbline_core::formats::protocol::ArtifactKind;
+use plumbline_core::platform::audit::Action;
+use plumbline_core::platform::rekeys;
+use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

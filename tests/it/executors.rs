@@ -4,18 +4,18 @@ use axum::body::Body;
 use bytes::Bytes;
 use http::{Method, Request, StatusCode};
 use http_body_util::BodyExt;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::executors::service::{prepare_launch, record_launched};
-use plumbline_core::gates::{GateKind, GateMode, GateReport, GateResult, conclude};
-use plumbline_core::limits::Limits;
-use plumbline_core::plans::RiskClass;
-use plumbline_core::plans::{Known, read_plan};
-use plumbline_core::ports::LaunchRequest;
-use plumbline_core::protocol::{
+use plumbline_core::delivery::gates::{GateKind, GateMode, GateReport, GateResult, conclude};
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::plans::RiskClass;
+use plumbline_core::formats::plans::{Known, read_plan};
+use plumbline_core::formats::protocol::{
     ArtifactKind, Bundle, PlanDone, TradeRequest, UploadAnswer, UploadBegin, VERSION,
 };
-use plumbline_core::runs::pipeline::names;
-use plumbline_core::tasks::{ClaimedTask, TaskClass};
+use plumbline_core::orchestration::executors::service::{prepare_launch, record_launched};
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::ports::LaunchRequest;
+use plumbline_core::platform::tasks::{ClaimedTask, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 use tower::ServiceExt;
@@ -58,7 +58,7 @@ pub async fn prepare_on(plane: &TestPlane, launcher: &str) -> Option<(ClaimedTas
     let deps = &plane.as_function(Function::Worker);
     let limits = Limits { launches_per_second: 1000.0, ..(*deps.limits).clone() };
     let mut claimed =
-        plumbline_core::tasks::service::claim(&deps.db, TaskClass::Executor, "test", 1, &limits)
+        plumbline_core::platform::tasks::service::claim(&deps.db, TaskClass::Executor, "test", 1, &limits)
             .await
             .expect("the claim works");
     let task = claimed.pop()?;
@@ -166,7 +166,7 @@ impl<'p> FakeExecutor<'p> {
     /// Does a whole plan phase with the given plan JSON and reports it.
     pub async fn plan(&self, json: &str) -> (StatusCode, Value) {
         self.pin().await;
-        self.report_plan(json, plumbline_core::runs::summarise(json.as_bytes()).ok()).await
+        self.report_plan(json, plumbline_core::delivery::runs::summarise(json.as_bytes()).ok()).await
     }
 
     /// Reports commit, tool version and the plan step.
@@ -184,7 +184,7 @@ impl<'p> FakeExecutor<'p> {
     pub async fn report_plan(
         &self,
         plan_json: &str,
-        summary: Option<plumbline_core::runs::PlanSummary>,
+        summary: Option<plumbline_core::delivery::runs::PlanSummary>,
     ) -> (StatusCode, Value) {
         for (kind, status) in self.upload_plan(plan_json).await {
             assert_eq!(status, StatusCode::NO_CONTENT, "{kind:?}");
@@ -215,7 +215,7 @@ impl<'p> FakeExecutor<'p> {
     pub async fn plan_done(
         &self,
         plan_json: &str,
-        summary: Option<plumbline_core::runs::PlanSummary>,
+        summary: Option<plumbline_core::delivery::runs::PlanSummary>,
     ) -> (StatusCode, Value) {
         self.plan_done_at(plan_json, summary, None).await
     }
@@ -224,7 +224,7 @@ impl<'p> FakeExecutor<'p> {
     pub async fn plan_done_at(
         &self,
         plan_json: &str,
-        summary: Option<plumbline_core::runs::PlanSummary>,
+        summary: Option<plumbline_core::delivery::runs::PlanSummary>,
         risk: Option<RiskClass>,
     ) -> (StatusCode, Value) {
         let asked = &self.bundle.gates.modes;
@@ -236,7 +236,7 @@ impl<'p> FakeExecutor<'p> {
     pub async fn plan_done_with(
         &self,
         plan_json: &str,
-        summary: Option<plumbline_core::runs::PlanSummary>,
+        summary: Option<plumbline_core::delivery::runs::PlanSummary>,
         gates: &[GateReport],
     ) -> (StatusCode, Value) {
         self.complete(plan_json, summary, None, gates).await
@@ -245,7 +245,7 @@ impl<'p> FakeExecutor<'p> {
     async fn complete(
         &self,
         plan_json: &str,
-        summary: Option<plumbline_core::runs::PlanSummary>,
+        summary: Option<plumbline_core::delivery::runs::PlanSummary>,
         risk: Option<RiskClass>,
         gates: &[GateReport],
     ) -> (StatusCode, Value) {

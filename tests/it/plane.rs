@@ -9,13 +9,15 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use plumbline_core::Deps;
-use plumbline_core::adapters::{DirectoryStore, NoWaker};
-use plumbline_core::db::testing::{CLUSTER_URL_VARIABLE, Preparation, TestDatabase, set_clock_offset};
-use plumbline_core::db::{Connect, Db, PgMode, Query as _};
-use plumbline_core::gates::GateMode;
-use plumbline_core::ids::IdSource;
-use plumbline_core::limits::Limits;
-use plumbline_core::secrets::{Domain, Keyring};
+use plumbline_core::delivery::gates::GateMode;
+use plumbline_core::formats::ids::IdSource;
+use plumbline_core::platform::adapters::{DirectoryStore, NoWaker};
+use plumbline_core::platform::db::testing::{
+    CLUSTER_URL_VARIABLE, Preparation, TestDatabase, set_clock_offset,
+};
+use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::secrets::{Domain, Keyring};
 use plumbline_runtime::Function;
 
 pub use http::{ADMIN_EMAIL, Answer, PASSWORD, read, slug};

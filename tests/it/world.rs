@@ -1,8 +1,8 @@
 //! One workspace on a plane of its own, and runs of it with an executor that the test plays.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use crate::executors::{ADDS_ONE, FakeExecutor};

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use chrono::{DateTime, Utc};
 use clap::Subcommand;
-use plumbline_core::catalog;
+use plumbline_core::provisioning::catalog;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

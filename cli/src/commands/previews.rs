@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plumbline_core::previews::Preview;
+use plumbline_core::provisioning::previews::Preview;
 use serde_json::json;
 
 use crate::api::routes;

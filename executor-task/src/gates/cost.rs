@@ -4,10 +4,10 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::Path;
 
-use plumbline_core::costs::{self, Catalogue, CostReport, infracost};
-use plumbline_core::gates::{GateKind, GateMode, conclude};
-use plumbline_core::protocol::ArtifactKind;
-use plumbline_core::runs::pipeline::names;
+use plumbline_core::delivery::gates::{GateKind, GateMode, conclude};
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::costs::{self, Catalogue, CostReport, infracost};
+use plumbline_core::formats::protocol::ArtifactKind;
 use serde_json::{Value, json};
 
 use super::{Gates, find_program, run_bounded};

@@ -9,11 +9,11 @@ mod scan;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::gates::{
+use plumbline_core::delivery::gates::{
     self, Finding, GateKind, GateMode, GateReport, GateResult, Severity, Waived, conclude,
 };
-use plumbline_core::protocol::{ArtifactKind, PlanBlocked, StepStatus};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::{ArtifactKind, PlanBlocked, StepStatus};
 use reqwest::Method;
 use serde_json::json;
 

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use plumbline_core::configurations::{Module, is_configuration_file, resolve};
-use plumbline_core::gates::{Finding, Severity};
+use plumbline_core::delivery::gates::{Finding, Severity};
+use plumbline_core::formats::configurations::{Module, is_configuration_file, resolve};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

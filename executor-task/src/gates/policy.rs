@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use plumbline_core::gates::{Finding, GateKind, Severity};
-use plumbline_core::protocol::{PolicyRepository, PolicySet};
-use plumbline_core::runs::pipeline::names;
+use plumbline_core::delivery::gates::{Finding, GateKind, Severity};
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::protocol::{PolicyRepository, PolicySet};
 use plumbline_policy::{Evaluation, Limits, Policy, Request, SourceFile, bundled, evaluate};
 use serde_json::json;
 

@@ -2,9 +2,9 @@
 
 use std::ffi::OsString;
 
-use plumbline_core::gates::{Finding, GateKind};
-use plumbline_core::runs::pipeline::names;
-use plumbline_core::scans::{self, CHECKOV, Code};
+use plumbline_core::delivery::gates::{Finding, GateKind};
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::scans::{self, CHECKOV, Code};
 
 use super::planned_code::PlannedCode;
 use super::{Gates, find_program, run_bounded};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use plumbline_core::protocol::Source;
+use plumbline_core::formats::protocol::Source;
 use url::Url;
 
 use super::{BRANCHES, Git, clone_into};

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use chrono::Utc;
-use plumbline_core::protocol::{ApplyBegun, ApplyDone, ArtifactKind, PlanReference};
-use plumbline_core::releases::{History, ReleaseName, Revision};
-use plumbline_core::runs::pipeline::names;
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::protocol::{ApplyBegun, ApplyDone, ArtifactKind, PlanReference};
+use plumbline_core::formats::releases::{History, ReleaseName, Revision};
 use reqwest::Method;
 
 use super::client::{Client, Reach};

@@ -3,7 +3,9 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use plumbline_core::releases::{Helm, History, Manifest, ReleaseName, Revision, without_secret_data};
+use plumbline_core::formats::releases::{
+    Helm, History, Manifest, ReleaseName, Revision, without_secret_data,
+};
 use serde::de::DeserializeOwned;
 use tracing::Instrument as _;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use plumbline_core::releases::{Capabilities, Manifest, Object, ObjectKey, Part};
+use plumbline_core::formats::releases::{Capabilities, Manifest, Object, ObjectKey, Part};
 use serde_json::{Value, json};
 
 use super::client::{self, Client};

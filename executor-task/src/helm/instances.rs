@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use plumbline_core::previews::Shape;
-use plumbline_core::protocol::{InstanceBundle, InstanceDone, InstanceOrder, Operation, OutputKey};
-use plumbline_core::releases::{Patience, ReleaseName, RevisionStatus};
+use plumbline_core::formats::protocol::{InstanceBundle, InstanceDone, InstanceOrder, Operation, OutputKey};
+use plumbline_core::formats::releases::{Patience, ReleaseName, RevisionStatus};
+use plumbline_core::provisioning::previews::Shape;
 use serde_json::{Value, json};
 
 use super::apply::recover;

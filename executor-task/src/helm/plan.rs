@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use plumbline_core::gates::GateKind;
-use plumbline_core::protocol::{PlanDone, RunCommand};
-use plumbline_core::releases::{
+use plumbline_core::delivery::gates::GateKind;
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::protocol::{PlanDone, RunCommand};
+use plumbline_core::formats::releases::{
     ChartSource, HelmBlock, History, LiveRelease, Manifest, ReleaseName, ReleasePlan, ReleaseSettings,
     WantedRelease, plan_uninstall, plan_upgrade,
 };
-use plumbline_core::runs::pipeline::names;
 use reqwest::Method;
 use serde::Deserialize;
 

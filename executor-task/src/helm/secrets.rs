@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use plumbline_core::releases::{Manifest, ReleaseName, likely_secrets};
+use plumbline_core::formats::releases::{Manifest, ReleaseName, likely_secrets};
 
 use super::client::{Client, Reach, parse};
 use super::cluster::Cluster;

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use plumbline_core::configurations::VersionConstraint;
-use plumbline_core::protocol;
+use plumbline_core::formats::configurations::VersionConstraint;
+use plumbline_core::formats::protocol;
 use semver::Version;
 
 use crate::configuration::Configuration;

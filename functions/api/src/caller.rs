@@ -8,9 +8,9 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
 use lambda_http::request::RequestContext;
 use plumbline_core::Deps;
-use plumbline_core::access::{Ctx, TraceParent};
-use plumbline_core::callers;
-use plumbline_core::sessions::{self, Origin};
+use plumbline_core::identity::callers;
+use plumbline_core::identity::sessions::{self, Origin};
+use plumbline_core::platform::access::{Ctx, TraceParent};
 use plumbline_telemetry as telemetry;
 
 use crate::problem::Problem;

@@ -20,10 +20,10 @@ use axum::extract::{FromRequest, OriginalUri, Request};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
-use plumbline_core::access::Ctx;
-use plumbline_core::db::Tx;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::idempotency::{self, Answer, Begun, Key};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::platform::access::Ctx;
+use plumbline_core::platform::db::Tx;
+use plumbline_core::platform::idempotency::{self, Answer, Begun, Key};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

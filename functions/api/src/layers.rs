@@ -10,7 +10,7 @@ use axum::http::{HeaderName, HeaderValue, Method, StatusCode};
 use axum::middleware::{Next, from_fn, map_response};
 use axum::response::{IntoResponse, Response};
 use futures::FutureExt as _;
-use plumbline_core::ids::IdSource;
+use plumbline_core::formats::ids::IdSource;
 use plumbline_telemetry as telemetry;
 use tracing::Instrument as _;
 use uuid::Uuid;

@@ -126,9 +126,9 @@ impl IntoResponse for Problem {
     }
 }
 
-impl From<plumbline_core::access::AccessError> for Problem {
-    fn from(error: plumbline_core::access::AccessError) -> Self {
-        use plumbline_core::access::AccessError;
+impl From<plumbline_core::platform::access::AccessError> for Problem {
+    fn from(error: plumbline_core::platform::access::AccessError) -> Self {
+        use plumbline_core::platform::access::AccessError;
         match error {
             AccessError::UnitRequired => Self::new(
                 StatusCode::BAD_REQUEST,
@@ -153,9 +153,9 @@ impl From<plumbline_core::access::AccessError> for Problem {
     }
 }
 
-impl From<plumbline_core::db::DbError> for Problem {
-    fn from(error: plumbline_core::db::DbError) -> Self {
-        use plumbline_core::db::DbError;
+impl From<plumbline_core::platform::db::DbError> for Problem {
+    fn from(error: plumbline_core::platform::db::DbError) -> Self {
+        use plumbline_core::platform::db::DbError;
         if error.is_transient() {
             tracing::warn!(error = %error, "the database is not available");
             return Self::unavailable(
@@ -176,10 +176,10 @@ impl From<plumbline_core::db::DbError> for Problem {
     }
 }
 
-impl From<plumbline_core::runs::RunError> for Problem {
-    fn from(error: plumbline_core::runs::RunError) -> Self {
-        use plumbline_core::cloud_accounts::CredentialsError;
-        use plumbline_core::runs::RunError;
+impl From<plumbline_core::delivery::runs::RunError> for Problem {
+    fn from(error: plumbline_core::delivery::runs::RunError) -> Self {
+        use plumbline_core::delivery::runs::RunError;
+        use plumbline_core::targets::cloud_accounts::CredentialsError;
         let sentence = error.to_string();
         let conflict = |slug, title, detail| Self::new(StatusCode::CONFLICT, slug, title, detail);
         match error {
@@ -235,9 +235,9 @@ impl From<plumbline_core::runs::RunError> for Problem {
     }
 }
 
-impl From<plumbline_core::ports::BlobError> for Problem {
-    fn from(error: plumbline_core::ports::BlobError) -> Self {
-        use plumbline_core::ports::BlobError;
+impl From<plumbline_core::platform::ports::BlobError> for Problem {
+    fn from(error: plumbline_core::platform::ports::BlobError) -> Self {
+        use plumbline_core::platform::ports::BlobError;
         match &error {
             BlobError::StoreMissing { name, reason } => Self::new(
                 StatusCode::FAILED_DEPENDENCY,

@@ -5,7 +5,7 @@ use axum::http::header;
 use axum::http::request::Parts;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::executors::{self, ExecutorCaller, InstanceCaller};
+use plumbline_core::orchestration::executors::{self, ExecutorCaller, InstanceCaller};
 
 use crate::problem::of_executor;
 

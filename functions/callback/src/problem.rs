@@ -2,8 +2,8 @@
 
 use axum::http::StatusCode;
 use plumbline_api::problem::Problem;
-use plumbline_core::executors::ExecutorError;
-use plumbline_core::runs::RunError;
+use plumbline_core::delivery::runs::RunError;
+use plumbline_core::orchestration::executors::ExecutorError;
 
 /// A launch is recorded in a moment, or found by one of the next sweeps.
 const LAUNCH_RECORDED_IN_SECONDS: u64 = 5;

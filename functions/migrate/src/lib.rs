@@ -3,8 +3,8 @@
 //!
 //! Never run on a request path. Running it again changes nothing.
 
-use plumbline_core::db::{Db, DbError, Query as _, migrate};
-use plumbline_core::rekeys;
+use plumbline_core::platform::db::{Db, DbError, Query as _, migrate};
+use plumbline_core::platform::rekeys;
 use serde::Serialize;
 
 /// The roles that grants are given to, one per function.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use plumbline_core::Deps;
-use plumbline_core::adapters::web::{self, Answer, Bounds, Question, WebError};
+use plumbline_core::platform::adapters::web::{self, Answer, Bounds, Question, WebError};
 use serde::de::DeserializeOwned;
 
 /// One call.

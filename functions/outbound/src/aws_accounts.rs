@@ -2,9 +2,9 @@
 
 use chrono::{DateTime, Utc};
 use plumbline_core::Deps;
-use plumbline_core::cloud_accounts::aws::AwsTest;
-use plumbline_core::cloud_accounts::tasks::{AwsTrial, open_aws_trial};
-use plumbline_core::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::targets::cloud_accounts::aws::AwsTest;
+use plumbline_core::targets::cloud_accounts::tasks::{AwsTrial, open_aws_trial};
 use plumbline_sts::{Sts, StsError};
 use serde_json::{Value, json};
 

@@ -1,10 +1,10 @@
 //! Trying the service principal of an Azure subscription: whether it gets in, and whether it sees the subscription.
 
 use plumbline_core::Deps;
-use plumbline_core::adapters::web::{Answer, Question, below};
-use plumbline_core::cloud_accounts::azure::AzureTest;
-use plumbline_core::cloud_accounts::tasks::{AzureTrial, open_azure_trial};
-use plumbline_core::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::platform::adapters::web::{Answer, Question, below};
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::targets::cloud_accounts::azure::AzureTest;
+use plumbline_core::targets::cloud_accounts::tasks::{AzureTrial, open_azure_trial};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -2,11 +2,11 @@
 
 use chrono::Utc;
 use plumbline_core::Deps;
-use plumbline_core::adapters::web::{Answer, Question, Trust, below};
-use plumbline_core::cloud_accounts::clusters::ClusterTest;
-use plumbline_core::cloud_accounts::tasks::{AwsTrial, ClusterTrial, WayIn, open_cluster_trial};
-use plumbline_core::secrets::SecretText;
-use plumbline_core::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::platform::adapters::web::{Answer, Question, Trust, below};
+use plumbline_core::platform::secrets::SecretText;
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::targets::cloud_accounts::clusters::ClusterTest;
+use plumbline_core::targets::cloud_accounts::tasks::{AwsTrial, ClusterTrial, WayIn, open_cluster_trial};
 use plumbline_sts::{Sts, StsError, eks_token};
 use serde::Deserialize;
 use serde_json::{Value, json};

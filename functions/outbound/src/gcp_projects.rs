@@ -2,10 +2,10 @@
 
 use chrono::Utc;
 use plumbline_core::Deps;
-use plumbline_core::adapters::web::{Question, below};
-use plumbline_core::cloud_accounts::gcp::GcpTest;
-use plumbline_core::cloud_accounts::tasks::{GcpTrial, open_gcp_trial};
-use plumbline_core::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::platform::adapters::web::{Question, below};
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::targets::cloud_accounts::gcp::GcpTest;
+use plumbline_core::targets::cloud_accounts::tasks::{GcpTrial, open_gcp_trial};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -1,12 +1,12 @@
 //! Trying what a unit has set up for Slack and Infracost.
 
 use plumbline_core::Deps;
-use plumbline_core::adapters::web::{Answer, Question, below};
-use plumbline_core::config::tasks::{open_infracost_key, open_slack_token};
-use plumbline_core::config::{InfracostTest, SlackTest};
-use plumbline_core::notifications::tasks::open;
-use plumbline_core::secrets::SecretText;
-use plumbline_core::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::delivery::notifications::tasks::open;
+use plumbline_core::platform::adapters::web::{Answer, Question, below};
+use plumbline_core::platform::config::tasks::{open_infracost_key, open_slack_token};
+use plumbline_core::platform::config::{InfracostTest, SlackTest};
+use plumbline_core::platform::secrets::SecretText;
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -16,9 +16,10 @@ mod releases;
 use std::time::Duration;
 
 use plumbline_core::Deps;
-use plumbline_core::ids::TaskId;
-use plumbline_core::tasks::{self, ClaimedTask, FailedAttempt, Lease, TaskError, TaskKind};
-use plumbline_core::{ci_logins, discovery, git_credentials, workspaces};
+use plumbline_core::formats::ids::TaskId;
+use plumbline_core::identity::ci_logins;
+use plumbline_core::platform::tasks::{self, ClaimedTask, FailedAttempt, Lease, TaskError, TaskKind};
+use plumbline_core::targets::{discovery, git_credentials, workspaces};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

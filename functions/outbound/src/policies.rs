@@ -3,10 +3,10 @@
 use std::io::Write;
 
 use plumbline_core::Deps;
-use plumbline_core::gates::Severity;
-use plumbline_core::policies::tasks::{record_check, to_check, to_test, to_verify};
-use plumbline_core::policies::{Candidate, CheckStatus, PolicyCheck};
-use plumbline_core::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::delivery::gates::Severity;
+use plumbline_core::delivery::policies::tasks::{record_check, to_check, to_test, to_verify};
+use plumbline_core::delivery::policies::{Candidate, CheckStatus, PolicyCheck};
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_policy::{Finding, Limits, Policy, Request, TestOutcome, TestResult};
 use serde_json::{Value, json};
 

@@ -1,11 +1,11 @@
 //! Listing the releases of a cluster. Helm keeps each revision in a Secret whose labels say all that is asked.
 
 use plumbline_core::Deps;
-use plumbline_core::cloud_accounts::tasks::open_cluster_trial;
-use plumbline_core::ids::ClusterId;
-use plumbline_core::instances::releases;
-use plumbline_core::releases::ReleaseName;
-use plumbline_core::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::formats::ids::ClusterId;
+use plumbline_core::formats::releases::ReleaseName;
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::provisioning::instances::releases;
+use plumbline_core::targets::cloud_accounts::tasks::open_cluster_trial;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -1,8 +1,8 @@
 //! The reconciler: runs every sweep, then the claim routine. It does not assume that it is alone.
 
 use plumbline_core::Deps;
-use plumbline_core::ports::Launcher;
-use plumbline_core::sweeps::{self, SweepReport};
+use plumbline_core::orchestration::sweeps::{self, SweepReport};
+use plumbline_core::platform::ports::Launcher;
 use plumbline_worker::{Outbound, Worked};
 
 /// What one tick did.

@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use chrono::Utc;
-use plumbline_core::ports::{BlobError, BlobStore, OpenError, OpenedStore, StateStores};
-use plumbline_core::protocol::{AwsKeys, AwsRole};
-use plumbline_core::secrets::SecretText;
-use plumbline_core::state_stores::{StateAccess, StatePlace};
+use plumbline_core::formats::protocol::{AwsKeys, AwsRole};
+use plumbline_core::platform::ports::{BlobError, BlobStore, OpenError, OpenedStore, StateStores};
+use plumbline_core::platform::secrets::SecretText;
+use plumbline_core::targets::state_stores::{StateAccess, StatePlace};
 use plumbline_object_store::{AzureAccess, AzurePlace, AzureStore, GcsAccess, GcsPlace, GcsStore};
 use plumbline_s3::{S3Credentials, S3Place, S3Store};
 use plumbline_sts::{Sts, StsError};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use plumbline_core::db::{Connect, Db, PgMode};
+use plumbline_core::platform::db::{Connect, Db, PgMode};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::{ClientConfig, RootCertStore};

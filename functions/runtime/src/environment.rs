@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use plumbline_core::db::Db;
-use plumbline_core::ids::IdSource;
-use plumbline_core::limits::Limits;
-use plumbline_core::secrets::SecretText;
-use plumbline_core::state_stores::OpenStores;
+use plumbline_core::formats::ids::IdSource;
+use plumbline_core::platform::db::Db;
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::secrets::SecretText;
+use plumbline_core::targets::state_stores::OpenStores;
 use plumbline_core::{Deps, Endpoints};
 
 use crate::account_stores::AccountStores;

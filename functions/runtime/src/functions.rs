@@ -1,6 +1,6 @@
 //! What each function is given, and no other.
 
-use plumbline_core::secrets::{Domain, Keyring};
+use plumbline_core::platform::secrets::{Domain, Keyring};
 
 /// A function that serves: `migrate` runs before them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use plumbline_core::executors::TaskIdentity;
+use plumbline_core::orchestration::executors::TaskIdentity;
 use plumbline_sts::StsCallers;
 
 use crate::environment::{Environment, STS_ENDPOINT as ENDPOINT, SettingError};

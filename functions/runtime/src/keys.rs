@@ -1,6 +1,6 @@
 //! The keys that this function was given.
 
-use plumbline_core::secrets::{Keyring, KeyringError};
+use plumbline_core::platform::secrets::{Keyring, KeyringError};
 
 use crate::environment::{Environment, SettingError};
 use crate::functions::Function;
@@ -58,7 +58,7 @@ fn from_roots(root: &str, previous: &str) -> Result<Keyring, SettingError> {
 
 #[cfg(test)]
 mod tests {
-    use plumbline_core::secrets::Domain;
+    use plumbline_core::platform::secrets::Domain;
 
     use super::*;
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use plumbline_core::gates::GateMode;
-use plumbline_core::limits::Limits;
+use plumbline_core::delivery::gates::GateMode;
+use plumbline_core::platform::limits::Limits;
 
 use crate::environment::{Environment, SettingError};
 

@@ -1,6 +1,6 @@
 //! Settings of sign-in that the environment gives.
 
-use plumbline_core::config::{OverrideError, Overrides};
+use plumbline_core::platform::config::{OverrideError, Overrides};
 
 use crate::environment::{Environment, SettingError};
 
@@ -38,7 +38,7 @@ pub fn overriding(environment: &Environment) -> Vec<(String, String)> {
 
 #[cfg(test)]
 mod tests {
-    use plumbline_core::config::registry;
+    use plumbline_core::platform::config::registry;
 
     use super::*;
 

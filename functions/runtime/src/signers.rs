@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use plumbline_core::ports::{CheckpointSigner, NamedSigner};
+use plumbline_core::platform::ports::{CheckpointSigner, NamedSigner};
 use plumbline_kms::{KmsSigner, KmsTokenSigner, SetupError};
 
 use crate::environment::{Environment, SettingError};

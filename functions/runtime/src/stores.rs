@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use plumbline_core::adapters::{DirectoryStore, NoWaker};
-use plumbline_core::ports::{BlobStore, Waker};
-use plumbline_core::secrets::{Domain, Keyring};
+use plumbline_core::platform::adapters::{DirectoryStore, NoWaker};
+use plumbline_core::platform::ports::{BlobStore, Waker};
+use plumbline_core::platform::secrets::{Domain, Keyring};
 use plumbline_s3::S3Store;
 use plumbline_sqs::SqsWaker;
 

@@ -5,7 +5,7 @@ use axum::body::Body;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use plumbline_api::problem::Problem;
-use plumbline_core::oidc_logins::Cli;
+use plumbline_core::identity::oidc_logins::Cli;
 
 use crate::FINISH;
 

@@ -6,8 +6,8 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use chrono::{DateTime, Utc};
-use plumbline_core::oidc_logins::{COOKIE_AGE, Cli};
-use plumbline_core::secrets::{Domain, Keyring, KeyringError};
+use plumbline_core::identity::oidc_logins::{COOKIE_AGE, Cli};
+use plumbline_core::platform::secrets::{Domain, Keyring, KeyringError};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use serde::{Deserialize, Serialize};
 

@@ -1,7 +1,7 @@
 //! Sign-in through the identity provider that the installation named.
 //!
 //! It is the one function that speaks with the provider, because `api` reaches nothing outside. It decides nothing about
-//! anybody (`core/src/oidc_logins` does), holds no secret that tokens are signed with, reads no password and opens no
+//! anybody (`core/src/identity/oidc_logins` does), holds no secret that tokens are signed with, reads no password and opens no
 //! session: what it hands out is a one-time code, in the fragment of an address of ours or to a port of this very
 //! machine, and in no place where a server would log it.
 
@@ -18,7 +18,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::routing::get;
 use plumbline_core::Deps;
-use plumbline_core::oidc_logins::settings::CALLBACK;
+use plumbline_core::identity::oidc_logins::settings::CALLBACK;
 
 use provider::Providers;
 

@@ -13,8 +13,8 @@ use openidconnect::{
     RedirectUrl, RequestTokenError, Scope, SignatureVerificationError, TokenResponse as _,
 };
 use plumbline_core::Deps;
-use plumbline_core::oidc_logins::settings::Provider;
-use plumbline_core::oidc_logins::{Identity, OidcError, Refusal};
+use plumbline_core::identity::oidc_logins::settings::Provider;
+use plumbline_core::identity::oidc_logins::{Identity, OidcError, Refusal};
 use serde_json::{Map, Value};
 use tokio::sync::Mutex;
 use url::Url;

@@ -6,9 +6,11 @@ use axum::response::Response;
 use chrono::{DateTime, Utc};
 use plumbline_api::caller::Client;
 use plumbline_api::problem::Problem;
-use plumbline_core::oidc_logins::settings::{self, Provider};
-use plumbline_core::oidc_logins::{COOKIE_AGE, Cli, CliError, OidcError, Refusal, is_over, service};
-use plumbline_core::sessions::{Origin, throttle};
+use plumbline_core::identity::oidc_logins::settings::{self, Provider};
+use plumbline_core::identity::oidc_logins::{
+    COOKIE_AGE, Cli, CliError, OidcError, Refusal, is_over, service,
+};
+use plumbline_core::identity::sessions::{Origin, throttle};
 use subtle::ConstantTimeEq as _;
 
 use crate::Signin;

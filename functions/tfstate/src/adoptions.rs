@@ -7,9 +7,9 @@ use axum::response::{IntoResponse as _, Response};
 use plumbline_api::body::Body as JsonBody;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::access::Ctx;
-use plumbline_core::ids::{StateUploadId, WorkspaceId};
-use plumbline_core::tfstates::{Adoption, service};
+use plumbline_core::formats::ids::{StateUploadId, WorkspaceId};
+use plumbline_core::platform::access::Ctx;
+use plumbline_core::state_backend::tfstates::{Adoption, service};
 
 use crate::protocol::NO_STORE;
 use crate::uploads::require_post;

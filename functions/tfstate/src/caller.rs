@@ -5,10 +5,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::access::Ctx;
-use plumbline_core::callers;
-use plumbline_core::executors::readers::{self, RunReader};
-use plumbline_core::sessions::SessionError;
+use plumbline_core::identity::callers;
+use plumbline_core::identity::sessions::SessionError;
+use plumbline_core::orchestration::executors::readers::{self, RunReader};
+use plumbline_core::platform::access::Ctx;
 
 /// Who is behind a request.
 pub(crate) enum Caller {

@@ -17,10 +17,10 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::executors::readers::RunReader;
-use plumbline_core::ids::{StateUploadId, WorkspaceId};
-use plumbline_core::tfstates::StateError;
-use plumbline_core::tfstates::service::{self, StateActor};
+use plumbline_core::formats::ids::{StateUploadId, WorkspaceId};
+use plumbline_core::orchestration::executors::readers::RunReader;
+use plumbline_core::state_backend::tfstates::StateError;
+use plumbline_core::state_backend::tfstates::service::{self, StateActor};
 
 use caller::Caller;
 

@@ -12,9 +12,9 @@ use bytes::BytesMut;
 use http_body_util::BodyExt as _;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::ids::WorkspaceId;
-use plumbline_core::tfstates::service::{self, InlineWrite, StateActor, StateBody};
-use plumbline_core::tfstates::{LockInfo, StateError};
+use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::state_backend::tfstates::service::{self, InlineWrite, StateActor, StateBody};
+use plumbline_core::state_backend::tfstates::{LockInfo, StateError};
 use url::form_urlencoded;
 
 /// States below this are not worth compressing.
@@ -204,7 +204,7 @@ async fn bytes(mut body: Body, max: usize) -> Result<Option<Bytes>, Problem> {
 async fn lock_body(body: Body) -> Result<Bytes, Problem> {
     Ok(bytes(body, LOCK_BYTES_MAX)
         .await?
-        .ok_or(StateError::BadLock(plumbline_core::tfstates::BadLock::TooLong))?)
+        .ok_or(StateError::BadLock(plumbline_core::state_backend::tfstates::BadLock::TooLong))?)
 }
 
 /// `?ID=`, in the spelling that Terraform sends.

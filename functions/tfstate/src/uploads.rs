@@ -8,9 +8,9 @@ use axum::response::{IntoResponse as _, Response};
 use plumbline_api::body::Body as JsonBody;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::ids::{StateUploadId, WorkspaceId};
-use plumbline_core::protocol::StateUploadBegin;
-use plumbline_core::tfstates::service::{self, StateActor};
+use plumbline_core::formats::ids::{StateUploadId, WorkspaceId};
+use plumbline_core::formats::protocol::StateUploadBegin;
+use plumbline_core::state_backend::tfstates::service::{self, StateActor};
 
 use crate::protocol::{NO_STORE, refusal, wrong_method};
 

@@ -4,10 +4,10 @@ use std::time::Instant;
 
 use futures::future::join_all;
 use plumbline_core::Deps;
-use plumbline_core::db::DbError;
-use plumbline_core::executors::{self, ExecutorError};
-use plumbline_core::ports::{LaunchError, Launcher};
-use plumbline_core::tasks::{self, ClaimedTask, TaskClass};
+use plumbline_core::orchestration::executors::{self, ExecutorError};
+use plumbline_core::platform::db::DbError;
+use plumbline_core::platform::ports::{LaunchError, Launcher};
+use plumbline_core::platform::tasks::{self, ClaimedTask, TaskClass};
 use tracing::Instrument as _;
 
 use crate::{slug_of, span_of};

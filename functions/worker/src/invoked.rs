@@ -3,7 +3,7 @@
 use anyhow::Context as _;
 use async_trait::async_trait;
 use plumbline_core::Deps;
-use plumbline_core::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_lambda::{Function, InvokeError};
 use plumbline_outbound::{TaskAnswer, TaskReference};
 use serde_json::Value;

@@ -4,8 +4,8 @@
 use std::path::PathBuf;
 
 use anyhow::Context as _;
-use plumbline_core::adapters::LocalLauncher;
-use plumbline_core::ports::Launcher;
+use plumbline_core::platform::adapters::LocalLauncher;
+use plumbline_core::platform::ports::Launcher;
 use plumbline_ecs::EcsLauncher;
 
 /// What executors of this machine find in their environment, if it is set here.

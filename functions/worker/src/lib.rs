@@ -11,11 +11,13 @@ use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 pub use invoked::InvokedOutbound;
-use plumbline_core::access::TraceParent;
-use plumbline_core::db::DbError;
-use plumbline_core::ports::Launcher;
-use plumbline_core::tasks::{self, ClaimedTask, FailedAttempt, TaskClass};
-use plumbline_core::{Deps, business_units, instances};
+use plumbline_core::Deps;
+use plumbline_core::platform::access::TraceParent;
+use plumbline_core::platform::business_units;
+use plumbline_core::platform::db::DbError;
+use plumbline_core::platform::ports::Launcher;
+use plumbline_core::platform::tasks::{self, ClaimedTask, FailedAttempt, TaskClass};
+use plumbline_core::provisioning::instances;
 use serde_json::Value;
 use tracing::Span;
 

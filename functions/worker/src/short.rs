@@ -7,11 +7,14 @@ use std::time::Instant;
 use futures::channel::mpsc;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
-use plumbline_core::db::DbError;
-use plumbline_core::tasks::{
+use plumbline_core::Deps;
+use plumbline_core::orchestration::dispatch;
+use plumbline_core::platform::db::DbError;
+use plumbline_core::platform::tasks::{
     self, ClaimedTask, FailedAttempt, FinishedOutcome, Lease, TaskClass, TaskError, TaskKind,
 };
-use plumbline_core::{Deps, dispatch, instances, resources};
+use plumbline_core::provisioning::instances;
+use plumbline_core::state_backend::resources;
 use serde_json::Value;
 use tracing::Instrument as _;
 

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::ids::UserId;
+use plumbline_core::formats::ids::UserId;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use crate::plane::{Answer, TestPlane, slug};

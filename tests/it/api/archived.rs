@@ -1,8 +1,8 @@
 //! Business units that are out of use: nothing new, reads for superadmins, an orderly end for what was under way.
 
 use http::StatusCode;
-use plumbline_core::runs::sweeps;
-use plumbline_core::tasks::{self, FailedAttempt, TaskClass};
+use plumbline_core::delivery::runs::sweeps;
+use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

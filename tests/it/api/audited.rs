@@ -9,9 +9,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::audit::{Action, ChainId};
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::audit::{Action, ChainId};
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -67,7 +67,7 @@ impl Mark {
             WHERE e.sequence > coalesce(seen.sequence, 0) ORDER BY e.chain_id, e.sequence";
         let conn = plane.db().conn().await.unwrap();
         let rows = conn.query(ADDED, &[&self.0, &self.1]).await.unwrap();
-        let found = |row: &plumbline_core::db::Row| {
+        let found = |row: &plumbline_core::platform::db::Row| {
             let (chain, by): (Uuid, Option<Uuid>) = (row.get(0), row.get(2));
             let chain = match chain {
                 _ if chain == ChainId::of(None).0 => Chain::OfThePlatform,

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::limits::Limits;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::limits::Limits;
 use serde_json::{Value, json};
 
 use super::users::People;
@@ -263,12 +263,13 @@ async fn power_is_what_the_database_says_not_what_the_token_claims() {
 #[tokio::test]
 async fn only_the_first_user_is_bootstrapped() {
     let plane = TestPlane::start().await;
-    let boot =
-        |email: &'static str| plumbline_core::users::service::bootstrap_admin(&plane.deps, email, PASSWORD);
+    let boot = |email: &'static str| {
+        plumbline_core::identity::users::service::bootstrap_admin(&plane.deps, email, PASSWORD)
+    };
     let (a, b) = futures::join!(boot("a@plumbline.test"), boot("b@plumbline.test"));
     assert!(a.is_ok() != b.is_ok(), "{a:?} {b:?}");
     assert!(
-        plumbline_core::users::service::bootstrap_admin(&plane.deps, "c@plumbline.test", "short")
+        plumbline_core::identity::users::service::bootstrap_admin(&plane.deps, "c@plumbline.test", "short")
             .await
             .is_err()
     );

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use chrono::{TimeDelta, Utc};
 use http::StatusCode;
-use plumbline_core::db::Query as _;
-use plumbline_core::limits::Limits;
-use plumbline_core::tasks::FailedAttempt;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::tasks::FailedAttempt;
 use serde_json::{Value, json};
 
 use crate::idp::{Idp, Mood};
@@ -386,9 +386,9 @@ async fn keys_of_jobs_long_over_are_forgotten() {
         conn.query_one("SELECT count(*) FROM api_keys", &[]).await.unwrap().get::<_, i64>(0)
     };
     ci.plane().advance(Duration::from_secs(3600)).await;
-    plumbline_core::api_keys::service::forget(&ci.plane().deps).await.unwrap();
+    plumbline_core::identity::api_keys::service::forget(&ci.plane().deps).await.unwrap();
     assert_eq!(count().await, 1);
     ci.plane().advance(Duration::from_secs(25 * 3600)).await;
-    plumbline_core::api_keys::service::forget(&ci.plane().deps).await.unwrap();
+    plumbline_core::identity::api_keys::service::forget(&ci.plane().deps).await.unwrap();
     assert_eq!(count().await, 0);
 }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use crate::plane::{ADMIN_EMAIL, Answer, PASSWORD, TestPlane, slug};
@@ -169,7 +169,7 @@ pub(super) async fn holds_none_of(plane: &TestPlane, secrets: &[&str]) {
     let rows = plane.every_row().await;
     assert!(rows["audit_entries"].contains("config."), "the writes are there");
     for secret in secrets {
-        let digest = plumbline_core::digest::Sha256Digest::of(secret.as_bytes()).to_string();
+        let digest = plumbline_core::formats::digest::Sha256Digest::of(secret.as_bytes()).to_string();
         let forms = [
             (*secret).to_owned(),
             hex::encode(secret),

@@ -1,12 +1,12 @@
 //! Integrations of a business unit: typed fields, masked secrets, and nothing of anybody else's.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::config::{INTEGRATIONS, registry, service};
-use plumbline_core::db::Query as _;
-use plumbline_core::ids::BusinessUnitId;
-use plumbline_core::limits::Limits;
-use plumbline_core::secrets::{Domain, Place};
+use plumbline_core::formats::ids::BusinessUnitId;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::config::{INTEGRATIONS, registry, service};
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::secrets::{Domain, Place};
 use serde_json::{Value, json};
 use uuid::Uuid;
 

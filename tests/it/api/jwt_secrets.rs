@@ -6,10 +6,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::StatusCode;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::secrets::{Domain, Place};
-use plumbline_core::sessions;
+use plumbline_core::identity::sessions;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::secrets::{Domain, Place};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -207,7 +207,7 @@ async fn opened(plane: &TestPlane) -> Vec<String> {
     let conn = plane.db().conn().await.unwrap();
     let rows = conn.query("SELECT id, sealed FROM jwt_secrets", &[]).await.unwrap();
     assert!(!rows.is_empty());
-    let open = |row: &plumbline_core::db::Row| {
+    let open = |row: &plumbline_core::platform::db::Row| {
         let place = Place { table: "jwt_secrets", column: "sealed", row: row.get("id") };
         plane.deps.keys.open(Domain::Sessions, place, row.get("sealed")).unwrap().expose().to_owned()
     };
@@ -243,7 +243,8 @@ async fn a_token_is_believed_only_under_the_secret_that_it_names() {
 #[tokio::test]
 async fn of_many_first_sign_ins_and_rotations_at_once_one_secret_signs() {
     let plane = TestPlane::start().await;
-    let made = plumbline_core::users::service::bootstrap_admin(&plane.deps, ADMIN_EMAIL, PASSWORD).await;
+    let made =
+        plumbline_core::identity::users::service::bootstrap_admin(&plane.deps, ADMIN_EMAIL, PASSWORD).await;
     made.unwrap();
     let pairs = futures::future::join_all((0..5).map(|_| sign_in(&plane))).await;
     let token = |pair: &Value| pair["access_token"].as_str().unwrap().to_owned();

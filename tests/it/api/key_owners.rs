@@ -1,8 +1,8 @@
 //! Whose a key is: it dies with its owner's place in the unit, and acts for whoever was shown its token.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::users::{People, Person};

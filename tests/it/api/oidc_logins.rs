@@ -12,8 +12,8 @@ use axum::body::Body;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::{HeaderMap, Request, StatusCode, header};
-use plumbline_core::db::Query as _;
-use plumbline_core::limits::Limits;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::limits::Limits;
 use serde_json::{Value, json};
 
 use crate::idp::{CLIENT_ID, CLIENT_SECRET, Idp};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::access::{Capability, Role};
+use plumbline_core::platform::access::{Capability, Role};
 use serde_json::{Value, json};
 
 use super::gates::{approval_rule, waiver};

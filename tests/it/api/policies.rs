@@ -2,9 +2,9 @@
 //! a real worker: this program, started again.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::policies::service::for_run;
-use plumbline_core::tasks::TaskClass;
+use plumbline_core::delivery::policies::service::for_run;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::tasks::TaskClass;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
@@ -86,12 +86,16 @@ async fn a_check_that_never_ends_says_so_and_leaves_the_policy_out_of_use() {
     let worker = world.plane.as_function(Function::Worker);
     let limits = &world.plane.deps.limits;
     let mut claimed =
-        plumbline_core::tasks::service::claim(&worker.db, TaskClass::Short, "test", 1, limits).await.unwrap();
-    let (task, failure) =
-        (claimed.pop().unwrap(), plumbline_core::tasks::FailedAttempt::Permanent("no memory".into()));
-    let failed = worker
-        .db
-        .transaction(async |tx| plumbline_core::dispatch::fail_attempt(tx, &worker, &task, &failure).await);
+        plumbline_core::platform::tasks::service::claim(&worker.db, TaskClass::Short, "test", 1, limits)
+            .await
+            .unwrap();
+    let (task, failure) = (
+        claimed.pop().unwrap(),
+        plumbline_core::platform::tasks::FailedAttempt::Permanent("no memory".into()),
+    );
+    let failed = worker.db.transaction(async |tx| {
+        plumbline_core::orchestration::dispatch::fail_attempt(tx, &worker, &task, &failure).await
+    });
     failed.await.unwrap();
     let check = world.check_of(&policy).await;
     assert_eq!(check["status"], "refused");

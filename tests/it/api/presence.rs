@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::presence;
+use plumbline_core::identity::presence;
+use plumbline_core::platform::access::Role;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

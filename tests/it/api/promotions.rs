@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::cloud_accounts;

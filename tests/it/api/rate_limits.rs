@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::limits::Limits;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::limits::Limits;
 use serde_json::json;
 
 use crate::executors::{FakeExecutor, NO_CHANGES};
@@ -58,7 +58,7 @@ async fn the_burst_is_exact_comes_back_with_time_and_is_each_principals_own() {
         assert_eq!(served(&plane, &one).await, expected, "after {seconds} s");
     }
     plane.advance(Duration::from_secs(7200)).await;
-    assert_eq!(plumbline_core::rate_limits::service::forget(&plane.deps).await.unwrap(), 3);
+    assert_eq!(plumbline_core::platform::rate_limits::service::forget(&plane.deps).await.unwrap(), 3);
 }
 
 #[tokio::test]

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::rekeys::{self, RekeyStatus};
-use plumbline_core::secrets::Keyring;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::rekeys::{self, RekeyStatus};
+use plumbline_core::platform::secrets::Keyring;
 use serde_json::{Value, json};
 
 use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane, slug};

@@ -1,9 +1,9 @@
 //! One key, one effect: a sweep over every route that takes an `Idempotency-Key`.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::ids::BusinessUnitId;
-use plumbline_core::tasks::{self, FailedAttempt, TaskClass};
+use plumbline_core::formats::ids::BusinessUnitId;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

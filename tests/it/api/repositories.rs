@@ -5,9 +5,9 @@ mod reach;
 use std::sync::{Arc, Mutex};
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::tasks::{self, ClaimedTask, FailedAttempt, FinishedOutcome, TaskClass};
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::tasks::{self, ClaimedTask, FailedAttempt, FinishedOutcome, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::{runs, tasks};
+use plumbline_core::delivery::runs;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::tasks;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! What people say about a run.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
+use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use crate::plane::slug;

@@ -14,10 +14,10 @@ mod touched;
 use std::time::Duration;
 
 use http::{Method, StatusCode};
-use plumbline_core::access::Role;
-use plumbline_core::db::Query;
-use plumbline_core::protocol::ArtifactKind;
-use plumbline_core::runs::sweeps;
+use plumbline_core::delivery::runs::sweeps;
+use plumbline_core::formats::protocol::ArtifactKind;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
@@ -34,7 +34,7 @@ async fn a_plan_run_goes_from_pending_to_planned_and_holds_nothing() {
     assert_eq!(world.status(&id).await, "running");
     executor.pin().await;
     assert_eq!(world.status(&id).await, "planning");
-    let summary = plumbline_core::runs::summarise(ADDS_ONE.as_bytes()).ok();
+    let summary = plumbline_core::delivery::runs::summarise(ADDS_ONE.as_bytes()).ok();
     assert_eq!(executor.report_plan(ADDS_ONE, summary).await.0, StatusCode::NO_CONTENT);
 
     let run = world.run(&id).await;
@@ -159,15 +159,18 @@ async fn an_old_plan_cannot_be_approved_and_is_swept() {
 async fn a_lost_apply_blocks_its_workspace_until_a_person_has_looked() {
     let world = World::new().await;
     let (id, executor) = world.applying().await;
-    let lease =
-        plumbline_core::tasks::Lease { task_id: executor.bundle.task_id, token: executor.launch.lease_token };
+    let lease = plumbline_core::platform::tasks::Lease {
+        task_id: executor.bundle.task_id,
+        token: executor.launch.lease_token,
+    };
     let deps = &world.plane.deps;
     deps.db
         .transaction(async |tx| -> anyhow::Result<()> {
-            let task = plumbline_core::tasks::service::lock_held(tx, lease).await?;
-            let lost = plumbline_core::tasks::FailedAttempt::Permanent("stopped answering".into());
-            plumbline_core::tasks::service::fail(tx, lease, &lost, 0.5, &deps.limits).await?;
-            plumbline_core::dispatch::dead_lettered(tx, deps.ids, &task, "stopped answering").await?;
+            let task = plumbline_core::platform::tasks::service::lock_held(tx, lease).await?;
+            let lost = plumbline_core::platform::tasks::FailedAttempt::Permanent("stopped answering".into());
+            plumbline_core::platform::tasks::service::fail(tx, lease, &lost, 0.5, &deps.limits).await?;
+            plumbline_core::orchestration::dispatch::dead_lettered(tx, deps.ids, &task, "stopped answering")
+                .await?;
             Ok(())
         })
         .await

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use http::{HeaderMap, StatusCode};
-use plumbline_core::access::Role;
+use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use crate::plane::slug;

@@ -3,7 +3,7 @@
 
 use axum::body::Body;
 use http::{HeaderMap, Request, StatusCode, header};
-use plumbline_core::limits::Limits;
+use plumbline_core::platform::limits::Limits;
 use serde_json::{Value, json};
 
 use crate::plane::{TestPlane, read, slug};

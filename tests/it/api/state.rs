@@ -1,12 +1,12 @@
 //! The state as people see it: one version, and taking a lock away.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ids::ExecutorId;
-use plumbline_core::protocol::RunPhase;
-use plumbline_core::tfstates::LockInfo;
-use plumbline_core::tfstates::service::{self, StateActor};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::ids::ExecutorId;
+use plumbline_core::formats::protocol::RunPhase;
+use plumbline_core::platform::access::Role;
+use plumbline_core::state_backend::tfstates::LockInfo;
+use plumbline_core::state_backend::tfstates::service::{self, StateActor};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
@@ -74,7 +74,7 @@ async fn an_executors_lock_is_taken_away_only_once_it_has_stopped() {
 }
 
 async fn stop(backend: &Backend, executor: ExecutorId) {
-    use plumbline_core::db::Query as _;
+    use plumbline_core::platform::db::Query as _;
     const STOP: &str = "UPDATE executors SET status = 'stopped' WHERE id = $1";
     assert_eq!(backend.plane.db().conn().await.unwrap().execute(STOP, &[&executor]).await.unwrap(), 1);
 }

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use http::{Method, StatusCode};
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::protocol::ArtifactKind;
-use plumbline_core::secrets::{Domain, Place};
+use plumbline_core::formats::protocol::ArtifactKind;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::secrets::{Domain, Place};
 use serde_json::{Value, json};
 
 use super::cloud_accounts::KINDS;

@@ -1,8 +1,8 @@
 //! A trace crosses the queue: from the request's header to the task, the claim and the executor's bundle.
 
 use http::{Method, StatusCode};
-use plumbline_core::db::Query as _;
-use plumbline_core::protocol::Bundle;
+use plumbline_core::formats::protocol::Bundle;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce, trade};

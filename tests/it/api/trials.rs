@@ -3,8 +3,8 @@
 
 use http::StatusCode;
 use plumbline_core::Endpoints;
-use plumbline_core::access::Role;
-use plumbline_core::tasks::{self, FailedAttempt, TaskClass};
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
@@ -205,7 +205,7 @@ async fn what_is_not_set_cannot_be_opened_or_cannot_sign_is_a_result() {
     desk.spoil(("azure_subscriptions", "client_secret_sealed")).await;
     desk.spoil(("gcp_projects", "service_account_sealed")).await;
     let conn = desk.plane.db().conn().await.unwrap();
-    use plumbline_core::db::Query as _;
+    use plumbline_core::platform::db::Query as _;
     conn.execute("UPDATE unit_config SET sealed = 'ffffffff:spoiled' WHERE sealed IS NOT NULL", &[])
         .await
         .unwrap();

@@ -8,9 +8,9 @@ mod superadmins;
 use std::collections::BTreeSet;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::ids::BusinessUnitId;
+use plumbline_core::formats::ids::BusinessUnitId;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use crate::executors::{ADDS_ONE, FakeExecutor};
@@ -330,6 +330,7 @@ async fn no_answer_of_a_repeated_request_can_be_used_to_guess_the_password_in_it
     assert_eq!(made.0, StatusCode::CREATED);
     const STORED: &str = "SELECT string_agg(idempotency_keys::text, '') FROM idempotency_keys";
     let stored: String = people.plane.db().conn().await.unwrap().query_one(STORED, &[]).await.unwrap().get(0);
-    let plain = plumbline_core::digest::Sha256Digest::of(format!("POST /api/v1/users\n{text}").as_bytes());
+    let plain =
+        plumbline_core::formats::digest::Sha256Digest::of(format!("POST /api/v1/users\n{text}").as_bytes());
     assert!(stored.len() > 100 && !stored.contains(&plain.to_string()), "a digest without a key");
 }

@@ -7,7 +7,7 @@ mod runs;
 mod sets;
 
 use http::StatusCode;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use crate::plane::{Answer, TestPlane, slug};

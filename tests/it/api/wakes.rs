@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use http::StatusCode;
-use plumbline_core::adapters::InProcessWaker;
-use plumbline_core::ports::Waker;
-use plumbline_core::tasks::{self, FailedAttempt, TaskClass};
+use plumbline_core::platform::adapters::InProcessWaker;
+use plumbline_core::platform::ports::Waker;
+use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::json;
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::limits::Limits;
-use plumbline_core::runs::sweeps;
+use plumbline_core::delivery::runs::sweeps;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
@@ -328,7 +328,7 @@ async fn thirty_two_at_once_never_bring_a_run_to_apply_under_a_lock() {
 
     // Each entry was written under the workspace's row lock, so the log's order is the order of what happened.
     let conn = world.plane.db().conn().await.unwrap();
-    let entries = plumbline_core::db::Query::query(
+    let entries = plumbline_core::platform::db::Query::query(
         &conn,
         "SELECT action FROM audit_entries WHERE workspace_id IS NOT NULL ORDER BY sequence",
         &[],

@@ -1,9 +1,9 @@
 //! Workspaces over HTTP.
 
 use http::{HeaderMap, StatusCode, header};
-use plumbline_core::access::Role;
-use plumbline_core::ids::{RunId, WorkspaceId};
-use plumbline_core::workspaces;
+use plumbline_core::formats::ids::{RunId, WorkspaceId};
+use plumbline_core::platform::access::Role;
+use plumbline_core::targets::workspaces;
 use serde_json::{Value, json};
 
 use crate::plane::{TestPlane, slug};

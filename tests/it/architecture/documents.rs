@@ -132,7 +132,7 @@ fn every_setting_is_documented() {
 
 #[test]
 fn every_limit_is_documented_with_its_name() {
-    let limits = std::fs::read_to_string(root().join("core/src/limits.rs")).expect("the limits");
+    let limits = std::fs::read_to_string(root().join("core/src/platform/limits.rs")).expect("the limits");
     let page = std::fs::read_to_string(root().join("docs/reference/configuration.md")).expect("the page");
     let names: Vec<&str> = limits
         .lines()

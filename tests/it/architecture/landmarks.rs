@@ -21,36 +21,21 @@ fn folders(path: &str) -> BTreeSet<String> {
 #[test]
 fn every_feature_is_one_folder_with_a_line_in_the_map_and_says_what_it_is() {
     let map = read("ARCHITECTURE.md");
-    let rows = map.lines().filter_map(|line| line.strip_prefix("| `core/src/")?.split_once('`'));
-    let named: BTreeSet<String> = rows
-        .filter(|(_, what)| what.len() > " | a word |".len())
-        .filter_map(|(path, _)| path.strip_suffix('/').map(str::to_owned))
-        .filter(|name| name != "<feature>")
-        .collect();
-    assert_eq!(named, folders("core/src"), "the rows of ARCHITECTURE.md, and the folders");
-    for folder in folders("core/src") {
-        let text = read(&format!("core/src/{folder}/mod.rs"));
-        assert!(text.starts_with("//! "), "core/src/{folder}/mod.rs says what it is");
+    for domain in folders("core/src") {
+        let row = map.lines().find(|line| line.starts_with('|') && line.contains(&format!("`{domain}`")));
+        let row = row.unwrap_or_else(|| panic!("ARCHITECTURE.md has no row for `{domain}`"));
+        for feature in folders(&format!("core/src/{domain}")) {
+            assert!(row.contains(&feature), "the row of `{domain}` does not name {feature}");
+            let path = format!("core/src/{domain}/{feature}/mod.rs");
+            assert!(read(&path).starts_with("//! "), "{path} has no module documentation");
+        }
     }
-    // Beside them only what all of them share.
     let entries = std::fs::read_dir(root().join("core/src")).expect("a folder").flatten();
     let files: BTreeSet<String> = entries
         .filter(|entry| entry.path().is_file())
         .map(|entry| entry.file_name().into_string().expect("UTF-8"))
         .collect();
-    let shared = [
-        "callers.rs",
-        "deps.rs",
-        "digest.rs",
-        "dispatch.rs",
-        "ids.rs",
-        "lib.rs",
-        "limits.rs",
-        "page.rs",
-        "sweeps.rs",
-        "text.rs",
-    ];
-    assert_eq!(files, shared.map(str::to_owned).into());
+    assert_eq!(files, ["compat.rs", "lib.rs"].map(str::to_owned).into());
 }
 
 #[test]

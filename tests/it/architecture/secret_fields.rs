@@ -5,20 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::path::PathBuf;
 
-use plumbline_core::access::Capability;
-use plumbline_core::api_keys::{ApiKeyView, MintedKey, RuleKey};
-use plumbline_core::ci_logins::{CiKey, CiLogin};
-use plumbline_core::cloud_accounts::gcp::ServiceAccount;
-use plumbline_core::db::{Connect, PgMode};
-use plumbline_core::git_credentials::AppKey;
-use plumbline_core::ids::IdSource;
-use plumbline_core::ports::LaunchRequest;
-use plumbline_core::protocol::{
+use plumbline_core::delivery::runs::RunVariable;
+use plumbline_core::formats::ids::IdSource;
+use plumbline_core::formats::protocol::{
     AwsKeys, Bundle, ChartLogin, IdentityProof, IdentityToken, InstanceBundle, TradeRequest,
 };
-use plumbline_core::runs::RunVariable;
-use plumbline_core::secrets::{Keyring, SecretText};
-use plumbline_core::sessions::TokenPair;
+use plumbline_core::identity::api_keys::{ApiKeyView, MintedKey, RuleKey};
+use plumbline_core::identity::ci_logins::{CiKey, CiLogin};
+use plumbline_core::identity::sessions::TokenPair;
+use plumbline_core::platform::access::Capability;
+use plumbline_core::platform::db::{Connect, PgMode};
+use plumbline_core::platform::ports::LaunchRequest;
+use plumbline_core::platform::secrets::{Keyring, SecretText};
+use plumbline_core::targets::cloud_accounts::gcp::ServiceAccount;
+use plumbline_core::targets::git_credentials::AppKey;
 use serde_json::json;
 
 use super::shipped_sources;
@@ -64,14 +64,14 @@ const NO_SECRETS: [(&str, &str); 18] = [
         "what is typed as an argument is no secret: those come by name",
     ),
     ("cli/src/commands/variables.rs SetArgs", "a secret comes from a file or stdin, and is refused here"),
-    ("core/src/catalog/model.rs OutputSource", "where a secret is, not what it says"),
-    ("core/src/config/views.rs HistoryEntry", "the history holds no secret's values"),
-    ("core/src/config/views.rs SettingView", "its value is absent for secrets"),
-    ("core/src/configurations/model.rs Module", "names of variables"),
-    ("core/src/issuer_keys/model.rs Discovery", "published: names of algorithms"),
-    ("core/src/promotions/model.rs Promotion", "names of variables"),
-    ("core/src/protocol/instances.rs OutputKey", "where a secret is, not what it says"),
-    ("core/src/workspaces/rules.rs TagFilter", "tags are shown to everybody"),
+    ("core/src/provisioning/catalog/model.rs OutputSource", "where a secret is, not what it says"),
+    ("core/src/platform/config/views.rs HistoryEntry", "the history holds no secret's values"),
+    ("core/src/platform/config/views.rs SettingView", "its value is absent for secrets"),
+    ("core/src/formats/configurations/model.rs Module", "names of variables"),
+    ("core/src/targets/issuer_keys/model.rs Discovery", "published: names of algorithms"),
+    ("core/src/delivery/promotions/model.rs Promotion", "names of variables"),
+    ("core/src/formats/protocol/instances.rs OutputKey", "where a secret is, not what it says"),
+    ("core/src/targets/workspaces/rules.rs TagFilter", "tags are shown to everybody"),
     ("local-emulator/src/lambda_host/events.rs Answer", "what a function answers, headers by name"),
 ];
 
@@ -324,7 +324,7 @@ fn bundle() -> serde_json::Value {
 /// Types of these programs that nobody outside can make: their `Debug` names harmless fields one by one, as it can be read
 /// beside them.
 const INSIDE: [&str; 5] = [
-    "core/src/sessions/tokens.rs RefreshToken",
+    "core/src/identity/sessions/tokens.rs RefreshToken",
     "local-emulator/src/lambda_host/mod.rs Inner",
     "local-emulator/src/object_store.rs Access",
     "local-emulator/src/postgres/server.rs Cluster",

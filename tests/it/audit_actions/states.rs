@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use http::{Method, StatusCode};
-use plumbline_core::tasks::{self, TaskClass};
-use plumbline_core::{resources, tfstates};
+use plumbline_core::platform::tasks::{self, TaskClass};
+use plumbline_core::state_backend::{resources, tfstates};
 use plumbline_runtime::Function;
 use serde_json::json;
 

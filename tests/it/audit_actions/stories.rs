@@ -1,7 +1,7 @@
 //! Stories of people.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
+use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use super::ok;

@@ -107,7 +107,7 @@ impl Route {
             "/plan/complete" => json!({ "plan_sha256": digest, "plan_json_sha256": digest, "risk": "replace",
                                         "gates": [], "gates_sha256": digest,
                                         "lock_file_sha256": digest, "base_lineage": "l", "base_serial": 1,
-                                        "summary": plumbline_core::runs::PlanSummary::default() }),
+                                        "summary": plumbline_core::delivery::runs::PlanSummary::default() }),
             "/apply/begin" => json!({ "plan_sha256": digest }),
             "/apply/complete" => json!({ "summary": {} }),
             "/apply/touched" => json!({ "resources": [{ "address": "a", "action": "create", "id": "i" }] }),

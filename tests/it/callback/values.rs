@@ -153,7 +153,7 @@ async fn what_an_attempt_says_of_its_end_is_cut_to_what_a_row_may_hold() {
     let done = json!({ "summary": { "text": "x".repeat(300_000) } });
     assert_eq!(executor.call(http::Method::POST, "apply/complete", done).await.0, StatusCode::NO_CONTENT);
     assert_eq!(world.status(&applied).await, "applied");
-    use plumbline_core::db::Query as _;
+    use plumbline_core::platform::db::Query as _;
     const LONGEST: &str = "SELECT max(length(t::text))::int8 AS longest FROM finished_tasks t";
     let conn = world.plane.db().conn().await.unwrap();
     let longest: i64 = conn.query_one(LONGEST, &[]).await.unwrap().get("longest");

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use plumbline_core::audit;
+use plumbline_core::platform::audit;
 use plumbline_runtime::Function;
 use serde_json::Value;
 use tokio::sync::OnceCell;
@@ -24,7 +24,7 @@ impl Desk {
         let admin = plane.admin_token().await;
         for slug in ["blue", "red"] {
             let unit = plane.unit(slug).await;
-            let member = plane.member(unit, plumbline_core::access::Role::Admin).await;
+            let member = plane.member(unit, plumbline_core::platform::access::Role::Admin).await;
             for name in ["a", "b", "c"] {
                 let body = serde_json::json!({ "name": name, "environment": "dev", "repo_url": format!("https://git.example.com/{name}.git") });
                 assert!(plane.call("POST", "/api/v1/workspaces", &*member, body).await.0.is_success());
@@ -101,7 +101,7 @@ async fn an_export_is_whole_private_and_verifies_without_a_server() {
     let entries = lines.iter().filter(|line| is_a(line, "entry")).count();
     let conn = desk.plane.db().conn().await.unwrap();
     let there: i64 = {
-        use plumbline_core::db::Query as _;
+        use plumbline_core::platform::db::Query as _;
         conn.query_one("SELECT count(*) FROM audit_entries", &[]).await.unwrap().get(0)
     };
     assert_eq!(entries, usize::try_from(there).unwrap());
@@ -194,7 +194,7 @@ async fn every_kind_of_tampering_with_a_file_is_found_and_named() {
         let reasons: Vec<String> = reasons.collect();
         assert!(reasons.iter().any(|reason| reason.contains(word)), "{what}: {reasons:?}");
     }
-    let stranger = plumbline_core::audit::PublicKey::from_ed25519(&[7; 32]).unwrap().to_base64();
+    let stranger = plumbline_core::platform::audit::PublicKey::from_ed25519(&[7; 32]).unwrap().to_base64();
     let ran = desk.verify_with(&desk.file("log.jsonl"), &stranger).await;
     assert!(ran.code == 1 && ran.stdout.contains("not trusted"), "another key: {ran:?}");
 }

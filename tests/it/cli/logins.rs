@@ -6,7 +6,7 @@ use std::process::Stdio;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use plumbline_core::digest::Sha256Digest;
+use plumbline_core::formats::digest::Sha256Digest;
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 

@@ -9,7 +9,7 @@ use super::program;
 use crate::store::resources::bring_up_to_date;
 use crate::store::state_client::Backend;
 
-const STATE: &str = include_str!("../../../core/src/tfstates/contents/fixtures/version-3.json");
+const STATE: &str = include_str!("../../../core/src/state_backend/tfstates/contents/fixtures/version-3.json");
 
 /// Runs commands in a new directory, after an `init`, and returns what the last one printed.
 async fn run(terraform: &Path, backend: &Backend, lines: &[&str]) -> String {

@@ -1,12 +1,12 @@
 //! Our own backend as a target of the matrix, whose database the cases look into.
 
 use async_trait::async_trait;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::ids::WorkspaceId;
-use plumbline_core::protocol::RunPhase;
-use plumbline_core::tfstates::LockInfo;
-use plumbline_core::tfstates::service;
+use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::formats::protocol::RunPhase;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::state_backend::tfstates::LockInfo;
+use plumbline_core::state_backend::tfstates::service;
 use plumbline_runtime::Function;
 use plumbline_tests::clients::{Favour, Insight, Methods, Place, Target, Who};
 use serde_json::json;

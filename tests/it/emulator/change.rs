@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use plumbline_emulator::{Emulator, Options};
 use plumbline_runtime::Function;
 use serde_json::json;

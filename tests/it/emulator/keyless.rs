@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use plumbline_emulator::{Emulator, Options};
 use serde_json::{Value, json};
 

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use nix::sys::signal::Signal;
-use plumbline_core::adapters::LocalLauncher;
+use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_emulator::{AlreadyRunning, Emulator, Hosting, Options, PortBusy};
 use serde_json::json;
 

@@ -1,6 +1,6 @@
 //! A private repository from import to applied with a stored credential, and that its secret is nowhere afterwards.
 
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use plumbline_emulator::{Emulator, Options};
 use serde_json::json;
 

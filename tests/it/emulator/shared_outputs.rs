@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use plumbline_core::runs::pipeline::names;
+use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_emulator::{Emulator, Options};
 use serde_json::{Value, json};
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use plumbline_core::db::{Connect, Db, PgMode, Query as _};
+use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
 
 use super::program::{all_gone, command, descendants, eventually, scratch};
 

@@ -2,8 +2,8 @@
 
 use std::sync::atomic::Ordering;
 
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::protocol::{FailureKind, PlanReference};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::{FailureKind, PlanReference};
 
 use super::world::{World, git, open_directory, waiting_stack};
 

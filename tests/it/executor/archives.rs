@@ -2,8 +2,8 @@
 
 use std::io::Read as _;
 
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::protocol::RunCommand;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::RunCommand;
 
 use super::fake_callback::FakeCallback;
 use super::world::{Finished, World, eventually, git, open_directory};

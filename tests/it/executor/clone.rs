@@ -10,8 +10,8 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use base64::Engine as _;
-use plumbline_core::git_credentials::GitSecret;
-use plumbline_core::protocol::{FailureKind, GitCredential};
+use plumbline_core::formats::protocol::{FailureKind, GitCredential};
+use plumbline_core::targets::git_credentials::GitSecret;
 use tokio::io::AsyncWriteExt as _;
 
 use super::world::{World, git, open_directory};

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use base64::Engine as _;
-use plumbline_core::protocol::*;
+use plumbline_core::formats::protocol::*;
 use serde_json::{Value, json};
 
 use super::fake_tool;

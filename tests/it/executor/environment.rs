@@ -1,8 +1,8 @@
 //! Which programs of a run get the environment variables that users set, and which variables fail the run.
 
 use http::{HeaderMap, StatusCode};
-use plumbline_core::protocol::{AwsKeys, FailureKind};
-use plumbline_core::runs::pipeline::names;
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::protocol::{AwsKeys, FailureKind};
 
 use super::credentials::aws;
 use super::fake_tool;

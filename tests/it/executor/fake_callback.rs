@@ -11,8 +11,8 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{any, get, post, put};
 use axum::{Json, Router};
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::protocol::*;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::*;
 use serde_json::{Value, json};
 
 /// What the executor told us.

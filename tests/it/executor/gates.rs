@@ -3,9 +3,9 @@
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use plumbline_core::gates::{GateKind, GateMode, GateReport, Severity, Verdict};
-use plumbline_core::protocol::{PolicyRepository, PolicyText};
-use plumbline_core::runs::pipeline::names;
+use plumbline_core::delivery::gates::{GateKind, GateMode, GateReport, Severity, Verdict};
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::protocol::{PolicyRepository, PolicyText};
 use serde_json::json;
 
 use super::world::{Finished, World, git, open_directory};

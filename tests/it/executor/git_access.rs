@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use plumbline_core::git_credentials::{AppKey, GitSecret};
-use plumbline_core::protocol::{FailureKind, GitCredential};
+use plumbline_core::formats::protocol::{FailureKind, GitCredential};
+use plumbline_core::targets::git_credentials::{AppKey, GitSecret};
 
 use super::clone::{Forge, LOGIN, token};
 use super::fake_tool;

@@ -1,7 +1,7 @@
 //! The repository's own commands around plan and apply.
 
-use plumbline_core::protocol::{FailureKind, StepStatus};
-use plumbline_core::runs::pipeline::names;
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::protocol::{FailureKind, StepStatus};
 
 use super::world::{Finished, World};
 

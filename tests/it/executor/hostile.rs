@@ -67,7 +67,10 @@ async fn a_hostile_plan_gets_nothing_and_is_seen() {
         }
         // Whichever file was there when everything had ended: what was hashed is what was shown and kept.
         let done = told.plan_done.as_ref().expect("the plan is complete");
-        assert_eq!(done.plan_sha256, plumbline_core::digest::Sha256Digest::of(&told.artifacts["plan_file"]));
+        assert_eq!(
+            done.plan_sha256,
+            plumbline_core::formats::digest::Sha256Digest::of(&told.artifacts["plan_file"])
+        );
     }
     eventually("nothing is left", || !is_named_by_a_process(&mark)).await;
 }
@@ -110,7 +113,7 @@ async fn an_apply_that_goes_past_our_state_is_no_success_and_its_state_is_not_wh
     }
     let swapped = std::fs::read(other.join("tfplan")).unwrap();
     let fake = world.approve(&planned);
-    let sha256 = plumbline_core::digest::Sha256Digest::of(&swapped);
+    let sha256 = plumbline_core::formats::digest::Sha256Digest::of(&swapped);
     fake.told().objects.insert("plan_file".into(), swapped.into());
     fake.told().plan_done.as_mut().unwrap().plan_sha256 = sha256;
     fake.bundle.lock().unwrap().plan.as_mut().unwrap().sha256 = sha256;

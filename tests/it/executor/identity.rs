@@ -1,7 +1,7 @@
 //! An executor with the role of an ECS task proves who it is, and keeps the role from whatever it runs.
 
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ports::{CallerArn, CallerIdentity as _};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::platform::ports::{CallerArn, CallerIdentity as _};
 
 use super::fake_tool;
 use super::world::{Finished, World, open_directory};

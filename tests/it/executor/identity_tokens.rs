@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use plumbline_core::protocol::*;
+use plumbline_core::formats::protocol::*;
 use serde_json::{Value, json};
 
 use super::world::{World, eventually, open_directory};

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use plumbline_core::adapters::LocalLauncher;
-use plumbline_core::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher as _};
-use plumbline_core::protocol::FailureKind;
+use plumbline_core::formats::protocol::FailureKind;
+use plumbline_core::platform::adapters::LocalLauncher;
+use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher as _};
 
 use super::fake_callback::FakeCallback;
 use super::world::{World, eventually, is_named_by_a_process, open_directory, waiting_stack};

@@ -1,8 +1,8 @@
 //! A plan: what it reads, reports and keeps secret.
 
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::protocol::{FailureKind, RunCommand, StepStatus};
-use plumbline_core::runs::pipeline::names;
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::{FailureKind, RunCommand, StepStatus};
 
 use super::fake_tool;
 use super::world::{World, open_directory};

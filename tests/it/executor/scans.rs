@@ -4,8 +4,8 @@ use std::os::unix::process::ExitStatusExt as _;
 use std::path::Path;
 use std::process::Command;
 
-use plumbline_core::gates::{Finding, Severity};
-use plumbline_core::scans::{CHECKOV, Code, Ended};
+use plumbline_core::delivery::gates::{Finding, Severity};
+use plumbline_core::formats::scans::{CHECKOV, Code, Ended};
 
 const TOPIC: &str = "resource \"aws_sns_topic\" \"orders\" {\n  name = \"orders\"\n}\n";
 

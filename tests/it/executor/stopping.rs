@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use plumbline_core::protocol::FailureKind;
+use plumbline_core::formats::protocol::FailureKind;
 
 use super::fake_tool;
 use super::world::{Running, World, eventually, is_named_by_a_process, open_directory, waiting_stack};

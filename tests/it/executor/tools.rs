@@ -7,7 +7,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use axum::Router;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
-use plumbline_core::digest::Sha256Digest;
+use plumbline_core::formats::digest::Sha256Digest;
 
 use super::fake_tool;
 use super::world::{Finished, World, open_directory};

@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::StatusCode;
-use plumbline_core::protocol::Variable;
+use plumbline_core::formats::protocol::Variable;
 use serde_json::{Value, json};
 
 use super::world::{Finished, World};

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::protocol::*;
-use plumbline_core::runs::{RunOptions, StepPhase, steps_of};
-use plumbline_core::workspaces::WorkspaceKind;
+use plumbline_core::delivery::runs::{RunOptions, StepPhase, steps_of};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::*;
+use plumbline_core::targets::workspaces::WorkspaceKind;
 use uuid::Uuid;
 
 use super::fake_callback::FakeCallback;

@@ -3,9 +3,9 @@
 
 use std::time::{Duration, Instant};
 
-use plumbline_core::db::PgMode;
-use plumbline_core::gates::GateMode;
-use plumbline_core::limits::Limits;
+use plumbline_core::delivery::gates::GateMode;
+use plumbline_core::platform::db::PgMode;
+use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
 
 use super::cluster::PrivateCluster;

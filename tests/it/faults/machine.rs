@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
-use plumbline_core::db::{Connect, Db, PgMode, Query as _, testing::set_clock_offset};
+use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _, testing::set_clock_offset};
 use plumbline_emulator::Facts;
 use serde_json::{Value, json};
 

@@ -3,7 +3,7 @@
 
 use std::time::Instant;
 
-use plumbline_core::db::{Conn, Connect, Db, PgMode, Query as _};
+use plumbline_core::platform::db::{Conn, Connect, Db, PgMode, Query as _};
 
 use super::stage::PATIENCE;
 

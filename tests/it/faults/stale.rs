@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use http::StatusCode;
 use nix::sys::signal::{Signal, kill};
-use plumbline_core::db::Query as _;
-use plumbline_core::gates::GateMode;
-use plumbline_core::limits::Limits;
+use plumbline_core::delivery::gates::GateMode;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::limits::Limits;
 use serde_json::{Value, json};
 
 use super::gate::{Hold, Side, Wanted};

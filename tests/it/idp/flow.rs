@@ -9,7 +9,7 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
-use plumbline_core::digest::Sha256Digest;
+use plumbline_core::formats::digest::Sha256Digest;
 use serde_json::{Value, json};
 
 use super::Idp;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use http::StatusCode;
-use plumbline_core::protocol::Operation;
+use plumbline_core::formats::protocol::Operation;
 use serde_json::{Value, json};
 
 use super::world::{CATALOG, World};
@@ -141,7 +141,7 @@ async fn upgrades_begin_only_in_the_maintenance_window_of_its_own_zone() {
     let row = world.plane.db().conn().await.unwrap();
     let sql = "SELECT to_char((plumbline_now() AT TIME ZONE 'Asia/Kolkata') + make_interval(hours => $1), 'HH24:MI')";
     let at = async |hours: i32| -> String {
-        plumbline_core::db::Query::query_one(&row, sql, &[&hours]).await.unwrap().get(0)
+        plumbline_core::platform::db::Query::query_one(&row, sql, &[&hours]).await.unwrap().get(0)
     };
     world.apply(&window(&at(2).await, &at(4).await)).await;
     world.sweep().await;

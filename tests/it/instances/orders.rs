@@ -2,7 +2,7 @@
 
 use futures::future::join_all;
 use http::StatusCode;
-use plumbline_core::access::Role;
+use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use super::world::{CATALOG, World};

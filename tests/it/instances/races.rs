@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use chrono::{DateTime, Utc};
 use http::StatusCode;
-use plumbline_core::db::testing::set_clock_offset;
-use plumbline_core::instances::{modules, releases};
-use plumbline_core::tasks::{self, TaskClass};
+use plumbline_core::platform::db::testing::set_clock_offset;
+use plumbline_core::platform::tasks::{self, TaskClass};
+use plumbline_core::provisioning::instances::{modules, releases};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

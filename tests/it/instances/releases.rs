@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use plumbline_core::ids::ClusterId;
-use plumbline_core::instances::releases::{self, Compared};
-use plumbline_core::releases::ReleaseName;
+use plumbline_core::formats::ids::ClusterId;
+use plumbline_core::formats::releases::ReleaseName;
+use plumbline_core::provisioning::instances::releases::{self, Compared};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
@@ -14,7 +14,10 @@ async fn look(world: &World, found: &[(&str, &str)]) -> Compared {
     let deps = world.plane.as_function(Function::Outbound);
     let cluster = world.plane.db().conn().await.unwrap();
     let cluster: ClusterId =
-        plumbline_core::db::Query::query_one(&cluster, "SELECT id FROM clusters", &[]).await.unwrap().get(0);
+        plumbline_core::platform::db::Query::query_one(&cluster, "SELECT id FROM clusters", &[])
+            .await
+            .unwrap()
+            .get(0);
     let began_at = releases::now(&deps).await.unwrap();
     let found: Vec<ReleaseName> = found
         .iter()
@@ -57,7 +60,10 @@ async fn what_came_after_a_look_began_is_not_judged_by_it() {
     let id = world.ready().await;
     let cluster = world.plane.db().conn().await.unwrap();
     let cluster: ClusterId =
-        plumbline_core::db::Query::query_one(&cluster, "SELECT id FROM clusters", &[]).await.unwrap().get(0);
+        plumbline_core::platform::db::Query::query_one(&cluster, "SELECT id FROM clusters", &[])
+            .await
+            .unwrap()
+            .get(0);
     let compared = releases::compare(&deps, cluster, began_at, &[]).await.unwrap();
     assert_eq!((compared.missing, world.status(&id).await.as_str()), (0, "ready"));
 }

@@ -1,6 +1,6 @@
 //! A bad version meets a fleet of 200 instances in 20 units, with the real helm.
 
-use plumbline_core::access::Role;
+use plumbline_core::platform::access::Role;
 use serde_json::json;
 
 use super::live::{HALTED, Live};

@@ -1,8 +1,8 @@
 //! Rows for the tests of every route: a service, and instances of it.
 
-use plumbline_core::catalog;
-use plumbline_core::db::Query as _;
-use plumbline_core::ids::BusinessUnitId;
+use plumbline_core::formats::ids::BusinessUnitId;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::provisioning::catalog;
 use serde_json::{Value, json};
 
 use super::world::CATALOG;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use axum::routing::post;
 use bytes::Bytes;
 use nix::sys::signal::{Signal, kill};
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};

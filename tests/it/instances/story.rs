@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use plumbline_core::ids::ClusterId;
-use plumbline_core::instances::releases;
+use plumbline_core::formats::ids::ClusterId;
+use plumbline_core::provisioning::instances::releases;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
@@ -30,7 +30,10 @@ pub(crate) async fn story() -> TestPlane {
     world.plane.advance(Duration::from_secs(1)).await;
     let conn = world.plane.db().conn().await.unwrap();
     let cluster: ClusterId =
-        plumbline_core::db::Query::query_one(&conn, "SELECT id FROM clusters", &[]).await.unwrap().get(0);
+        plumbline_core::platform::db::Query::query_one(&conn, "SELECT id FROM clusters", &[])
+            .await
+            .unwrap()
+            .get(0);
     drop(conn);
     let deps = world.plane.as_function(Function::Outbound);
     let began_at = releases::now(&deps).await.unwrap();

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plumbline_core::db::{Connect, Db, PgMode};
+use plumbline_core::platform::db::{Connect, Db, PgMode};
 use plumbline_tests::wire::Wire;
 
 use super::world::World;

@@ -1,12 +1,12 @@
 //! A catalog, the units that order from it, and executors that the tests play.
 
 use http::{Method, StatusCode};
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::ids::BusinessUnitId;
-use plumbline_core::instances::{rollouts, sweeps};
-use plumbline_core::limits::Limits;
-use plumbline_core::protocol::InstanceBundle;
+use plumbline_core::formats::ids::BusinessUnitId;
+use plumbline_core::formats::protocol::InstanceBundle;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::provisioning::instances::{rollouts, sweeps};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
@@ -102,7 +102,7 @@ impl World {
 
     /// The sweep of leases, once.
     pub(super) async fn reap(&self) -> usize {
-        plumbline_core::tasks::sweeps::judge_silent(&self.plane.as_function(Function::Reconciler))
+        plumbline_core::platform::tasks::sweeps::judge_silent(&self.plane.as_function(Function::Reconciler))
             .await
             .unwrap()
     }

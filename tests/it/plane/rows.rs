@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 
 use super::TestPlane;
 

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use plumbline_core::db::testing::set_clock_offset;
+use plumbline_core::platform::db::testing::set_clock_offset;
 use serde_json::{Value, json};
 
 use super::half_way::Plane;

@@ -1,6 +1,6 @@
 //! An apply that fails half-way, on a whole emulator: what was made is kept and named, and work goes on.
 
-use plumbline_core::limits::Limits;
+use plumbline_core::platform::limits::Limits;
 use plumbline_emulator::{Emulator, Options};
 use serde_json::{Value, json};
 

@@ -3,8 +3,8 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::protocol::FailureKind;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::FailureKind;
 use serde_json::json;
 
 use super::{Mirror, world};

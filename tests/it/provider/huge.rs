@@ -1,7 +1,7 @@
 //! One attribute of many megabytes, on a whole emulator: more than a request of the API or a row may hold, and no more
 //! than a debug build reads in a few seconds.
 
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 
 use super::Mirror;
 use super::half_way::Plane;

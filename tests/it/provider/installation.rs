@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use plumbline_core::digest::Sha256Digest;
+use plumbline_core::formats::digest::Sha256Digest;
 
 use super::{Mirror, world};
 use crate::executor::confinement::{can_confine, own_network};

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use plumbline_core::db::{Query as _, testing::set_clock_offset};
-use plumbline_core::protocol::FailureKind;
+use plumbline_core::formats::protocol::FailureKind;
+use plumbline_core::platform::db::{Query as _, testing::set_clock_offset};
 use serde_json::{Value, json};
 
 use super::half_way::Plane;

@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use plumbline_core::Deps;
-use plumbline_core::db::{PgMode, Query};
-use plumbline_core::ids::{BusinessUnitId, TaskId};
-use plumbline_core::limits::Limits;
-use plumbline_core::tasks::{ClaimedTask, FinishedOutcome, TaskClass, TaskKind, service};
+use plumbline_core::formats::ids::{BusinessUnitId, TaskId};
+use plumbline_core::platform::db::{PgMode, Query};
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::tasks::{ClaimedTask, FinishedOutcome, TaskClass, TaskKind, service};
 use tokio::sync::Mutex;
 
 use super::desk::{enqueue, enqueue_one, new_task, unit, units};
@@ -357,8 +357,8 @@ async fn a_claim_never_reads_the_whole_backlog_of_a_unit() {
     let claimed = tx
         .query(
             concat!(
-                include_str!("../../../core/src/tasks/sql/claim_unrationed.sql"),
-                include_str!("../../../core/src/tasks/sql/claim.sql")
+                include_str!("../../../core/src/platform/tasks/sql/claim_unrationed.sql"),
+                include_str!("../../../core/src/platform/tasks/sql/claim.sql")
             ),
             &[&"short", &1, &10, &"a worker", &60.0, &Some(60.0), &"live", &kinds, &200, &15.0],
         )
@@ -368,7 +368,7 @@ async fn a_claim_never_reads_the_whole_backlog_of_a_unit() {
     assert_eq!(rows_read().await, before, "the claim reads by key");
     service::finish(
         &tx,
-        plumbline_core::tasks::Lease { task_id: lease.0, token: lease.1 },
+        plumbline_core::platform::tasks::Lease { task_id: lease.0, token: lease.1 },
         FinishedOutcome::Done,
         None,
         None,

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use plumbline_core::db::{Db, DbError, Query};
-use plumbline_core::executors;
-use plumbline_core::ids::{BusinessUnitId, IdSource, TaskId};
-use plumbline_core::limits::Limits;
-use plumbline_core::ports::Launcher;
-use plumbline_core::sweeps;
-use plumbline_core::tasks::{
+use plumbline_core::formats::ids::{BusinessUnitId, IdSource, TaskId};
+use plumbline_core::orchestration::executors;
+use plumbline_core::orchestration::sweeps;
+use plumbline_core::platform::db::{Db, DbError, Query};
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::ports::Launcher;
+use plumbline_core::platform::tasks::{
     Backoff, ClaimedTask, Enqueued, FailedAttempt, FinishedOutcome, Lease, NewTask, TaskClass, TaskError,
     TaskKind, service,
 };
@@ -116,7 +116,9 @@ impl TestPlane {
 
     /// The lease sweep alone.
     pub(super) async fn judge(&self) {
-        plumbline_core::tasks::sweeps::judge_silent(&self.as_function(Function::Reconciler)).await.unwrap();
+        plumbline_core::platform::tasks::sweeps::judge_silent(&self.as_function(Function::Reconciler))
+            .await
+            .unwrap();
     }
 
     /// Every sweep.

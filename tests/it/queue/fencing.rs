@@ -1,8 +1,8 @@
 //! After the claim: every write carries the lease, and a lost lease may write nothing.
 
-use plumbline_core::db::Query;
-use plumbline_core::ids::IdSource;
-use plumbline_core::tasks::{
+use plumbline_core::formats::ids::IdSource;
+use plumbline_core::platform::db::Query;
+use plumbline_core::platform::tasks::{
     Backoff, Enqueued, FailedAttempt, Lease, TaskClass, TaskError, TaskKind, service,
 };
 

@@ -8,7 +8,7 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
-use plumbline_core::tasks::{FailedAttempt, TaskClass, TaskKind};
+use plumbline_core::platform::tasks::{FailedAttempt, TaskClass, TaskKind};
 use plumbline_lambda::{Function, config_loader};
 use plumbline_worker::{InvokedOutbound, Outbound};
 use serde_json::{Value, json};

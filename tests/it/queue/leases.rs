@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use plumbline_core::db::Query;
-use plumbline_core::ids::{BusinessUnitId, WorkspaceId};
-use plumbline_core::ports::ExecutorFate;
-use plumbline_core::sweeps;
-use plumbline_core::tasks::{
+use plumbline_core::formats::ids::{BusinessUnitId, WorkspaceId};
+use plumbline_core::orchestration::sweeps;
+use plumbline_core::platform::db::Query;
+use plumbline_core::platform::ports::ExecutorFate;
+use plumbline_core::platform::tasks::{
     ClaimedTask, NewTask, TaskClass, TaskError, TaskKind, UNSTARTED_MAX, sweeps as leases,
 };
 use plumbline_runtime::Function;

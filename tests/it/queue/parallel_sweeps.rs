@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::db::Query as _;
-use plumbline_core::sweeps::{self, SweepReport};
-use plumbline_core::tasks::TaskKind;
+use plumbline_core::orchestration::sweeps::{self, SweepReport};
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::tasks::TaskKind;
 use plumbline_runtime::Function;
 use serde_json::json;
 
@@ -142,7 +142,7 @@ async fn a_run_that_a_crash_left_waiting_is_started_unless_its_workspace_is_held
     let waiting = world.trigger("apply").await;
     let sweep = async || {
         let reconciler = world.plane.as_function(Function::Reconciler);
-        plumbline_core::runs::sweeps::start_waiting(&reconciler).await.unwrap()
+        plumbline_core::delivery::runs::sweeps::start_waiting(&reconciler).await.unwrap()
     };
     assert_eq!(sweep().await, 0, "its workspace is held");
     world

@@ -1,8 +1,8 @@
 //! The queue over HTTP: who sees what, and replaying dead letters.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::tasks::{FailedAttempt, TaskClass, TaskKind};
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::tasks::{FailedAttempt, TaskClass, TaskKind};
 use serde_json::{Value, json};
 
 use super::desk::{enqueue, enqueue_one, new_task};
@@ -14,7 +14,7 @@ fn ids(list: &Value) -> Vec<String> {
 }
 
 /// A dead letter about a short task.
-async fn dead_letter(plane: &TestPlane, unit: plumbline_core::ids::BusinessUnitId) -> String {
+async fn dead_letter(plane: &TestPlane, unit: plumbline_core::formats::ids::BusinessUnitId) -> String {
     let id = enqueue_one(plane.db(), TaskKind::WorkspaceBranches, unit).await;
     let task = plane.claim_one(TaskClass::Short).await;
     assert_eq!(task.lease.task_id, id);

@@ -10,7 +10,7 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
-use plumbline_core::ports::Waker;
+use plumbline_core::platform::ports::Waker;
 use plumbline_sqs::{BUDGET, SqsWaker, config_loader};
 use serde_json::{Value, json};
 use tracing_subscriber::fmt::MakeWriter;

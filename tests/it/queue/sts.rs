@@ -6,9 +6,9 @@ use std::time::Duration;
 use aws_sdk_ecs::config::Credentials;
 use chrono::Utc;
 use http::StatusCode;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ports::{CallerArn, CallerIdentity as _, IdentityError};
-use plumbline_core::protocol::IdentityProof;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::IdentityProof;
+use plumbline_core::platform::ports::{CallerArn, CallerIdentity as _, IdentityError};
 use plumbline_sts::StsCallers;
 
 use crate::fake_sts::{Canned, FakeSts, HOST, Principal, REGION};

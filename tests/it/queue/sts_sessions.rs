@@ -9,7 +9,7 @@ use aws_sigv4::http_request::{SignableBody, SignableRequest, SignatureLocation, 
 use aws_sigv4::sign::v4::SigningParams;
 use base64::Engine as _;
 use chrono::Utc;
-use plumbline_core::protocol::{AwsKeys, AwsRole};
+use plumbline_core::formats::protocol::{AwsKeys, AwsRole};
 use plumbline_sts::{Caller, Sts, StsError, eks_token};
 
 use crate::fake_sts::{FakeSts, Principal, REGION};

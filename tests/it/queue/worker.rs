@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use plumbline_core::Deps;
-use plumbline_core::limits::Limits;
-use plumbline_core::ports::{LaunchError, Waker};
-use plumbline_core::tasks::{ClaimedTask, FailedAttempt, NOT_BEGUN_DELAY, TaskKind};
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::ports::{LaunchError, Waker};
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt, NOT_BEGUN_DELAY, TaskKind};
 use plumbline_runtime::Function;
 use plumbline_worker::{Outbound, Worked};
 use serde_json::{Value, json};
@@ -64,7 +64,7 @@ async fn a_result_that_no_row_should_hold_is_not_kept_and_lists_hold_no_results(
     let plane = TestPlane::start().await;
     let launcher = FakeLauncher::default();
     let blue = plane.unit("blue").await;
-    let admin = plane.member(blue, plumbline_core::access::Role::Admin).await;
+    let admin = plane.member(blue, plumbline_core::platform::access::Role::Admin).await;
     let deps = plane.as_function(Function::Worker);
     let huge = Canned(Ok(json!({ "branches": vec!["x".repeat(1000); 300] })));
     for (answer, outcome) in [(&huge, "dead"), (&fine(), "done")] {

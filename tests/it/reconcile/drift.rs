@@ -1,7 +1,7 @@
 //! Looks for drift, with an executor that the test plays: what they say of a workspace, and when they say nothing.
 
 use http::StatusCode;
-use plumbline_core::limits::Limits;
+use plumbline_core::platform::limits::Limits;
 use serde_json::{Value, json};
 
 use crate::executors::FakeExecutor;
@@ -120,7 +120,7 @@ async fn a_look_never_waits_holds_nothing_and_asks_no_gate() {
     let first = FakeExecutor::start(&world.plane).await;
     let second = FakeExecutor::start(&world.plane).await;
     let looking = if first.bundle.run_id.to_string() == id { first } else { second };
-    assert_eq!(looking.bundle.gates.modes, plumbline_core::gates::GateModes::OFF);
+    assert_eq!(looking.bundle.gates.modes, plumbline_core::delivery::gates::GateModes::OFF);
     assert_eq!(looking.plan(CLEAN).await.0, StatusCode::NO_CONTENT);
     let body =
         json!({ "workspace_id": world.workspace, "command": "drift", "options": { "targets": ["a.b"] } });

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::limits::Limits;
-use plumbline_core::schedules::sweeps::start_due;
+use plumbline_core::delivery::schedules::sweeps::start_due;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

@@ -16,10 +16,10 @@ mod stage;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use plumbline_core::db::Query as _;
-use plumbline_core::db::testing::set_clock_offset;
-use plumbline_core::rekeys::SEALED_COLUMNS;
-use plumbline_core::secrets::{Domain, Keyring, Place};
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::db::testing::set_clock_offset;
+use plumbline_core::platform::rekeys::SEALED_COLUMNS;
+use plumbline_core::platform::secrets::{Domain, Keyring, Place};
 use serde_json::json;
 
 use self::places::{dump, files, scan_files};

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::stage::{Stage, id};

@@ -5,8 +5,8 @@ use std::io::Write as _;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
-use plumbline_core::db::testing::TestDatabase;
-use plumbline_core::db::{PgMode, Query as _};
+use plumbline_core::platform::db::testing::TestDatabase;
+use plumbline_core::platform::db::{PgMode, Query as _};
 
 use super::places::{dump, scan_files};
 use super::processes::Processes;

@@ -1,7 +1,7 @@
 //! Secrets among the settings, of cloud accounts and of clusters: each is set and then replaced.
 
 use http::Method;
-use plumbline_core::config::{Kind, registry::SETTINGS};
+use plumbline_core::platform::config::{Kind, registry::SETTINGS};
 use serde_json::{Value, json};
 
 use super::stage::{Stage, id};

@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use http::Method;
-use plumbline_core::db::{Connect, Db, PgMode};
+use plumbline_core::platform::db::{Connect, Db, PgMode};
 use serde_json::{Value, json};
 
 use crate::emulator::program::{Up, command};

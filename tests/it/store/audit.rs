@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use plumbline_core::access::{Actor, Credential, Ctx, Role, Scope};
-use plumbline_core::audit::{
+use plumbline_core::formats::ids::{BusinessUnitId, SessionId};
+use plumbline_core::platform::access::{Actor, Credential, Ctx, Role, Scope};
+use plumbline_core::platform::audit::{
     self, Action, CheckpointBody, Entry, PublicKey, Signed, SignedCheckpoint, Verification,
 };
-use plumbline_core::db::{Conn, DbError, Query as _};
-use plumbline_core::ids::{BusinessUnitId, SessionId};
+use plumbline_core::platform::db::{Conn, DbError, Query as _};
 use plumbline_runtime::Function;
 use serde_json::json;
 
@@ -64,7 +64,7 @@ async fn conn(plane: &TestPlane) -> Conn {
 
 #[tokio::test]
 async fn fifty_writers_at_once_make_one_unbroken_chain() {
-    let plane = TestPlane::start_with(plumbline_core::limits::Limits::default(), 16).await;
+    let plane = TestPlane::start_with(plumbline_core::platform::limits::Limits::default(), 16).await;
     futures::future::join_all((0..50).map(|n| record(&plane, None, n))).await;
     let rows = conn(&plane)
         .await

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use plumbline_core::Deps;
-use plumbline_core::access::Scope;
-use plumbline_core::audit;
-use plumbline_core::db::testing::TestDatabase;
-use plumbline_core::db::{Connect, Db, PgMode, Query as _};
+use plumbline_core::platform::access::Scope;
+use plumbline_core::platform::audit;
+use plumbline_core::platform::db::testing::TestDatabase;
+use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
 
 use super::audit::{auditor, checkpoint, entry, record, verify};
 use crate::plane::{TestPlane, cluster_url};

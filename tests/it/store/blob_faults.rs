@@ -3,8 +3,8 @@
 
 use bytes::Bytes;
 use http::{HeaderMap, Method, StatusCode, Uri};
-use plumbline_core::ports::{BlobError, BlobStore};
-use plumbline_core::secrets::SecretText;
+use plumbline_core::platform::ports::{BlobError, BlobStore};
+use plumbline_core::platform::secrets::SecretText;
 use plumbline_object_store::{AzureAccess, AzurePlace, AzureStore, GcsAccess, GcsPlace, GcsStore};
 use plumbline_s3::{S3Credentials, S3Place, S3Store};
 

@@ -3,9 +3,9 @@
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ports::{BlobError, BlobStore, PartWriter, UploadTerms, holds};
-use plumbline_core::protocol::Presigned;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::Presigned;
+use plumbline_core::platform::ports::{BlobError, BlobStore, PartWriter, UploadTerms, holds};
 use reqwest::StatusCode;
 
 use super::object_stores::{self, Store};
@@ -355,10 +355,13 @@ async fn a_signed_download_gives_the_object_until_it_expires() {
 async fn a_directory_that_loses_its_root_says_so() {
     let store = object_stores::directory().await;
     let root = tempfile::tempdir().unwrap();
-    let lost =
-        plumbline_core::adapters::DirectoryStore::new(root.path().join("gone"), "http://localhost", [1; 32]);
+    let lost = plumbline_core::platform::adapters::DirectoryStore::new(
+        root.path().join("gone"),
+        "http://localhost",
+        [1; 32],
+    );
     drop(store);
-    use plumbline_core::ports::BlobStore as _;
+    use plumbline_core::platform::ports::BlobStore as _;
     let put = lost.put("a/b", Bytes::from_static(b"x"), "text/plain").await;
     assert!(matches!(put, Err(BlobError::StoreMissing { .. })), "{put:?}");
     assert!(!root.path().join("gone").exists(), "a write brought the root back");

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use http::StatusCode;
-use plumbline_core::audit::{self, LocalSigner, PublicKey, SignatureAlgorithm, SignedCheckpoint};
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ports::{CheckpointSigner, SignerError};
-use plumbline_core::secrets::{Domain, Keyring};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::platform::audit::{self, LocalSigner, PublicKey, SignatureAlgorithm, SignedCheckpoint};
+use plumbline_core::platform::ports::{CheckpointSigner, SignerError};
+use plumbline_core::platform::secrets::{Domain, Keyring};
 use plumbline_kms::KmsSigner;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
@@ -16,7 +16,7 @@ use super::fake_kms::{FakeKms, REGION, credentials, moto_key};
 use super::rekeys::{NEXT_ROOT_KEY, both};
 use crate::moto;
 use crate::plane::{ROOT_KEY, TestPlane};
-use plumbline_core::access::Scope;
+use plumbline_core::platform::access::Scope;
 
 /// What every signer must do; `other` has another key.
 async fn conforms(signer: &dyn CheckpointSigner, again: &dyn CheckpointSigner, other: &dyn CheckpointSigner) {
@@ -176,7 +176,7 @@ async fn a_checkpoint_names_its_algorithm_and_is_not_taken_for_one_of_another() 
     use base64::Engine as _;
     let signature =
         base64::engine::general_purpose::STANDARD.encode(ours.sign(body.as_bytes()).await.unwrap());
-    let hash = plumbline_core::digest::Sha256Digest::of(body.as_bytes());
+    let hash = plumbline_core::formats::digest::Sha256Digest::of(body.as_bytes());
     let relabelled = SignedCheckpoint { body, signature, hash, ..checkpoint };
     assert_eq!(relabelled.signed(&[key]), audit::Signed::Falsely);
 }

@@ -13,7 +13,7 @@ use getrandom::SysRng;
 use http::{HeaderMap, StatusCode};
 use p256::ecdsa::signature::hazmat::PrehashSigner as _;
 use p256::ecdsa::{Signature, SigningKey};
-use plumbline_core::ports::NamedSigner;
+use plumbline_core::platform::ports::NamedSigner;
 use plumbline_kms::{KmsSigner, KmsTokenSigner};
 use rsa::pkcs8::EncodePublicKey as _;
 use rsa::{Pkcs1v15Sign, PrivateKey};

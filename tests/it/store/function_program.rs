@@ -22,7 +22,7 @@ impl FunctionProgram {
         let directory = tempfile::tempdir().unwrap();
         let keys = Function::Reconciler.keys(&plane.deps.keys).export();
         // Objects in a directory need this key, too.
-        let blobs = plane.deps.keys.only(&[plumbline_core::secrets::Domain::Blobs]).export();
+        let blobs = plane.deps.keys.only(&[plumbline_core::platform::secrets::Domain::Blobs]).export();
         let child = Command::new(plumbline_tests::bin("plumbline-reconciler"))
             .envs(keys)
             .envs(blobs)

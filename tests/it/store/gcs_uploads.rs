@@ -1,8 +1,8 @@
 //! Google's resumable uploads, and what an emulator of it can and cannot show.
 
 use bytes::Bytes;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ports::{BlobError, holds};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::platform::ports::{BlobError, holds};
 
 use super::blobs::{in_pieces, varied, write_whole};
 use super::object_stores::gcs;

@@ -1,11 +1,11 @@
 //! Each function's role can do its function's work and nothing else.
 
 use plumbline_core::Deps;
-use plumbline_core::access::{Actor, Ctx, Role, Scope};
-use plumbline_core::audit;
-use plumbline_core::db::Query as _;
-use plumbline_core::secrets::Domain;
-use plumbline_core::sessions;
+use plumbline_core::identity::sessions;
+use plumbline_core::platform::access::{Actor, Ctx, Role, Scope};
+use plumbline_core::platform::audit;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::secrets::Domain;
 use plumbline_runtime::Function;
 
 use crate::plane::roles::{grant, pool_as};
@@ -96,8 +96,8 @@ async fn the_roles_of_the_functions_are_enough_for_sign_in_and_audit() {
     let reconciler = as_role(&plane, "plumbline_reconciler");
     assert!(audit::service::checkpoint(&reconciler).await.expect("sealed"));
     sessions::service::forget(&reconciler).await.expect("swept");
-    plumbline_core::presence::service::forget(&reconciler).await.expect("swept");
-    plumbline_core::idempotency::service::forget(&reconciler).await.expect("swept");
+    plumbline_core::identity::presence::service::forget(&reconciler).await.expect("swept");
+    plumbline_core::platform::idempotency::service::forget(&reconciler).await.expect("swept");
 
     for role in Function::ALL.map(Function::role) {
         assert!(plumbline_migrate::ROLES.contains(&role), "{role}");

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use plumbline_core::ports::{BlobError, BlobHead, BlobStore, PartWriter, UploadTerms};
-use plumbline_core::protocol::Presigned;
+use plumbline_core::formats::protocol::Presigned;
+use plumbline_core::platform::ports::{BlobError, BlobHead, BlobStore, PartWriter, UploadTerms};
 
 /// What happens before; an error is the call's.
 #[async_trait]

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use http::{HeaderMap, StatusCode};
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use crate::plane::{TestPlane, slug};
@@ -54,13 +54,14 @@ async fn while_the_first_is_under_way_for_long_the_second_is_told_to_come_back()
     let admin = plane.admin_token().await;
     let mut conn = plane.db().conn().await.expect("a connection");
     let tx = conn.begin().await.expect("a transaction");
-    let key = plumbline_core::idempotency::Key {
+    let key = plumbline_core::platform::idempotency::Key {
         principal: principal(&plane).await,
         key: "slow".into(),
-        request: plumbline_core::digest::Sha256Digest::of(b"whatever"),
+        request: plumbline_core::formats::digest::Sha256Digest::of(b"whatever"),
     };
-    let begun = plumbline_core::idempotency::service::begin(&tx, &key, Duration::from_secs(60)).await;
-    assert!(matches!(begun, Ok(plumbline_core::idempotency::Begun::First)));
+    let begun =
+        plumbline_core::platform::idempotency::service::begin(&tx, &key, Duration::from_secs(60)).await;
+    assert!(matches!(begun, Ok(plumbline_core::platform::idempotency::Begun::First)));
     // Deployed roles have a lock timeout; here the database gets one for new connections.
     let other = plane.with_setting("lock_timeout", "200ms").await;
     let body = json!({ "slug": "slow", "name": "Slow" });
@@ -73,7 +74,7 @@ async fn while_the_first_is_under_way_for_long_the_second_is_told_to_come_back()
 async fn principal(plane: &TestPlane) -> String {
     let conn = plane.db().conn().await.expect("a connection");
     let row = conn.query_one("SELECT id FROM users", &[]).await.expect("the admin");
-    format!("{}/all", row.get::<_, plumbline_core::ids::UserId>("id"))
+    format!("{}/all", row.get::<_, plumbline_core::formats::ids::UserId>("id"))
 }
 
 #[tokio::test]
@@ -93,7 +94,7 @@ async fn a_key_is_forgotten_after_its_time() {
     drop(conn);
     assert_eq!(post(&plane, "k1", "other").await.0, StatusCode::CREATED, "an expired key is taken over");
     plane.advance(plane.deps.limits.idempotency_age + Duration::from_secs(1)).await;
-    assert_eq!(plumbline_core::idempotency::service::forget(&plane.deps).await.expect("swept"), 1);
+    assert_eq!(plumbline_core::platform::idempotency::service::forget(&plane.deps).await.expect("swept"), 1);
 }
 
 #[tokio::test]

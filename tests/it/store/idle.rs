@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use plumbline_core::db::testing::checked_after;
-use plumbline_core::db::{Connect, Db, PgMode, Query as _};
+use plumbline_core::platform::db::testing::checked_after;
+use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
 use plumbline_tests::wire::Wire;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::protocol::RunPhase;
-use plumbline_core::tfstates::LockInfo;
-use plumbline_core::tfstates::service;
+use plumbline_core::formats::protocol::RunPhase;
+use plumbline_core::state_backend::tfstates::LockInfo;
+use plumbline_core::state_backend::tfstates::service;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

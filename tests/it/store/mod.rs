@@ -41,6 +41,6 @@ mod token_signers;
 mod workspaces;
 
 /// Whoever may read the whole audit log.
-pub fn audit_context() -> plumbline_core::access::Ctx {
-    audit::auditor(plumbline_core::access::Scope::All)
+pub fn audit_context() -> plumbline_core::platform::access::Ctx {
+    audit::auditor(plumbline_core::platform::access::Scope::All)
 }

@@ -2,9 +2,9 @@
 //! dearer than those for the values at hand; otherwise planning takes longer than running.
 
 use http::StatusCode;
-use plumbline_core::db::{Connect, Db, PgMode, Query as _};
-use plumbline_core::limits::Limits;
-use plumbline_core::tasks::{FinishedOutcome, TaskClass, service};
+use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::tasks::{FinishedOutcome, TaskClass, service};
 use serde_json::json;
 
 use super::state_client::{Backend, state};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use plumbline_core::db::{Connect, Db, PgMode, Query as _};
+use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
 
 use crate::again::run_again;
 use crate::pgbouncer::PgBouncer;
@@ -36,7 +36,7 @@ async fn transactions_of_one_client_get_different_server_connections() {
     url.set_port(Some(pooler.port)).unwrap();
     let connect = Connect { url: url.into(), pool_size: 8, mode: PgMode::Pooled };
     let db = Db::new(&connect).unwrap();
-    let backend = async |conn: &plumbline_core::db::Conn| -> i32 {
+    let backend = async |conn: &plumbline_core::platform::db::Conn| -> i32 {
         conn.query_one("SELECT pg_backend_pid()", &[]).await.unwrap().get(0)
     };
     // Two at once, so that the pooler opens a second connection.

@@ -6,11 +6,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use plumbline_core::Deps;
-use plumbline_core::access::Ctx;
-use plumbline_core::db::Query as _;
-use plumbline_core::limits::Limits;
-use plumbline_core::rekeys::{self, Rekey, RekeyStatus};
-use plumbline_core::secrets::{Domain, Keyring, Place, key_id_of};
+use plumbline_core::platform::access::Ctx;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::rekeys::{self, Rekey, RekeyStatus};
+use plumbline_core::platform::secrets::{Domain, Keyring, Place, key_id_of};
 use plumbline_runtime::Function;
 use tokio::sync::Mutex;
 use uuid::Uuid;

@@ -3,12 +3,13 @@
 use std::time::{Duration, Instant};
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::ids::WorkspaceId;
-use plumbline_core::resources::{sweeps, tasks as index};
-use plumbline_core::tasks::{self, FailedAttempt, TaskClass};
-use plumbline_core::{Deps, dispatch};
+use plumbline_core::Deps;
+use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::orchestration::dispatch;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
+use plumbline_core::state_backend::resources::{sweeps, tasks as index};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

@@ -50,7 +50,7 @@ async fn every_function_refuses_to_start_without_a_root_key_that_is_one() {
 
 #[tokio::test]
 async fn every_function_refuses_to_start_without_one_of_its_keys() {
-    let all = plumbline_core::secrets::Keyring::from_root(ROOT_KEY).unwrap();
+    let all = plumbline_core::platform::secrets::Keyring::from_root(ROOT_KEY).unwrap();
     for function in Function::ALL {
         let (missing, rest) = function.key_domains().split_first().expect("each has some");
         let exported = all.only(rest).export();

@@ -1,11 +1,11 @@
 //! How often a call of the state backend goes to Postgres and back, counted on the wire.
 
 use http::StatusCode;
-use plumbline_core::db::{Connect, Db, PgMode};
-use plumbline_core::protocol::RunPhase;
-use plumbline_core::sessions;
-use plumbline_core::tfstates::LockInfo;
-use plumbline_core::tfstates::service::{self, InlineWrite};
+use plumbline_core::formats::protocol::RunPhase;
+use plumbline_core::identity::sessions;
+use plumbline_core::platform::db::{Connect, Db, PgMode};
+use plumbline_core::state_backend::tfstates::LockInfo;
+use plumbline_core::state_backend::tfstates::service::{self, InlineWrite};
 use plumbline_tests::wire::Wire;
 use serde_json::json;
 

@@ -1,7 +1,7 @@
 //! The checked-in schema is what the migrations make.
 
-use plumbline_core::db::testing::TestDatabase;
-use plumbline_core::db::{Conn, PgMode, Query as _};
+use plumbline_core::platform::db::testing::TestDatabase;
+use plumbline_core::platform::db::{Conn, PgMode, Query as _};
 use plumbline_emulator::schema::describe;
 
 use crate::plane::{TestPlane, cluster_url};

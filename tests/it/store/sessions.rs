@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use plumbline_core::db::Query as _;
-use plumbline_core::sessions::{self, Origin, SessionError};
+use plumbline_core::identity::sessions::{self, Origin, SessionError};
+use plumbline_core::platform::db::Query as _;
 
 use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane};
 
@@ -140,7 +140,7 @@ async fn a_hash_gets_the_cost_of_today_when_its_owner_signs_in() {
     };
     let first = stored().await;
     assert!(first.starts_with("$2b$04$"), "{first}");
-    let dearer = plumbline_core::limits::Limits { bcrypt_cost: 5, ..(*plane.deps.limits).clone() };
+    let dearer = plumbline_core::platform::limits::Limits { bcrypt_cost: 5, ..(*plane.deps.limits).clone() };
     let deps = plumbline_core::Deps { limits: dearer.into(), ..plane.deps.clone() };
     let sign_in =
         async |password| sessions::service::login(&deps, ADMIN_EMAIL, password, &Origin::default()).await;

@@ -1,8 +1,8 @@
 //! Adoptions over HTTP: who may adopt, and which state an adoption may replace.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::state_client::{Backend, announce, insert_workspace, state};

@@ -1,9 +1,9 @@
 //! Who whoever meets a lock is told about.
 
 use http::StatusCode;
-use plumbline_core::protocol::RunPhase;
-use plumbline_core::tfstates::LockInfo;
-use plumbline_core::tfstates::service::{self, StateActor};
+use plumbline_core::formats::protocol::RunPhase;
+use plumbline_core::state_backend::tfstates::LockInfo;
+use plumbline_core::state_backend::tfstates::service::{self, StateActor};
 use plumbline_runtime::Function;
 use serde_json::Value;
 

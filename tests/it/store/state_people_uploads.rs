@@ -1,11 +1,11 @@
 //! States of people that are too large for a request: begin, upload, commit, over HTTP.
 
 use http::{HeaderMap, StatusCode};
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::protocol::{Presigned, RunPhase, StateUploadBegin};
-use plumbline_core::tfstates::LockInfo;
-use plumbline_core::tfstates::service;
+use plumbline_core::formats::protocol::{Presigned, RunPhase, StateUploadBegin};
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::state_backend::tfstates::LockInfo;
+use plumbline_core::state_backend::tfstates::service;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

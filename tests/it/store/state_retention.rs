@@ -9,9 +9,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use http::StatusCode;
-use plumbline_core::db::Query as _;
-use plumbline_core::ports::BlobError;
-use plumbline_core::tfstates::service;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::ports::BlobError;
+use plumbline_core::state_backend::tfstates::service;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -56,7 +56,7 @@ impl History {
     /// Moves time and signs the admin in again.
     async fn later(&mut self, by: Duration) {
         self.0.plane.advance(by).await;
-        self.0.token = self.0.plane.user(plumbline_core::access::Role::Admin).await;
+        self.0.token = self.0.plane.user(plumbline_core::platform::access::Role::Admin).await;
     }
 
     async fn sweep(&self) -> usize {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use http::{Request, StatusCode};
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::state_client::{self, Backend, lock_info, state};

@@ -7,11 +7,13 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use http::StatusCode;
-use plumbline_core::ids::ExecutorId;
-use plumbline_core::ports::{BlobError, BlobHead, BlobStore, PartWriter, UploadTerms};
-use plumbline_core::protocol::{Presigned, RunPhase, StateUploadAnswer, StateUploadBegin, StateUploadCommit};
-use plumbline_core::tfstates::service::{self, StateActor, StateBody};
-use plumbline_core::tfstates::{LockInfo, StateError};
+use plumbline_core::formats::ids::ExecutorId;
+use plumbline_core::formats::protocol::{
+    Presigned, RunPhase, StateUploadAnswer, StateUploadBegin, StateUploadCommit,
+};
+use plumbline_core::platform::ports::{BlobError, BlobHead, BlobStore, PartWriter, UploadTerms};
+use plumbline_core::state_backend::tfstates::service::{self, StateActor, StateBody};
+use plumbline_core::state_backend::tfstates::{LockInfo, StateError};
 use plumbline_runtime::Function;
 
 use super::object_stores::{self, Store};

@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 use bytes::Bytes;
 use http::StatusCode;
-use plumbline_core::ports::BlobError;
+use plumbline_core::platform::ports::BlobError;
 use serde_json::json;
 use std::sync::Arc;
 use tokio::sync::Notify;

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::{Output, Stdio};
 
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use tokio::process::Command;
 
 use super::state_client::Backend;

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use http::{Request, StatusCode};
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::protocol::RunPhase;
-use plumbline_core::tfstates::service::{self, InlineWrite, StateActor};
-use plumbline_core::tfstates::{LockInfo, StateError};
+use plumbline_core::formats::protocol::RunPhase;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::state_backend::tfstates::service::{self, InlineWrite, StateActor};
+use plumbline_core::state_backend::tfstates::{LockInfo, StateError};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use plumbline_core::db::{Conn, Connect, Db, DbError, PgMode, Query as _};
+use plumbline_core::platform::db::{Conn, Connect, Db, DbError, PgMode, Query as _};
 use plumbline_emulator::postgres::{Cluster, Settings};
 use plumbline_runtime::{Environment, deps_from};
 

@@ -4,8 +4,8 @@
 use getrandom::SysRng;
 use http::StatusCode;
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
-use plumbline_core::issuer_keys::{LocalTokenSigner, RsaPublicKey};
-use plumbline_core::ports::{SignerError, TokenSigner};
+use plumbline_core::platform::ports::{SignerError, TokenSigner};
+use plumbline_core::targets::issuer_keys::{LocalTokenSigner, RsaPublicKey};
 use plumbline_kms::KmsTokenSigner;
 use rsa::PrivateKey;
 use rsa::pkcs8::EncodePrivateKey as _;
@@ -96,7 +96,7 @@ async fn moto_takes_the_same_calls() {
     let signature = signer.sign(b"a token").await.unwrap();
     // It takes a digest for a message, and makes a digest of it.
     use base64::Engine as _;
-    let digest = plumbline_core::digest::Sha256Digest::of(b"a token").0;
+    let digest = plumbline_core::formats::digest::Sha256Digest::of(b"a token").0;
     let signature = base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(signature);
     let key = DecodingKey::from_rsa_components(&public.modulus, &public.exponent).unwrap();
     assert!(jsonwebtoken::crypto::verify(&signature, &digest, &key, Algorithm::RS256).unwrap());

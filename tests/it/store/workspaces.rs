@@ -1,10 +1,10 @@
 //! Workspaces against the database: protection of state, tenancy, plans of statements.
 
 use bytes::Bytes;
-use plumbline_core::access::{Actor, Credential, Ctx, Role, Scope};
-use plumbline_core::db::{Query as _, Tx};
-use plumbline_core::ids::{BusinessUnitId, SessionId, StateVersionId, UserId, WorkspaceId};
-use plumbline_core::workspaces::{self, NewWorkspace, WorkspaceError, deletion};
+use plumbline_core::formats::ids::{BusinessUnitId, SessionId, StateVersionId, UserId, WorkspaceId};
+use plumbline_core::platform::access::{Actor, Credential, Ctx, Role, Scope};
+use plumbline_core::platform::db::{Query as _, Tx};
+use plumbline_core::targets::workspaces::{self, NewWorkspace, WorkspaceError, deletion};
 use serde_json::json;
 
 use crate::plane::TestPlane;
@@ -145,7 +145,7 @@ async fn locks_and_reads_keep_to_their_scope() {
             .transaction(async |tx| {
                 let found = workspaces::service::find(tx, scope, id).await?.is_some();
                 let locked = workspaces::service::lock(tx, scope, id).await?.is_some();
-                Ok::<_, plumbline_core::db::DbError>((found, locked))
+                Ok::<_, plumbline_core::platform::db::DbError>((found, locked))
             })
             .await
             .unwrap()
@@ -168,7 +168,7 @@ async fn the_first_page_of_a_unit_is_read_through_an_index() {
     conn.execute(FILL, &[&green, &5000]).await.unwrap();
     conn.batch("ANALYZE workspaces").await.unwrap();
     drop(conn);
-    let page = plumbline_core::page::PageRequest::new(Some(20), None, &plane.deps.limits);
+    let page = plumbline_core::platform::page::PageRequest::new(Some(20), None, &plane.deps.limits);
     let list = async || {
         workspaces::service::list(&plane.deps, &admin_of(blue), &workspaces::WorkspaceFilter::default(), page)
             .await

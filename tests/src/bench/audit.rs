@@ -1,8 +1,8 @@
 //! Verifying the audit log.
 
-use plumbline_core::access::Actor;
-use plumbline_core::audit::{self, Action, Entry};
-use plumbline_core::db::DbError;
+use plumbline_core::platform::access::Actor;
+use plumbline_core::platform::audit::{self, Action, Entry};
+use plumbline_core::platform::db::DbError;
 use reqwest::Method;
 use serde_json::{Value, json};
 

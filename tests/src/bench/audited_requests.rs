@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use reqwest::Method;
 use serde_json::json;
 

@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use plumbline_core::access::Actor;
-use plumbline_core::audit::{self, Action, Entry};
-use plumbline_core::db::testing::{CLUSTER_URL_VARIABLE, TestDatabase};
-use plumbline_core::db::{Db, DbError, PgMode, Query as _};
-use plumbline_core::ids::{BusinessUnitId, WorkspaceId};
+use plumbline_core::formats::ids::{BusinessUnitId, WorkspaceId};
+use plumbline_core::platform::access::Actor;
+use plumbline_core::platform::audit::{self, Action, Entry};
+use plumbline_core::platform::db::testing::{CLUSTER_URL_VARIABLE, TestDatabase};
+use plumbline_core::platform::db::{Db, DbError, PgMode, Query as _};
 use serde_json::json;
 
 use crate::harness::{Report, median};

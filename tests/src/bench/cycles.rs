@@ -5,9 +5,9 @@ use std::time::Instant;
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
 use md5::Digest as _;
-use plumbline_core::db::Query as _;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::protocol::{StateUploadAnswer, StateUploadBegin};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::{StateUploadAnswer, StateUploadBegin};
+use plumbline_core::platform::db::Query as _;
 use reqwest::Method;
 use uuid::Uuid;
 

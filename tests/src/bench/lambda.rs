@@ -12,7 +12,7 @@ use axum::http::StatusCode;
 use axum::response::{AppendHeaders, IntoResponse as _, Response};
 use axum::routing::{get, post};
 use base64::Engine as _;
-use plumbline_core::secrets::Keyring;
+use plumbline_core::platform::secrets::Keyring;
 use serde_json::{Value, json};
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinHandle;

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use plumbline_core::db::{Db, DbError};
-use plumbline_core::ids::{BusinessUnitId, IdSource, TaskId};
-use plumbline_core::limits::Limits;
-use plumbline_core::tasks::{NewTask, TaskClass, TaskKind, service};
+use plumbline_core::formats::ids::{BusinessUnitId, IdSource, TaskId};
+use plumbline_core::platform::db::{Db, DbError};
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::tasks::{NewTask, TaskClass, TaskKind, service};
 use tokio::sync::mpsc;
 use uuid::Uuid;
 
@@ -59,7 +59,7 @@ pub(crate) async fn run(db: &Db, report: &mut Report) -> anyhow::Result<()> {
 async fn waits(db: &Db, seed: &str) -> anyhow::Result<Vec<f64>> {
     let conn = db.conn().await?;
     conn.batch(seed).await?;
-    use plumbline_core::db::Query as _;
+    use plumbline_core::platform::db::Query as _;
     let unit: BusinessUnitId = conn.query_one(QUIET_UNIT, &[]).await?.get("id");
     drop(conn);
     let (claimed, mut seen) = mpsc::unbounded_channel();

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use anyhow::ensure;
-use plumbline_core::plans::{Known, read_plan};
+use plumbline_core::formats::plans::{Known, read_plan};
 use serde_json::{Value, json};
 
 use crate::harness::{Report, median};

@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use plumbline_core::db::testing::{CLUSTER_URL_VARIABLE, TestDatabase};
-use plumbline_core::db::{Db, DbError, PgMode};
-use plumbline_core::limits::Limits;
-use plumbline_core::tasks::{TaskClass, service};
+use plumbline_core::platform::db::testing::{CLUSTER_URL_VARIABLE, TestDatabase};
+use plumbline_core::platform::db::{Db, DbError, PgMode};
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::tasks::{TaskClass, service};
 
 use crate::harness::{Report, median};
 use crate::neighbour;

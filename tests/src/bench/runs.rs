@@ -5,18 +5,18 @@ use std::time::Instant;
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
 use plumbline_core::Deps;
-use plumbline_core::adapters::{DirectoryStore, NoWaker};
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::executors::service::prepare_launch;
-use plumbline_core::ids::{IdSource, WorkspaceId};
-use plumbline_core::limits::Limits;
-use plumbline_core::plans::{Known, read_plan};
-use plumbline_core::protocol::{
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::ids::{IdSource, WorkspaceId};
+use plumbline_core::formats::plans::{Known, read_plan};
+use plumbline_core::formats::protocol::{
     ArtifactKind, Bundle, PlanDone, TradeRequest, UploadAnswer, UploadBegin, VERSION,
 };
-use plumbline_core::runs::pipeline::names;
-use plumbline_core::secrets::Keyring;
-use plumbline_core::tasks::{TaskClass, service};
+use plumbline_core::orchestration::executors::service::prepare_launch;
+use plumbline_core::platform::adapters::{DirectoryStore, NoWaker};
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::secrets::Keyring;
+use plumbline_core::platform::tasks::{TaskClass, service};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -75,7 +75,7 @@ async fn plans(report: &mut Report) -> anyhow::Result<()> {
     // Prepares launches as the worker would: tickets are hashed, so any key does.
     let keys = Keyring::from_root("a root key of the benchmark, 32 characters or more")?;
     let scratch = tempfile::tempdir()?;
-    let blobs_key = *keys.key(plumbline_core::secrets::Domain::Blobs)?;
+    let blobs_key = *keys.key(plumbline_core::platform::secrets::Domain::Blobs)?;
     let deps = Deps {
         db: server.db.clone(),
         blobs: std::sync::Arc::new(DirectoryStore::new(

@@ -6,7 +6,9 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use anyhow::Context as _;
-use plumbline_core::audit::{ChainId, Chains, EXPORT_FORMAT, Export, ExportLine, HeadView, PublicKey};
+use plumbline_core::platform::audit::{
+    ChainId, Chains, EXPORT_FORMAT, Export, ExportLine, HeadView, PublicKey,
+};
 use uuid::Uuid;
 
 use crate::api::routes;

@@ -5,7 +5,7 @@ use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::Path;
 
 use anyhow::Context as _;
-use plumbline_core::audit::{ExportWalk, PublicKey};
+use plumbline_core::platform::audit::{ExportWalk, PublicKey};
 
 use crate::api::views::AuditVerdict;
 use crate::args::GlobalArgs;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::Context as _;
-use plumbline_core::configurations::{Module, is_configuration_file};
+use plumbline_core::formats::configurations::{Module, is_configuration_file};
 
 /// What a configuration says.
 #[derive(Clone, Debug, PartialEq, Eq)]

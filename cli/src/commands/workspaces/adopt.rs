@@ -14,7 +14,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use clap::Args;
-use plumbline_core::tfstates::AdoptionEffect;
+use plumbline_core::state_backend::tfstates::AdoptionEffect;
 use plumbline_state_proxy::{adopt_file, check_file, digests};
 use serde_json::json;
 

@@ -2,7 +2,7 @@
 
 use aws_sdk_ecs::error::{DisplayErrorContext, ProvideErrorMetadata, SdkError};
 use aws_sdk_ecs::types::Failure;
-use plumbline_core::ports::LaunchError;
+use plumbline_core::platform::ports::LaunchError;
 
 /// Codes of errors that pass once we ask less often.
 const THROTTLING: [&str; 5] = [

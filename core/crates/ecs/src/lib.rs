@@ -18,8 +18,8 @@ use aws_sdk_ecs::types::{
     NetworkConfiguration, Tag, Task, TaskField, TaskOverride,
 };
 use aws_smithy_http_client::tls::{self, rustls_provider::CryptoMode};
-use plumbline_core::ids::TaskId;
-use plumbline_core::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
+use plumbline_core::formats::ids::TaskId;
+use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
 
 use failures::{failure_error, sdk_error};
 pub use settings::{EcsSettings, SettingsError};

@@ -1,6 +1,6 @@
 //! What KMS answers, as far as it is read.
 
-use plumbline_core::ports::SignerError;
+use plumbline_core::platform::ports::SignerError;
 use reqwest::StatusCode;
 use serde::Deserialize;
 

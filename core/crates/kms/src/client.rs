@@ -6,7 +6,7 @@ use aws_credential_types::provider::{ProvideCredentials as _, SharedCredentialsP
 use aws_sigv4::http_request::{SignableBody, SignableRequest, SigningSettings, sign};
 use aws_sigv4::sign::v4::SigningParams;
 use chrono::Utc;
-use plumbline_core::ports::SignerError;
+use plumbline_core::platform::ports::SignerError;
 use reqwest::{Response, Url};
 use serde::de::DeserializeOwned;
 use serde_json::Value;

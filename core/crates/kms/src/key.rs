@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ports::SignerError;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::platform::ports::SignerError;
 use serde_json::json;
 use tokio::sync::OnceCell;
 

@@ -13,8 +13,8 @@ use async_trait::async_trait;
 use aws_config::BehaviorVersion;
 use aws_credential_types::provider::SharedCredentialsProvider;
 use aws_smithy_http_client::tls::{self, rustls_provider::CryptoMode};
-use plumbline_core::audit::{PublicKey, SignatureAlgorithm};
-use plumbline_core::ports::{CheckpointSigner, SignerError};
+use plumbline_core::platform::audit::{PublicKey, SignatureAlgorithm};
+use plumbline_core::platform::ports::{CheckpointSigner, SignerError};
 
 use client::Client;
 pub use client::EndpointError;

@@ -2,8 +2,8 @@
 
 use async_trait::async_trait;
 use aws_credential_types::provider::SharedCredentialsProvider;
-use plumbline_core::issuer_keys::RsaPublicKey;
-use plumbline_core::ports::{SignerError, TokenSigner};
+use plumbline_core::platform::ports::{SignerError, TokenSigner};
+use plumbline_core::targets::issuer_keys::RsaPublicKey;
 
 use crate::client::Client;
 use crate::key::Key;

@@ -9,8 +9,8 @@ use http::Method;
 use object_store::path::Path;
 use object_store::signer::Signer;
 use object_store::{GetOptions, GetRange, ObjectStore, ObjectStoreExt as _};
-use plumbline_core::ports::{BlobError, BlobHead, BlobPrefix};
-use plumbline_core::protocol::Presigned;
+use plumbline_core::formats::protocol::Presigned;
+use plumbline_core::platform::ports::{BlobError, BlobHead, BlobPrefix};
 
 use crate::wire::Fault;
 

@@ -7,9 +7,9 @@
 //! with `ifGenerationMatch=0` on Google's.
 //!
 //! Objects are written once: every write carries its condition, so it may be sent again whatever became of its answer. No
-//! store here checks a SHA-256 of ours, so [`BlobHead::sha256`](plumbline_core::ports::BlobHead) is `None`, and whoever
+//! store here checks a SHA-256 of ours, so [`BlobHead::sha256`](plumbline_core::platform::ports::BlobHead) is `None`, and whoever
 //! must know reads the object. Neither platform signs an upload of exactly these bytes, so
-//! [`presign_put`](plumbline_core::ports::BlobStore::presign_put) is refused: large uploads stage in the platform's own
+//! [`presign_put`](plumbline_core::platform::ports::BlobStore::presign_put) is refused: large uploads stage in the platform's own
 //! store and are copied.
 //!
 //! What is left of a large object that nobody ends: blocks on Azure, a session on Google's. Nobody sees either, and both

@@ -12,7 +12,7 @@ use object_store::client::{
     ReqwestConnector,
 };
 use object_store::{BackoffConfig, ClientOptions, RetryConfig};
-use plumbline_core::ports::BlobError;
+use plumbline_core::platform::ports::BlobError;
 use url::Url;
 
 /// How often a call is made in all, if what went wrong passes by itself.

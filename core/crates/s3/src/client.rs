@@ -4,8 +4,8 @@ use aws_config::{BehaviorVersion, Region};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::{Builder, Credentials, RequestChecksumCalculation, SharedHttpClient};
 use aws_smithy_http_client::tls;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::secrets::SecretText;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::platform::secrets::SecretText;
 
 /// Explicit access to a bucket.
 #[derive(Clone)]

@@ -1,7 +1,7 @@
 //! What S3 says went wrong, as the port's errors.
 
 use aws_sdk_s3::error::{ProvideErrorMetadata, SdkError};
-use plumbline_core::ports::BlobError;
+use plumbline_core::platform::ports::BlobError;
 
 /// Codes of a 4xx answer that pass by themselves.
 const PASSING: [&str; 4] = ["RequestTimeout", "SlowDown", "Throttling", "ConditionalRequestConflict"];

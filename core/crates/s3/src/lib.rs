@@ -20,9 +20,11 @@ use aws_sdk_s3::presigning::{PresignedRequest, PresigningConfig};
 use aws_sdk_s3::primitives::ByteStream;
 use aws_sdk_s3::types::{ChecksumMode, ServerSideEncryption};
 use bytes::Bytes;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ports::{BlobError, BlobHead, BlobPrefix, BlobStore, PartWriter, UploadTerms, settle};
-use plumbline_core::protocol::Presigned;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::Presigned;
+use plumbline_core::platform::ports::{
+    BlobError, BlobHead, BlobPrefix, BlobStore, PartWriter, UploadTerms, settle,
+};
 
 pub use client::{Keys, S3Credentials, S3Place};
 

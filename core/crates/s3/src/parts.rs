@@ -8,8 +8,8 @@ use aws_sdk_s3::error::{ProvideErrorMetadata, SdkError};
 use aws_sdk_s3::primitives::ByteStream;
 use aws_sdk_s3::types::{ChecksumAlgorithm, CompletedMultipartUpload, CompletedPart, ServerSideEncryption};
 use bytes::Bytes;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ports::{BlobError, BlobStore, PartWriter, Pieces, settle};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::platform::ports::{BlobError, BlobStore, PartWriter, Pieces, settle};
 
 use crate::{S3Store, client};
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use aws_config::{BehaviorVersion, ConfigLoader, SdkConfig};
 use aws_smithy_http_client::tls::{self, rustls_provider::CryptoMode};
-use plumbline_core::ports::Waker;
+use plumbline_core::platform::ports::Waker;
 
 /// How long a wake-up may hold up the request that made work due.
 pub const BUDGET: Duration = Duration::from_millis(150);

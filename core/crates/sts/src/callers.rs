@@ -4,9 +4,9 @@
 //! other headers are ours.
 
 use async_trait::async_trait;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ports::{CallerArn, CallerIdentity, IdentityError};
-use plumbline_core::protocol::IdentityProof;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::IdentityProof;
+use plumbline_core::platform::ports::{CallerArn, CallerIdentity, IdentityError};
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 
 use crate::endpoint::{self, Answer, Endpoint, EndpointError};

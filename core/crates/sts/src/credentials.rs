@@ -5,8 +5,8 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::protocol::{AwsKeys, IdentityProof};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::{AwsKeys, IdentityProof};
 use reqwest::Url;
 use serde::Deserialize;
 

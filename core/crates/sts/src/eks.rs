@@ -4,7 +4,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use chrono::{DateTime, Utc};
-use plumbline_core::protocol::AwsKeys;
+use plumbline_core::formats::protocol::AwsKeys;
 
 use crate::endpoint::host;
 use crate::signature::{ALGORITHM, Signed, Signer};

@@ -1,8 +1,8 @@
 //! AWS's signature, version 4, of requests to STS.
 
 use hmac::{Hmac, Mac as _};
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::protocol::AwsKeys;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::AwsKeys;
 use sha2::Sha256;
 
 /// The beginning of the header `Authorization`, and of what is signed.

@@ -3,9 +3,10 @@
 use axum::body::Body;
 use axum::extract::Request;
 use plumbline_core::Deps;
-use plumbline_core::access::{AccessError, Ctx};
-use plumbline_core::ids::WorkspaceId;
-use plumbline_core::{runs, schedules, tfstates};
+use plumbline_core::delivery::{runs, schedules};
+use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::platform::access::{AccessError, Ctx};
+use plumbline_core::state_backend::tfstates;
 use serde::Deserialize;
 use uuid::Uuid;
 

@@ -11,8 +11,9 @@ use axum::extract::{MatchedPath, Request, State};
 use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::Response;
-use plumbline_core::access::Ctx;
-use plumbline_core::{Deps, rate_limits};
+use plumbline_core::Deps;
+use plumbline_core::platform::access::Ctx;
+use plumbline_core::platform::rate_limits;
 use utoipa::openapi::OpenApi;
 use uuid::Uuid;
 

@@ -1,6 +1,6 @@
 //! What every route needs. The only place where a route is opened to somebody.
 
-use plumbline_core::access::Permission::{
+use plumbline_core::platform::access::Permission::{
     self, AdministerCloudAccounts, AdministerGates, AdministerGitCredentials, AdministerIntegrations,
     AdministerKeys, AdministerPlatform, AdministerState, AdministerUsers, AdministerVariables,
     AdministerWorkspaces, ApplyRuns, CommentRuns, OrderInstances, PlanRuns, Read, ReadAudit,

@@ -1,7 +1,7 @@
 //! What can go wrong with a cloud account, on the wire.
 
 use axum::http::StatusCode;
-use plumbline_core::cloud_accounts::CloudAccountError;
+use plumbline_core::targets::cloud_accounts::CloudAccountError;
 
 use super::Problem;
 use crate::etag;

@@ -1,6 +1,6 @@
 //! What can go wrong with a setting, on the wire.
 
-use plumbline_core::config::ConfigError;
+use plumbline_core::platform::config::ConfigError;
 
 use super::Problem;
 use crate::body::invalid_field;

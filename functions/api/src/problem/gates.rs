@@ -1,7 +1,7 @@
 //! What can go wrong with gates and approval rules, on the wire.
 
 use axum::http::StatusCode;
-use plumbline_core::gates::GateError;
+use plumbline_core::delivery::gates::GateError;
 
 use super::Problem;
 

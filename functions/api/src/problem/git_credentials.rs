@@ -1,7 +1,7 @@
 //! What can go wrong with a Git credential, on the wire.
 
 use axum::http::StatusCode;
-use plumbline_core::git_credentials::GitCredentialError;
+use plumbline_core::targets::git_credentials::GitCredentialError;
 
 use super::Problem;
 use crate::etag;

@@ -1,16 +1,16 @@
 //! Problems of users, presence, sessions, API keys, business units, the audit log and idempotency keys.
 
 use axum::http::StatusCode;
-use plumbline_core::api_keys::ApiKeyError;
-use plumbline_core::audit::AuditError;
-use plumbline_core::business_units::BusinessUnitError;
-use plumbline_core::ci_logins::CiLoginError;
-use plumbline_core::idempotency::IdempotencyError;
-use plumbline_core::ports::SignerError;
-use plumbline_core::presence::PresenceError;
-use plumbline_core::rekeys::RekeyError;
-use plumbline_core::sessions::SessionError;
-use plumbline_core::users::UserError;
+use plumbline_core::identity::api_keys::ApiKeyError;
+use plumbline_core::identity::ci_logins::CiLoginError;
+use plumbline_core::identity::presence::PresenceError;
+use plumbline_core::identity::sessions::SessionError;
+use plumbline_core::identity::users::UserError;
+use plumbline_core::platform::audit::AuditError;
+use plumbline_core::platform::business_units::BusinessUnitError;
+use plumbline_core::platform::idempotency::IdempotencyError;
+use plumbline_core::platform::ports::SignerError;
+use plumbline_core::platform::rekeys::RekeyError;
 
 use super::Problem;
 use crate::body::invalid_field;

@@ -1,8 +1,8 @@
 //! What can go wrong with the catalog and with instances, on the wire.
 
 use axum::http::StatusCode;
-use plumbline_core::catalog::CatalogError;
-use plumbline_core::instances::InstanceError;
+use plumbline_core::provisioning::catalog::CatalogError;
+use plumbline_core::provisioning::instances::InstanceError;
 
 use super::Problem;
 
@@ -54,7 +54,7 @@ impl From<InstanceError> for Problem {
                 sentence,
             )
             .retry_after(FREE_IN_SECONDS),
-            InstanceError::LeaseLost => plumbline_core::runs::RunError::LeaseLost.into(),
+            InstanceError::LeaseLost => plumbline_core::delivery::runs::RunError::LeaseLost.into(),
             InstanceError::Workspace(error) => error.into(),
             InstanceError::Run(error) => error.into(),
             InstanceError::State(error) => error.into(),

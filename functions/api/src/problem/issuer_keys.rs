@@ -1,8 +1,8 @@
 //! What can go wrong with our own issuer, on the wire.
 
 use axum::http::StatusCode;
-use plumbline_core::issuer_keys::IssuerError;
-use plumbline_core::ports::SignerError;
+use plumbline_core::platform::ports::SignerError;
+use plumbline_core::targets::issuer_keys::IssuerError;
 
 use super::Problem;
 

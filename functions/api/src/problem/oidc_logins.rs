@@ -1,7 +1,7 @@
 //! Sign-in through the identity provider.
 
 use axum::http::StatusCode;
-use plumbline_core::oidc_logins::{OidcError, Refusal};
+use plumbline_core::identity::oidc_logins::{OidcError, Refusal};
 
 use super::Problem;
 

@@ -1,7 +1,7 @@
 //! What can go wrong with a policy, on the wire.
 
 use axum::http::StatusCode;
-use plumbline_core::policies::PolicyError;
+use plumbline_core::delivery::policies::PolicyError;
 
 use super::Problem;
 use crate::etag;

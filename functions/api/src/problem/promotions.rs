@@ -1,7 +1,7 @@
 //! What can go wrong with a promotion, on the wire.
 
 use axum::http::StatusCode;
-use plumbline_core::promotions::PromotionError;
+use plumbline_core::delivery::promotions::PromotionError;
 
 use super::Problem;
 

@@ -1,6 +1,6 @@
 //! Problems of the index of resources.
 
-use plumbline_core::resources::{BadSearch, ResourceError};
+use plumbline_core::state_backend::resources::{BadSearch, ResourceError};
 
 use super::Problem;
 use crate::body::invalid_field;

@@ -1,7 +1,7 @@
 //! What can go wrong with a schedule, on the wire.
 
 use axum::http::StatusCode;
-use plumbline_core::schedules::ScheduleError;
+use plumbline_core::delivery::schedules::ScheduleError;
 
 use super::Problem;
 use crate::etag;

@@ -1,8 +1,8 @@
 //! What can go wrong with a task, on the wire.
 
 use axum::http::StatusCode;
-use plumbline_core::runs::RunError;
-use plumbline_core::tasks::TaskError;
+use plumbline_core::delivery::runs::RunError;
+use plumbline_core::platform::tasks::TaskError;
 
 use super::Problem;
 

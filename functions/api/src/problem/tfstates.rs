@@ -1,7 +1,7 @@
 //! Problems of the state.
 
 use axum::http::StatusCode;
-use plumbline_core::tfstates::StateError;
+use plumbline_core::state_backend::tfstates::StateError;
 
 use super::Problem;
 use crate::body::invalid_field;

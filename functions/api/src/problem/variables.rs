@@ -1,7 +1,7 @@
 //! What can go wrong with variables, on the wire.
 
 use axum::http::StatusCode;
-use plumbline_core::variables::VariableError;
+use plumbline_core::targets::variables::VariableError;
 
 use super::Problem;
 use crate::body::invalid_field;

@@ -1,7 +1,7 @@
 //! What can go wrong with a workspace, on the wire.
 
 use axum::http::StatusCode;
-use plumbline_core::workspaces::{InvalidField, Locked, WorkspaceError};
+use plumbline_core::targets::workspaces::{InvalidField, Locked, WorkspaceError};
 
 use super::Problem;
 use crate::body::invalid_field;

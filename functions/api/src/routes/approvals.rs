@@ -3,10 +3,10 @@
 use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ids::RunId;
-use plumbline_core::runs::Run;
-use plumbline_core::runs::approvals::{self, Approval};
+use plumbline_core::delivery::runs::Run;
+use plumbline_core::delivery::runs::approvals::{self, Approval};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::ids::RunId;
 use serde::{Deserialize, Serialize};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;

@@ -7,11 +7,11 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::cloud_accounts::azure::{
+use plumbline_core::formats::ids::AzureSubscriptionId;
+use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::targets::cloud_accounts::azure::{
     self, AzureSubscription, AzureSubscriptionChange, NewAzureSubscription,
 };
-use plumbline_core::ids::AzureSubscriptionId;
-use plumbline_core::page::{Page, PageRequest};
 use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
-use plumbline_core::catalog::{
+use plumbline_core::provisioning::catalog::{
     Catalog, CatalogChange, CatalogVersion, NewCatalog, Rollout, RolloutState, service,
 };
 use serde::Deserialize;

@@ -7,8 +7,8 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::config::{self, HistoryEntry, SettingView};
-use plumbline_core::page::{Page, PageRequest};
+use plumbline_core::platform::config::{self, HistoryEntry, SettingView};
+use plumbline_core::platform::page::{Page, PageRequest};
 use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -28,7 +28,7 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 struct NewValue {
     /// A boolean, a number or a text, as the tunable's type says.
-    #[schema(value_type = plumbline_core::config::Value)]
+    #[schema(value_type = plumbline_core::platform::config::Value)]
     value: serde_json::Value,
 }
 

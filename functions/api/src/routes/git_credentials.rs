@@ -7,11 +7,11 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::git_credentials::{
+use plumbline_core::formats::ids::GitCredentialId;
+use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::targets::git_credentials::{
     self, GitCredential, GitCredentialChange, GitCredentialUsage, NewGitCredential, TestGitCredential,
 };
-use plumbline_core::ids::GitCredentialId;
-use plumbline_core::page::{Page, PageRequest};
 use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
-use plumbline_core::db::pending_migrations;
+use plumbline_core::platform::db::pending_migrations;
 use serde::Serialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;

@@ -7,12 +7,12 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::ids::InstanceId;
-use plumbline_core::instances::{
+use plumbline_core::formats::ids::InstanceId;
+use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::provisioning::instances::{
     self, Fleet, Instance, InstanceChange, InstanceDetail, InstanceStatus, NewInstance, RevealedOutputs,
     service,
 };
-use plumbline_core::page::{Page, PageRequest};
 use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;

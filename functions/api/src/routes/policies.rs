@@ -7,12 +7,12 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::ids::PolicyId;
-use plumbline_core::page::{Page, PageRequest};
-use plumbline_core::policies::{
+use plumbline_core::delivery::policies::{
     NewPolicy, Policy, PolicyChange, PolicyVersion, PolicyVersionSource, PolicyWithSource, TestPolicies,
     VerifyPolicy, service, trials,
 };
+use plumbline_core::formats::ids::PolicyId;
+use plumbline_core::platform::page::{Page, PageRequest};
 use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;

@@ -6,9 +6,9 @@ use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::catalog::NewCatalog;
-use plumbline_core::ids::PreviewId;
-use plumbline_core::previews::{Preview, service};
+use plumbline_core::formats::ids::PreviewId;
+use plumbline_core::provisioning::catalog::NewCatalog;
+use plumbline_core::provisioning::previews::{Preview, service};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 

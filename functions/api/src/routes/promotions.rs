@@ -3,8 +3,8 @@
 use axum::extract::State;
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::ids::WorkspaceId;
-use plumbline_core::promotions::{self, NewPromotion, Promotion};
+use plumbline_core::delivery::promotions::{self, NewPromotion, Promotion};
+use plumbline_core::formats::ids::WorkspaceId;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 

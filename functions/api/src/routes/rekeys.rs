@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::rekeys::{self, Rekey};
+use plumbline_core::platform::rekeys::{self, Rekey};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 

@@ -3,9 +3,9 @@
 use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
-use plumbline_core::ids::WorkspaceId;
-use plumbline_core::page::{Page, PageRequest};
-use plumbline_core::resources::{ResourceError, ResourceView, Search, service};
+use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::state_backend::resources::{ResourceError, ResourceView, Search, service};
 use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;

@@ -5,15 +5,15 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
-use plumbline_core::ids::{RunId, WorkspaceId};
-use plumbline_core::page::{Page, PageRequest};
-use plumbline_core::protocol::RunCommand;
-use plumbline_core::runs::downloads::Download;
-use plumbline_core::runs::touched::{self, UnrecordedResources};
-use plumbline_core::runs::{
+use plumbline_core::delivery::runs::downloads::Download;
+use plumbline_core::delivery::runs::touched::{self, UnrecordedResources};
+use plumbline_core::delivery::runs::{
     self, ArtifactName, ArtifactView, LogPage, NewRun, Run, RunError, RunFilter, RunOptions, RunStatus,
     RunVariable, Step,
 };
+use plumbline_core::formats::ids::{RunId, WorkspaceId};
+use plumbline_core::formats::protocol::RunCommand;
+use plumbline_core::platform::page::{Page, PageRequest};
 use serde::{Deserialize, Serialize};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;

@@ -3,8 +3,8 @@
 use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
-use plumbline_core::ids::WorkspaceId;
-use plumbline_core::tfstates::{StateConsumer, service};
+use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::state_backend::tfstates::{StateConsumer, service};
 use serde::{Deserialize, Serialize};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;

@@ -4,9 +4,9 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use plumbline_core::Deps;
-use plumbline_core::ids::WorkspaceId;
-use plumbline_core::tfstates::LockView;
-use plumbline_core::tfstates::service::{self, StateActor};
+use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::state_backend::tfstates::LockView;
+use plumbline_core::state_backend::tfstates::service::{self, StateActor};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 

@@ -5,9 +5,9 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::ids::{VariableId, VariableSetId, WorkspaceId};
-use plumbline_core::page::Page;
-use plumbline_core::variables::{
+use plumbline_core::formats::ids::{VariableId, VariableSetId, WorkspaceId};
+use plumbline_core::platform::page::Page;
+use plumbline_core::targets::variables::{
     Attachment, NewVariable, NewVariableSet, Owner, Variable, VariableChange, VariableSet, VariableSetChange,
     service, sets,
 };

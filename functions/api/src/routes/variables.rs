@@ -5,10 +5,10 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::access::Ctx;
-use plumbline_core::ids::{RunId, VariableId, WorkspaceId};
-use plumbline_core::page::{Page, PageRequest};
-use plumbline_core::variables::{
+use plumbline_core::formats::ids::{RunId, VariableId, WorkspaceId};
+use plumbline_core::platform::access::Ctx;
+use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::targets::variables::{
     EffectiveVariables, NewVariable, Owner, Variable, VariableChange, effective, service,
 };
 use serde::Deserialize;
@@ -245,5 +245,5 @@ async fn of_run(
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
 ) -> Result<Json<EffectiveVariables>, Problem> {
-    Ok(Json(plumbline_core::runs::variables::list(&deps, &ctx, id).await?))
+    Ok(Json(plumbline_core::delivery::runs::variables::list(&deps, &ctx, id).await?))
 }

@@ -7,11 +7,11 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::discovery::{self, DiscoverRequest, ImportRequest};
-use plumbline_core::ids::{TaskId, WorkspaceId};
-use plumbline_core::page::{Page, PageRequest};
-use plumbline_core::runs;
-use plumbline_core::workspaces::{
+use plumbline_core::delivery::runs;
+use plumbline_core::formats::ids::{TaskId, WorkspaceId};
+use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::targets::discovery::{self, DiscoverRequest, ImportRequest};
+use plumbline_core::targets::workspaces::{
     self, NewWorkspace, TagFilter, Workspace, WorkspaceChange, WorkspaceFilter, deletion, locks,
 };
 use serde::{Deserialize, Serialize};

@@ -6,8 +6,8 @@ use axum::http::StatusCode;
 use plumbline_api::body::{Body, Path};
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::protocol::{ArtifactKind, UploadAnswer, UploadBegin};
-use plumbline_core::runs::artifacts;
+use plumbline_core::delivery::runs::artifacts;
+use plumbline_core::formats::protocol::{ArtifactKind, UploadAnswer, UploadBegin};
 
 use crate::caller::Attempt;
 use crate::problem::of_run;

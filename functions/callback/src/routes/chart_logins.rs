@@ -5,8 +5,8 @@ use axum::extract::State;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::protocol::{ChartLogins, ChartLoginsRequest};
-use plumbline_core::runs::chart_logins;
+use plumbline_core::delivery::runs::chart_logins;
+use plumbline_core::formats::protocol::{ChartLogins, ChartLoginsRequest};
 
 use crate::caller::Attempt;
 

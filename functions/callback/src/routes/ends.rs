@@ -5,8 +5,10 @@ use axum::http::StatusCode;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::protocol::{ApplyBegun, ApplyDone, AttemptFailed, PlanBlocked, PlanDone, TouchedReport};
-use plumbline_core::runs::{gates, reports, touched};
+use plumbline_core::delivery::runs::{gates, reports, touched};
+use plumbline_core::formats::protocol::{
+    ApplyBegun, ApplyDone, AttemptFailed, PlanBlocked, PlanDone, TouchedReport,
+};
 
 use crate::caller::Attempt;
 use crate::problem::of_run;

@@ -5,8 +5,8 @@ use axum::extract::State;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::issuer_keys::tokens;
-use plumbline_core::protocol::{IdentityToken, IdentityTokenRequest};
+use plumbline_core::formats::protocol::{IdentityToken, IdentityTokenRequest};
+use plumbline_core::targets::issuer_keys::tokens;
 
 use crate::caller::Attempt;
 

@@ -5,8 +5,10 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
-use plumbline_core::protocol::{AttemptFailed, HeartbeatAnswer, InstanceDone};
-use plumbline_core::{Deps, executors, instances};
+use plumbline_core::Deps;
+use plumbline_core::formats::protocol::{AttemptFailed, HeartbeatAnswer, InstanceDone};
+use plumbline_core::orchestration::executors;
+use plumbline_core::provisioning::instances;
 
 use crate::caller::InstanceAttempt;
 use crate::problem::of_executor;

@@ -1,4 +1,4 @@
-//! The protocol's routes, relative to `/executor/v1`. Messages: `plumbline_core::protocol`.
+//! The protocol's routes, relative to `/executor/v1`. Messages: `plumbline_core::formats::protocol`.
 
 mod artifacts;
 mod chart_logins;

@@ -6,8 +6,8 @@ use axum::http::StatusCode;
 use plumbline_api::body::{Body, Path, Query, Raw};
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::protocol::{LogAnswer, StepReport};
-use plumbline_core::runs::{logs, steps};
+use plumbline_core::delivery::runs::{logs, steps};
+use plumbline_core::formats::protocol::{LogAnswer, StepReport};
 use serde::Deserialize;
 
 use crate::caller::Attempt;

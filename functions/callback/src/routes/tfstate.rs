@@ -8,10 +8,10 @@ use axum::response::Response;
 use plumbline_api::body::{Body as JsonBody, Path};
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::executors::ExecutorCaller;
-use plumbline_core::ids::StateUploadId;
-use plumbline_core::protocol::{RunPhase, StateUploadAnswer, StateUploadBegin, StateUploadCommit};
-use plumbline_core::tfstates::service::{self, StateActor};
+use plumbline_core::formats::ids::StateUploadId;
+use plumbline_core::formats::protocol::{RunPhase, StateUploadAnswer, StateUploadBegin, StateUploadCommit};
+use plumbline_core::orchestration::executors::ExecutorCaller;
+use plumbline_core::state_backend::tfstates::service::{self, StateActor};
 use plumbline_tfstate::{Call, METHODS};
 
 use super::{Route, any_at, post_at};

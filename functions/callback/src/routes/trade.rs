@@ -5,8 +5,8 @@ use axum::extract::State;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::executors;
-use plumbline_core::protocol::{Assignment, HeartbeatAnswer, TradeRequest};
+use plumbline_core::formats::protocol::{Assignment, HeartbeatAnswer, TradeRequest};
+use plumbline_core::orchestration::executors;
 
 use crate::caller::Attempt;
 use crate::problem::of_executor;

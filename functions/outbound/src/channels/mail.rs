@@ -10,9 +10,9 @@ use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParameters};
 use lettre::transport::smtp::extension::ClientId;
 use plumbline_core::Deps;
-use plumbline_core::adapters::web::{Bounds, addresses_of, away, distrusted, is_distrust};
-use plumbline_core::notifications::Encryption;
-use plumbline_core::notifications::tasks::Letter;
+use plumbline_core::delivery::notifications::Encryption;
+use plumbline_core::delivery::notifications::tasks::Letter;
+use plumbline_core::platform::adapters::web::{Bounds, addresses_of, away, distrusted, is_distrust};
 use url::Url;
 use uuid::Uuid;
 

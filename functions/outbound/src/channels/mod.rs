@@ -6,11 +6,11 @@ mod posts;
 use std::time::Duration;
 
 use plumbline_core::Deps;
-use plumbline_core::adapters::web::WebError;
-use plumbline_core::config::ChannelTest;
-use plumbline_core::notifications::tasks::{Delivery, Destination, open};
-use plumbline_core::notifications::wait_after;
-use plumbline_core::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::delivery::notifications::tasks::{Delivery, Destination, open};
+use plumbline_core::delivery::notifications::wait_after;
+use plumbline_core::platform::adapters::web::WebError;
+use plumbline_core::platform::config::ChannelTest;
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use serde_json::{Value, json};
 
 /// One message, from the first look at the host's name to the last answer. Short, because a dead host has this much of

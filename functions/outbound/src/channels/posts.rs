@@ -2,9 +2,9 @@
 
 use chrono::Utc;
 use plumbline_core::Deps;
-use plumbline_core::adapters::web::{self, Answer, Bounds, Question, below};
-use plumbline_core::notifications::messages::webhook::signature;
-use plumbline_core::secrets::SecretText;
+use plumbline_core::delivery::notifications::messages::webhook::signature;
+use plumbline_core::platform::adapters::web::{self, Answer, Bounds, Question, below};
+use plumbline_core::platform::secrets::SecretText;
 use serde::Deserialize;
 use serde_json::Value;
 use url::Url;

@@ -1,10 +1,10 @@
 //! How the routes of Terraform's backend and of the executors succeed.
 
 use md5::Digest as _;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::gates::{GateKind, GateMode, conclude};
-use plumbline_core::ids::WorkspaceId;
-use plumbline_core::protocol::{ArtifactKind, VERSION};
+use plumbline_core::delivery::gates::{GateKind, GateMode, conclude};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::formats::protocol::{ArtifactKind, VERSION};
 use plumbline_tfstate::{ADOPTIONS, Call, METHODS, UPLOADS};
 use serde_json::{Value, json};
 

@@ -3,11 +3,11 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ids::{BusinessUnitId, UserId, WorkspaceId};
-use plumbline_core::tasks::{self, FailedAttempt, TaskClass};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::ids::{BusinessUnitId, UserId, WorkspaceId};
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -191,7 +191,7 @@ impl Stage {
             "plan_sha256": Sha256Digest::of(plan.as_bytes()),
             "plan_json_sha256": Sha256Digest::of(ADDS_ONE.as_bytes()),
             "lock_file_sha256": null, "base_lineage": null, "base_serial": null,
-            "summary": plumbline_core::runs::summarise(ADDS_ONE.as_bytes()).unwrap(),
+            "summary": plumbline_core::delivery::runs::summarise(ADDS_ONE.as_bytes()).unwrap(),
         })
     }
 

@@ -1,7 +1,7 @@
 //! What a success of each route leaves in the audit log, written by hand. The routes are those of the API document, of
 //! Terraform's backend and of the executors; one without a row here fails, and so does a row without a route.
 
-use plumbline_core::audit::Action::{self, *};
+use plumbline_core::platform::audit::Action::{self, *};
 
 use Chain::{OfThePlatform, OfTheUnit};
 use Whose::{Nobodys, TheCallers};

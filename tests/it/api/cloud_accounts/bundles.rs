@@ -1,8 +1,8 @@
 //! What a phase of a run gets of its workspace's accounts, and what is left behind of it.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::protocol::RunPhase;
+use plumbline_core::formats::protocol::RunPhase;
+use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use super::*;

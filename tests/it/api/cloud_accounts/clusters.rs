@@ -1,7 +1,7 @@
 //! Kubeconfigs over HTTP: what is refused names where, and repeats nothing.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
+use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use super::*;

@@ -1,9 +1,9 @@
 //! What holds for every kind of account.
 
 use http::{StatusCode, header};
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::secrets::{Domain, Place};
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::secrets::{Domain, Place};
 use serde_json::{Value, json};
 
 use super::*;

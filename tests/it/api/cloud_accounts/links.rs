@@ -1,7 +1,7 @@
 //! Workspaces name accounts of their own unit.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
+use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use super::*;

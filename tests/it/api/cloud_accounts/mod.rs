@@ -7,8 +7,8 @@ mod links;
 mod testing;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use crate::plane::{Answer, TestPlane};

@@ -1,8 +1,8 @@
 //! Trying the credentials of an AWS account: a short task, done by the real `outbound` against a small STS.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::tasks::{self, FailedAttempt, TaskClass};
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::plans::RiskClass;
+use plumbline_core::formats::plans::RiskClass;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::approval_rule;
@@ -29,7 +29,7 @@ impl World {
         let executor = FakeExecutor::start(&self.plane).await;
         executor.pin().await;
         executor.upload_plan(ADDS_ONE).await;
-        let summary = plumbline_core::runs::summarise(ADDS_ONE.as_bytes()).ok();
+        let summary = plumbline_core::delivery::runs::summarise(ADDS_ONE.as_bytes()).ok();
         let (status, answer) = executor.plan_done_at(ADDS_ONE, summary, Some(risk)).await;
         assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
         assert_eq!(self.run(&run).await["risk"], risk.as_str());

@@ -4,9 +4,9 @@ mod approvals;
 mod requests;
 
 use http::{Method, StatusCode};
-use plumbline_core::access::Role;
-use plumbline_core::gates::{Finding, GateKind, GateMode, GateReport, Severity, conclude};
-use plumbline_core::protocol::Bundle;
+use plumbline_core::delivery::gates::{Finding, GateKind, GateMode, GateReport, Severity, conclude};
+use plumbline_core::formats::protocol::Bundle;
+use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use crate::executors::{ADDS_ONE, FakeExecutor};
@@ -77,7 +77,7 @@ async fn plan(executor: &FakeExecutor<'_>, gate: GateKind, looked: Result<Vec<Fi
         return;
     }
     executor.upload_plan(ADDS_ONE).await;
-    let summary = plumbline_core::runs::summarise(ADDS_ONE.as_bytes()).ok();
+    let summary = plumbline_core::delivery::runs::summarise(ADDS_ONE.as_bytes()).ok();
     let (status, answer) = executor.plan_done_with(ADDS_ONE, summary, &gates).await;
     assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
 }

@@ -1,7 +1,7 @@
 //! The same credentials let the plan of a chart into the repositories that it comes from.
 
 use http::Method;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 
 use super::*;
 use crate::executors::{ADDS_ONE, FakeExecutor};

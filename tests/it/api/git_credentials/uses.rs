@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use plumbline_core::tasks::FailedAttempt;
+use plumbline_core::platform::tasks::FailedAttempt;
 use plumbline_runtime::Function;
 
 use super::super::smart_http::{GitServer, Repository};

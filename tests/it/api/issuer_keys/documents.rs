@@ -2,7 +2,7 @@
 
 use axum::body::Body;
 use http::{Request, StatusCode};
-use plumbline_core::secrets::Domain;
+use plumbline_core::platform::secrets::Domain;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

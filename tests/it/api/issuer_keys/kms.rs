@@ -1,11 +1,11 @@
 //! Keys of a KMS that sign in place of our own.
 
 use http::StatusCode;
-use plumbline_core::executors;
-use plumbline_core::issuer_keys::{IssuerError, tokens};
-use plumbline_core::limits::Limits;
-use plumbline_core::ports::SignerError;
-use plumbline_core::protocol::TokenFor;
+use plumbline_core::formats::protocol::TokenFor;
+use plumbline_core::orchestration::executors;
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::ports::SignerError;
+use plumbline_core::targets::issuer_keys::{IssuerError, tokens};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 

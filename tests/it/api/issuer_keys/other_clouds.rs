@@ -1,8 +1,8 @@
 //! Azure and GCP: accounts without secrets, and the tokens that runs get for them.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::protocol::TokenFile;
+use plumbline_core::formats::protocol::TokenFile;
+use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use super::{AUDIENCE, ask, ask_for, link_to, refused, served_plane, trusting_aws, trusting_world, verify};

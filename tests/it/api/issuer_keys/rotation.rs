@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::limits::Limits;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::limits::Limits;
 use serde_json::{Value, json};
 
 use super::{AUDIENCE, fetch, token_of, trusting_world, verify};
@@ -90,7 +90,7 @@ async fn the_next_key_is_published_long_before_it_signs_and_the_last_one_until_i
         "people still see that there was one"
     );
     world.plane.advance(Duration::from_secs(31 * 24 * 3600)).await;
-    plumbline_core::issuer_keys::service::forget(&world.plane.deps).await.unwrap();
+    plumbline_core::targets::issuer_keys::service::forget(&world.plane.deps).await.unwrap();
     assert!(keys(&world).await.iter().all(|(kid, _)| kid != first));
 }
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::{Method, StatusCode};
-use plumbline_core::db::Query as _;
-use plumbline_core::limits::Limits;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::limits::Limits;
 use serde_json::{Value, json};
 
 use super::{AUDIENCE, ask, refused, token_of, trusting_world, verify};

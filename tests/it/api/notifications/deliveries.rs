@@ -1,7 +1,7 @@
 //! What arrives, where, and how often.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
+use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use super::{BOT, Office};

@@ -7,7 +7,7 @@ mod trials;
 
 use async_trait::async_trait;
 use http::StatusCode;
-use plumbline_core::tasks::{ClaimedTask, FailedAttempt};
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_core::{Deps, Endpoints};
 use plumbline_outbound::TaskReference;
 use plumbline_runtime::Function;

@@ -1,6 +1,6 @@
 //! Test messages: they arrive, or the answer says why not.
 
-use plumbline_core::access::Role;
+use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use super::{BOT, SIGNING, plane};

@@ -5,9 +5,9 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::StatusCode;
-use plumbline_core::db::Query as _;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::limits::Limits;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::limits::Limits;
 use serde_json::json;
 
 use super::{Browser, World, ada};
@@ -156,7 +156,7 @@ async fn what_is_over_is_forgotten_but_not_before_its_session_is() {
     };
     let forget = async || {
         let deps = world.plane.as_function(plumbline_runtime::Function::Reconciler);
-        plumbline_core::oidc_logins::service::forget(&deps).await.unwrap()
+        plumbline_core::identity::oidc_logins::service::forget(&deps).await.unwrap()
     };
     world.plane.advance(Duration::from_secs(6 * 24 * 3600)).await;
     assert_eq!((forget().await, count().await), (0, 1));

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use http::header;
-use plumbline_core::oidc_logins::COOKIE_AGE;
+use plumbline_core::identity::oidc_logins::COOKIE_AGE;
 use serde_json::json;
 
 use super::{Browser, LOGIN, World, ada};

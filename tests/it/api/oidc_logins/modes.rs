@@ -2,7 +2,7 @@
 
 use axum::body::Body;
 use http::{Request, StatusCode, header};
-use plumbline_core::config::Overrides;
+use plumbline_core::platform::config::Overrides;
 use serde_json::{Value, json};
 
 use super::{Browser, CALLBACK, LOGIN, World, ada};
@@ -177,7 +177,7 @@ async fn the_page_at_the_end_runs_its_own_script_and_no_other() {
     let body = axum::body::to_bytes(response.into_body(), 1 << 20).await.unwrap();
     let page = String::from_utf8(body.to_vec()).unwrap();
     let script = page.split_once("<script>").unwrap().1.split_once("</script>").unwrap().0;
-    let digest = plumbline_core::digest::Sha256Digest::of(script.as_bytes());
+    let digest = plumbline_core::formats::digest::Sha256Digest::of(script.as_bytes());
     let hash = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, digest.0);
     assert!(policy.contains(&format!("script-src 'sha256-{hash}'")), "{policy}");
     // It says something about everything that it can be told.

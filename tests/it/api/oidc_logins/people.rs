@@ -1,7 +1,7 @@
 //! Who somebody is: found again, linked, made, or not let in.
 
 use http::StatusCode;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::{Browser, World, ada};

@@ -1,9 +1,9 @@
 //! What a run leaves behind: listed, and downloaded from the object store.
 
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::plans::{Known, read_plan};
-use plumbline_core::protocol::ArtifactKind;
-use plumbline_core::runs::pipeline::names;
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::plans::{Known, read_plan};
+use plumbline_core::formats::protocol::ArtifactKind;
 
 use super::*;
 use crate::plane::{TestPlane, slug};
@@ -213,7 +213,7 @@ async fn plan_files_go_when_their_run_ends_and_the_rest_after_the_configured_day
     };
     let sweep = async || {
         let before = stored().await;
-        let deleted = plumbline_core::runs::retention::sweep(&reconciler).await.unwrap();
+        let deleted = plumbline_core::delivery::runs::retention::sweep(&reconciler).await.unwrap();
         assert_eq!(before - stored().await, deleted, "objects go with their rows");
         deleted
     };

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use chrono::Utc;
 use http::{HeaderMap, StatusCode};
-use plumbline_core::db::{Connect, Db, PgMode, Query as _};
-use plumbline_core::executors::TaskIdentity;
-use plumbline_core::ports::LaunchRequest;
-use plumbline_core::protocol::{IdentityProof, TradeRequest, VERSION};
+use plumbline_core::formats::protocol::{IdentityProof, TradeRequest, VERSION};
+use plumbline_core::orchestration::executors::TaskIdentity;
+use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
+use plumbline_core::platform::ports::LaunchRequest;
 use plumbline_runtime::Function;
 use serde_json::Value;
 
@@ -237,7 +237,9 @@ async fn no_connection_and_no_lock_waits_for_sts() {
     let asked = ecs.sts.requests();
     let trading = {
         let deps = deps.clone();
-        tokio::spawn(async move { plumbline_core::executors::trade::trade(&deps, &request).await })
+        tokio::spawn(
+            async move { plumbline_core::orchestration::executors::trade::trade(&deps, &request).await },
+        )
     };
     until("STS is asked", || ecs.sts.requests() > asked).await;
 

@@ -108,7 +108,7 @@ async fn a_plan_without_views_is_not_there() {
     let executor = FakeExecutor::start(&world.plane).await;
     executor.pin().await;
     assert_eq!(world.get(&format!("runs/{id}/plan")).await.0, StatusCode::NOT_FOUND);
-    let summary = plumbline_core::runs::summarise(ADDS_ONE.as_bytes()).ok();
+    let summary = plumbline_core::delivery::runs::summarise(ADDS_ONE.as_bytes()).ok();
     let conn = world.plane.db().conn().await.unwrap();
     executor.upload_plan(ADDS_ONE).await;
     conn.execute("DELETE FROM artifacts WHERE kind = 'plan_views'", &[]).await.unwrap();

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use http::StatusCode;
-use plumbline_core::access::Role;
+use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use super::{People, Person, emails, slugs};

@@ -1,8 +1,8 @@
 //! What somebody was given to get in with, when they have become more, or its maker less, since then.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::{People, Person};

@@ -1,7 +1,7 @@
 //! The last superadmin who can sign in stays one, however many try at once.
 
 use http::StatusCode;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::{People, Person};

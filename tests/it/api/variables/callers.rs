@@ -1,7 +1,7 @@
 //! Who may do what to variables, in which unit, and two at once.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
+use plumbline_core::platform::access::Role;
 use serde_json::json;
 
 use super::{SECRET, text};

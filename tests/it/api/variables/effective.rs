@@ -1,8 +1,8 @@
 //! The merged view: what wins, where it comes from, and what it wins over.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::{SECRET, text};

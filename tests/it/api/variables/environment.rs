@@ -1,9 +1,9 @@
 //! Environment variables: keys of their own, merged and pinned like Terraform variables.
 
 use http::StatusCode;
-use plumbline_core::db::Query as _;
-use plumbline_core::protocol::Variable;
-use plumbline_core::secrets::{Domain, Place};
+use plumbline_core::formats::protocol::Variable;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::secrets::{Domain, Place};
 use serde_json::{Value, json};
 
 use super::{SECRET, text};

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use plumbline_core::db::Query as _;
-use plumbline_core::protocol::Variable;
+use plumbline_core::formats::protocol::Variable;
+use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::{SECRET, text};

@@ -1,6 +1,6 @@
 //! The apply gets the files that were planned and approved, at the same path.
 
-use plumbline_core::digest::Sha256Digest;
+use plumbline_core::formats::digest::Sha256Digest;
 
 use super::{Estate, PLAIN, installed};
 use crate::executor::world::open_directory;

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use plumbline_core::protocol::{AwsCredentials, AwsRole, EksAccess};
+use plumbline_core::formats::protocol::{AwsCredentials, AwsRole, EksAccess};
 use plumbline_local_kubernetes::{Options, Server};
 use serde_json::{Value, json};
 

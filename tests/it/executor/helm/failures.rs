@@ -1,6 +1,6 @@
 use std::os::unix::fs::PermissionsExt as _;
 
-use plumbline_core::runs::has_changes;
+use plumbline_core::delivery::runs::has_changes;
 
 use super::world::{DEPLOYMENT, HelmWorld, Plan, SETTINGS, helms, one_helm, tool_dirs};
 use crate::executor::world::open_directory;

@@ -1,6 +1,6 @@
-use plumbline_core::gates::{GateKind, GateMode, GateModes, Severity, Verdict};
-use plumbline_core::protocol::PolicyText;
-use plumbline_core::runs::has_changes;
+use plumbline_core::delivery::gates::{GateKind, GateMode, GateModes, Severity, Verdict};
+use plumbline_core::delivery::runs::has_changes;
+use plumbline_core::formats::protocol::PolicyText;
 
 use super::world::{HelmWorld, Plan, helms, kubectl, one_helm};
 

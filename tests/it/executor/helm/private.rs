@@ -10,7 +10,7 @@ use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::{IntoResponse as _, Redirect};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use plumbline_core::protocol::ChartLogin;
+use plumbline_core::formats::protocol::ChartLogin;
 
 use super::sources::{chart_files, registry};
 use super::world::{HelmWorld, helms};

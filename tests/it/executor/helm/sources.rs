@@ -5,8 +5,8 @@ use axum::Router;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::IntoResponse as _;
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::runs::has_changes;
+use plumbline_core::delivery::runs::has_changes;
+use plumbline_core::formats::digest::Sha256Digest;
 use serde_json::json;
 
 use super::world::{HelmWorld, Plan, helms, one_helm};

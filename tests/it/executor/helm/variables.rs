@@ -1,6 +1,6 @@
 //! Variables have no effect in a Helm workspace, and its runs warn about them.
 
-use plumbline_core::protocol::Variable;
+use plumbline_core::formats::protocol::Variable;
 
 use super::world::{HelmWorld, SETTINGS, one_helm};
 use crate::executor::variables::variable;

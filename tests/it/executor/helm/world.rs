@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use plumbline_core::protocol::{ClusterAccess, RunCommand, RunPhase, StepSpec};
-use plumbline_core::runs::{PlanSummary, StepPhase, pipeline};
-use plumbline_core::workspaces::WorkspaceKind;
+use plumbline_core::delivery::runs::{PlanSummary, StepPhase, pipeline};
+use plumbline_core::formats::protocol::{ClusterAccess, RunCommand, RunPhase, StepSpec};
+use plumbline_core::targets::workspaces::WorkspaceKind;
 use plumbline_local_kubernetes::{Options, Server};
 use serde_json::Value;
 

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
 use async_trait::async_trait;
-use plumbline_core::ids::TaskId;
-use plumbline_core::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
-use plumbline_core::protocol::RunPhase;
+use plumbline_core::formats::ids::TaskId;
+use plumbline_core::formats::protocol::RunPhase;
+use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
 
 use crate::executors::FakeExecutor;
 

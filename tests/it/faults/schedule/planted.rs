@@ -1,6 +1,6 @@
 //! Each checker finds the defect that it is for, and nothing in a sound history.
 
-use plumbline_core::digest::Sha256Digest;
+use plumbline_core::formats::digest::Sha256Digest;
 use uuid::Uuid;
 
 use super::checkers::{CHECKERS, violations};

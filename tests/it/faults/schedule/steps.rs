@@ -1,9 +1,9 @@
 //! What an executor does at one step, over the real `callback`, and what is written down of it.
 
 use http::{Method, StatusCode};
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::protocol::{Bundle, RunPhase};
-use plumbline_core::runs::pipeline::names;
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::{Bundle, RunPhase};
 use serde_json::{Value, json};
 
 use super::actors::{Actor, Next};
@@ -164,7 +164,7 @@ impl<'p> World<'p> {
                 statuses.iter().find(|(_, status)| !status.is_success()).unwrap_or(&statuses[0]).1
             }
             Next::PlanDone => {
-                let summary = plumbline_core::runs::summarise(ADDS_ONE.as_bytes()).ok();
+                let summary = plumbline_core::delivery::runs::summarise(ADDS_ONE.as_bytes()).ok();
                 let status = executor.plan_done(ADDS_ONE, summary).await.0;
                 self.told_once("run.planned", executor.bundle.run_id.0, status);
                 status

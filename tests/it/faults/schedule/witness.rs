@@ -1,7 +1,7 @@
 //! What the database and the audit log say once everything has settled.
 
-use plumbline_core::db::Query as _;
-use plumbline_core::digest::Sha256Digest;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::platform::db::Query as _;
 use serde_json::json;
 use uuid::Uuid;
 

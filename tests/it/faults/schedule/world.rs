@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::gates::GateMode;
-use plumbline_core::limits::Limits;
+use plumbline_core::delivery::gates::GateMode;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 use uuid::Uuid;

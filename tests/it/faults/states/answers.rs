@@ -1,7 +1,7 @@
 //! What an answer on the wire means.
 
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::protocol::StateUploadAnswer;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::StateUploadAnswer;
 use serde_json::Value;
 
 use super::history::{Answer, Operation, Written};

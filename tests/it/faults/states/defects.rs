@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use plumbline_core::db::{Param, Query as _, Row};
+use plumbline_core::platform::db::{Param, Query as _, Row};
 use serde_json::json;
 use uuid::Uuid;
 

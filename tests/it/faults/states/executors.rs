@@ -5,9 +5,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use http::StatusCode;
 use md5::Digest as _;
-use plumbline_core::db::Query as _;
-use plumbline_core::ports::LaunchRequest;
-use plumbline_core::protocol::{Bundle, RunPhase, StateUploadBegin};
+use plumbline_core::formats::protocol::{Bundle, RunPhase, StateUploadBegin};
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::ports::LaunchRequest;
 use plumbline_runtime::Function;
 use serde_json::json;
 use uuid::Uuid;
@@ -163,7 +163,7 @@ impl Executor {
             lineage: state.lineage.clone(),
             size_bytes: body.len() as u64,
             md5: hex::encode(md5::Md5::digest(&body)),
-            sha256: plumbline_core::digest::Sha256Digest::of(&body),
+            sha256: plumbline_core::formats::digest::Sha256Digest::of(&body),
             terraform_version: None,
         };
         let operation = Operation::Begin { lock: lock.clone(), state: state.clone() };

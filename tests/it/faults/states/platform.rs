@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
-use plumbline_core::ids::TaskId;
-use plumbline_core::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
+use plumbline_core::formats::ids::TaskId;
+use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
 use uuid::Uuid;
 
 use super::chronicle::Chronicle;

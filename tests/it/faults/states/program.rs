@@ -11,7 +11,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use http::StatusCode;
-use plumbline_core::secrets::Domain;
+use plumbline_core::platform::secrets::Domain;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 use tokio::sync::{Mutex, mpsc, oneshot};

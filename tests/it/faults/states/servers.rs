@@ -11,7 +11,7 @@ use bytes::Bytes;
 use http::Request;
 use http_body_util::BodyExt as _;
 use plumbline_core::Deps;
-use plumbline_core::adapters::DirectoryStore;
+use plumbline_core::platform::adapters::DirectoryStore;
 use plumbline_runtime::Function;
 use tower::ServiceExt as _;
 

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use plumbline_core::adapters::DirectoryStore;
-use plumbline_core::ports::{BlobError, BlobHead, BlobStore, PartWriter, UploadTerms};
-use plumbline_core::protocol::Presigned;
+use plumbline_core::formats::protocol::Presigned;
+use plumbline_core::platform::adapters::DirectoryStore;
+use plumbline_core::platform::ports::{BlobError, BlobHead, BlobStore, PartWriter, UploadTerms};
 
 use super::chronicle::Chronicle;
 use super::script::Trouble;

@@ -1,8 +1,8 @@
 //! What the database and the object store say once everything has settled.
 
-use plumbline_core::db::{Query as _, Row};
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ports::BlobStore as _;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::platform::db::{Query as _, Row};
+use plumbline_core::platform::ports::BlobStore as _;
 use serde_json::{Value, json};
 use uuid::Uuid;
 

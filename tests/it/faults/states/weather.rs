@@ -5,9 +5,10 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use plumbline_core::Deps;
-use plumbline_core::db::Query as _;
-use plumbline_core::sweeps::{self, SweepReport};
-use plumbline_core::{executors, tasks};
+use plumbline_core::orchestration::executors;
+use plumbline_core::orchestration::sweeps::{self, SweepReport};
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::tasks;
 use plumbline_runtime::Function;
 use tokio::task::JoinHandle;
 

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use plumbline_core::access::Role;
-use plumbline_core::adapters::DirectoryStore;
-use plumbline_core::db::PgMode;
-use plumbline_core::gates::GateMode;
-use plumbline_core::limits::Limits;
-use plumbline_core::secrets::Domain;
+use plumbline_core::delivery::gates::GateMode;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::adapters::DirectoryStore;
+use plumbline_core::platform::db::PgMode;
+use plumbline_core::platform::limits::Limits;
+use plumbline_core::platform::secrets::Domain;
 use serde_json::{Value, json};
 use uuid::Uuid;
 

@@ -7,8 +7,8 @@ use base64::engine::general_purpose::STANDARD;
 use http::{Method, Request};
 use object_store::azure::{AzureAccessKey, AzureAuthorizer, AzureCredential};
 use object_store::client::HttpRequestBody;
-use plumbline_core::ports::BlobStore;
-use plumbline_core::secrets::SecretText;
+use plumbline_core::platform::ports::BlobStore;
+use plumbline_core::platform::secrets::SecretText;
 use plumbline_object_store::{AzureAccess, AzurePlace, AzureStore};
 
 use super::fake_azure::{ACCOUNT, FakeAzure, SECRET, TENANT};

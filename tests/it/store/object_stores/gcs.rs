@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use plumbline_core::ports::BlobStore;
+use plumbline_core::platform::ports::BlobStore;
 use plumbline_object_store::{GcsAccess, GcsPlace, GcsStore};
 
 pub use super::fake_gcs::{FakeGcs, key_file};

@@ -20,8 +20,8 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use bytes::Bytes;
-use plumbline_core::adapters::{DirectoryStore, GrantError};
-use plumbline_core::ports::{BlobError, BlobStore};
+use plumbline_core::platform::adapters::{DirectoryStore, GrantError};
+use plumbline_core::platform::ports::{BlobError, BlobStore};
 use tokio::net::TcpListener;
 
 use lossy_proxy::LossyProxy;

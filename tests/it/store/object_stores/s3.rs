@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use hyper_util::rt::TokioIo;
-use plumbline_core::ports::BlobStore;
+use plumbline_core::platform::ports::BlobStore;
 use plumbline_s3::{Keys, S3Credentials, S3Place, S3Store};
 use s3s::auth::SimpleAuth;
 use s3s::service::S3ServiceBuilder;

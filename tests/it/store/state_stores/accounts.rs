@@ -1,8 +1,8 @@
 //! An account that holds states.
 
 use http::StatusCode;
-use plumbline_core::db::Query as _;
-use plumbline_core::tfstates::service;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::state_backend::tfstates::service;
 use plumbline_runtime::Function;
 use serde_json::json;
 

@@ -79,7 +79,7 @@ async fn an_account_that_only_trusts_runs_keeps_no_state_and_says_so() {
     world.cloud.make("states-one");
     let account = world.account(ONE, Some("states-one")).await;
     world.backend.workspace = world.workspace(ONE).await;
-    use plumbline_core::db::Query as _;
+    use plumbline_core::platform::db::Query as _;
     const TRUST: &str = "
         UPDATE aws_accounts SET keys_sealed = NULL, oidc_audience = 'sts.amazonaws.com', version = version + 1,
             plan_role_arn = 'arn:aws:iam::111111111111:role/p', apply_role_arn = 'arn:aws:iam::111111111111:role/a'

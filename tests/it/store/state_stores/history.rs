@@ -1,8 +1,8 @@
 //! History across places: what reads two versions, or makes one out of another, does not care where they lie.
 
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
 use serde_json::json;
 

@@ -12,9 +12,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use http::StatusCode;
-use plumbline_core::access::Role;
-use plumbline_core::ids::WorkspaceId;
-use plumbline_core::state_stores::OpenStores;
+use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::platform::access::Role;
+use plumbline_core::targets::state_stores::OpenStores;
 use plumbline_runtime::{AccountStores, StoreEndpoints};
 use serde_json::{Value, json};
 
@@ -181,10 +181,10 @@ fn stores_at(s3: &str) -> Arc<OpenStores> {
 
 async fn workspace_in(
     backend: &Backend,
-    unit: plumbline_core::ids::BusinessUnitId,
+    unit: plumbline_core::formats::ids::BusinessUnitId,
     number: &str,
 ) -> WorkspaceId {
-    use plumbline_core::db::Query as _;
+    use plumbline_core::platform::db::Query as _;
     let id = super::state_client::insert_workspace(&backend.plane, unit, "runs_and_people").await;
     let conn = backend.plane.db().conn().await.unwrap();
     conn.execute("UPDATE workspaces SET aws_account_id = $2, name = $2 WHERE id = $1", &[&id, &number])

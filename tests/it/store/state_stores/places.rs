@@ -1,7 +1,7 @@
 //! Which bucket a body goes to, and where it is read from.
 
 use http::StatusCode;
-use plumbline_core::db::Query as _;
+use plumbline_core::platform::db::Query as _;
 use serde_json::json;
 
 use super::super::state_client::state;

@@ -5,13 +5,15 @@ use std::time::Duration;
 
 use http::StatusCode;
 use plumbline_core::Deps;
-use plumbline_core::access::Role;
-use plumbline_core::db::Query as _;
-use plumbline_core::ids::WorkspaceId;
-use plumbline_core::ports::BlobError;
-use plumbline_core::protocol::{Presigned, RunPhase, StateUploadAnswer, StateUploadBegin, StateUploadCommit};
-use plumbline_core::tfstates::service::{self, StateActor};
-use plumbline_core::tfstates::{LockInfo, StateError};
+use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::formats::protocol::{
+    Presigned, RunPhase, StateUploadAnswer, StateUploadBegin, StateUploadCommit,
+};
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::ports::BlobError;
+use plumbline_core::state_backend::tfstates::service::{self, StateActor};
+use plumbline_core::state_backend::tfstates::{LockInfo, StateError};
 use plumbline_runtime::Function;
 use serde_json::json;
 

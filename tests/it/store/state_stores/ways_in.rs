@@ -4,10 +4,10 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use http::StatusCode;
-use plumbline_core::adapters::DirectoryStore;
-use plumbline_core::db::Query as _;
-use plumbline_core::ports::{OpenError, OpenedStore, StateStores};
-use plumbline_core::state_stores::{OpenStores, StateAccess, StatePlace};
+use plumbline_core::platform::adapters::DirectoryStore;
+use plumbline_core::platform::db::Query as _;
+use plumbline_core::platform::ports::{OpenError, OpenedStore, StateStores};
+use plumbline_core::targets::state_stores::{OpenStores, StateAccess, StatePlace};
 use plumbline_runtime::{AccountStores, StoreEndpoints};
 use serde_json::json;
 

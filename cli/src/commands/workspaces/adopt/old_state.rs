@@ -3,7 +3,7 @@
 use std::path::{Component, Path, PathBuf};
 
 use anyhow::Context as _;
-use plumbline_core::configurations::{Backend, Module, resolve};
+use plumbline_core::formats::configurations::{Backend, Module, resolve};
 use plumbline_state_proxy::check_file;
 
 use super::AdoptArgs;

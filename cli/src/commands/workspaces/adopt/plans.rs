@@ -4,8 +4,8 @@
 
 use std::time::Duration;
 
-use plumbline_core::plans::PlanSummary;
-use plumbline_core::tfstates::AdoptionEffect;
+use plumbline_core::formats::plans::PlanSummary;
+use plumbline_core::state_backend::tfstates::AdoptionEffect;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 

@@ -10,7 +10,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 
 use anyhow::Context as _;
-use plumbline_core::configurations::{Backend, Module, backend_only, is_configuration_file, resolve};
+use plumbline_core::formats::configurations::{
+    Backend, Module, backend_only, is_configuration_file, resolve,
+};
 use serde_json::{Value, json};
 use tokio::process::Command;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use plumbline_core::configurations::{Backend, Module, RemoteState};
+use plumbline_core::formats::configurations::{Backend, Module, RemoteState};
 
 use super::checkouts::{Checkouts, is_same_repository};
 use super::old_state::{Location, normalize};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use plumbline_core::tfstates::AdoptionEffect;
+use plumbline_core::state_backend::tfstates::AdoptionEffect;
 use serde::Serialize;
 use serde_json::Value;
 

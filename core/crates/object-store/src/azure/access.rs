@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use object_store::azure::AzureAccessKey;
 use object_store::azure::{AzureCredential, AzureCredentialProvider, MicrosoftAzureBuilder};
 use object_store::{CredentialProvider, StaticCredentialProvider};
-use plumbline_core::ports::BlobError;
+use plumbline_core::platform::ports::BlobError;
 
 use super::{AzureAccess, AzurePlace, unusable};
 use crate::wire::{self, Fault, Telling};

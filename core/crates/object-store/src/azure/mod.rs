@@ -13,10 +13,12 @@ use object_store::azure::{AzureAuthorizer, MicrosoftAzure, MicrosoftAzureBuilder
 use object_store::client::{HttpClient, HttpConnector as _};
 use object_store::list::{PaginatedListOptions, PaginatedListStore as _};
 use object_store::{Attribute, ObjectStore as _, PutMode, PutOptions};
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ports::{BlobError, BlobHead, BlobPrefix, BlobStore, PartWriter, UploadTerms, settle};
-use plumbline_core::protocol::Presigned;
-use plumbline_core::secrets::SecretText;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::Presigned;
+use plumbline_core::platform::ports::{
+    BlobError, BlobHead, BlobPrefix, BlobStore, PartWriter, UploadTerms, settle,
+};
+use plumbline_core::platform::secrets::SecretText;
 use url::Url;
 
 use crate::bucket::{Bucket, Existing, found};

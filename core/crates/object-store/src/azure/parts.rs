@@ -10,7 +10,7 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use http::Method;
 use object_store::multipart::{MultipartStore as _, PartId};
-use plumbline_core::ports::{BlobError, BlobStore as _, PartWriter, Pieces, settle};
+use plumbline_core::platform::ports::{BlobError, BlobStore as _, PartWriter, Pieces, settle};
 
 use super::AzureStore;
 use crate::bucket::Existing as _;

@@ -1,8 +1,8 @@
 //! A service account's key file, without what else it could say: `object_store` would call an address in it, or sign
 //! nothing, if it said so.
 
-use plumbline_core::ports::BlobError;
-use plumbline_core::secrets::{SecretText, exposed};
+use plumbline_core::platform::ports::BlobError;
+use plumbline_core::platform::secrets::{SecretText, exposed};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Deserialize, Serialize)]
@@ -28,7 +28,7 @@ pub(super) fn only_the_key(file: &SecretText) -> Result<SecretText, BlobError> {
 
 #[cfg(test)]
 mod tests {
-    use plumbline_core::secrets::SecretText;
+    use plumbline_core::platform::secrets::SecretText;
 
     use super::only_the_key;
 

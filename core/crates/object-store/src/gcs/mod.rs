@@ -11,10 +11,12 @@ use bytes::Bytes;
 use http::Method;
 use object_store::client::{HttpClient, HttpConnector as _};
 use object_store::gcp::{GoogleCloudStorage, GoogleCloudStorageBuilder};
-use plumbline_core::digest::Sha256Digest;
-use plumbline_core::ports::{BlobError, BlobHead, BlobPrefix, BlobStore, PartWriter, UploadTerms, settle};
-use plumbline_core::protocol::Presigned;
-use plumbline_core::secrets::SecretText;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::Presigned;
+use plumbline_core::platform::ports::{
+    BlobError, BlobHead, BlobPrefix, BlobStore, PartWriter, UploadTerms, settle,
+};
+use plumbline_core::platform::secrets::SecretText;
 use url::Url;
 
 use crate::bucket::{Bucket, Existing, found};

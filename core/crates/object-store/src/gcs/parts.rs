@@ -6,7 +6,7 @@
 use async_trait::async_trait;
 use bytes::Bytes;
 use http::{Method, StatusCode};
-use plumbline_core::ports::{BlobError, BlobStore as _, PartWriter, Pieces, settle};
+use plumbline_core::platform::ports::{BlobError, BlobStore as _, PartWriter, Pieces, settle};
 use url::Url;
 
 use super::GcsStore;

@@ -1,7 +1,7 @@
 //! What the document says of an integration's bodies, made of the registry: names, types, bounds and words stand there
 //! once.
 
-use plumbline_core::config::{Integration, Kind, SecretView, Setting};
+use plumbline_core::platform::config::{Integration, Kind, SecretView, Setting};
 use utoipa::openapi::schema::{KnownFormat, SchemaFormat, SchemaType};
 use utoipa::openapi::{ObjectBuilder, Ref, RefOr, Schema, Type};
 use utoipa::{PartialSchema as _, ToSchema as _};
@@ -57,7 +57,7 @@ pub(super) fn change(integration: &Integration) -> RefOr<Schema> {
 
 /// A secret is only told of; what has a default is never null.
 pub(super) fn view(integration: &Integration) -> RefOr<Schema> {
-    let limits = plumbline_core::limits::Limits::default();
+    let limits = plumbline_core::platform::limits::Limits::default();
     let mut object = ObjectBuilder::new();
     for (name, setting) in integration.fields {
         let field = if setting.is_secret() {

@@ -5,9 +5,9 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::access::Ctx;
-use plumbline_core::config::{self, Integration};
-use plumbline_core::tasks::TaskKind;
+use plumbline_core::platform::access::Ctx;
+use plumbline_core::platform::config::{self, Integration};
+use plumbline_core::platform::tasks::TaskKind;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 

@@ -1,0 +1,21 @@
+//! The paths that features had before they were grouped into domains. They remain for programs written against a
+//! release; the workspace itself does not use them.
+
+pub use crate::delivery::{approval_rules, gates, notifications, policies, promotions, runs, schedules};
+pub use crate::formats::{configurations, costs, digest, ids, plans, protocol, releases, scans, text};
+#[cfg(feature = "store")]
+pub use crate::identity::callers;
+pub use crate::identity::{api_keys, ci_logins, oidc_logins, presence, sessions, users};
+pub use crate::orchestration::executors;
+#[cfg(feature = "store")]
+pub use crate::orchestration::{dispatch, sweeps};
+pub use crate::platform::{
+    access, audit, business_units, config, idempotency, limits, metrics, page, rekeys, secrets, tasks,
+};
+#[cfg(feature = "store")]
+pub use crate::platform::{adapters, db, deps, ports, rate_limits};
+pub use crate::provisioning::{catalog, instances, previews};
+pub use crate::state_backend::{resources, tfstates};
+pub use crate::targets::{
+    cloud_accounts, discovery, git_credentials, issuer_keys, state_stores, variables, workspaces,
+};

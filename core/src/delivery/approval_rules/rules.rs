@@ -1,0 +1,137 @@
+//! Decisions about approvals.
+
+use super::{ApprovalRule, NewApprovalRule, RuleState, Vote, Weekday, Window};
+use crate::formats::ids::UserId;
+use crate::formats::plans::RiskClass;
+use crate::formats::text::is_line;
+
+/// Longest name, in characters.
+const NAME_CHARS_MAX: usize = 100;
+/// People that one rule may name.
+const APPROVERS_MAX: usize = 50;
+/// Most approvals that a rule may ask for.
+const APPROVALS_MAX: i16 = 10;
+
+/// A time as the clocks of a rule's zone show it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Moment {
+    /// The day.
+    pub day: Weekday,
+    /// Minutes since midnight.
+    pub minute: u16,
+}
+
+/// Whether a rule is about plans of this kind. Where it holds, its store has looked at already.
+pub fn applies(rule: &ApprovalRule, risk: RiskClass) -> bool {
+    risk >= rule.asked.risk_min
+}
+
+/// Why somebody's approval cannot count for a rule now; `None` if it does.
+pub fn turned_away(
+    rule: &ApprovalRule,
+    who: Option<UserId>,
+    author: Option<UserId>,
+    now: Moment,
+) -> Option<String> {
+    let name = &rule.asked.name;
+    let Some(who) = who else {
+        return Some(format!("the rule \"{name}\" counts people, and this key belongs to nobody"));
+    };
+    if rule.asked.not_author && author == Some(who) {
+        return Some(format!("the rule \"{name}\" wants somebody else than the one who asked for the run"));
+    }
+    if !rule.asked.approvers.is_empty() && !rule.asked.approvers.contains(&who) {
+        return Some(format!("the rule \"{name}\" counts only the people that it names"));
+    }
+    match &rule.asked.window {
+        Some(window) if !window.is_open(now) => {
+            let days: Vec<&str> = window.days.iter().map(|day| day.as_str()).collect();
+            Some(format!(
+                "the rule \"{name}\" allows it from {} to {} on {} ({})",
+                window.from,
+                window.to,
+                days.join(", "),
+                window.zone
+            ))
+        }
+        _ => None,
+    }
+}
+
+/// Where a run stands with a rule that fits it.
+pub fn standing(rule: &ApprovalRule, votes: &[Vote], author: Option<UserId>) -> RuleState {
+    let asked = &rule.asked;
+    let counts = |vote: &&Vote| {
+        !(asked.not_author && author == Some(vote.user_id))
+            && (asked.approvers.is_empty() || asked.approvers.contains(&vote.user_id))
+    };
+    let counted = i16::try_from(votes.iter().filter(counts).count()).unwrap_or(i16::MAX);
+    let missing = match asked.approvers_min - counted {
+        ..=0 => None,
+        1 => Some("one more person must approve".to_owned()),
+        more => Some(format!("{more} more people must approve")),
+    };
+    RuleState { name: asked.name.clone(), counted, needed: asked.approvers_min, missing }
+}
+
+impl Window {
+    /// Whether it is open at a time of its own zone.
+    pub fn is_open(&self, now: Moment) -> bool {
+        let (Some(from), Some(to)) = (minute_of(&self.from), minute_of(&self.to)) else { return false };
+        let begins_on = |day: Weekday| self.days.contains(&day);
+        if from < to {
+            return begins_on(now.day) && (from..to).contains(&now.minute);
+        }
+        let yesterday = Weekday::ALL[(now.day as usize + 6) % 7];
+        (begins_on(now.day) && now.minute >= from) || (begins_on(yesterday) && now.minute < to)
+    }
+
+    /// The first field that cannot be, and why. Whether there is such a zone is for the database to say.
+    pub(crate) fn check(&self) -> Result<(), (&'static str, String)> {
+        let invalid = |field, reason: &str| Err((field, reason.to_owned()));
+        if self.days.is_empty() {
+            return invalid("window.days", "must name a day");
+        }
+        match (minute_of(&self.from), minute_of(&self.to)) {
+            (Some(from), Some(to)) if from != to => Ok(()),
+            (Some(_), Some(_)) => invalid("window.to", "must differ from the beginning"),
+            (None, _) => invalid("window.from", "must be a time such as 09:00"),
+            (_, None) => invalid("window.to", "must be a time such as 17:00"),
+        }
+    }
+}
+
+/// Minutes since midnight of a text such as `09:30`.
+fn minute_of(text: &str) -> Option<u16> {
+    let (hours, minutes) = text.split_once(':')?;
+    let number = |text: &str, below: u16| {
+        let is_plain = text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_digit());
+        text.parse::<u16>().ok().filter(|number| is_plain && *number < below)
+    };
+    Some(number(hours, 24)? * 60 + number(minutes, 60)?)
+}
+
+impl NewApprovalRule {
+    /// The first field that cannot be, and why.
+    pub(super) fn check(&self) -> Result<(), (&'static str, String)> {
+        let invalid = |field, reason: &str| Err((field, reason.to_owned()));
+        if !is_line(&self.name, NAME_CHARS_MAX) {
+            return invalid("name", "must be one line of 1 to 100 characters");
+        }
+        if !(1..=APPROVALS_MAX).contains(&self.approvers_min) {
+            return invalid("approvers_min", "must be between 1 and 10");
+        }
+        if self.approvers.len() > APPROVERS_MAX {
+            return invalid("approvers", "at most 50 people");
+        }
+        let named = self.approvers.iter().collect::<std::collections::BTreeSet<_>>().len();
+        if named < self.approvers.len() {
+            return invalid("approvers", "somebody is named twice");
+        }
+        if named > 0 && named < usize::try_from(self.approvers_min).unwrap_or(0) {
+            return invalid("approvers", "fewer people than must approve: nothing could ever be applied");
+        }
+        let Some(window) = &self.window else { return Ok(()) };
+        window.check()
+    }
+}

@@ -1,0 +1,97 @@
+//! Tests of the pure half.
+
+use chrono::DateTime;
+use uuid::Uuid;
+
+use super::*;
+use crate::formats::ids::UserId;
+use crate::formats::plans::RiskClass;
+
+const NOON: Moment = Moment { day: Weekday::Wed, minute: 12 * 60 };
+
+fn user(number: u128) -> UserId {
+    UserId(Uuid::from_u128(number))
+}
+
+fn rule(asked: NewApprovalRule) -> ApprovalRule {
+    let created_at = DateTime::UNIX_EPOCH;
+    ApprovalRule { id: Uuid::from_u128(1).into(), asked, created_by: None, created_at }
+}
+
+fn two_people() -> NewApprovalRule {
+    NewApprovalRule {
+        name: "two people".into(),
+        workspace_id: None,
+        environment: None,
+        risk_min: RiskClass::Destroy,
+        approvers_min: 2,
+        not_author: true,
+        approvers: Vec::new(),
+        window: None,
+    }
+}
+
+fn votes(of: &[u128]) -> Vec<Vote> {
+    let vote = |number: &u128| Vote { user_id: user(*number), comment: None, at: DateTime::UNIX_EPOCH };
+    of.iter().map(vote).collect()
+}
+
+fn window(days: &[Weekday], from: &str, to: &str) -> Window {
+    Window { days: days.to_vec(), from: from.into(), to: to.into(), zone: "UTC".into() }
+}
+
+#[test]
+fn lighter_plans_need_no_rule_for_heavier_ones() {
+    let rule = rule(two_people());
+    assert!(!applies(&rule, RiskClass::InPlace));
+    assert!(applies(&rule, RiskClass::Destroy));
+    assert!(applies(&rule, RiskClass::StatefulDestroy));
+}
+
+#[test]
+fn the_author_is_turned_away_and_never_counted() {
+    let rule = rule(two_people());
+    assert!(turned_away(&rule, Some(user(1)), Some(user(1)), NOON).unwrap().contains("somebody else"));
+    assert_eq!(turned_away(&rule, Some(user(2)), Some(user(1)), NOON), None);
+    let state = standing(&rule, &votes(&[1, 2]), Some(user(1)));
+    assert_eq!((state.counted, state.missing.as_deref()), (1, Some("one more person must approve")));
+    assert_eq!(standing(&rule, &votes(&[2, 3]), Some(user(1))).missing, None);
+}
+
+#[test]
+fn nobody_counts_who_is_not_named_or_not_a_person() {
+    let rule = rule(NewApprovalRule { approvers: vec![user(7), user(8)], ..two_people() });
+    assert!(turned_away(&rule, Some(user(2)), None, NOON).unwrap().contains("names"));
+    assert!(turned_away(&rule, None, None, NOON).unwrap().contains("nobody"));
+    assert_eq!(standing(&rule, &votes(&[2, 3, 7]), None).counted, 1);
+}
+
+#[test]
+fn a_window_is_open_at_its_hours_also_over_midnight() {
+    let open = |window: Window, day, minute| {
+        let rule = rule(NewApprovalRule { window: Some(window), ..two_people() });
+        turned_away(&rule, Some(user(2)), None, Moment { day, minute }).is_none()
+    };
+    let office = || window(&[Weekday::Mon], "09:00", "17:00");
+    assert!(open(office(), Weekday::Mon, 9 * 60));
+    assert!(!open(office(), Weekday::Mon, 17 * 60) && !open(office(), Weekday::Tue, 10 * 60));
+    let night = || window(&[Weekday::Sun], "22:00", "02:00");
+    assert!(open(night(), Weekday::Sun, 23 * 60) && open(night(), Weekday::Mon, 60));
+    assert!(!open(night(), Weekday::Sun, 60) && !open(night(), Weekday::Mon, 23 * 60));
+}
+
+#[test]
+fn a_rule_that_nobody_could_meet_is_refused() {
+    let refused = |asked: NewApprovalRule| asked.check().unwrap_err().0;
+    assert_eq!(refused(NewApprovalRule { approvers: vec![user(1)], ..two_people() }), "approvers");
+    assert_eq!(refused(NewApprovalRule { approvers: vec![user(1), user(1)], ..two_people() }), "approvers");
+    assert_eq!(refused(NewApprovalRule { approvers_min: 0, ..two_people() }), "approvers_min");
+    assert_eq!(refused(NewApprovalRule { name: " ".into(), ..two_people() }), "name");
+    let with = |window| NewApprovalRule { window: Some(window), ..two_people() };
+    assert_eq!(refused(with(window(&[], "09:00", "17:00"))), "window.days");
+    for bad in ["9:00", "24:00", "09:60", "nine", "", "+9:00"] {
+        assert_eq!(refused(with(window(&[Weekday::Mon], bad, "17:00"))), "window.from", "{bad}");
+    }
+    assert_eq!(refused(with(window(&[Weekday::Mon], "09:00", "09:00"))), "window.to");
+    assert!(two_people().check().is_ok());
+}

@@ -1,0 +1,191 @@
+//! Decisions of gates.
+
+use super::{
+    Finding, FindingCounts, GateKind, GateMode, GateModes, GateReport, GateResult, Severity, Verdict, Waived,
+};
+use crate::formats::protocol;
+
+/// Findings that are kept of one gate; more are counted.
+pub const FINDINGS_MAX: usize = 2_000;
+/// Longest reason of a result, in characters.
+const REASON_CHARS_MAX: usize = 300;
+/// Longest text of a finding, in characters. Together the findings of a gate stay within what one answer has room for.
+const TEXT_CHARS_MAX: usize = 500;
+
+/// What a gate says after it has looked, or why it could not.
+pub fn conclude(gate: GateKind, mode: GateMode, looked: Result<Vec<Finding>, String>) -> GateReport {
+    let (mut findings, reason) = match looked {
+        Ok(findings) => (findings, None),
+        Err(reason) => (Vec::new(), Some(reason.chars().take(REASON_CHARS_MAX).collect())),
+    };
+    let counts = count(&findings);
+    let verdict = match (mode, &reason) {
+        (GateMode::Off, _) => Verdict::Off,
+        (_, Some(_)) => Verdict::Broken,
+        (_, None) if counts.block > 0 => Verdict::Violated,
+        (_, None) if counts.warn > 0 => Verdict::Warned,
+        (_, None) => Verdict::Passed,
+    };
+    findings.sort_by(|one, other| {
+        let key = |finding: &Finding| (finding.waived.is_some(), finding.severity);
+        key(one)
+            .cmp(&key(other))
+            .then_with(|| one.rule.cmp(&other.rule))
+            .then_with(|| one.resource.cmp(&other.resource))
+    });
+    let left_out = findings.len().saturating_sub(FINDINGS_MAX);
+    findings.truncate(FINDINGS_MAX);
+    findings.iter_mut().for_each(shorten);
+    GateReport {
+        result: GateResult { gate, mode, verdict, counts, reason },
+        findings,
+        findings_left_out: u32::try_from(left_out).unwrap_or(u32::MAX),
+    }
+}
+
+fn shorten(finding: &mut Finding) {
+    let Finding { rule, severity: _, message, resource, place, guideline, waived: _ } = finding;
+    for text in [Some(rule), Some(message), resource.as_mut(), place.as_mut(), guideline.as_mut()]
+        .into_iter()
+        .flatten()
+    {
+        if let Some((end, _)) = text.char_indices().nth(TEXT_CHARS_MAX) {
+            text.truncate(end);
+            text.push('…');
+        }
+    }
+}
+
+fn count(findings: &[Finding]) -> FindingCounts {
+    let mut counts = FindingCounts::default();
+    for finding in findings {
+        let counter = match (&finding.waived, finding.severity) {
+            (Some(_), _) => &mut counts.waived,
+            (None, Severity::Block) => &mut counts.block,
+            (None, Severity::Warn) => &mut counts.warn,
+            (None, Severity::Info) => &mut counts.info,
+        };
+        *counter = counter.saturating_add(1);
+    }
+    counts
+}
+
+/// A gate that keeps a run out, and why.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Refused {
+    /// Which.
+    pub gate: GateKind,
+    /// The cause, and the next step.
+    pub why: String,
+}
+
+impl std::fmt::Display for Refused {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "the {} gate failed: {}", self.gate, self.why)
+    }
+}
+
+/// The first gate that keeps a run out whose attempt was given these modes. A gate that was to be asked and says nothing is
+/// as closed as one that found something. `break_glass` opens policies and budget, never the scan.
+pub fn refused(modes: GateModes, results: &[GateResult], break_glass: bool) -> Option<Refused> {
+    GateKind::ALL.into_iter().find_map(|gate| {
+        let is_open = modes.of(gate) != GateMode::Enforce || (break_glass && gate != GateKind::Scan);
+        if is_open { None } else { closed(gate, results) }
+    })
+}
+
+/// The same by the modes of now: a gate may have been closed since the plan was made. A result of a gate that was off then says
+/// nothing about now.
+pub fn refused_now(now: GateModes, results: &[GateResult], break_glass: bool) -> Option<Refused> {
+    refused(now, results, break_glass).map(|refused| Refused {
+        why: format!(
+            "{}. The gate was set to enforce after this plan was made; start a new run",
+            refused.why
+        ),
+        ..refused
+    })
+}
+
+/// Gates that an attempt with these modes has not reported, or reported under another mode.
+pub fn missing(modes: GateModes, results: &[GateResult]) -> Option<GateKind> {
+    GateKind::ALL.into_iter().find(|gate| {
+        let mode = modes.of(*gate);
+        let reported = results.iter().filter(|result| result.gate == *gate).collect::<Vec<_>>();
+        match reported[..] {
+            [] => mode != GateMode::Off,
+            [result] => result.mode != mode,
+            // Two answers are none.
+            _ => true,
+        }
+    })
+}
+
+fn closed(gate: GateKind, results: &[GateResult]) -> Option<Refused> {
+    let result = results.iter().find(|result| result.gate == gate);
+    match result {
+        Some(GateResult { verdict: Verdict::Passed | Verdict::Warned, .. }) => None,
+        Some(result @ GateResult { verdict: Verdict::Violated | Verdict::Broken, .. }) => {
+            Some(Refused { gate, why: format!("{}. {}", result.describe(), next_steps(result)) })
+        }
+        Some(GateResult { verdict: Verdict::Off, .. }) | None => {
+            Some(Refused { gate, why: "it was not checked".into() })
+        }
+    }
+}
+
+fn next_steps(result: &GateResult) -> String {
+    let gate = result.gate;
+    let remedy = match (result.verdict, gate) {
+        (Verdict::Broken, _) => "Fix the cause and start a new run".to_owned(),
+        (_, GateKind::Budget) => {
+            "See the findings with `plumb run findings RUN`. Reduce the cost, raise the budget \
+                                  (`plumb integration set budget monthly_increase_max=AMOUNT`)"
+                .to_owned()
+        }
+        (_, GateKind::Scan | GateKind::Policy) => format!(
+            "See them with `plumb run findings RUN`. Fix them, add a waiver \
+             (`plumb waiver create {gate} RULE --reason TEXT`)"
+        ),
+    };
+    let integration = match gate {
+        GateKind::Scan => "checkov",
+        GateKind::Policy => "opa",
+        GateKind::Budget => "budget",
+    };
+    format!("{remedy}, or change the gate mode (`plumb integration set {integration} mode=warn`)")
+}
+
+/// Marks what does not count because a person said so. Findings that the code itself waives stay as they are.
+pub fn waive(gate: GateKind, mut findings: Vec<Finding>, waivers: &[protocol::Waiver]) -> Vec<Finding> {
+    let waivers: Vec<_> = waivers.iter().filter(|waiver| waiver.gate == gate).collect();
+    for finding in findings.iter_mut().filter(|finding| finding.waived.is_none()) {
+        let resource = finding.resource.as_deref().unwrap_or_default();
+        let holds = |waiver: &&&protocol::Waiver| {
+            fits(&waiver.rule, &finding.rule)
+                && waiver.resource.as_deref().is_none_or(|pattern| fits(pattern, resource))
+        };
+        let found = waivers.iter().find(holds);
+        finding.waived =
+            found.map(|waiver| Waived { reason: waiver.reason.clone(), waiver_id: Some(waiver.id) });
+    }
+    findings
+}
+
+/// Whether a text fits a pattern in which `*` stands for any characters.
+fn fits(pattern: &str, text: &str) -> bool {
+    let mut parts = pattern.split('*');
+    let Some(mut rest) = parts.next().and_then(|first| text.strip_prefix(first)) else { return false };
+    let mut parts = parts.peekable();
+    if parts.peek().is_none() {
+        return rest.is_empty();
+    }
+    while let Some(part) = parts.next() {
+        if parts.peek().is_none() {
+            return rest.ends_with(part);
+        }
+        // The earliest place leaves the most for what follows.
+        let Some(at) = rest.find(part) else { return false };
+        rest = &rest[at + part.len()..];
+    }
+    true
+}

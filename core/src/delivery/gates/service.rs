@@ -1,0 +1,156 @@
+//! How the gates of a unit are set.
+
+use serde_json::json;
+
+use super::{GateError, GateMode, GateModes, Severity, waivers};
+use crate::Deps;
+use crate::delivery::policies;
+use crate::formats::ids::BusinessUnitId;
+use crate::formats::protocol::{CostSettings, GateSettings, PolicyRepository, PolicySet, Source};
+use crate::platform::config::{self, Setting, Values, registry};
+use crate::platform::db::{DbError, Query, Tx};
+use crate::platform::limits::Limits;
+use crate::platform::secrets::SealError;
+use crate::targets::git_credentials::{self, uses::Opened};
+use crate::targets::workspaces::Workspace;
+
+const MODES: [&Setting; 3] = [&registry::CHECKOV_MODE, &registry::OPA_MODE, &registry::BUDGET_MODE];
+const SETTINGS: [&Setting; 13] = [
+    &registry::CHECKOV_MODE,
+    &registry::OPA_MODE,
+    &registry::BUDGET_MODE,
+    &registry::OPA_USE_BUNDLED,
+    &registry::OPA_BUNDLED_SEVERITY,
+    &registry::OPA_REQUIRED_TAGS,
+    &registry::OPA_REPO_URL,
+    &registry::OPA_REPO_REF,
+    &registry::OPA_REPO_DIR,
+    &registry::OPA_GIT_SEVERITY,
+    &registry::BUDGET_MONTHLY_INCREASE_MAX,
+    &registry::INFRACOST_API_KEY,
+    &registry::INFRACOST_CURRENCY,
+];
+
+/// What policies may know of a run, beside its plan.
+pub struct Facts<'a> {
+    /// `plan`, `apply` or `destroy`.
+    pub command: &'a str,
+    /// Whether the run is meant to destroy.
+    pub allow_destroy: bool,
+    /// The branch that is planned.
+    pub branch: &'a str,
+}
+
+/// How the unit's gates are set now.
+pub async fn modes(query: &impl Query, unit: BusinessUnitId, limits: &Limits) -> Result<GateModes, DbError> {
+    Ok(modes_of(&config::service::of_unit(query, unit, &MODES).await?, limits))
+}
+
+/// Everything that an executor needs to ask them, and what was opened for it.
+pub async fn for_attempt(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    workspace: &Workspace,
+    facts: &Facts<'_>,
+) -> Result<(GateSettings, Vec<Opened>), GateError> {
+    let unit = workspace.business_unit_id;
+    let values = config::service::of_unit(tx, unit, &SETTINGS).await?;
+    let modes = modes_of(&values, &deps.limits);
+    let off = GateSettings { costs: costs(deps, &values)?, ..GateSettings::off() };
+    if modes == GateModes::OFF {
+        return Ok((off, Vec::new()));
+    }
+    let (policies, opened) = match modes.policy {
+        GateMode::Off => (PolicySet::default(), Vec::new()),
+        GateMode::Warn | GateMode::Enforce => policies(tx, deps, &values, workspace, facts).await?,
+    };
+    let waivers = waivers::in_force(tx, unit, workspace.id).await?;
+    Ok((GateSettings { modes, waivers, policies, ..off }, opened))
+}
+
+fn modes_of(values: &Values, limits: &Limits) -> GateModes {
+    // What an older program wrote and nobody knows any more is the strictest.
+    let mode = |setting| {
+        values.text(setting, limits).and_then(|word| GateMode::parse(&word)).unwrap_or(GateMode::Enforce)
+    };
+    GateModes {
+        scan: mode(&registry::CHECKOV_MODE),
+        policy: mode(&registry::OPA_MODE),
+        budget: mode(&registry::BUDGET_MODE),
+    }
+}
+
+async fn policies(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    values: &Values,
+    workspace: &Workspace,
+    facts: &Facts<'_>,
+) -> Result<(PolicySet, Vec<Opened>), GateError> {
+    let (repository, opened) = match values.text(&registry::OPA_REPO_URL, &deps.limits) {
+        Some(repo_url) => {
+            let (repository, opened) =
+                repository(tx, deps, values, workspace.business_unit_id, repo_url).await?;
+            (Some(repository), opened)
+        }
+        None => (None, Vec::new()),
+    };
+    let uses_bundled =
+        values.get(&registry::OPA_USE_BUNDLED, &deps.limits) != Some(config::Value::Bool(false));
+    let severity = values.text(&registry::OPA_BUNDLED_SEVERITY, &deps.limits);
+    let own = policies::service::for_run(tx, workspace.business_unit_id).await?;
+    let required_tags = values.text(&registry::OPA_REQUIRED_TAGS, &deps.limits).unwrap_or_default();
+    let policies = PolicySet {
+        bundled: uses_bundled
+            .then(|| severity.as_deref().and_then(Severity::parse).unwrap_or(Severity::Block)),
+        own,
+        repository,
+        facts: json!({
+            "command": facts.command,
+            "allow_destroy": facts.allow_destroy,
+            "required_tags": policies::required_tags(&required_tags),
+            "branch": facts.branch,
+            "workspace": workspace.name,
+            "environment": workspace.environment,
+            "region": workspace.region,
+            "aws_account_id": workspace.aws_account_id,
+            "working_dir": workspace.tf_working_dir,
+            "tags": workspace.tags,
+        }),
+    };
+    Ok((policies, opened))
+}
+
+async fn repository(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    values: &Values,
+    unit: BusinessUnitId,
+    repo_url: String,
+) -> Result<(PolicyRepository, Vec<Opened>), GateError> {
+    let text = |setting| values.text(setting, &deps.limits).unwrap_or_default();
+    let opened = git_credentials::uses::find_for_run(tx, deps, unit, &repo_url).await?;
+    let source = Source {
+        repo_url,
+        branch: text(&registry::OPA_REPO_REF),
+        commit: None,
+        working_dir: text(&registry::OPA_REPO_DIR),
+        credentials: opened.iter().cloned().map(Into::into).collect(),
+        allow_private_addresses: deps.allow_private_addresses,
+    };
+    let severity = Severity::parse(&text(&registry::OPA_GIT_SEVERITY)).unwrap_or(Severity::Block);
+    Ok((PolicyRepository { source, severity }, opened))
+}
+
+fn costs(deps: &Deps, values: &Values) -> Result<CostSettings, SealError> {
+    let key = values.secret(&registry::INFRACOST_API_KEY, &deps.keys)?;
+    let increase = match values.get(&registry::BUDGET_MONTHLY_INCREASE_MAX, &deps.limits) {
+        Some(config::Value::Integer(amount)) => Some(amount),
+        _ => None,
+    };
+    Ok(CostSettings {
+        infracost_key: key.map(|key| key.expose().to_owned()),
+        currency: values.text(&registry::INFRACOST_CURRENCY, &deps.limits).unwrap_or_else(|| "USD".into()),
+        monthly_increase_max: increase,
+    })
+}

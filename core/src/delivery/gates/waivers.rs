@@ -1,0 +1,205 @@
+//! Use cases of waivers. One is never edited: it is ended, and another is made.
+
+use serde::Deserialize;
+use serde_json::json;
+
+use super::{GateError, GateKind, Waiver};
+use crate::Deps;
+use crate::formats::ids::{BusinessUnitId, GateWaiverId, WorkspaceId};
+use crate::formats::protocol;
+use crate::formats::text::is_line;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::audit::{self, Action, Entry};
+use crate::platform::business_units;
+use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::page::{Page, PageRequest};
+use crate::targets::workspaces;
+
+/// Longest rule and address, in characters.
+const PATTERN_CHARS_MAX: usize = 300;
+/// Longest reason, in characters.
+const REASON_CHARS_MAX: usize = 1_000;
+/// Longest life, in days: a waiver is looked at again.
+const DAYS_MAX: i32 = 365;
+/// Waivers that may be in force in one business unit.
+const WAIVERS_MAX: i64 = 1_000;
+
+/// A waiver to make.
+#[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewWaiver {
+    /// Where it is to hold; absent: in every workspace of the business unit.
+    #[serde(default)]
+    pub workspace_id: Option<WorkspaceId>,
+    /// `scan` or `policy`.
+    pub gate: GateKind,
+    /// The rule, as findings name it; `*` stands for any characters.
+    pub rule: String,
+    /// Only for resources with such an address; `*` stands for any characters.
+    #[serde(default)]
+    pub resource: Option<String>,
+    /// Why.
+    pub reason: String,
+    /// For how many days, 365 at most.
+    pub days: i32,
+}
+
+impl NewWaiver {
+    fn check(&self) -> Result<(), GateError> {
+        let invalid = |field, reason: &str| Err(GateError::Invalid { field, reason: reason.into() });
+        if self.gate == GateKind::Budget {
+            return invalid("gate", "must be scan or policy; a budget is changed, not waived");
+        }
+        if !is_line(&self.rule, PATTERN_CHARS_MAX) {
+            return invalid("rule", "must be one line of 1 to 300 characters");
+        }
+        if self.rule.chars().all(|character| character == '*') && self.resource.is_none() {
+            return invalid("rule", "would waive everything: turn the gate to warn instead");
+        }
+        if self.resource.as_deref().is_some_and(|address| !is_line(address, PATTERN_CHARS_MAX)) {
+            return invalid("resource", "must be one line of 1 to 300 characters");
+        }
+        if !is_line(&self.reason, REASON_CHARS_MAX) {
+            return invalid("reason", "must be one line of 1 to 1,000 characters");
+        }
+        if !(1..=DAYS_MAX).contains(&self.days) {
+            return invalid("days", "must be between 1 and 365");
+        }
+        Ok(())
+    }
+}
+
+const INSERT: &str = "
+    INSERT INTO gate_waivers (id, business_unit_id, workspace_id, gate, rule, resource, reason, expires_at, created_by)
+    VALUES ($1, $2, $3, $4, $5, $6, $7, plumbline_now() + make_interval(days => $8), $9)
+    RETURNING id, workspace_id, gate, rule, resource, reason, expires_at, created_by, created_at";
+const COUNT: &str =
+    "SELECT count(*) FROM gate_waivers WHERE business_unit_id = $1 AND expires_at > plumbline_now()";
+
+/// Makes a waiver in the caller's transaction. It counts from the next plan on.
+pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewWaiver) -> Result<Waiver, GateError> {
+    ctx.require(Permission::AdministerGates)?;
+    let unit = ctx.unit()?;
+    new.check()?;
+    // Makers go one after the other: the limit is exact.
+    if !business_units::service::lock(tx, unit).await? {
+        return Err(GateError::NotFound("business unit"));
+    }
+    if let Some(workspace_id) = new.workspace_id {
+        let found = workspaces::service::find(tx, ctx.scope, workspace_id).await?;
+        found.ok_or(GateError::NotFound("workspace"))?;
+    }
+    if tx.query_one(COUNT, &[&unit]).await?.get::<_, i64>(0) >= WAIVERS_MAX {
+        let reason = format!("{WAIVERS_MAX} waivers are in force already");
+        return Err(GateError::Invalid { field: "rule", reason });
+    }
+    let id: GateWaiverId = deps.ids.mint();
+    let by = ctx.actor.user_id();
+    let gate = new.gate.as_str();
+    let row = tx
+        .query_one(
+            INSERT,
+            &[&id, &unit, &new.workspace_id, &gate, &new.rule, &new.resource, &new.reason, &new.days, &by],
+        )
+        .await?;
+    let made = waiver(&row)?;
+    record(tx, ctx, unit, &made, Action::GateWaive).await?;
+    Ok(made)
+}
+
+const LIST: &str = "
+    SELECT id, workspace_id, gate, rule, resource, reason, expires_at, created_by, created_at FROM gate_waivers
+    WHERE ($1::uuid IS NULL OR business_unit_id = $1) AND expires_at > plumbline_now()
+      AND ($2::uuid IS NULL OR id < $2)
+      AND ($3::uuid[] IS NULL OR workspace_id IS NULL OR workspace_id = ANY ($3))
+    ORDER BY id DESC LIMIT $4";
+
+/// Those in force, newest first.
+pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Waiver>, GateError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let (unit, only) = (ctx.scope.unit(), ctx.workspaces_param());
+    let rows = conn.query(LIST, &[&unit, &page.cursor, &only, &(page.limit + 1)]).await?;
+    let found = rows.iter().map(waiver).collect::<Result<Vec<_>, _>>()?;
+    Ok(Page::from_rows(found, page.limit, |waiver| waiver.id.0))
+}
+
+const END: &str = "
+    UPDATE gate_waivers SET expires_at = plumbline_now()
+    WHERE id = $1 AND ($2::uuid IS NULL OR business_unit_id = $2) AND expires_at > plumbline_now()
+    RETURNING business_unit_id, id, workspace_id, gate, rule, resource, reason, expires_at, created_by, created_at";
+
+/// Ends a waiver. It counts from the next plan on.
+pub async fn end(deps: &Deps, ctx: &Ctx, id: GateWaiverId) -> Result<(), GateError> {
+    ctx.require(Permission::AdministerGates)?;
+    deps.db
+        .transaction(async |tx| {
+            let row = tx.query_opt(END, &[&id, &ctx.scope.unit()]).await?;
+            let row = row.ok_or(GateError::NotFound("waiver"))?;
+            let unit = row.get("business_unit_id");
+            business_units::service::require_in_use::<GateError>(tx, ctx, unit).await?;
+            record(tx, ctx, unit, &waiver(&row)?, Action::GateWaiverEnd).await
+        })
+        .await
+}
+
+const IN_FORCE: &str = "
+    SELECT id, workspace_id, gate, rule, resource, reason, expires_at, created_by, created_at FROM gate_waivers
+    WHERE business_unit_id = $1 AND expires_at > plumbline_now() AND (workspace_id IS NULL OR workspace_id = $2)
+    ORDER BY id LIMIT $3";
+
+/// What an executor of this workspace is told.
+pub(super) async fn in_force(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    workspace: WorkspaceId,
+) -> Result<Vec<protocol::Waiver>, DbError> {
+    let rows = query.query(IN_FORCE, &[&unit, &workspace, &WAIVERS_MAX]).await?;
+    let told = |found: Waiver| protocol::Waiver {
+        id: found.id,
+        gate: found.gate,
+        rule: found.rule,
+        resource: found.resource,
+        reason: found.reason,
+    };
+    rows.iter().map(|row| waiver(row).map(told)).collect()
+}
+
+fn waiver(row: &Row) -> Result<Waiver, DbError> {
+    let gate: String = row.get("gate");
+    Ok(Waiver {
+        id: row.get("id"),
+        workspace_id: row.get("workspace_id"),
+        gate: GateKind::parse(&gate).ok_or_else(|| DbError::Row(format!("an unknown gate {gate:?}")))?,
+        rule: row.get("rule"),
+        resource: row.get("resource"),
+        reason: row.get("reason"),
+        expires_at: row.get("expires_at"),
+        created_by: row.get("created_by"),
+        created_at: row.get("created_at"),
+    })
+}
+
+async fn record(
+    tx: &Tx<'_>,
+    ctx: &Ctx,
+    unit: BusinessUnitId,
+    waiver: &Waiver,
+    action: Action,
+) -> Result<(), GateError> {
+    let entry = Entry {
+        business_unit_id: Some(unit),
+        actor: ctx.actor.clone(),
+        action,
+        resource_type: "gate_waiver",
+        resource_id: waiver.id.to_string(),
+        workspace_id: waiver.workspace_id,
+        run_id: None,
+        details: json!({
+            "gate": waiver.gate, "rule": waiver.rule, "resource": waiver.resource, "reason": waiver.reason,
+            "expires_at": waiver.expires_at,
+        }),
+    };
+    audit::service::record(tx, &entry).await?;
+    Ok(())
+}

@@ -1,0 +1,9 @@
+//! How a change is planned, checked, approved and applied.
+
+pub mod approval_rules;
+pub mod gates;
+pub mod notifications;
+pub mod policies;
+pub mod promotions;
+pub mod runs;
+pub mod schedules;

@@ -1,0 +1,104 @@
+//! What a message says, and what it looks like on each channel. Pure: the same notice gives the same message.
+//!
+//! Names, branches and errors are other people's words: each channel shows them as text, never as markup, a mention or a
+//! link of theirs.
+
+pub mod mail;
+pub mod slack;
+pub mod teams;
+pub mod webhook;
+
+use super::{Event, Notice, RunFacts};
+use crate::delivery::runs::EndReason;
+use crate::formats::protocol::RunCommand;
+
+/// A message for people.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Message {
+    /// One sign that says how it went.
+    icon: &'static str,
+    title: String,
+    /// Name and value, in order; nothing is empty.
+    facts: Vec<(&'static str, String)>,
+    note: Option<&'static str>,
+    /// What a failed step or a person said.
+    quote: Option<String>,
+    /// What the button says, and where it leads.
+    link: (&'static str, String),
+}
+
+impl Message {
+    /// What happened, for people. `triggered_by` is what the person is called who asked for the run.
+    pub fn of(notice: &Notice, triggered_by: Option<&str>, public_url: &str) -> Self {
+        let (run, workspace) = (&notice.run, &notice.workspace);
+        let (icon, title) = headline(notice);
+        let place = format!("{} ({})", workspace.name, workspace.environment);
+        let facts = [
+            ("Workspace", Some(place)),
+            ("Path", workspace.path.clone()),
+            ("Region", workspace.region.clone()),
+            ("Branch", Some(run.branch.clone())),
+            ("Command", Some(run.command.as_str().to_owned())),
+            ("Plan", run.plan.filter(|_| run.command != RunCommand::Drift).map(|plan| plan.to_string())),
+            ("Changed outside", run.plan.filter(|plan| plan.drift > 0).map(|plan| plan.drift.to_string())),
+            ("Triggered by", Some(triggered_by.unwrap_or("Plumbline").to_owned())),
+            ("Reason", run.reason.and_then(because).map(str::to_owned)),
+            ("Failed step", run.failed_step.clone()),
+        ];
+        let label = if notice.event == Event::AwaitingApproval { "Review run" } else { "View run" };
+        Self {
+            icon,
+            title,
+            facts: facts.into_iter().filter_map(|(name, value)| Some((name, value?))).collect(),
+            note: run.apply_skipped.then_some("There was nothing to apply, so nothing was started for it."),
+            quote: run.error.clone().filter(|error| !error.trim().is_empty()),
+            link: (label, run_url(run, public_url)),
+        }
+    }
+
+    /// What somebody sends who tries a channel.
+    pub fn test(business_unit: &str, public_url: &str) -> Self {
+        Self {
+            icon: "👋",
+            title: "Plumbline reaches you here".to_owned(),
+            facts: vec![("Business unit", business_unit.to_owned())],
+            note: Some("Somebody has tried this channel. Nothing has happened to a run."),
+            quote: None,
+            link: ("Open Plumbline", public_url.to_owned()),
+        }
+    }
+}
+
+fn headline(notice: &Notice) -> (&'static str, String) {
+    let name = &notice.workspace.name;
+    let undone = notice.run.command == RunCommand::Destroy;
+    match notice.event {
+        Event::AwaitingApproval => ("⏸️", format!("Plan ready, waiting for approval: {name}")),
+        Event::AutoApproved => ("✅", format!("No changes, approved automatically: {name}")),
+        Event::Failed => ("❌", format!("Run failed: {name}")),
+        Event::Applied if undone => ("✅", format!("Destroyed: {name}")),
+        Event::Applied => ("✅", format!("Applied: {name}")),
+        Event::Cancelled => ("🚫", format!("Run cancelled: {name}")),
+        Event::Drifted => ("🔀", format!("Changed outside of Plumbline: {name}")),
+    }
+}
+
+/// What the headline does not say yet.
+fn because(reason: EndReason) -> Option<&'static str> {
+    match reason {
+        EndReason::Cancelled | EndReason::Error | EndReason::NoChanges => None,
+        EndReason::Rejected => Some("the plan was rejected"),
+        EndReason::Expired => Some("nobody approved the plan in time"),
+        EndReason::StalePlan => Some("the state moved after the plan"),
+        EndReason::WorkspaceLocked => Some("the workspace was locked before the apply began"),
+        EndReason::Lost => Some("its executor stopped answering"),
+        EndReason::TimedOut => Some("it took too long"),
+        EndReason::UnitArchived => Some("its business unit was archived"),
+        EndReason::GateClosed => Some("a gate is closed"),
+    }
+}
+
+/// Where the run can be read.
+fn run_url(run: &RunFacts, public_url: &str) -> String {
+    format!("{public_url}/api/v1/runs/{}", run.id)
+}

@@ -1,0 +1,36 @@
+//! A message for a program: JSON whose fields `docs/guides/notifications.md` names, and its signature.
+
+use hmac::{Hmac, Mac as _};
+use serde_json::{Value, json};
+use sha2::Sha256;
+use uuid::Uuid;
+
+use super::run_url;
+use crate::delivery::notifications::Notice;
+
+/// Rises when a field changes its meaning or goes away; new ones may come at any time.
+const VERSION: u32 = 1;
+
+/// What happened, for programs.
+pub fn render(notice: &Notice, triggered_by: Option<&str>, public_url: &str) -> Value {
+    let mut body = json!(notice);
+    body["version"] = json!(VERSION);
+    body["run"]["triggered_by"] =
+        json!(notice.run.triggered_by.map(|id| json!({ "id": id, "name": triggered_by })));
+    body["run"]["url"] = json!(run_url(&notice.run, public_url));
+    body
+}
+
+/// What somebody sends who tries it: no run, no workspace.
+pub fn render_test(id: Uuid, business_unit: &str) -> Value {
+    json!({ "version": VERSION, "id": id, "event": "test", "business_unit": business_unit })
+}
+
+/// What proves that a body is ours and from when it is: `v1=` and HMAC-SHA256 over time, dot and body, in hex. The time,
+/// in seconds, is signed too, so that nobody can send an old message again as a new one.
+pub fn signature(secret: &str, timestamp: i64, body: &str) -> String {
+    let mut mac = Hmac::<Sha256>::new_from_slice(secret.as_bytes()).expect("HMAC takes keys of any length");
+    mac.update(format!("{timestamp}.").as_bytes());
+    mac.update(body.as_bytes());
+    ["v1=", &hex::encode(mac.finalize().into_bytes())].concat()
+}

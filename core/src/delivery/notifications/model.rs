@@ -1,0 +1,181 @@
+//! What is told about runs, as plain data.
+
+use chrono::{DateTime, Utc};
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use crate::delivery::runs::{EndReason, RunStatus};
+use crate::formats::ids::{RunId, UserId, WorkspaceId};
+use crate::formats::protocol::RunCommand;
+
+macro_rules! words {
+    ($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident => $word:literal,)* }) => {
+        $(#[$doc])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+        pub enum $name {
+            $($(#[$variant_doc])* #[serde(rename = $word)] $variant,)*
+        }
+
+        impl $name {
+            /// All of them.
+            pub const ALL: &[Self] = &[$(Self::$variant,)*];
+            /// The words for them, in the same order.
+            pub const WORDS: &[&str] = &[$($word,)*];
+
+            /// The word in settings and on the wire.
+            pub fn as_str(self) -> &'static str {
+                match self { $(Self::$variant => $word,)* }
+            }
+        }
+    };
+}
+
+words! {
+    /// What a channel can be told of.
+    Event {
+        /// A plan waits for a person.
+        AwaitingApproval => "awaiting_approval",
+        /// A plan without changes was approved by nobody, as its run had asked.
+        AutoApproved => "auto_approved",
+        /// A run did not work.
+        Failed => "failed",
+        /// A run has changed what it was to change.
+        Applied => "applied",
+        /// A run was withdrawn, refused or not approved in time.
+        Cancelled => "cancelled",
+        /// The real world is not as the state says, and was at the last look.
+        Drifted => "drifted",
+    }
+}
+
+words! {
+    /// Where messages go. The words are the names of the integrations that set them up.
+    Channel {
+        /// A channel in Slack, by a bot or an incoming webhook.
+        Slack => "slack",
+        /// A channel in Microsoft Teams.
+        Teams => "teams",
+        /// Mail.
+        Smtp => "smtp",
+        /// A program of the unit's own.
+        Webhook => "notification",
+    }
+}
+
+/// What a run's feature says when it moves a run.
+#[derive(Clone, Copy, Debug)]
+pub enum News<'a> {
+    /// A person must decide on its plan.
+    AwaitingApproval,
+    /// Its plan was approved by nobody.
+    AutoApproved,
+    /// It has found drift where there was none.
+    Drifted,
+    /// It is over.
+    Ended {
+        /// Its last status.
+        to: RunStatus,
+        /// Why, for programs.
+        reason: Option<EndReason>,
+        /// Why, for people.
+        error: Option<&'a str>,
+    },
+}
+
+/// What happened to a run, as it was then.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Notice {
+    /// The same on every channel and at every attempt: by it a receiver tells a repetition.
+    pub id: Uuid,
+    /// What.
+    pub event: Event,
+    /// When.
+    pub occurred_at: DateTime<Utc>,
+    /// The slug of the unit.
+    pub business_unit: String,
+    /// Where.
+    pub workspace: WorkspaceFacts,
+    /// To which run.
+    pub run: RunFacts,
+}
+
+/// What a message says of a workspace.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WorkspaceFacts {
+    /// Its id.
+    pub id: WorkspaceId,
+    /// What people call it.
+    pub name: String,
+    /// Such as `prod`.
+    pub environment: String,
+    /// Its directory, without account and region; `None` for the root of the repository.
+    pub path: Option<String>,
+    /// Such as `eu-west-1`; `None` if it is global.
+    pub region: Option<String>,
+}
+
+/// What a message says of a run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunFacts {
+    /// Its id.
+    pub id: RunId,
+    /// What it is for.
+    pub command: RunCommand,
+    /// The branch.
+    pub branch: String,
+    /// The commit, once it is known.
+    pub commit_sha: Option<String>,
+    /// Who asked for it; `None` is Plumbline itself.
+    pub triggered_by: Option<UserId>,
+    /// What its plan counts; `None` without a readable plan.
+    pub plan: Option<PlannedCounts>,
+    /// Whether there was nothing to apply, and nothing was started for it.
+    pub apply_skipped: bool,
+    /// Why it ended so.
+    pub reason: Option<EndReason>,
+    /// The step that failed.
+    pub failed_step: Option<String>,
+    /// What it said, or what the person said who ended the run: short, without secrets.
+    pub error: Option<String>,
+}
+
+/// What a plan would do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PlannedCounts {
+    /// Resources to create.
+    pub add: u32,
+    /// Resources to change.
+    pub change: u32,
+    /// Resources to destroy.
+    pub destroy: u32,
+    /// Resources that somebody has changed outside.
+    #[serde(default)]
+    pub drift: u32,
+}
+
+impl std::fmt::Display for PlannedCounts {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "+{} ~{} -{}", self.add, self.change, self.destroy)
+    }
+}
+
+/// The payload of a task: one message on one channel.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Errand {
+    /// Where it goes.
+    pub integration: Channel,
+    /// What it tells; without it somebody tries the channel.
+    #[serde(default)]
+    pub notice: Option<Notice>,
+}
+
+/// How a host that takes mail is spoken to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Encryption {
+    /// Encrypted if the host offers it. A password is never sent without.
+    IfOffered,
+    /// In the clear until both agree to encrypt; nothing is sent before that.
+    StartTls,
+    /// From the first byte.
+    Tls,
+}

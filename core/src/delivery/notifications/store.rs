@@ -1,0 +1,59 @@
+//! SQL of notifications: what a message says beyond its run.
+
+use chrono::{DateTime, Utc};
+
+use super::WorkspaceFacts;
+use super::rules::leaf_path;
+use crate::formats::ids::{BusinessUnitId, RunId, UserId};
+use crate::platform::db::{DbError, Query, Row};
+
+/// What happened where, and when.
+pub(super) struct Scene {
+    pub(super) occurred_at: DateTime<Utc>,
+    pub(super) business_unit: String,
+    pub(super) workspace: WorkspaceFacts,
+    /// The last step that failed.
+    pub(super) failed_step: Option<String>,
+}
+
+const SCENE: &str = "
+    SELECT plumbline_now() AS occurred_at, b.slug, w.id, w.name, w.environment, w.aws_account_id, w.region,
+        w.tf_working_dir,
+        (SELECT s.name FROM run_steps s WHERE s.run_id = r.id AND s.status = 'failed'
+            ORDER BY s.position DESC LIMIT 1) AS failed_step
+    FROM runs r
+    JOIN workspaces w ON w.id = r.workspace_id
+    JOIN business_units b ON b.id = r.business_unit_id
+    WHERE r.id = $1";
+
+/// Everything about a run's surroundings in one round trip.
+pub(super) async fn scene(query: &impl Query, run: RunId) -> Result<Scene, DbError> {
+    let row: Row = query.query_one(SCENE, &[&run]).await?;
+    let (account, region): (&str, String) = (row.get("aws_account_id"), row.get("region"));
+    Ok(Scene {
+        occurred_at: row.get("occurred_at"),
+        business_unit: row.get("slug"),
+        workspace: WorkspaceFacts {
+            id: row.get("id"),
+            name: row.get("name"),
+            environment: row.get("environment"),
+            path: leaf_path(row.get("tf_working_dir"), account, &region),
+            region: (region != "global").then_some(region),
+        },
+        failed_step: row.get("failed_step"),
+    })
+}
+
+const NAME: &str = "SELECT coalesce(nullif(display_name, ''), email) FROM users WHERE id = $1";
+
+/// What people call somebody; `None` if they are gone.
+pub(super) async fn name(query: &impl Query, user: UserId) -> Result<Option<String>, DbError> {
+    Ok(query.query_opt(NAME, &[&user]).await?.map(|row| row.get(0)))
+}
+
+const SLUG: &str = "SELECT slug FROM business_units WHERE id = $1";
+
+/// What a unit is called in messages.
+pub(super) async fn slug(query: &impl Query, unit: BusinessUnitId) -> Result<String, DbError> {
+    Ok(query.query_one(SLUG, &[&unit]).await?.get(0))
+}

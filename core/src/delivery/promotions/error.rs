@@ -1,0 +1,57 @@
+//! What can go wrong with a promotion.
+
+use super::Chain;
+use crate::delivery::runs::RunError;
+use crate::platform::access::AccessError;
+use crate::platform::db::DbError;
+use crate::targets::variables::VariableError;
+use crate::targets::workspaces::{InvalidField, WorkspaceError};
+
+/// Why nothing was promoted.
+#[derive(Debug, thiserror::Error)]
+pub enum PromotionError {
+    /// Its environment is none that changes pass through.
+    #[error("{environment} is not among the environments that are promoted: {chain}")]
+    OutsideChain {
+        /// The workspace's environment.
+        environment: String,
+        /// Those of the unit.
+        chain: Chain,
+    },
+    /// Nothing comes after its environment.
+    #[error("{environment} is the last environment: there is nothing to promote to")]
+    LastEnvironment {
+        /// The workspace's environment.
+        environment: String,
+    },
+    /// Nothing was proven.
+    #[error("{0}: apply it there first, or name a branch")]
+    NothingApplied(&'static str),
+    /// Several workspaces could be meant.
+    #[error(
+        "{environment} has several workspaces of this directory: specify the account, the region, the var files \
+         or the Terraform workspace"
+    )]
+    Ambiguous {
+        /// The next environment.
+        environment: String,
+    },
+    /// A value of the request is wrong.
+    #[error(transparent)]
+    Invalid(#[from] InvalidField),
+    /// The workspaces.
+    #[error(transparent)]
+    Workspace(#[from] WorkspaceError),
+    /// The variables of a copy.
+    #[error(transparent)]
+    Variable(#[from] VariableError),
+    /// The run.
+    #[error(transparent)]
+    Run(#[from] RunError),
+    /// The caller may not.
+    #[error(transparent)]
+    Access(#[from] AccessError),
+    /// The database.
+    #[error(transparent)]
+    Db(#[from] DbError),
+}

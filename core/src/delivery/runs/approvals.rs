@@ -1,0 +1,225 @@
+//! Use cases of approval: a person, or Plumbline itself for a plan that is provably empty.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::comments::{self, Decision};
+use super::ending::{self, Ending};
+use super::service::{check_break_glass, check_words};
+use super::store::{self, StoredRun};
+use super::{EndReason, Run, RunError, RunStatus, gates, steps_store};
+use crate::Deps;
+use crate::delivery::approval_rules;
+use crate::delivery::approval_rules::service::Approved;
+use crate::delivery::approval_rules::{RuleState, Vote};
+use crate::formats::digest::Sha256Digest;
+use crate::formats::ids::RunId;
+use crate::formats::plans::RiskClass;
+use crate::formats::protocol::StepStatus;
+use crate::platform::access::{Actor, Ctx, Permission};
+use crate::platform::audit::{self, Action};
+use crate::platform::business_units;
+use crate::platform::db::{Query, Tx};
+use crate::platform::tasks::TaskKind;
+use crate::state_backend::tfstates;
+use crate::targets::workspaces;
+use crate::targets::workspaces::Workspace;
+
+/// Somebody's approval.
+#[derive(Clone, Debug, Default)]
+pub struct Approval {
+    /// For the history.
+    pub comment: Option<String>,
+    /// The digest that they were shown, if they say.
+    pub seen: Option<Sha256Digest>,
+    /// Why policies, budget and approval rules are not to hold.
+    pub break_glass: Option<String>,
+}
+
+/// Approves exactly the plan that is there. The run waits on as long as a rule wants more people.
+pub async fn approve(deps: &Deps, ctx: &Ctx, id: RunId, approval: &Approval) -> Result<Run, RunError> {
+    ctx.require(Permission::ApplyRuns)?;
+    if approval.break_glass.is_some() {
+        ctx.require(Permission::BreakGlass)?;
+    }
+    let comment = approval.comment.as_deref();
+    check_words("comment", comment)?;
+    check_break_glass(approval.break_glass.as_deref())?;
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let peek = store::find(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    // A lock and an approval at once: whoever is second sees the first.
+    let workspace = workspaces::service::lock(&tx, ctx.scope, peek.run.workspace_id).await?;
+    // Two approvals at once: the second waits above and then finds the run applying.
+    let mut run = store::lock(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    business_units::service::require_in_use::<RunError>(&tx, ctx, run.run.business_unit_id).await?;
+    if !run.run.status.may_become(RunStatus::Applying) {
+        return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Applying });
+    }
+    let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
+    if let Some(locked) = workspace.locked.clone() {
+        return Err(RunError::WorkspaceLocked(locked));
+    }
+    if run.plan_expired {
+        return Err(RunError::PlanExpired);
+    }
+    let actual = run.run.approval_digest.ok_or(RunError::NotFound("plan"))?;
+    if approval.seen.is_some_and(|seen| seen != actual) {
+        return Err(RunError::DigestMismatch { actual });
+    }
+    check_not_stale(&tx, &run).await?;
+    if let Some(reason) = &approval.break_glass {
+        store::break_glass(&tx, id, ctx.actor.user_id(), reason).await?;
+        run = store::find(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    }
+    gates::check_now(&tx, deps, &run).await?;
+    comments::keep(&tx, deps.ids, ctx, &run, Decision::Approved, comment).await?;
+    if run.run.break_glass.is_none() && !is_enough(&tx, ctx, &run, &workspace, actual, comment).await? {
+        tx.commit().await?;
+        drop(conn);
+        return super::service::get(deps, ctx, id).await;
+    }
+    ending::enqueue(&tx, deps.ids, TaskKind::RunApply, run.run.business_unit_id, id, ctx.traceparent.clone())
+        .await?;
+    if let Some(reason) = &approval.break_glass {
+        record_break_glass(&tx, &run.run, ctx.actor.clone(), reason).await?;
+    }
+    // Last, for it ends with the audit entry, which locks the chain.
+    approve_as(&tx, &run, ctx.actor.clone(), comment, Action::RunApprove).await?;
+    tx.commit().await?;
+    // Given back before the next one is taken: a function has one connection.
+    drop(conn);
+    deps.waker.wake(Duration::ZERO).await;
+    super::service::get(deps, ctx, id).await
+}
+
+/// Keeps the approval for the rules about this plan. Returns whether they want nobody else.
+async fn is_enough(
+    tx: &Tx<'_>,
+    ctx: &Ctx,
+    run: &StoredRun,
+    workspace: &Workspace,
+    digest: Sha256Digest,
+    comment: Option<&str>,
+) -> Result<bool, RunError> {
+    let approved = approved(run, workspace, digest);
+    let states = approval_rules::service::vote(tx, &approved, ctx.actor.user_id(), comment).await?;
+    let states = states.map_err(RunError::NotCounted)?;
+    if states.iter().all(|state| state.missing.is_none()) {
+        return Ok(true);
+    }
+    let details = json!({ "digest": digest, "comment": comment, "rules": states });
+    let entry = ending::entry(&run.run, ctx.actor.clone(), Action::RunVote, details);
+    audit::service::record(tx, &entry).await?;
+    Ok(false)
+}
+
+fn approved<'a>(run: &StoredRun, workspace: &'a Workspace, digest: Sha256Digest) -> Approved<'a> {
+    Approved {
+        workspace,
+        run_id: run.run.id,
+        author: run.run.triggered_by,
+        // Of a plan that nobody could read the worst is assumed.
+        risk: run.run.risk.unwrap_or(RiskClass::StatefulDestroy),
+        digest,
+    }
+}
+
+/// How a plan stands with its approvers.
+#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct Approvals {
+    /// Who has approved it.
+    pub approvals: Vec<Vote>,
+    /// The rules about it. None: one person who may approve is enough.
+    pub rules: Vec<RuleState>,
+}
+
+/// Who has approved a run's plan, and what its rules still want.
+pub async fn standing(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Approvals, RunError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let run = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    let workspace = workspaces::service::find(&conn, ctx.scope, run.run.workspace_id).await?;
+    let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
+    let Some(digest) = run.run.approval_digest else {
+        return Ok(Approvals { approvals: Vec::new(), rules: Vec::new() });
+    };
+    let (approvals, rules) =
+        approval_rules::service::standing(&conn, &approved(&run, &workspace, digest)).await?;
+    Ok(Approvals { approvals, rules })
+}
+
+/// Records that an admin has opened policies, budget and approval rules for a run.
+pub(super) async fn record_break_glass(
+    tx: &Tx<'_>,
+    run: &Run,
+    actor: Actor,
+    reason: &str,
+) -> Result<(), RunError> {
+    let details = json!({ "reason": reason, "status": run.status, "gates": run.gates });
+    let entry = ending::entry(run, actor, Action::RunBreakGlass, details);
+    audit::service::record(tx, &entry).await?;
+    Ok(())
+}
+
+/// Refuses the plan; the run is over.
+pub async fn reject(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) -> Result<Run, RunError> {
+    ctx.require(Permission::ApplyRuns)?;
+    check_words("comment", comment)?;
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let peek = store::find(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    workspaces::service::lock(&tx, ctx.scope, peek.run.workspace_id).await?;
+    let run = store::lock(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    if run.run.status != RunStatus::AwaitingApproval {
+        return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Cancelled });
+    }
+    comments::keep(&tx, deps.ids, ctx, &run, Decision::Rejected, comment).await?;
+    let ending = Ending {
+        to: RunStatus::Cancelled,
+        reason: Some(EndReason::Rejected),
+        error: comment,
+        actor: ctx.actor.clone(),
+        action: Action::RunReject,
+    };
+    ending::end(&tx, deps.ids, &run, &ending).await?;
+    tx.commit().await?;
+    // Given back before the next one is taken: a function has one connection.
+    drop(conn);
+    deps.waker.wake(Duration::ZERO).await;
+    super::service::get(deps, ctx, id).await
+}
+
+/// Stores the approval and its audit entry; the run is `applying` afterwards.
+pub(super) async fn approve_as(
+    tx: &Tx<'_>,
+    run: &StoredRun,
+    actor: Actor,
+    comment: Option<&str>,
+    action: Action,
+) -> Result<(), RunError> {
+    let digest = run.run.approval_digest.ok_or(RunError::NotFound("plan"))?;
+    if !store::approve(tx, run.run.id, actor.user_id(), comment, digest).await? {
+        return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Applying });
+    }
+    steps_store::set_approval_step(tx, run.run.id, StepStatus::Succeeded).await?;
+    let details = json!({"digest": digest, "comment": comment, "summary": run.run.plan_summary});
+    audit::service::record(tx, &ending::entry(&run.run, actor, action, details)).await?;
+    Ok(())
+}
+
+/// Refuses if the workspace's state is not the one that was planned on.
+pub(super) async fn check_not_stale(query: &impl Query, run: &StoredRun) -> Result<(), RunError> {
+    let head = tfstates::service::find_head(query, run.run.workspace_id).await?;
+    let now = head.as_ref().map(|head| (head.lineage.as_str(), head.serial));
+    if now == run.base() {
+        return Ok(());
+    }
+    let describe = |state: Option<(&str, i64)>| match state {
+        Some((lineage, serial)) => format!("serial {serial} of lineage {lineage}"),
+        None => "no state".to_owned(),
+    };
+    Err(RunError::StalePlan { planned: describe(run.base()), now: describe(now) })
+}

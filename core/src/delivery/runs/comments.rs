@@ -1,0 +1,133 @@
+//! What people say about a run. What they say when they approve or reject it stands in the same list, and stays.
+
+use chrono::{DateTime, Utc};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::store::StoredRun;
+use super::{Run, RunError, comments_store, ending, store};
+use crate::Deps;
+use crate::formats::ids::{IdSource, RunCommentId, RunId, UserId};
+use crate::formats::text::words;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::audit::{self, Action};
+use crate::platform::business_units;
+use crate::platform::db::{DbError, Tx};
+use crate::platform::page::{Page, PageRequest};
+
+/// Longest comment, in characters.
+const TEXT_CHARS_MAX: usize = 5_000;
+
+words! {
+    /// What a person decided about a plan.
+    Decision {
+        /// They approved it.
+        Approved => "approved",
+        /// They refused it.
+        Rejected => "rejected",
+    }
+}
+
+/// What somebody said about a run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct RunComment {
+    /// Its id.
+    pub id: RunCommentId,
+    /// Who; `None` for a key that belongs to nobody.
+    pub user_id: Option<UserId>,
+    /// What they were called then: an e-mail address, or the name of an API key.
+    pub author: String,
+    /// Plain text.
+    pub text: String,
+    /// What they decided with it.
+    pub decision: Option<Decision>,
+    /// When.
+    pub created_at: DateTime<Utc>,
+}
+
+/// What is said about a run, newest first.
+pub async fn list(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+    page: PageRequest,
+) -> Result<Page<RunComment>, RunError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    let rows = comments_store::list(&conn, id, page).await?;
+    Ok(Page::from_rows(rows, page.limit, |comment| comment.id.0))
+}
+
+/// Says something about a run, in the caller's transaction.
+pub async fn create(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+    text: &str,
+) -> Result<RunComment, RunError> {
+    ctx.require(Permission::CommentRuns)?;
+    let run = find(tx, ctx, id).await?;
+    if text.trim().is_empty() || text.chars().count() > TEXT_CHARS_MAX {
+        let reason = "must have 1 to 5,000 characters".into();
+        return Err(RunError::Invalid { field: "text".into(), reason });
+    }
+    let made = comments_store::insert(tx, deps.ids.mint(), &run, &ctx.actor, text, None).await?;
+    record(tx, ctx, &run, &made, Action::RunComment).await?;
+    Ok(made)
+}
+
+/// Takes a comment back: one's own, or as an admin anybody's.
+pub async fn delete(deps: &Deps, ctx: &Ctx, id: RunId, comment: RunCommentId) -> Result<(), RunError> {
+    ctx.require(Permission::CommentRuns)?;
+    deps.db
+        .transaction(async |tx| {
+            let run = find(tx, ctx, id).await?;
+            let found = comments_store::lock(tx, id, comment).await?.ok_or(RunError::NotFound("comment"))?;
+            let is_own = found.user_id.is_some() && found.user_id == ctx.actor.user_id();
+            if !is_own {
+                ctx.require(Permission::AdministerWorkspaces)?;
+            }
+            if found.decision.is_some() {
+                return Err(RunError::CommentStays);
+            }
+            comments_store::delete(tx, comment).await?;
+            record(tx, ctx, &run, &found, Action::RunCommentDelete).await
+        })
+        .await
+}
+
+/// Keeps what somebody says with a decision; the decision's own entry records it.
+pub(super) async fn keep(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    ctx: &Ctx,
+    run: &StoredRun,
+    decision: Decision,
+    text: Option<&str>,
+) -> Result<(), DbError> {
+    if let Some(text) = text.filter(|text| !text.trim().is_empty()) {
+        comments_store::insert(tx, ids.mint(), &run.run, &ctx.actor, text, Some(decision)).await?;
+    }
+    Ok(())
+}
+
+async fn find(tx: &Tx<'_>, ctx: &Ctx, id: RunId) -> Result<Run, RunError> {
+    let run = store::find(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?.run;
+    business_units::service::require_in_use::<RunError>(tx, ctx, run.business_unit_id).await?;
+    Ok(run)
+}
+
+/// Who said or took back something; the words themselves can be taken back, and so are not in the log.
+async fn record(
+    tx: &Tx<'_>,
+    ctx: &Ctx,
+    run: &Run,
+    comment: &RunComment,
+    action: Action,
+) -> Result<(), RunError> {
+    let details = json!({ "comment_id": comment.id, "author": comment.author });
+    audit::service::record(tx, &ending::entry(run, ctx.actor.clone(), action, details)).await?;
+    Ok(())
+}

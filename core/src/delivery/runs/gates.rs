@@ -1,0 +1,168 @@
+//! What gates do to a run: its attempt is told how to ask them, their results are kept, and a closed one ends it.
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::ending::{self, Ending};
+use super::reports::{close_phase, lock};
+use super::store::{self, StoredRun};
+use super::{EndReason, RunError, RunStatus, artifacts, reading};
+use crate::Deps;
+use crate::delivery::gates::service::Facts;
+use crate::delivery::gates::{self, GateKind, GateMode, GateModes, GateReport, GateResult, Refused, Verdict};
+use crate::formats::digest::Sha256Digest;
+use crate::formats::ids::RunId;
+use crate::formats::protocol::{ArtifactKind, GateSettings, PlanBlocked, RunCommand, RunPhase};
+use crate::orchestration::executors::ExecutorCaller;
+use crate::platform::access::{Actor, Ctx, Permission};
+use crate::platform::audit::Action;
+use crate::platform::db::{Query, Tx};
+use crate::platform::tasks::{self, FinishedOutcome};
+use crate::targets::git_credentials::uses::Opened;
+use crate::targets::workspaces::Workspace;
+
+const PIN_MODES: &str =
+    "UPDATE runs SET gate_modes = $2, gate_results = '[]', gates_sha256 = NULL WHERE id = $1";
+
+/// What the attempt of a plan is told; it will be judged by these modes.
+pub(super) async fn for_attempt(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    run: &StoredRun,
+    workspace: &Workspace,
+) -> Result<(GateSettings, Vec<Opened>), RunError> {
+    let facts = Facts {
+        command: run.run.command.as_str(),
+        allow_destroy: run.allow_destroy,
+        branch: &run.run.branch,
+    };
+    let (mut settings, opened) = match run.run.command {
+        // It proposes nothing that a gate could keep out.
+        RunCommand::Drift => (GateSettings::off(), Vec::new()),
+        RunCommand::Plan | RunCommand::Apply | RunCommand::Destroy => {
+            gates::service::for_attempt(tx, deps, workspace, &facts).await?
+        }
+    };
+    settings.modes = applicable(settings.modes, run.run.command);
+    tx.execute(PIN_MODES, &[&run.run.id, &json!(settings.modes)]).await?;
+    Ok((settings, opened))
+}
+
+/// A destroy is not scanned: the findings are about the very resources that it removes.
+fn applicable(modes: GateModes, command: RunCommand) -> GateModes {
+    match command {
+        RunCommand::Destroy => GateModes { scan: GateMode::Off, ..modes },
+        RunCommand::Plan | RunCommand::Apply | RunCommand::Drift => modes,
+    }
+}
+
+const STORE: &str = "UPDATE runs SET gate_results = $2, gates_sha256 = $3 WHERE id = $1";
+
+/// Stores results whose findings were uploaded under `digest`.
+async fn store_results(
+    tx: &Tx<'_>,
+    caller: &ExecutorCaller,
+    run: RunId,
+    results: &[GateResult],
+    digest: Sha256Digest,
+) -> Result<(), RunError> {
+    artifacts::require_committed(tx, caller, &[(ArtifactKind::GateResults, Some(digest))]).await?;
+    let digest: &[u8] = &digest.0;
+    tx.execute(STORE, &[&run, &json!(results), &digest]).await?;
+    Ok(())
+}
+
+/// Keeps what the gates say of a plan. Returns the one that keeps the run out, if any does.
+pub(super) async fn keep(
+    tx: &Tx<'_>,
+    caller: &ExecutorCaller,
+    run: &StoredRun,
+    results: &[GateResult],
+    digest: Option<Sha256Digest>,
+) -> Result<Option<Refused>, RunError> {
+    let modes = run.gate_modes.unwrap_or(GateModes::OFF);
+    if let Some(gate) = gates::missing(modes, results) {
+        // Fails closed: an executor that forgot to ask has not been let through.
+        return Ok(Some(Refused {
+            gate,
+            why: "the executor did not report its result. Start a new run".into(),
+        }));
+    }
+    match digest {
+        Some(digest) => store_results(tx, caller, run.run.id, results, digest).await?,
+        None if results.iter().all(|result| result.verdict == Verdict::Off) => {}
+        None => {
+            return Err(RunError::Artifact { kind: "gate_results", reason: "it was not uploaded" });
+        }
+    }
+    Ok(gates::refused(modes, results, run.run.break_glass.is_some()))
+}
+
+/// An executor stopped at a closed gate: the run is over.
+pub async fn blocked(deps: &Deps, caller: &ExecutorCaller, blocked: &PlanBlocked) -> Result<(), RunError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let run = lock(&tx, caller).await?;
+    if caller.phase != RunPhase::Plan {
+        return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Failed });
+    }
+    store_results(&tx, caller, run.run.id, &blocked.gates, blocked.gates_sha256).await?;
+    let modes = run.gate_modes.unwrap_or(GateModes::OFF);
+    // Those that were not asked any more come after the one that is closed.
+    let refused = gates::refused(modes, &blocked.gates, run.run.break_glass.is_some());
+    let refused = refused.unwrap_or(Refused {
+        gate: GateKind::Scan,
+        why: "the executor stopped before the plan. Start a new run".into(),
+    });
+    close(&tx, deps, caller, &run, &refused).await?;
+    tx.commit().await?;
+    deps.waker.wake(Duration::ZERO).await;
+    Ok(())
+}
+
+/// Ends a run whose plan did not pass, with its task.
+pub(super) async fn close(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    caller: &ExecutorCaller,
+    run: &StoredRun,
+    refused: &Refused,
+) -> Result<(), RunError> {
+    let sentence = refused.to_string();
+    close_phase(tx, caller).await?;
+    tasks::service::finish(tx, caller.lease, FinishedOutcome::Done, Some(&sentence), None).await?;
+    let ending = Ending {
+        to: RunStatus::Failed,
+        reason: Some(EndReason::GateClosed),
+        error: Some(&sentence),
+        actor: Actor::System,
+        action: Action::RunEnd,
+    };
+    ending::end(tx, deps.ids, run, &ending).await
+}
+
+/// What the gates of a run's newest plan found. Empty if none was asked.
+pub async fn findings(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<GateReport>, RunError> {
+    ctx.require(Permission::ReadLogs)?;
+    let conn = deps.db.conn().await?;
+    let run = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    let found = artifacts::find(&conn, id, ArtifactKind::GateResults).await?;
+    let Some(found) = found.filter(|_| !run.run.gates.is_empty()) else { return Ok(Vec::new()) };
+    reading::record(&conn, &run.run, ctx, json!({ "artifact": ArtifactKind::GateResults })).await?;
+    drop(conn);
+    let bytes = deps.blobs.get(&found.key).await?;
+    // An executor wrote it: what cannot be read is its fault, and the artifact can be downloaded as it is.
+    serde_json::from_slice(&bytes)
+        .map_err(|_| RunError::Artifact { kind: "gate_results", reason: "it has an unknown shape" })
+}
+
+/// Refuses a plan that would not pass the gates as they are set now: one may have been closed since it was made.
+pub(super) async fn check_now(query: &impl Query, deps: &Deps, run: &StoredRun) -> Result<(), RunError> {
+    let now = gates::service::modes(query, run.run.business_unit_id, &deps.limits).await?;
+    match gates::refused_now(applicable(now, run.run.command), &run.run.gates, run.run.break_glass.is_some())
+    {
+        Some(refused) => Err(RunError::GateClosed(refused)),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,370 @@
+//! SQL of runs and their steps.
+
+use chrono::{DateTime, Utc};
+use serde_json::Value;
+
+use super::rules::{self, ApprovalFacts, Hold};
+use super::{BreakGlass, EndReason, PlanSummary, Run, RunFilter, RunStatus, Waiting, pipeline};
+use crate::delivery::gates::GateModes;
+use crate::formats::digest::Sha256Digest;
+use crate::formats::ids::{BusinessUnitId, RunId, StateVersionId, UserId, WorkspaceId};
+use crate::formats::plans::RiskClass;
+use crate::formats::protocol::{ApplyBegun, RunCommand};
+use crate::platform::access::TraceParent;
+use crate::platform::db::{DbError, Query, Row};
+use crate::platform::page::PageRequest;
+use crate::targets::cloud_accounts::UsedCredential;
+
+/// A run with what only the server needs.
+#[derive(Clone, Debug)]
+pub(super) struct StoredRun {
+    /// As people see it.
+    pub(super) run: Run,
+    pub(super) plan_sha256: Option<Sha256Digest>,
+    pub(super) plan_json_sha256: Option<Sha256Digest>,
+    pub(super) lock_file_sha256: Option<Sha256Digest>,
+    pub(super) working_directory_sha256: Option<Sha256Digest>,
+    pub(super) base_lineage: Option<String>,
+    pub(super) approved_digest: Option<Sha256Digest>,
+    pub(super) apply_begun_at: Option<DateTime<Utc>>,
+    pub(super) traceparent: Option<TraceParent>,
+    pub(super) plan_expired: bool,
+    pub(super) allow_destroy: bool,
+    /// How the gates were to be asked; `None` before the plan began.
+    pub(super) gate_modes: Option<GateModes>,
+}
+
+macro_rules! run_columns {
+    () => {
+        "r.id, r.business_unit_id, r.workspace_id, r.command, r.status, r.status_reason, r.error, r.branch, r.message,
+         r.commit_sha, r.tool, r.tool_version, r.triggered_by, r.trigger_source, r.waiting, r.plan_summary,
+         r.has_changes, r.approved_by, r.approved_at, r.approval_comment, r.plan_expires_at, r.base_state_version_id,
+         r.base_serial, r.base_lineage, r.cancel_requested_at, r.auto_approve_if_no_changes,
+         r.auto_approve_skip_apply, r.allow_destroy, r.gate_modes, r.gate_results, r.break_glass_by,
+         r.break_glass_at, r.break_glass_reason, r.risk, r.options, r.credentials, r.created_at, r.started_at, r.planned_at, r.completed_at, r.plan_sha256,
+         r.plan_json_sha256, r.gates_sha256, r.lock_file_sha256, r.working_directory_sha256, r.approved_digest, r.apply_begun_at,
+         r.traceparent, coalesce(r.plan_expires_at <= plumbline_now(), false) AS plan_expired,
+         CASE WHEN r.waiting THEN 1 + (SELECT count(*) FROM runs w WHERE w.workspace_id = r.workspace_id
+             AND w.waiting AND w.id < r.id) END AS waiting_position,
+         held.blocked_reason, held.locked_who, held.locked_reason"
+    };
+}
+
+// Only of a run that waits: what keeps its workspace from taking it.
+macro_rules! held {
+    () => {
+        " LEFT JOIN workspaces held ON r.waiting AND held.id = r.workspace_id"
+    };
+}
+
+const SET_CREDENTIALS: &str = "UPDATE runs SET credentials = $2 WHERE id = $1";
+
+pub(super) async fn set_credentials(
+    query: &impl Query,
+    id: RunId,
+    used: &[UsedCredential],
+) -> Result<(), DbError> {
+    query.execute(SET_CREDENTIALS, &[&id, &serde_json::json!(used)]).await?;
+    Ok(())
+}
+
+const FIND: &str = concat!(
+    "SELECT ",
+    run_columns!(),
+    " FROM runs r",
+    held!(),
+    " WHERE r.id = $2 AND ($1::uuid IS NULL OR r.business_unit_id = $1)"
+);
+const LOCK: &str = concat!(
+    "SELECT ",
+    run_columns!(),
+    " FROM runs r",
+    held!(),
+    " WHERE r.id = $2 AND ($1::uuid IS NULL OR r.business_unit_id = $1) FOR NO KEY UPDATE OF r"
+);
+const LIST: &str = concat!(
+    "SELECT ",
+    run_columns!(),
+    " FROM runs r",
+    held!(),
+    " WHERE ($1::uuid IS NULL OR r.business_unit_id = $1)
+        AND ($2::uuid IS NULL OR r.workspace_id = $2)
+        AND ($3::text IS NULL OR r.status = $3)
+        AND ($4::text IS NULL OR r.command = $4)
+        AND ($5::uuid IS NULL OR r.id < $5)
+        AND ($6::uuid[] IS NULL OR r.workspace_id = ANY ($6))
+      ORDER BY r.id DESC LIMIT $7"
+);
+
+fn digest(row: &Row, column: &str) -> Option<Sha256Digest> {
+    row.get::<_, Option<Vec<u8>>>(column).and_then(|bytes| Sha256Digest::from_slice(&bytes))
+}
+
+/// What keeps the workspace of a waiting run. A block comes first: it takes the longest to resolve.
+fn hold(row: &Row) -> Hold {
+    let blocked: Option<String> = row.get("blocked_reason");
+    let locked: Option<String> = row.get("locked_who");
+    match (blocked, locked) {
+        (Some(reason), _) => Hold::Blocked(reason),
+        (None, Some(who)) => Hold::Locked { who, reason: row.get("locked_reason") },
+        (None, None) => Hold::Run,
+    }
+}
+
+pub(super) fn word<T>(row: &Row, column: &str, parse: impl Fn(&str) -> Option<T>) -> Result<T, DbError> {
+    let text: String = row.get(column);
+    parse(&text).ok_or_else(|| DbError::Row(format!("{column} has the unknown word {text:?}")))
+}
+
+fn glass(row: &Row) -> Option<BreakGlass> {
+    let at: Option<DateTime<Utc>> = row.get("break_glass_at");
+    Some(BreakGlass { by: row.get("break_glass_by"), at: at?, reason: row.get("break_glass_reason") })
+}
+
+fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
+    let reason: Option<String> = row.get("status_reason");
+    let summary: Option<Value> = row.get("plan_summary");
+    let waiting_position: Option<i64> = row.get("waiting_position");
+    let run = Run {
+        id: row.get("id"),
+        business_unit_id: row.get("business_unit_id"),
+        workspace_id: row.get("workspace_id"),
+        command: word(row, "command", RunCommand::parse)?,
+        status: word(row, "status", RunStatus::parse)?,
+        status_reason: reason.as_deref().and_then(EndReason::parse),
+        error: row.get("error"),
+        branch: row.get("branch"),
+        message: row.get("message"),
+        commit_sha: row.get("commit_sha"),
+        tool: row.get("tool"),
+        tool_version: row.get("tool_version"),
+        credentials: serde_json::from_value(row.get("credentials")).unwrap_or_default(),
+        triggered_by: row.get("triggered_by"),
+        trigger_source: row.get("trigger_source"),
+        waiting: waiting_position
+            .map(|position| Waiting { position, reason: rules::waiting_reason(position, hold(row)) }),
+        plan_summary: summary.and_then(|summary| serde_json::from_value::<PlanSummary>(summary).ok()),
+        gates: serde_json::from_value(row.get("gate_results"))
+            .map_err(|_| DbError::Row("gate_results has an unknown shape".into()))?,
+        break_glass: glass(row),
+        options: serde_json::from_value(row.get("options"))
+            .map_err(|_| DbError::Row("options have an unknown shape".into()))?,
+        // A class that only a newer program knows is the worst, as is none.
+        risk: row.get::<_, Option<&str>>("risk").and_then(RiskClass::parse),
+        has_changes: row.get("has_changes"),
+        approval_digest: None,
+        approved_by: row.get("approved_by"),
+        approved_at: row.get("approved_at"),
+        approval_comment: row.get("approval_comment"),
+        plan_expires_at: row.get("plan_expires_at"),
+        base_state_version_id: row.get("base_state_version_id"),
+        base_serial: row.get("base_serial"),
+        cancel_requested: row.get::<_, Option<DateTime<Utc>>>("cancel_requested_at").is_some(),
+        auto_approve_if_no_changes: row.get("auto_approve_if_no_changes"),
+        auto_approve_skip_apply: row.get("auto_approve_skip_apply"),
+        created_at: row.get("created_at"),
+        started_at: row.get("started_at"),
+        planned_at: row.get("planned_at"),
+        completed_at: row.get("completed_at"),
+    };
+    let mut stored = StoredRun {
+        plan_sha256: digest(row, "plan_sha256"),
+        plan_json_sha256: digest(row, "plan_json_sha256"),
+        lock_file_sha256: digest(row, "lock_file_sha256"),
+        working_directory_sha256: digest(row, "working_directory_sha256"),
+        base_lineage: row.get("base_lineage"),
+        approved_digest: digest(row, "approved_digest"),
+        apply_begun_at: row.get("apply_begun_at"),
+        traceparent: row.get::<_, Option<&str>>("traceparent").and_then(TraceParent::parse),
+        plan_expired: row.get("plan_expired"),
+        allow_destroy: row.get("allow_destroy"),
+        gate_modes: row
+            .get::<_, Option<Value>>("gate_modes")
+            .map(serde_json::from_value)
+            .transpose()
+            .map_err(|_| DbError::Row("gate_modes has an unknown shape".into()))?,
+        run,
+    };
+    stored.run.approval_digest = stored.approval_digest(digest(row, "gates_sha256"));
+    Ok(stored)
+}
+
+impl StoredRun {
+    /// `None` until the plan is there.
+    fn approval_digest(&self, gates_sha256: Option<Sha256Digest>) -> Option<Sha256Digest> {
+        let facts = ApprovalFacts {
+            plan_sha256: self.plan_sha256?,
+            plan_json_sha256: self.plan_json_sha256?,
+            gates_sha256,
+            lock_file_sha256: self.lock_file_sha256,
+            commit_sha: self.run.commit_sha.as_deref()?,
+            tool: self.run.tool.as_deref(),
+            tool_version: self.run.tool_version.as_deref()?,
+            base: self.base(),
+        };
+        Some(rules::with_working_directory(rules::approval_digest(&facts), self.working_directory_sha256))
+    }
+
+    /// Whether an executor is about to apply this run's plan in this run's working directory.
+    pub(super) fn is_planned(&self, begun: &ApplyBegun) -> bool {
+        self.plan_sha256 == Some(begun.plan_sha256)
+            && self.working_directory_sha256 == begun.working_directory_sha256
+    }
+
+    /// Lineage and serial of the state that was planned on.
+    pub(super) fn base(&self) -> Option<(&str, i64)> {
+        self.base_lineage.as_deref().zip(self.run.base_serial)
+    }
+}
+
+pub(super) async fn find(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+    id: RunId,
+) -> Result<Option<StoredRun>, DbError> {
+    query.query_opt(FIND, &[&unit, &id]).await?.as_ref().map(stored_run).transpose()
+}
+
+// Part of a workspace, or its state alone, proves nothing of a commit.
+const LAST_APPLIED: &str = concat!(
+    "SELECT ",
+    run_columns!(),
+    " FROM runs r",
+    held!(),
+    " WHERE r.workspace_id = $1 AND r.status = $2 AND NOT r.options ?| ARRAY['targets', 'refresh_only']
+      ORDER BY r.id DESC LIMIT 1"
+);
+
+/// The newest run that applied or destroyed a workspace as a whole.
+pub(super) async fn find_last_applied(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<Option<StoredRun>, DbError> {
+    query
+        .query_opt(LAST_APPLIED, &[&workspace, &RunStatus::Applied.as_str()])
+        .await?
+        .as_ref()
+        .map(stored_run)
+        .transpose()
+}
+
+/// Locks the row until the transaction ends. Lock the workspace first where both are needed.
+pub(super) async fn lock(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+    id: RunId,
+) -> Result<Option<StoredRun>, DbError> {
+    query.query_opt(LOCK, &[&unit, &id]).await?.as_ref().map(stored_run).transpose()
+}
+
+pub(super) async fn list(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+    only: Option<Vec<uuid::Uuid>>,
+    filter: &RunFilter,
+    page: PageRequest,
+) -> Result<Vec<Run>, DbError> {
+    let status = filter.status.map(RunStatus::as_str);
+    let command = filter.command.map(RunCommand::as_str);
+    let rows = query
+        .query(
+            LIST,
+            &[&unit, &filter.workspace_id, &status, &command, &page.cursor, &only, &(page.limit + 1)],
+        )
+        .await?;
+    rows.iter().map(|row| stored_run(row).map(|stored| stored.run)).collect()
+}
+
+const ADVANCE: &str = "
+    UPDATE runs SET status = $2, started_at = coalesce(started_at, plumbline_now())
+    WHERE id = $1 AND status = ANY($3)";
+
+/// Moves a run along its graph; `false` if it was not in a status that leads there.
+pub(super) async fn advance(query: &impl Query, id: RunId, to: RunStatus) -> Result<bool, DbError> {
+    Ok(query.execute(ADVANCE, &[&id, &to.as_str(), &to.sources()]).await? == 1)
+}
+
+const BEGIN_PLANNING: &str = "
+    UPDATE runs SET status = 'planning', started_at = coalesce(started_at, plumbline_now())
+    WHERE id = $1 AND status = ANY ($2)
+      AND EXISTS (SELECT 1 FROM run_steps WHERE run_id = $1 AND position = $3 AND name = ANY ($4))";
+
+/// Moves a run to `planning` if the step at this position is the one that plans.
+pub(super) async fn begin_planning(query: &impl Query, id: RunId, position: i16) -> Result<(), DbError> {
+    let names: &[&str] = &pipeline::PLAN_STEPS;
+    query.execute(BEGIN_PLANNING, &[&id, &RunStatus::Planning.sources(), &position, &names]).await?;
+    Ok(())
+}
+
+const BREAK_GLASS: &str = "
+    UPDATE runs SET break_glass_by = $2, break_glass_at = plumbline_now(), break_glass_reason = $3 WHERE id = $1";
+
+/// An admin opens policies, budget and approval rules for a run.
+pub(super) async fn break_glass(
+    query: &impl Query,
+    id: RunId,
+    by: Option<UserId>,
+    reason: &str,
+) -> Result<(), DbError> {
+    query.execute(BREAK_GLASS, &[&id, &by, &reason]).await?;
+    Ok(())
+}
+
+const END: &str = "
+    UPDATE runs SET status = $2, status_reason = $3, error = $4, waiting = false, completed_at = plumbline_now()
+    WHERE id = $1 AND status = ANY($5)";
+
+/// Moves a run to a terminal status with its reason.
+pub(super) async fn end(
+    query: &impl Query,
+    id: RunId,
+    to: RunStatus,
+    reason: Option<EndReason>,
+    error: Option<&str>,
+) -> Result<bool, DbError> {
+    let reason = reason.map(EndReason::as_str);
+    Ok(query.execute(END, &[&id, &to.as_str(), &reason, &error, &to.sources()]).await? == 1)
+}
+
+const APPROVE: &str = "
+    UPDATE runs
+    SET status = 'applying', approved_by = $2, approved_at = plumbline_now(), approval_comment = $3,
+        approved_digest = $4
+    WHERE id = $1 AND status = ANY($5)";
+
+/// Stores the decision together with the digest of what was decided.
+pub(super) async fn approve(
+    query: &impl Query,
+    id: RunId,
+    by: Option<UserId>,
+    comment: Option<&str>,
+    approved: Sha256Digest,
+) -> Result<bool, DbError> {
+    let approved: &[u8] = &approved.0;
+    let from = RunStatus::Applying.sources();
+    Ok(query.execute(APPROVE, &[&id, &by, &comment, &approved, &from]).await? == 1)
+}
+
+const REQUEST_CANCEL: &str = "
+    UPDATE runs SET cancel_requested_at = coalesce(cancel_requested_at, plumbline_now()), cancel_requested_by = $2
+    WHERE id = $1";
+
+pub(super) async fn request_cancel(query: &impl Query, id: RunId, by: Option<UserId>) -> Result<(), DbError> {
+    query.execute(REQUEST_CANCEL, &[&id, &by]).await?;
+    Ok(())
+}
+
+const SET_BASE: &str = "
+    UPDATE runs SET base_state_version_id = $2, base_lineage = $3, base_serial = $4 WHERE id = $1";
+
+/// Pins the state that the plan reads.
+pub(super) async fn set_base(
+    query: &impl Query,
+    id: RunId,
+    version: Option<StateVersionId>,
+    lineage: Option<&str>,
+    serial: Option<i64>,
+) -> Result<(), DbError> {
+    query.execute(SET_BASE, &[&id, &version, &lineage, &serial]).await?;
+    Ok(())
+}

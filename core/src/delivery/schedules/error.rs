@@ -1,0 +1,42 @@
+//! What the use cases of schedules can say went wrong.
+
+use crate::platform::access::AccessError;
+use crate::platform::db::DbError;
+use crate::targets::workspaces::InvalidField;
+
+/// Why something with a schedule did not work.
+#[derive(Debug, thiserror::Error)]
+pub enum ScheduleError {
+    /// No such thing in this scope.
+    #[error("no such {0}")]
+    NotFound(&'static str),
+    /// A value of the request is wrong.
+    #[error(transparent)]
+    Invalid(#[from] InvalidField),
+    /// Another one has the name.
+    #[error("another schedule of this workspace has this name")]
+    Exists,
+    /// The workspace has as many as it may have.
+    #[error("this workspace has {0} schedules, and no room for another")]
+    TooMany(i64),
+    /// The edit was made to an older version.
+    #[error("the schedule was edited meanwhile: it is at version {actual}")]
+    VersionMismatch {
+        /// The version now.
+        actual: i32,
+    },
+    /// The caller may not.
+    #[error(transparent)]
+    Access(#[from] AccessError),
+    /// The database.
+    #[error(transparent)]
+    Db(DbError),
+}
+
+const NAME_CONSTRAINT: &str = "schedules_name";
+
+impl From<DbError> for ScheduleError {
+    fn from(error: DbError) -> Self {
+        if error.is_duplicate_of(NAME_CONSTRAINT) { Self::Exists } else { Self::Db(error) }
+    }
+}

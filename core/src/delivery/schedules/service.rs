@@ -1,0 +1,164 @@
+//! Use cases of people: make, look, edit, delete. Whoever may start a run may also have it start by itself.
+
+use chrono::{DateTime, Utc};
+use serde_json::json;
+
+use super::store::{self, Place};
+use super::{NewSchedule, Schedule, ScheduleChange, ScheduleError, Timing, timing};
+use crate::Deps;
+use crate::delivery::runs::service::permission_for;
+use crate::formats::ids::{BusinessUnitId, ScheduleId, WorkspaceId};
+use crate::platform::access::{Ctx, Permission, Scope};
+use crate::platform::audit::{self, Action, Entry};
+use crate::platform::business_units;
+use crate::platform::db::{DbError, Query, Tx};
+use crate::platform::page::{Page, PageRequest};
+use crate::targets::workspaces;
+
+/// Schedules of one workspace.
+const SCHEDULES_MAX: i64 = 50;
+/// Times that are shown in advance.
+const TIMES_SHOWN: usize = 3;
+
+/// Makes a schedule in the caller's transaction.
+pub async fn create(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    workspace: WorkspaceId,
+    new: &NewSchedule,
+) -> Result<Schedule, ScheduleError> {
+    ctx.require(permission_for(new.command.into()))?;
+    let workspace = workspaces::service::lock(tx, ctx.scope, workspace).await?;
+    let workspace = workspace.ok_or(ScheduleError::NotFound("workspace"))?;
+    let unit = workspace.business_unit_id;
+    business_units::service::require_in_use::<ScheduleError>(tx, ctx, unit).await?;
+    let now = store::now(tx).await?;
+    let timing = timing::check(new, now, deps.limits.schedule_gap_min)?;
+    let count = store::count(tx, workspace.id).await?;
+    if count >= SCHEDULES_MAX {
+        return Err(ScheduleError::TooMany(count));
+    }
+    let place = Place { id: deps.ids.mint(), unit, workspace: workspace.id, created_by: ctx.actor.user_id() };
+    let made = store::insert(tx, &place, new, timing.next(now).filter(|_| new.enabled)).await?;
+    record(tx, ctx, &made, Action::ScheduleCreate).await?;
+    Ok(look_ahead(made))
+}
+
+/// One schedule.
+pub async fn get(deps: &Deps, ctx: &Ctx, id: ScheduleId) -> Result<Schedule, ScheduleError> {
+    ctx.require(Permission::Read)?;
+    let found = store::find(&deps.db.conn().await?, ctx.scope, id).await?;
+    found.map(look_ahead).ok_or(ScheduleError::NotFound("schedule"))
+}
+
+/// Schedules, newest first: of one workspace, or of all that the caller reaches.
+pub async fn list(
+    deps: &Deps,
+    ctx: &Ctx,
+    workspace: Option<WorkspaceId>,
+    page: PageRequest,
+) -> Result<Page<Schedule>, ScheduleError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    if let Some(id) = workspace {
+        let found = workspaces::service::find(&conn, ctx.scope, id).await?;
+        found.ok_or(ScheduleError::NotFound("workspace"))?;
+    }
+    let rows = store::list(&conn, ctx.scope, workspace, ctx.workspaces_param(), page).await?;
+    Ok(Page::from_rows(rows, page.limit, |schedule| schedule.id.0).map(look_ahead))
+}
+
+/// Edits a schedule. `version` is the one that the caller saw; `None` edits whatever is there.
+pub async fn update(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: ScheduleId,
+    version: Option<i32>,
+    change: ScheduleChange,
+) -> Result<Schedule, ScheduleError> {
+    deps.db
+        .transaction(async |tx| {
+            let before = lock(tx, ctx, id).await?;
+            if version.is_some_and(|seen| seen != before.version) {
+                return Err(ScheduleError::VersionMismatch { actual: before.version });
+            }
+            let new = change.over(&before);
+            ctx.require(permission_for(new.command.into()))?;
+            let now = store::now(tx).await?;
+            let timing = timing::check(&new, now, deps.limits.schedule_gap_min)?;
+            let after = store::update(tx, id, &new, next(&before, &new, &timing, now)).await?;
+            record(tx, ctx, &after, Action::ScheduleUpdate).await?;
+            Ok(look_ahead(after))
+        })
+        .await
+}
+
+/// A time that has come already is not lost by an edit of something else.
+fn next(before: &Schedule, new: &NewSchedule, timing: &Timing, now: DateTime<Utc>) -> Option<DateTime<Utc>> {
+    let is_same = before.cron == new.cron && before.time_zone == new.time_zone;
+    match before.next_times.first() {
+        Some(next) if new.enabled && is_same => Some(*next),
+        _ => timing.next(now).filter(|_| new.enabled),
+    }
+}
+
+/// Removes a schedule. What it has started goes on.
+pub async fn delete(deps: &Deps, ctx: &Ctx, id: ScheduleId) -> Result<(), ScheduleError> {
+    deps.db
+        .transaction(async |tx| {
+            let schedule = lock(tx, ctx, id).await?;
+            store::delete(tx, id).await?;
+            record(tx, ctx, &schedule, Action::ScheduleDelete).await
+        })
+        .await
+}
+
+/// The workspace of a schedule of the unit.
+pub async fn find_workspace_of(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    id: ScheduleId,
+) -> Result<Option<WorkspaceId>, DbError> {
+    let found = store::find(query, Scope::One(unit), id).await?;
+    Ok(found.map(|schedule| schedule.workspace_id))
+}
+
+/// The schedule, locked, if the caller may change it.
+async fn lock(tx: &Tx<'_>, ctx: &Ctx, id: ScheduleId) -> Result<Schedule, ScheduleError> {
+    ctx.require(Permission::PlanRuns)?;
+    let schedule = store::lock(tx, ctx.scope, id).await?.ok_or(ScheduleError::NotFound("schedule"))?;
+    ctx.require(permission_for(schedule.command.into()))?;
+    business_units::service::require_in_use::<ScheduleError>(tx, ctx, schedule.business_unit_id).await?;
+    Ok(schedule)
+}
+
+/// Adds the times that follow the next one.
+fn look_ahead(mut schedule: Schedule) -> Schedule {
+    if let Ok(timing) = Timing::parse(&schedule.cron, &schedule.time_zone) {
+        let later = std::iter::successors(schedule.next_times.first().copied(), |last| timing.next(*last));
+        schedule.next_times = later.take(TIMES_SHOWN).collect();
+    }
+    schedule
+}
+
+async fn record(tx: &Tx<'_>, ctx: &Ctx, schedule: &Schedule, action: Action) -> Result<(), ScheduleError> {
+    let entry = Entry {
+        business_unit_id: Some(schedule.business_unit_id),
+        actor: ctx.actor.clone(),
+        action,
+        resource_type: "schedule",
+        resource_id: schedule.id.to_string(),
+        workspace_id: Some(schedule.workspace_id),
+        run_id: None,
+        details: json!({
+            "name": schedule.name,
+            "command": schedule.command,
+            "cron": schedule.cron,
+            "time_zone": schedule.time_zone,
+            "enabled": schedule.enabled,
+        }),
+    };
+    audit::service::record(tx, &entry).await?;
+    Ok(())
+}

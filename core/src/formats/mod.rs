@@ -1,0 +1,11 @@
+//! Identifiers, file formats and the executor protocol. Pure: no database, clock or I/O.
+
+pub mod configurations;
+pub mod costs;
+pub mod digest;
+pub mod ids;
+pub mod plans;
+pub mod protocol;
+pub mod releases;
+pub mod scans;
+pub mod text;

@@ -1,0 +1,100 @@
+//! Executors that work on an instance: what their ticket is traded for, and who they are afterwards.
+
+use super::service::{derive, hash};
+use super::store::{self, Ticket};
+use super::{ExecutorError, readers};
+use crate::Deps;
+use crate::delivery::runs;
+use crate::formats::ids::{BusinessUnitId, ExecutorId, InstanceId};
+use crate::formats::protocol::{ChartLogin, InstanceBundle, InstanceOrder, LeaseTerms, Operation, VERSION};
+use crate::platform::business_units;
+use crate::platform::db::Tx;
+use crate::platform::tasks::{self, ClaimedTask, Lease, TaskKind};
+use crate::provisioning::instances::{self, InstanceError};
+use crate::targets::cloud_accounts::instance_access;
+use crate::targets::git_credentials::uses::{self, UsedBy};
+
+/// The executor behind a token, if it works on an instance.
+#[derive(Clone, Debug)]
+pub struct InstanceCaller {
+    /// The attempt.
+    pub executor_id: ExecutorId,
+    /// The tenant.
+    pub business_unit_id: BusinessUnitId,
+    /// Its right to write about the task.
+    pub lease: Lease,
+    /// The task's kind.
+    pub kind: TaskKind,
+    /// What it does.
+    pub operation: Operation,
+    /// To which instance.
+    pub instance_id: InstanceId,
+}
+
+/// The executor behind a bearer token.
+pub async fn authenticate(deps: &Deps, token: &str) -> Result<InstanceCaller, ExecutorError> {
+    let conn = deps.db.conn().await?;
+    store::find_instance_by_token(&conn, &hash(token)).await?.ok_or(ExecutorError::Token)
+}
+
+/// Begins the attempt and hands out what it needs.
+pub(super) async fn issue(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    (ticket, nonce): (&Ticket, &str),
+    task: &ClaimedTask,
+    operation: Operation,
+) -> Result<InstanceBundle, ExecutorError> {
+    let (order, cluster_id) = instances::tasks::begin_attempt(tx, task, operation).await?;
+    let wall_clock = deps.limits.instance_wall_clock;
+    tasks::service::go_live(tx, task.lease, wall_clock, &deps.limits)
+        .await
+        .map_err(super::trade::void_if_lost)?;
+    let token = derive(deps, &["token", &ticket.executor_id.to_string(), nonce, &ticket.epoch.to_string()])?;
+    // It opens nothing: there is no run whose outputs it could read.
+    let unused = readers::password(deps, ticket.executor_id, nonce, ticket.epoch)?;
+    if !store::trade(tx, ticket.executor_id, &hash(nonce), &hash(&token), &hash(&unused)).await? {
+        return Err(ExecutorError::TicketVoid);
+    }
+    let business_unit =
+        business_units::service::find_slug(tx, task.business_unit_id).await?.unwrap_or_default();
+    let granted =
+        instance_access::open(tx, deps, cluster_id, order.instance_id).await.map_err(InstanceError::from)?;
+    let chart_login = chart_login(tx, deps, granted.operator, task, &order).await?;
+    Ok(InstanceBundle {
+        protocol: VERSION,
+        token,
+        executor_id: ticket.executor_id,
+        task_id: task.lease.task_id,
+        attempt: task.attempts,
+        lease: LeaseTerms {
+            lease_seconds: deps.limits.lease.as_secs(),
+            heartbeat_seconds: deps.limits.heartbeat.as_secs(),
+            wall_clock_seconds: wall_clock.as_secs(),
+        },
+        order,
+        cluster: granted.cluster,
+        chart_login,
+        business_unit,
+        secrets: granted.secrets,
+        traceparent: task.traceparent.as_ref().map(|trace| trace.as_str().to_owned()),
+    })
+}
+
+/// What the unit that runs the catalog has for the chart's repository, if the attempt fetches it. Ends with the audit log.
+async fn chart_login(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    operator: BusinessUnitId,
+    task: &ClaimedTask,
+    order: &InstanceOrder,
+) -> Result<Option<ChartLogin>, ExecutorError> {
+    if matches!(order.operation, Operation::Verify | Operation::Deprovision) {
+        return Ok(None);
+    }
+    let address = order.target.address();
+    let found = uses::find_for_charts(tx, deps, operator, address).await.map_err(runs::tasks::unopened)?;
+    uses::record(tx, found.as_slice(), UsedBy::Task(task.lease.task_id), address).await?;
+    let token = found.and_then(|opened| opened.secret.into_token());
+    Ok(token.map(|(username, password)| ChartLogin { repository: address.to_owned(), username, password }))
+}

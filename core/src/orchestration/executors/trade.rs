@@ -1,0 +1,259 @@
+//! The trade: a one-time ticket for the bundle.
+
+use std::time::Duration;
+
+use serde_json::json;
+use subtle::ConstantTimeEq;
+
+use super::service::{derive, hash};
+use super::store::{self, Ticket};
+use super::{ExecutorError, identity, readers};
+use crate::Deps;
+use crate::delivery::runs::{self, RunError};
+use crate::formats::ids::RunId;
+use crate::formats::protocol::{Assignment, Bundle, LeaseTerms, RunPhase, TradeRequest, VERSION};
+use crate::orchestration::dispatch;
+use crate::platform::access::Actor;
+use crate::platform::audit::{self, Action, Entry};
+use crate::platform::db::Tx;
+use crate::platform::secrets::SealError;
+use crate::platform::tasks::{self, ClaimedTask, FailedAttempt, FinishedOutcome, Lease, TaskError};
+use crate::provisioning::instances::{self, InstanceError};
+use crate::targets::cloud_accounts::CredentialsError;
+use crate::targets::cloud_accounts::credentials::{self, Asked};
+use crate::targets::git_credentials::{self, uses::UsedBy};
+
+/// Shortest nonce in characters.
+const NONCE_CHARS_MIN: usize = 32;
+
+/// Trades a ticket for its bundle. Who does not prove to be its task learns nothing of it. The same ticket with the same
+/// nonce gives the same token again.
+pub async fn trade(deps: &Deps, request: &TradeRequest) -> Result<Assignment, ExecutorError> {
+    if request.protocol == 0 || request.protocol > VERSION {
+        return Err(ExecutorError::Protocol(request.protocol));
+    }
+    if request.nonce.len() < NONCE_CHARS_MIN {
+        return Err(ExecutorError::TicketVoid);
+    }
+    identity::require(deps, request).await?;
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let ticket = store::lock_ticket(&tx, &hash(&request.ticket)).await?.ok_or(ExecutorError::TicketVoid)?;
+    if ticket.voided {
+        return Err(ExecutorError::TicketVoid);
+    }
+    let nonce_hash = hash(&request.nonce);
+    let repeated = ticket.nonce_hash.as_ref().is_some_and(|known| bool::from(known.ct_eq(&nonce_hash)));
+    if ticket.traded && !repeated {
+        refuse_reuse(&tx, deps, &ticket).await?;
+        tx.commit().await?;
+        return Err(ExecutorError::TicketReused);
+    }
+    let lease = Lease { task_id: ticket.task_id, token: ticket.lease_token };
+    match issue(&tx, deps, &ticket, lease, request).await {
+        Ok(assignment) => {
+            tx.commit().await?;
+            Ok(assignment)
+        }
+        Err(error) => {
+            let Some(unissued) = Unissued::of(&error) else { return Err(error) };
+            // Undone first: what cannot be begun must not look as if it had.
+            drop(tx);
+            drop(conn);
+            deps.db.transaction(async |tx| end_unissued(tx, deps, &ticket, unissued).await).await?;
+            Err(ExecutorError::TicketVoid)
+        }
+    }
+}
+
+async fn issue(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ticket: &Ticket,
+    lease: Lease,
+    request: &TradeRequest,
+) -> Result<Assignment, ExecutorError> {
+    let task = tasks::service::find_held(tx, lease).await?.ok_or(ExecutorError::TicketVoid)?;
+    match instances::tasks::operation_of(task.kind) {
+        None => {
+            issue_run(tx, deps, ticket, task, request).await.map(|bundle| Assignment::Run(Box::new(bundle)))
+        }
+        Some(operation) => super::instances::issue(tx, deps, (ticket, &request.nonce), &task, operation)
+            .await
+            .map(|bundle| Assignment::Instance(Box::new(bundle))),
+    }
+}
+
+async fn issue_run(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ticket: &Ticket,
+    task: ClaimedTask,
+    request: &TradeRequest,
+) -> Result<Bundle, ExecutorError> {
+    let lease = task.lease;
+    let phase = runs::tasks::phase_of(task.kind).ok_or(ExecutorError::TicketVoid)?;
+    let run_id = RunId(task.subject_id);
+    let wall_clock = wall_clock(deps, phase);
+    let attempt = runs::tasks::begin_attempt(tx, deps, run_id, phase, task.attempts).await?;
+    tasks::service::go_live(tx, lease, wall_clock, &deps.limits).await.map_err(void_if_lost)?;
+    let executor = ticket.executor_id.to_string();
+    let token = derive(deps, &["token", &executor, &request.nonce, &ticket.epoch.to_string()])?;
+    let run_password = readers::password(deps, ticket.executor_id, &request.nonce, ticket.epoch)?;
+    let hashes = (hash(&request.nonce), hash(&token), hash(&run_password));
+    if !store::trade(tx, ticket.executor_id, &hashes.0, &hashes.1, &hashes.2).await? {
+        return Err(ExecutorError::TicketVoid);
+    }
+    let used_by = UsedBy::Run { workspace_id: attempt.workspace.id, run_id, phase };
+    let code = attempt.git_credentials.iter().map(|opened| (opened, attempt.workspace.repo_url.as_str()));
+    let policies = attempt.gates.policies.repository.iter().flat_map(|policies| {
+        attempt.policy_credentials.iter().map(|opened| (opened, policies.source.repo_url.as_str()))
+    });
+    let handed_out: Vec<_> = code.chain(policies).collect();
+    git_credentials::uses::record_each(tx, handed_out.iter().copied(), used_by).await?;
+    // A repeated trade hands out what was handed out already.
+    if !ticket.traded {
+        let asked = Asked { workspace: &attempt.workspace, run_id, phase };
+        credentials::record_use(tx, asked, ticket.executor_id, &attempt.granted.used).await?;
+        runs::tasks::record_secrets(tx, run_id, phase, task.attempts, &attempt).await?;
+    }
+    Ok(Bundle {
+        protocol: VERSION,
+        token,
+        run_password,
+        executor_id: ticket.executor_id,
+        task_id: lease.task_id,
+        run_id,
+        workspace_id: attempt.workspace.id,
+        kind: attempt.workspace.kind,
+        phase,
+        command: attempt.command,
+        options: attempt.options,
+        attempt: task.attempts,
+        lease: LeaseTerms {
+            lease_seconds: deps.limits.lease.as_secs(),
+            heartbeat_seconds: deps.limits.heartbeat.as_secs(),
+            wall_clock_seconds: wall_clock.as_secs(),
+        },
+        source: attempt.source,
+        tool: attempt.tool,
+        terraform: attempt.terraform,
+        variables: attempt.variables,
+        environment_variables: attempt.environment_variables,
+        environment: attempt.granted.environment,
+        aws: attempt.granted.aws,
+        cluster: attempt.granted.cluster,
+        token_files: attempt.granted.token_files,
+        secrets: attempt.granted.secrets,
+        steps: attempt.steps,
+        state: attempt.state,
+        plan: attempt.plan,
+        gates: attempt.gates,
+        log_bytes_max: deps.limits.step_log_bytes_max,
+        traceparent: task.traceparent.map(|trace| trace.as_str().to_owned()),
+    })
+}
+
+fn wall_clock(deps: &Deps, phase: RunPhase) -> Duration {
+    match phase {
+        RunPhase::Plan => deps.limits.plan_wall_clock,
+        RunPhase::Apply => deps.limits.apply_wall_clock,
+    }
+}
+
+pub(super) fn void_if_lost(error: TaskError) -> ExecutorError {
+    match error {
+        TaskError::LeaseLost => ExecutorError::TicketVoid,
+        other => other.into(),
+    }
+}
+
+/// Somebody else has the ticket: the attempt ends, unless it is changing things already, and the audit log says so.
+async fn refuse_reuse(tx: &Tx<'_>, deps: &Deps, ticket: &Ticket) -> Result<(), ExecutorError> {
+    tracing::error!(executor.id = %ticket.executor_id, task.id = %ticket.task_id, "a ticket was presented twice");
+    if let Some(task) = lock_attempt(tx, ticket).await?
+        && !runs::reports::has_begun_apply(tx, RunId(task.subject_id)).await?
+    {
+        let why = "the executor's ticket was presented twice";
+        dispatch::fail_attempt(tx, deps, &task, &FailedAttempt::Retry(why.into())).await?;
+        super::service::request_stop(tx, ticket.executor_id, "its ticket was presented twice").await?;
+    }
+    let workspace_id =
+        runs::service::find_workspace_of_task(tx, ticket.business_unit_id, ticket.run_id).await?;
+    let entry = Entry {
+        business_unit_id: Some(ticket.business_unit_id),
+        actor: Actor::System,
+        action: Action::ExecutorTicketReused,
+        resource_type: "executor",
+        resource_id: ticket.executor_id.to_string(),
+        workspace_id,
+        run_id: ticket.run_id,
+        details: json!({"task_id": ticket.task_id}),
+    };
+    audit::service::record(tx, &entry).await?;
+    Ok(())
+}
+
+/// Why nobody will get anything for this task, now or later.
+enum Unissued {
+    /// Something is wrong.
+    Impossible(String),
+    /// Nothing is: it is not to be done any more.
+    Outdated(String),
+}
+
+impl Unissued {
+    /// `None` if a later attempt may get it.
+    fn of(error: &ExecutorError) -> Option<Self> {
+        match error {
+            ExecutorError::Run(error) if is_permanent(error) => Some(Self::Impossible(error.to_string())),
+            ExecutorError::Instance(
+                InstanceError::Outdated { .. } | InstanceError::RolloutStopped | InstanceError::NotFound(_),
+            ) => Some(Self::Outdated(error.to_string())),
+            ExecutorError::Instance(InstanceError::Credentials(CredentialsError::Unusable { .. })) => {
+                Some(Self::Impossible(error.to_string()))
+            }
+            _ => None,
+        }
+    }
+}
+
+fn is_permanent(error: &RunError) -> bool {
+    match error {
+        RunError::NotFound(_)
+        | RunError::Seal(SealError::Unreadable(_))
+        | RunError::Credentials(CredentialsError::Unusable { .. }) => true,
+        RunError::Variables(error) => error.is_permanent(),
+        _ => false,
+    }
+}
+
+/// The task cannot be handed out, now or later: it ends at once.
+async fn end_unissued(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ticket: &Ticket,
+    unissued: Unissued,
+) -> Result<(), ExecutorError> {
+    let Some(task) = lock_attempt(tx, ticket).await? else { return Ok(()) };
+    match unissued {
+        Unissued::Impossible(error) => {
+            tracing::error!(executor.id = %ticket.executor_id, task.id = %ticket.task_id, error, "a task cannot be handed out");
+            let why = format!("this cannot be handed to an executor: {error}");
+            dispatch::fail_attempt(tx, deps, &task, &FailedAttempt::Permanent(why)).await?;
+        }
+        Unissued::Outdated(why) => {
+            tasks::service::finish(tx, task.lease, FinishedOutcome::Superseded, Some(&why), None).await?;
+        }
+    }
+    super::service::request_stop(tx, ticket.executor_id, "there is nothing for it to do").await?;
+    Ok(())
+}
+
+/// The ticket's attempt, if it still holds its task. Its run is locked before the task, as by everybody.
+async fn lock_attempt(tx: &Tx<'_>, ticket: &Ticket) -> Result<Option<ClaimedTask>, ExecutorError> {
+    let lease = Lease { task_id: ticket.task_id, token: ticket.lease_token };
+    let Some(task) = tasks::service::find_held(tx, lease).await? else { return Ok(None) };
+    dispatch::lock_subject(tx, task.kind, task.subject_id).await?;
+    Ok(tasks::service::find_held(tx, lease).await?)
+}

@@ -1,0 +1,8 @@
+//! Use cases that span the other domains: task dispatch, executors and periodic sweeps.
+
+pub mod executors;
+
+#[cfg(feature = "store")]
+pub mod dispatch;
+#[cfg(feature = "store")]
+pub mod sweeps;

@@ -1,0 +1,65 @@
+//! SQL of metrics.
+
+use super::{Mishap, QueueDepth, TaskCounts};
+use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::tasks::{ClaimedTask, TaskKind};
+
+const COUNT: &str = "
+    INSERT INTO task_counters AS c (business_unit_id, kind, attempts_failed, dead_lettered, leases_expired)
+    VALUES ($1, $2, $3, $4, $5)
+    ON CONFLICT (business_unit_id, kind) DO UPDATE
+    SET attempts_failed = c.attempts_failed + $3, dead_lettered = c.dead_lettered + $4, leases_expired = c.leases_expired + $5";
+
+pub(super) async fn count(tx: &Tx<'_>, task: &ClaimedTask, mishap: Mishap) -> Result<(), DbError> {
+    let [failed, dead, expired]: [i64; 3] = match mishap {
+        Mishap::AttemptFailed => [1, 0, 0],
+        Mishap::DeadLettered => [1, 1, 0],
+        Mishap::LeaseExpired => [0, 0, 1],
+    };
+    tx.execute(COUNT, &[&task.business_unit_id, &task.kind.as_str(), &failed, &dead, &expired]).await?;
+    Ok(())
+}
+
+const COUNTS: &str = "
+    SELECT kind, coalesce(sum(attempts_failed), 0)::bigint AS attempts_failed,
+           coalesce(sum(dead_lettered), 0)::bigint AS dead_lettered, coalesce(sum(leases_expired), 0)::bigint AS leases_expired
+    FROM unnest($1::text[]) AS kinds (kind) LEFT JOIN task_counters USING (kind)
+    GROUP BY kind ORDER BY kind";
+
+pub(super) async fn counts(query: &impl Query) -> Result<Vec<TaskCounts>, DbError> {
+    let kinds: Vec<&str> = TaskKind::ALL.iter().map(|kind| kind.as_str()).collect();
+    let counts = |row: &Row| TaskCounts {
+        kind: row.get("kind"),
+        attempts_failed: row.get("attempts_failed"),
+        dead_lettered: row.get("dead_lettered"),
+        leases_expired: row.get("leases_expired"),
+    };
+    Ok(query.query(COUNTS, &[&kinds]).await?.iter().map(counts).collect())
+}
+
+const DEPTHS: &str = "
+    WITH clock AS MATERIALIZED (SELECT plumbline_now() AS now)
+    SELECT t.kind, u.slug,
+           count(*) FILTER (WHERE t.status = 'queued' AND t.run_after <= clock.now) AS due,
+           count(*) FILTER (WHERE t.status = 'running') AS running,
+           greatest(extract(epoch FROM max(clock.now - t.run_after) FILTER (WHERE t.status = 'queued')), 0)::bigint AS oldest
+    FROM tasks t JOIN business_units u ON u.id = t.business_unit_id, clock
+    GROUP BY t.kind, u.slug ORDER BY t.kind, u.slug";
+
+pub(super) async fn depths(query: &impl Query) -> Result<Vec<QueueDepth>, DbError> {
+    let depth = |row: &Row| QueueDepth {
+        kind: row.get("kind"),
+        business_unit: row.get("slug"),
+        due: row.get("due"),
+        running: row.get("running"),
+        oldest_age_seconds: row.get("oldest"),
+    };
+    Ok(query.query(DEPTHS, &[]).await?.iter().map(depth).collect())
+}
+
+const SWEEP_AGE: &str =
+    "SELECT extract(epoch FROM plumbline_now() - last_ok_at)::bigint FROM sweep_ticks WHERE name = 'leases'";
+
+pub(super) async fn sweep_age_seconds(query: &impl Query) -> Result<Option<i64>, DbError> {
+    Ok(query.query_opt(SWEEP_AGE, &[]).await?.and_then(|row| row.get(0)))
+}

@@ -1,0 +1,24 @@
+//! Infrastructure that every feature uses: the database, ports, secrets, access rules, audit and the task queue.
+
+pub mod access;
+pub mod audit;
+pub mod business_units;
+pub mod config;
+pub mod idempotency;
+pub mod limits;
+pub mod metrics;
+pub mod page;
+pub mod rekeys;
+pub mod secrets;
+pub mod tasks;
+
+#[cfg(feature = "store")]
+pub mod adapters;
+#[cfg(feature = "store")]
+pub mod db;
+#[cfg(feature = "store")]
+pub mod deps;
+#[cfg(feature = "store")]
+pub mod ports;
+#[cfg(feature = "store")]
+pub mod rate_limits;

@@ -1,0 +1,209 @@
+//! Use cases of the catalog.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use super::store::{self, Sizes, StoredService};
+use super::{
+    Catalog, CatalogChange, CatalogError, CatalogFile, CatalogVersion, NewCatalog, Rollout, RolloutState,
+    Service, ServiceChange, ServiceView, rules,
+};
+use crate::Deps;
+use crate::delivery::approval_rules;
+use crate::formats::ids::{BusinessUnitId, ClusterId, InstanceId};
+use crate::formats::text::is_line;
+use crate::platform::access::{Actor, Ctx, Permission};
+use crate::platform::audit::{self, Action, Entry};
+use crate::platform::business_units;
+use crate::platform::config::{self, registry};
+use crate::platform::db::{DbError, Query, Tx};
+use crate::provisioning::previews;
+use crate::targets::cloud_accounts::clusters;
+use crate::targets::workspaces::InvalidField;
+
+/// Versions of the file in one answer.
+const VERSIONS_MAX: i64 = 20;
+const REASON_CHARS_MAX: usize = 500;
+
+/// What can be ordered, and where upgrades stand.
+pub async fn get(deps: &Deps, ctx: &Ctx) -> Result<Catalog, CatalogError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let services = store::offered(&conn).await?.into_iter().map(|stored| view(ctx, stored)).collect();
+    Ok(Catalog { version: store::newest(&conn).await?, services })
+}
+
+fn view(ctx: &Ctx, mut stored: StoredService) -> ServiceView {
+    // Why it was halted is what went wrong in somebody else's instance.
+    if !ctx.is_superadmin {
+        (stored.rollout.reason, stored.rollout.instance_id) = (None, None);
+    }
+    ServiceView { name: stored.name, definition: stored.service, rollout: stored.rollout }
+}
+
+/// The newest versions of the file before one.
+pub async fn versions(
+    deps: &Deps,
+    ctx: &Ctx,
+    before: Option<i32>,
+) -> Result<Vec<CatalogVersion>, CatalogError> {
+    ctx.require(Permission::AdministerPlatform)?;
+    let conn = deps.db.conn().await?;
+    Ok(store::versions(&conn, before.unwrap_or(i32::MAX), VERSIONS_MAX).await?)
+}
+
+/// What applying a file would do. Changes nothing.
+pub async fn compare(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogChange, CatalogError> {
+    ctx.require(Permission::AdministerPlatform)?;
+    let file = rules::parse(&new.catalog)?;
+    let conn = deps.db.conn().await?;
+    check_places(&conn, deps, &file).await?;
+    Ok(CatalogChange { version: store::newest(&conn).await?, services: changes(&conn, &file).await? })
+}
+
+/// Makes a file the catalog. Instances follow by themselves, as their rollouts allow.
+pub async fn apply(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogChange, CatalogError> {
+    ctx.require(Permission::AdministerPlatform)?;
+    let file = rules::parse(&new.catalog)?;
+    deps.db
+        .transaction(async |tx| {
+            let actual = store::newest(tx).await?;
+            let version = actual + 1;
+            if new.based_on.is_some_and(|seen| seen != actual)
+                || !store::insert(tx, version, &new.catalog, ctx.actor.user_id()).await?
+            {
+                return Err(CatalogError::Moved { actual: store::newest(tx).await? });
+            }
+            let (operator, clusters) = check_places(tx, deps, &file).await?;
+            let services = changes(tx, &file).await?;
+            previews::service::forget_replaced(tx, &Sizes::of(&file)).await?;
+            for (name, service) in &file.services {
+                let cluster = service.helm.as_ref().map(|chart| clusters[chart.cluster.as_str()]);
+                store::upsert(tx, name, service, (operator, cluster), &rules::targets(service)).await?;
+            }
+            let offered: Vec<&str> = file.services.keys().map(String::as_str).collect();
+            store::withdraw(tx, &offered).await?;
+            let details = json!({ "version": version, "services": services });
+            record(tx, &ctx.actor, Action::CatalogApply, "catalog", details).await?;
+            Ok(CatalogChange { version, services })
+        })
+        .await
+}
+
+/// What only the database knows: zones, clusters, what was offered before. Returns who runs the catalog, and its clusters by name.
+pub(crate) async fn check_places<'a>(
+    query: &impl Query,
+    deps: &Deps,
+    file: &'a CatalogFile,
+) -> Result<(BusinessUnitId, BTreeMap<&'a str, ClusterId>), CatalogError> {
+    let invalid = |why: String| CatalogError::Invalid(InvalidField::new("catalog", why));
+    let settings = config::service::platform(query, &[&registry::CATALOG_BUSINESS_UNIT]).await?;
+    let slug = settings.text(&registry::CATALOG_BUSINESS_UNIT, &deps.limits).unwrap_or_default();
+    let operator = business_units::service::find_by_slug(query, &slug)
+        .await?
+        .ok_or_else(|| invalid(format!("needs the business unit {slug:?}, whose clusters it names")))?;
+    let mut found = BTreeMap::new();
+    let are_charts = store::are_charts(query).await?;
+    for (name, service) in &file.services {
+        if let Some(window) = &service.maintenance_window
+            && !approval_rules::service::knows_zone(query, &window.zone).await?
+        {
+            let zone = &window.zone;
+            return Err(invalid(format!(
+                "services.{name}.maintenance_window.zone: there is no zone {zone:?}"
+            )));
+        }
+        if are_charts.get(name).is_some_and(|is_chart| *is_chart != service.helm.is_some()) {
+            let why = "cannot change between helm and terraform: offer the other under a new name";
+            return Err(invalid(format!("services.{name} {why}")));
+        }
+        let Some(chart) = &service.helm else { continue };
+        let cluster = chart.cluster.as_str();
+        if !found.contains_key(cluster) {
+            let id = clusters::service::find_by_name(query, operator, cluster).await?.ok_or_else(|| {
+                invalid(format!("services.{name}.helm.cluster: {slug} has no cluster {cluster:?}"))
+            })?;
+            found.insert(cluster, id);
+        }
+    }
+    Ok((operator, found))
+}
+
+/// How a file differs from what there is.
+async fn changes(query: &impl Query, file: &CatalogFile) -> Result<Vec<ServiceChange>, DbError> {
+    let now: BTreeMap<String, Service> =
+        store::offered(query).await?.into_iter().map(|stored| (stored.name, stored.service)).collect();
+    let mut changes = rules::compare(&now, &file.services);
+    let behind = store::behind(query, &Sizes::of(file)).await?;
+    for change in &mut changes {
+        change.upgrades = behind.get(&change.name).copied().unwrap_or(0);
+    }
+    Ok(changes)
+}
+
+/// Begins no more upgrades of a service, or goes on with them.
+pub async fn set_rollout(
+    deps: &Deps,
+    ctx: &Ctx,
+    name: &str,
+    state: RolloutState,
+    reason: Option<&str>,
+) -> Result<Rollout, CatalogError> {
+    ctx.require(Permission::AdministerPlatform)?;
+    if reason.is_some_and(|reason| !is_line(reason, REASON_CHARS_MAX)) {
+        return Err(InvalidField::new("reason", "must be one line of 1 to 500 characters").into());
+    }
+    deps.db
+        .transaction(async |tx| {
+            let before =
+                store::find_locked(tx, name).await?.ok_or(CatalogError::NotFound("service"))?.rollout;
+            if before.state == state {
+                return Ok(before);
+            }
+            store::set_rollout(tx, name, state, reason, None).await?;
+            let after = store::find(tx, name).await?.ok_or(CatalogError::NotFound("service"))?.rollout;
+            let action = match state {
+                RolloutState::Rolling => Action::RolloutResume,
+                RolloutState::Paused | RolloutState::Halted => Action::RolloutPause,
+            };
+            let details = json!({ "was": before.state, "was_because": before.reason, "reason": reason });
+            record(tx, &ctx.actor, action, name, details).await?;
+            Ok(after)
+        })
+        .await
+}
+
+/// An upgrade went wrong: none begins any more until a person has looked.
+pub(crate) async fn halt(
+    tx: &Tx<'_>,
+    name: &str,
+    instance: (BusinessUnitId, InstanceId),
+    reason: &str,
+) -> Result<(), DbError> {
+    // Also of a service that is no longer offered: it may come back.
+    let reason: String = reason.chars().take(REASON_CHARS_MAX).collect();
+    store::set_rollout(tx, name, RolloutState::Halted, Some(&reason), Some(instance.1)).await?;
+    let details = json!({ "instance_id": instance.1, "business_unit_id": instance.0, "reason": reason });
+    record(tx, &Actor::System, Action::RolloutHalt, name, details).await
+}
+
+pub(crate) async fn record(
+    tx: &Tx<'_>,
+    actor: &Actor,
+    action: Action,
+    name: &str,
+    details: Value,
+) -> Result<(), DbError> {
+    let entry = Entry {
+        business_unit_id: None,
+        actor: actor.clone(),
+        action,
+        resource_type: "service",
+        resource_id: name.to_owned(),
+        workspace_id: None,
+        run_id: None,
+        details,
+    };
+    audit::service::record(tx, &entry).await
+}

@@ -1,0 +1,60 @@
+//! SQL of the fleet at a glance.
+
+use super::{Fleet, FleetService, UnknownRelease, UnseenCluster};
+use crate::platform::db::{DbError, Query, Row};
+use crate::provisioning::catalog;
+
+/// Releases that are named at most.
+const UNKNOWN_MAX: i64 = 200;
+
+const SERVICES: &str = "
+    SELECT s.name, s.rollout_state, s.rollout_reason, s.rollout_instance_id, s.rollout_changed_at,
+           array(SELECT status FROM instances i WHERE i.service = s.name AND status <> 'deleted'
+                 GROUP BY status ORDER BY status) AS statuses,
+           array(SELECT count(*) FROM instances i WHERE i.service = s.name AND status <> 'deleted'
+                 GROUP BY status ORDER BY status) AS counts,
+           (SELECT count(*) FROM instances i JOIN service_sizes z ON z.service = i.service AND z.name = i.size
+            WHERE i.service = s.name AND i.status = 'ready' AND i.installed_digest IS DISTINCT FROM z.digest) AS behind,
+           (SELECT count(DISTINCT i.id) FROM tasks t JOIN instances i ON i.id = t.subject_id
+            WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND i.service = s.name) AS in_flight
+    FROM services s
+    WHERE s.is_offered OR EXISTS (SELECT 1 FROM instances i WHERE i.service = s.name AND i.status <> 'deleted')
+    ORDER BY s.name";
+const UNKNOWN: &str = "
+    SELECT c.name AS cluster, u.namespace, u.release_name, u.first_seen_at
+    FROM unknown_releases u JOIN clusters c ON c.id = u.cluster_id
+    ORDER BY u.first_seen_at DESC, u.release_name LIMIT $1";
+const UNSEEN: &str = "
+    SELECT c.name AS cluster, s.error, s.scanned_at FROM release_scans s JOIN clusters c ON c.id = s.cluster_id
+    WHERE s.error IS NOT NULL ORDER BY c.name";
+
+pub(super) async fn read(query: &impl Query) -> Result<Fleet, DbError> {
+    let services = query.query(SERVICES, &[]).await?.iter().map(service).collect::<Result<_, _>>()?;
+    let unknown = |row: &Row| UnknownRelease {
+        cluster: row.get("cluster"),
+        namespace: row.get("namespace"),
+        release_name: row.get("release_name"),
+        first_seen_at: row.get("first_seen_at"),
+    };
+    let unseen = |row: &Row| UnseenCluster {
+        cluster: row.get("cluster"),
+        error: row.get("error"),
+        scanned_at: row.get("scanned_at"),
+    };
+    Ok(Fleet {
+        services,
+        unknown_releases: query.query(UNKNOWN, &[&UNKNOWN_MAX]).await?.iter().map(unknown).collect(),
+        unseen_clusters: query.query(UNSEEN, &[]).await?.iter().map(unseen).collect(),
+    })
+}
+
+fn service(row: &Row) -> Result<FleetService, DbError> {
+    let (statuses, counts): (Vec<String>, Vec<i64>) = (row.get("statuses"), row.get("counts"));
+    Ok(FleetService {
+        service_type: row.get("name"),
+        rollout: catalog::store::rollout(row)?,
+        instances: statuses.into_iter().zip(counts).collect(),
+        behind: row.get("behind"),
+        in_flight: row.get("in_flight"),
+    })
+}

@@ -1,0 +1,65 @@
+//! Upgrades of the fleet: instances follow the catalog a few at a time, the operator's own first.
+
+use super::sweeps_store::{self, Room};
+use super::wishes::Wish;
+use super::{InstanceError, store};
+use crate::Deps;
+use crate::platform::access::Scope;
+use crate::platform::config::{self, registry};
+use crate::platform::tasks::TaskKind;
+use crate::provisioning::catalog;
+
+/// Begins the upgrades that there is room for. Returns how many.
+pub async fn advance(deps: &Deps) -> Result<usize, InstanceError> {
+    let due = {
+        let conn = deps.db.conn().await?;
+        let settings = config::service::platform(&conn, &[&registry::CATALOG_BUSINESS_UNIT]).await?;
+        let operator = settings.text(&registry::CATALOG_BUSINESS_UNIT, &deps.limits).unwrap_or_default();
+        let open: Vec<Room> = catalog::store::offered(&conn).await?.iter().filter_map(room).collect();
+        if open.is_empty() {
+            return Ok(0);
+        }
+        sweeps_store::list_behind(&conn, &open, &operator).await?
+    };
+    let mut begun = 0;
+    for (id, service) in due {
+        begun += usize::from(begin(deps, id, &service).await?);
+    }
+    if begun > 0 {
+        deps.waker.wake(std::time::Duration::ZERO).await;
+    }
+    Ok(begun)
+}
+
+/// How many of a service may be under way now. `None`: none.
+fn room(stored: &catalog::store::StoredService) -> Option<Room> {
+    stored.is_rolling().then(|| Room {
+        service: stored.name.clone(),
+        in_flight_max: i32::from(stored.service.max_in_flight),
+    })
+}
+
+/// Begins one upgrade, if that is still right: whoever halts the rollout, or begins another upgrade, has the service's row.
+async fn begin(
+    deps: &Deps,
+    id: crate::formats::ids::InstanceId,
+    service: &str,
+) -> Result<bool, InstanceError> {
+    deps.db
+        .transaction(async |tx| {
+            let Some(stored) = catalog::store::find_locked(tx, service).await? else { return Ok(false) };
+            let Some(room) = room(&stored) else { return Ok(false) };
+            let in_flight = sweeps_store::in_flight(tx, service).await?;
+            if in_flight.is_in_doubt || in_flight.count >= i64::from(room.in_flight_max) {
+                return Ok(false);
+            }
+            let Some(found) = store::lock(tx, Scope::All, id).await? else { return Ok(false) };
+            let instance = found.instance;
+            if !instance.is_behind || store::has_task(tx, id).await? {
+                return Ok(false);
+            }
+            Wish::sweep().enqueue(tx, deps.ids, (&instance).into(), TaskKind::InstanceUpgrade).await?;
+            Ok(true)
+        })
+        .await
+}

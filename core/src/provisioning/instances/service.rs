@@ -1,0 +1,330 @@
+//! Use cases of people: order, look, change, retry, delete.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::store::{self, InsertInstance, StoredInstance};
+use super::wishes::{Cause, Wish};
+use super::{
+    Instance, InstanceChange, InstanceDetail, InstanceError, InstanceStatus, NewInstance, RevealedOutputs,
+    modules, rules,
+};
+use crate::Deps;
+use crate::formats::ids::{BusinessUnitId, InstanceId};
+use crate::platform::access::{Actor, Ctx, Permission};
+use crate::platform::audit::{self, Action, Entry};
+use crate::platform::business_units;
+use crate::platform::db::{DbError, Tx};
+use crate::platform::page::{Page, PageRequest};
+use crate::platform::secrets::{Domain, Place, SealError};
+use crate::platform::tasks::{self, TaskKind};
+use crate::provisioning::catalog;
+use crate::provisioning::catalog::Inputs;
+use crate::targets::cloud_accounts::MaskedSecret;
+use crate::targets::workspaces::InvalidField;
+
+const EVENTS_MAX: i64 = 50;
+
+/// Orders an instance: its row and the task that builds it, in the caller's transaction.
+pub async fn create(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    new: NewInstance,
+) -> Result<Instance, InstanceError> {
+    ctx.require(Permission::OrderInstances)?;
+    let unit = ctx.unit()?;
+    let found = catalog::store::find(tx, &new.service_type).await?;
+    let found = found.ok_or_else(|| InvalidField::new("service_type", "the catalog has no such service"))?;
+    check_size(&found.service, &new.size)?;
+    let ttl =
+        rules::lifetime(&found.service.ttl, new.ttl.as_deref(), deps.limits.instance_ttl_min.as_secs())?;
+    let inputs = Inputs::check(&found.service, new.inputs)?;
+    // Orders of one unit go one after the other: the quota is exact.
+    if !business_units::service::lock(tx, unit).await? {
+        return Err(InstanceError::NotFound("business unit"));
+    }
+    if let Some(quota) = found.service.quota
+        && store::count_live(tx, unit, &new.service_type).await? >= i64::from(quota)
+    {
+        return Err(InstanceError::Quota { quota });
+    }
+    let slug = business_units::service::find_slug(tx, unit).await?.unwrap_or_default();
+    let id: InstanceId = deps.ids.mint();
+    let insert = InsertInstance {
+        id,
+        unit,
+        service: &new.service_type,
+        size: &new.size,
+        inputs: json!(inputs.as_map()),
+        cluster_id: found.cluster_id,
+        namespace: found.service.helm.map(|chart| rules::namespace(&chart.namespace, &slug)),
+        release_name: &rules::release_name(&slug, &new.service_type, id),
+        ttl_seconds: ttl.map(|seconds| Duration::from_secs(seconds).as_secs_f64()),
+        requested_by: ctx.actor.user_id(),
+    };
+    store::insert(tx, &insert).await?;
+    store::add_event(tx, deps.ids, (unit, id), ("requested", "Asked for"), None).await?;
+    let made = store::find(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?.instance;
+    Wish::of(ctx).enqueue(tx, deps.ids, (&made).into(), TaskKind::InstanceProvision).await?;
+    let details =
+        json!({ "service_type": made.service_type, "size": made.size, "expires_at": made.expires_at });
+    record(tx, &ctx.actor, &made, Action::InstanceCreate, details).await?;
+    Ok(made)
+}
+
+fn check_size(service: &catalog::Service, size: &str) -> Result<(), InvalidField> {
+    if service.sizes.contains_key(size) {
+        return Ok(());
+    }
+    let sizes: Vec<&str> = service.sizes.keys().map(String::as_str).collect();
+    Err(InvalidField::new("size", format!("must be one of {}", sizes.join(", "))))
+}
+
+/// One instance, with its events and masked outputs.
+pub async fn get(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<InstanceDetail, InstanceError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let found = store::find(&conn, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?;
+    let events = store::events(&conn, id, EVENTS_MAX).await?;
+    let names = open_outputs(deps, &found)?.into_keys().chain(module_outputs(&found).iter().cloned());
+    let outputs = names.map(|name| (name, MaskedSecret::hidden())).collect();
+    Ok(InstanceDetail { instance: found.instance, outputs, events })
+}
+
+/// The instances of the scope, newest first.
+pub async fn list(
+    deps: &Deps,
+    ctx: &Ctx,
+    service: Option<&str>,
+    status: Option<InstanceStatus>,
+    page: PageRequest,
+) -> Result<Page<Instance>, InstanceError> {
+    ctx.require(Permission::Read)?;
+    let rows = store::list(&deps.db.conn().await?, ctx.scope, service, status, page).await?;
+    Ok(Page::from_rows(rows, page.limit, |row| row.instance.id.0).map(|row| row.instance))
+}
+
+/// What one needs to get in, in the clear. Every look is recorded.
+pub async fn reveal(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<RevealedOutputs, InstanceError> {
+    ctx.require(Permission::RevealOutputs)?;
+    let found = store::find(&deps.db.conn().await?, ctx.scope, id)
+        .await?
+        .ok_or(InstanceError::NotFound("instance"))?;
+    let outputs = match module_outputs(&found) {
+        [] => open_outputs(deps, &found)?,
+        offered => modules::outputs(deps, id, true)
+            .await?
+            .into_iter()
+            .filter(|(name, _)| offered.contains(name))
+            .collect(),
+    };
+    let details = json!({ "outputs": outputs.keys().collect::<Vec<_>>() });
+    deps.db
+        .transaction(async |tx| {
+            record(tx, &ctx.actor, &found.instance, Action::InstanceReveal, details).await
+        })
+        .await?;
+    Ok(RevealedOutputs { outputs })
+}
+
+/// The names of what a module offers. The values are in its state, and nowhere else.
+fn module_outputs(found: &StoredInstance) -> &[String] {
+    let module = found.service.terraform.as_ref().filter(|_| found.instance.status == InstanceStatus::Ready);
+    module.map_or(&[], |module| &module.outputs)
+}
+
+/// Changes an instance's size or how long it lives.
+pub async fn update(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: InstanceId,
+    change: &InstanceChange,
+) -> Result<Instance, InstanceError> {
+    ctx.require(Permission::OrderInstances)?;
+    deps.db
+        .transaction(async |tx| {
+            let found = lock(tx, ctx, id).await?;
+            let before = found.instance;
+            let service = found.service;
+            let from = before.status;
+            if matches!(from, InstanceStatus::Deleting | InstanceStatus::Deleted) {
+                return Err(InstanceError::Status { from, to: InstanceStatus::Ready });
+            }
+            if let Some(ttl) = &change.ttl {
+                let ttl = match ttl {
+                    Some(text) => {
+                        let least = deps.limits.instance_ttl_min.as_secs();
+                        rules::lifetime(&service.ttl, Some(text), least)?
+                    }
+                    None if service.ttl.maximum.is_some() => {
+                        return Err(InvalidField::new(
+                            "ttl",
+                            "instances of this service do not live for ever",
+                        )
+                        .into());
+                    }
+                    None => None,
+                };
+                let seconds = ttl.map(|seconds| Duration::from_secs(seconds).as_secs_f64());
+                store::set_ttl(tx, id, seconds).await?;
+            }
+            if let Some(size) = change.size.as_deref().filter(|size| *size != before.size) {
+                check_size(&service, size)?;
+                require_resizable(tx, &before).await?;
+                store::set_size(tx, id, size).await?;
+                let place = (before.business_unit_id, id);
+                let wish = Wish {
+                    cause: Cause::Resize { from: before.size.clone(), to: size.to_owned() },
+                    ..Wish::of(ctx)
+                };
+                wish.enqueue(tx, deps.ids, (&before).into(), TaskKind::InstanceUpgrade).await?;
+                let message = format!("Size {size} instead of {}", before.size);
+                store::add_event(tx, deps.ids, place, ("resized", &message), None).await?;
+            }
+            let after =
+                store::find(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?.instance;
+            let details = json!({ "size": after.size, "expires_at": after.expires_at });
+            record(tx, &ctx.actor, &after, Action::InstanceUpdate, details).await?;
+            Ok(after)
+        })
+        .await
+}
+
+/// Builds a failed instance once more.
+pub async fn retry(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<Instance, InstanceError> {
+    ctx.require(Permission::OrderInstances)?;
+    let before = lock(tx, ctx, id).await?.instance;
+    let to = InstanceStatus::Provisioning;
+    if before.status != InstanceStatus::Failed || !store::advance(tx, id, to, None).await? {
+        return Err(InstanceError::Status { from: before.status, to });
+    }
+    let place = (before.business_unit_id, id);
+    Wish::of(ctx).enqueue(tx, deps.ids, (&before).into(), TaskKind::InstanceProvision).await?;
+    store::add_event(tx, deps.ids, place, ("retried", "To be installed once more"), None).await?;
+    let after = store::find(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?.instance;
+    record(tx, &ctx.actor, &after, Action::InstanceRetry, json!({ "error": before.error })).await?;
+    Ok(after)
+}
+
+/// Begins to remove an instance. One that is being removed, or is gone, stays as it is.
+pub async fn delete(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<Instance, InstanceError> {
+    ctx.require(Permission::OrderInstances)?;
+    deps.db
+        .transaction(async |tx| {
+            let before = lock(tx, ctx, id).await?.instance;
+            if remove(tx, deps, ctx, &before).await? {
+                record(tx, &ctx.actor, &before, Action::InstanceDelete, json!({ "was": before.status }))
+                    .await?;
+            }
+            let after = store::find(tx, ctx.scope, id).await?;
+            Ok(after.ok_or(InstanceError::NotFound("instance"))?.instance)
+        })
+        .await
+}
+
+/// Moves a locked instance to `deleting`, with the task that removes it. What else is to be done for it is not any more.
+/// `false` if it is on its way already.
+async fn remove(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, instance: &Instance) -> Result<bool, InstanceError> {
+    let (unit, id) = (instance.business_unit_id, instance.id);
+    let Some(way) = rules::way_to_deleting(instance.status) else { return Ok(false) };
+    // What is under way goes on until its executor has stopped: no other task begins before.
+    tasks::service::cancel_subject(tx, id.0).await?;
+    for to in way {
+        if !store::advance(tx, id, *to, None).await? {
+            return Err(InstanceError::Status { from: instance.status, to: *to });
+        }
+    }
+    Wish::of(ctx).enqueue(tx, deps.ids, instance.into(), TaskKind::InstanceDeprovision).await?;
+    store::add_event(tx, deps.ids, (unit, id), ("deleting", "Asked to be deleted"), None).await?;
+    Ok(true)
+}
+
+/// A resize installs what the catalog says now, and nothing of it may be taken for a failure of the rollout.
+async fn require_resizable(tx: &Tx<'_>, instance: &Instance) -> Result<(), InstanceError> {
+    if instance.status != InstanceStatus::Ready {
+        return Err(InstanceError::Status { from: instance.status, to: InstanceStatus::Ready });
+    }
+    // The upgrade under way would go on with the new size, and a size that does not fit would halt everybody's rollout.
+    if store::is_upgrading(tx, instance.id).await? {
+        return Err(InstanceError::NotResizable("it is being upgraded; ask again when that is over"));
+    }
+    let service = catalog::store::find(tx, &instance.service_type).await?;
+    if instance.is_behind
+        && service.is_some_and(|service| service.rollout.state == catalog::RolloutState::Halted)
+    {
+        return Err(InstanceError::NotResizable(
+            "it would get a version whose rollout is halted; ask those who run the catalog",
+        ));
+    }
+    Ok(())
+}
+
+async fn lock(tx: &Tx<'_>, ctx: &Ctx, id: InstanceId) -> Result<StoredInstance, InstanceError> {
+    let found = store::lock(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?;
+    business_units::service::require_in_use::<InstanceError>(tx, ctx, found.instance.business_unit_id)
+        .await?;
+    Ok(found)
+}
+
+fn place(id: InstanceId) -> Place {
+    Place { table: "instances", column: "outputs_sealed", row: id.0 }
+}
+
+pub(super) fn seal_outputs(
+    deps: &Deps,
+    id: InstanceId,
+    outputs: &BTreeMap<String, String>,
+) -> Result<Option<String>, SealError> {
+    if outputs.is_empty() {
+        return Ok(None);
+    }
+    deps.keys.seal(Domain::Instances, place(id), &json!(outputs).to_string()).map(Some)
+}
+
+fn open_outputs(deps: &Deps, instance: &StoredInstance) -> Result<BTreeMap<String, String>, SealError> {
+    let Some(sealed) = &instance.outputs_sealed else { return Ok(BTreeMap::new()) };
+    let text = deps.keys.open(Domain::Instances, place(instance.instance.id), sealed)?;
+    serde_json::from_str(text.expose()).map_err(|_| SealError::Unreadable("these are no outputs"))
+}
+
+/// Writes down what was done to an instance.
+pub(super) async fn record(
+    tx: &Tx<'_>,
+    actor: &Actor,
+    instance: &Instance,
+    action: Action,
+    details: Value,
+) -> Result<(), DbError> {
+    record_of(tx, actor, (instance.business_unit_id, instance.id), action, details).await
+}
+
+pub(super) async fn record_of(
+    tx: &Tx<'_>,
+    actor: &Actor,
+    place: (BusinessUnitId, InstanceId),
+    action: Action,
+    details: Value,
+) -> Result<(), DbError> {
+    audit::service::record(tx, &entry(actor, place, action, details)).await
+}
+
+pub(super) fn entry(
+    actor: &Actor,
+    (unit, id): (BusinessUnitId, InstanceId),
+    action: Action,
+    details: Value,
+) -> Entry {
+    Entry {
+        business_unit_id: Some(unit),
+        actor: actor.clone(),
+        action,
+        resource_type: "instance",
+        resource_id: id.to_string(),
+        workspace_id: None,
+        run_id: None,
+        details,
+    }
+}

@@ -1,0 +1,335 @@
+//! SQL of instances.
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::{Instance, InstanceEvent, InstanceStatus};
+use crate::formats::ids::{BusinessUnitId, ClusterId, IdSource, InstanceId, TaskId, UserId};
+use crate::platform::access::Scope;
+use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::page::PageRequest;
+use crate::provisioning::catalog::{Inputs, Service, Target};
+
+/// A row, with what the catalog says of its service and size now.
+#[derive(Clone)]
+pub(super) struct StoredInstance {
+    pub(super) instance: Instance,
+    /// `None` for a module.
+    pub(super) cluster_id: Option<ClusterId>,
+    /// The unit that runs the catalog.
+    pub(super) operator_id: Option<BusinessUnitId>,
+    /// Whether an attempt has begun to install the target, and its task has neither got there nor been given up.
+    pub(super) is_installing: bool,
+    pub(super) outputs_sealed: Option<String>,
+    /// What the catalog says; also of what is no longer offered.
+    pub(super) service: Service,
+    pub(super) target: Target,
+    digest: Vec<u8>,
+}
+
+macro_rules! select {
+    ($rest:literal) => {
+        concat!(
+            "SELECT i.id, i.business_unit_id, i.service, i.size, i.inputs, i.status, i.error, i.release_name, i.namespace,
+                    i.installed_version, i.installed_digest IS DISTINCT FROM z.digest AS is_behind, i.endpoint, i.expires_at,
+                    i.requested_by, i.created_at, i.status_changed_at, i.cluster_id, i.outputs_sealed,
+                    i.installing_digest IS NOT DISTINCT FROM z.digest AS is_installing, s.operator_id, s.definition, z.target,
+                    z.digest
+             FROM instances i
+             JOIN services s ON s.name = i.service
+             JOIN service_sizes z ON z.service = i.service AND z.name = i.size ",
+            $rest
+        )
+    };
+}
+
+fn instance(row: &Row) -> Result<StoredInstance, DbError> {
+    let status: String = row.get("status");
+    let unreadable = |error: serde_json::Error| DbError::Row(format!("an instance's catalog: {error}"));
+    let status = InstanceStatus::parse(&status)
+        .ok_or_else(|| DbError::Row(format!("an instance with the unknown status {status:?}")))?;
+    Ok(StoredInstance {
+        instance: Instance {
+            id: row.get("id"),
+            business_unit_id: row.get("business_unit_id"),
+            service_type: row.get("service"),
+            size: row.get("size"),
+            inputs: Inputs::from_stored(row.get("inputs")).as_map().clone(),
+            status,
+            error: row.get("error"),
+            release_name: row.get("release_name"),
+            namespace: row.get("namespace"),
+            chart_version: row.get("installed_version"),
+            is_behind: status == InstanceStatus::Ready && row.get::<_, bool>("is_behind"),
+            endpoint: row.get("endpoint"),
+            expires_at: row.get("expires_at"),
+            requested_by: row.get("requested_by"),
+            created_at: row.get("created_at"),
+            status_changed_at: row.get("status_changed_at"),
+        },
+        cluster_id: row.get("cluster_id"),
+        operator_id: row.get("operator_id"),
+        is_installing: row.get("is_installing"),
+        digest: row.get("digest"),
+        outputs_sealed: row.get("outputs_sealed"),
+        service: serde_json::from_value(row.get("definition")).map_err(unreadable)?,
+        target: serde_json::from_value(row.get("target")).map_err(unreadable)?,
+    })
+}
+
+const FIND: &str = select!("WHERE i.id = $1 AND ($2::uuid IS NULL OR i.business_unit_id = $2)");
+
+pub(super) async fn find(
+    query: &impl Query,
+    scope: Scope,
+    id: InstanceId,
+) -> Result<Option<StoredInstance>, DbError> {
+    query.query_opt(FIND, &[&id, &scope.unit()]).await?.as_ref().map(instance).transpose()
+}
+
+// Not with the joins: after waiting for a resize, Postgres would hold the new row against the old size's, and find nothing.
+const LOCK: &str =
+    "SELECT 1 FROM instances WHERE id = $1 AND ($2::uuid IS NULL OR business_unit_id = $2) FOR UPDATE";
+
+pub(super) async fn lock(
+    tx: &Tx<'_>,
+    scope: Scope,
+    id: InstanceId,
+) -> Result<Option<StoredInstance>, DbError> {
+    tx.execute(LOCK, &[&id, &scope.unit()]).await?;
+    find(tx, scope, id).await
+}
+
+const LIST: &str = select!(
+    "WHERE ($1::uuid IS NULL OR i.business_unit_id = $1) AND ($2::text IS NULL OR i.service = $2)
+       AND CASE WHEN $3::text IS NULL THEN i.status <> 'deleted' ELSE i.status = $3 END
+       AND ($4::uuid IS NULL OR i.id < $4)
+     ORDER BY i.id DESC LIMIT $5"
+);
+
+/// Those that are gone are left out unless they are asked for.
+pub(super) async fn list(
+    query: &impl Query,
+    scope: Scope,
+    service: Option<&str>,
+    status: Option<InstanceStatus>,
+    page: PageRequest,
+) -> Result<Vec<StoredInstance>, DbError> {
+    let status = status.map(InstanceStatus::as_str);
+    query
+        .query(LIST, &[&scope.unit(), &service, &status, &page.cursor, &(page.limit + 1)])
+        .await?
+        .iter()
+        .map(instance)
+        .collect()
+}
+
+const COUNT_LIVE: &str = "
+    SELECT count(*) FROM instances WHERE business_unit_id = $1 AND service = $2 AND status <> 'deleted'";
+
+/// How many of a service a unit has.
+pub(super) async fn count_live(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    service: &str,
+) -> Result<i64, DbError> {
+    Ok(query.query_one(COUNT_LIVE, &[&unit, &service]).await?.get(0))
+}
+
+/// A new row.
+pub(super) struct InsertInstance<'a> {
+    pub(super) id: InstanceId,
+    pub(super) unit: BusinessUnitId,
+    pub(super) service: &'a str,
+    pub(super) size: &'a str,
+    pub(super) inputs: Value,
+    pub(super) cluster_id: Option<ClusterId>,
+    pub(super) namespace: Option<String>,
+    pub(super) release_name: &'a str,
+    pub(super) ttl_seconds: Option<f64>,
+    pub(super) requested_by: Option<UserId>,
+}
+
+const INSERT: &str = "
+    INSERT INTO instances (id, business_unit_id, service, size, inputs, cluster_id, namespace, release_name, expires_at,
+                           requested_by)
+    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, plumbline_now() + make_interval(secs => $9), $10)";
+
+pub(super) async fn insert(tx: &Tx<'_>, new: &InsertInstance<'_>) -> Result<(), DbError> {
+    tx.execute(
+        INSERT,
+        &[
+            &new.id,
+            &new.unit,
+            &new.service,
+            &new.size,
+            &new.inputs,
+            &new.cluster_id,
+            &new.namespace,
+            &new.release_name,
+            &new.ttl_seconds,
+            &new.requested_by,
+        ],
+    )
+    .await?;
+    Ok(())
+}
+
+const ADVANCE: &str = "
+    UPDATE instances SET status = $2, status_changed_at = plumbline_now(), error = $4 WHERE id = $1 AND status = ANY ($3)";
+
+/// Moves an instance on. `false` if it is not where it could do that from. What was wrong with it before is forgotten.
+pub(super) async fn advance(
+    tx: &Tx<'_>,
+    id: InstanceId,
+    to: InstanceStatus,
+    error: Option<&str>,
+) -> Result<bool, DbError> {
+    Ok(tx.execute(ADVANCE, &[&id, &to.as_str(), &to.sources(), &error]).await? == 1)
+}
+
+const SET_ERROR: &str = "UPDATE instances SET error = $2 WHERE id = $1";
+
+pub(super) async fn set_error(tx: &Tx<'_>, id: InstanceId, error: Option<&str>) -> Result<(), DbError> {
+    tx.execute(SET_ERROR, &[&id, &error]).await?;
+    Ok(())
+}
+
+const SET_SIZE: &str = "UPDATE instances SET size = $2 WHERE id = $1";
+
+pub(super) async fn set_size(tx: &Tx<'_>, id: InstanceId, size: &str) -> Result<(), DbError> {
+    tx.execute(SET_SIZE, &[&id, &size]).await?;
+    Ok(())
+}
+
+const SET_TTL: &str = "
+    UPDATE instances SET expires_at = plumbline_now() + make_interval(secs => $2) WHERE id = $1";
+
+pub(super) async fn set_ttl(tx: &Tx<'_>, id: InstanceId, seconds: Option<f64>) -> Result<(), DbError> {
+    tx.execute(SET_TTL, &[&id, &seconds]).await?;
+    Ok(())
+}
+
+// Pinned as the attempt has read it: the catalog may say something else by now. Until that is installed nobody knows what is, for
+// neither a killed helm nor terraform goes back: the instance is behind whatever the catalog says, also what it had before.
+const BEGIN_INSTALL: &str = "
+    UPDATE instances SET installed_digest = NULL, installing_digest = $2, installing_version = $3 WHERE id = $1";
+
+pub(super) async fn begin_install(tx: &Tx<'_>, found: &StoredInstance) -> Result<(), DbError> {
+    let version = match &found.target {
+        Target::Chart(chart) => &chart.version,
+        Target::Module(module) => &module.version,
+    };
+    tx.execute(BEGIN_INSTALL, &[&found.instance.id, &found.digest, version]).await?;
+    Ok(())
+}
+
+const INSTALLED: &str = "
+    UPDATE instances
+    SET installed_digest = installing_digest, installed_version = installing_version, endpoint = $2, outputs_sealed = $3,
+        installing_digest = NULL, error = NULL
+    WHERE id = $1";
+
+/// How one gets to what was installed.
+#[derive(Default)]
+pub(super) struct Installed {
+    pub(super) endpoint: Option<String>,
+    pub(super) outputs_sealed: Option<String>,
+}
+
+/// What the attempt that began last was to install is installed.
+pub(super) async fn installed(tx: &Tx<'_>, id: InstanceId, installed: &Installed) -> Result<(), DbError> {
+    tx.execute(INSTALLED, &[&id, &installed.endpoint, &installed.outputs_sealed]).await?;
+    Ok(())
+}
+
+const FAILED_UPGRADE: &str =
+    "UPDATE instances SET installed_digest = NULL, installing_digest = NULL, error = $2 WHERE id = $1";
+
+/// An upgrade was given up, or is not healthy: the instance is behind whatever the catalog says next.
+pub(super) async fn upgrade_failed(tx: &Tx<'_>, id: InstanceId, error: &str) -> Result<(), DbError> {
+    tx.execute(FAILED_UPGRADE, &[&id, &error]).await?;
+    Ok(())
+}
+
+const FORGET: &str =
+    "UPDATE instances SET endpoint = NULL, outputs_sealed = NULL, error = NULL WHERE id = $1";
+
+/// Nothing opens any more what is gone.
+pub(super) async fn forget_outputs(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
+    tx.execute(FORGET, &[&id]).await?;
+    Ok(())
+}
+
+const FAILED_REMOVAL: &str = "
+    UPDATE instances SET failed_removals = failed_removals + 1, status_changed_at = plumbline_now(), error = $2
+    WHERE id = $1 AND status = 'deleting'";
+
+/// A removal was given up: the next one begins later.
+pub(super) async fn removal_failed(tx: &Tx<'_>, id: InstanceId, error: &str) -> Result<(), DbError> {
+    tx.execute(FAILED_REMOVAL, &[&id, &error]).await?;
+    Ok(())
+}
+
+const ADD_EVENT: &str = "
+    INSERT INTO instance_events (id, business_unit_id, instance_id, kind, message, task_id)
+    VALUES ($1, $2, $3, $4, $5, $6)";
+
+pub(super) async fn add_event(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    (unit, id): (BusinessUnitId, InstanceId),
+    (kind, message): (&str, &str),
+    task: Option<TaskId>,
+) -> Result<(), DbError> {
+    let event: Uuid = ids.mint();
+    tx.execute(ADD_EVENT, &[&event, &unit, &id, &kind, &message, &task]).await?;
+    Ok(())
+}
+
+const EVENTS: &str = "
+    SELECT kind, message, task_id, created_at FROM instance_events WHERE instance_id = $1 ORDER BY id DESC LIMIT $2";
+
+pub(super) async fn events(
+    query: &impl Query,
+    id: InstanceId,
+    limit: i64,
+) -> Result<Vec<InstanceEvent>, DbError> {
+    let event = |row: &Row| InstanceEvent {
+        kind: row.get("kind"),
+        message: row.get("message"),
+        task_id: row.get("task_id"),
+        at: row.get("created_at"),
+    };
+    Ok(query.query(EVENTS, &[&id, &limit]).await?.iter().map(event).collect())
+}
+
+const BUSY: &str = "
+    SELECT EXISTS (
+        SELECT 1 FROM tasks WHERE subject_id = $1 AND id <> $2 AND status = 'running' AND lease_phase <> 'launching'
+    )";
+
+/// Whether another task works on the instance. One that only was launched does not: it must pass here itself.
+pub(super) async fn is_busy(tx: &Tx<'_>, id: InstanceId, task: TaskId) -> Result<bool, DbError> {
+    Ok(tx.query_one(BUSY, &[&id, &task]).await?.get(0))
+}
+
+const HAS_TASK: &str = "SELECT EXISTS (SELECT 1 FROM tasks WHERE subject_id = $1)";
+
+/// Whether anything is queued or under way for the instance.
+pub(super) async fn has_task(tx: &Tx<'_>, id: InstanceId) -> Result<bool, DbError> {
+    Ok(tx.query_one(HAS_TASK, &[&id]).await?.get(0))
+}
+
+const IS_UPGRADING: &str = "SELECT EXISTS (SELECT 1 FROM tasks WHERE subject_id = $1 AND kind IN ('instance_upgrade', 'instance_verify'))";
+
+/// Whether an upgrade, or the look at its health, is queued or under way.
+pub(super) async fn is_upgrading(tx: &Tx<'_>, id: InstanceId) -> Result<bool, DbError> {
+    Ok(tx.query_one(IS_UPGRADING, &[&id]).await?.get(0))
+}
+
+const SERVICE_OF: &str = "SELECT service FROM instances WHERE id = $1";
+
+pub(super) async fn service_of(query: &impl Query, id: InstanceId) -> Result<Option<String>, DbError> {
+    Ok(query.query_opt(SERVICE_OF, &[&id]).await?.map(|row| row.get(0)))
+}

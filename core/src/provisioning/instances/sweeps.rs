@@ -1,0 +1,108 @@
+//! What the reconciler does for instances: one transaction for each business unit, of as many statements for a thousand instances as
+//! for one. It locks what nobody else holds and looks again, so that any number of ticks may run at a time.
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::service::entry;
+use super::wishes::{Subject, Wish};
+use super::{InstanceError, sweeps_store};
+use crate::Deps;
+use crate::formats::ids::{BusinessUnitId, InstanceId};
+use crate::platform::access::Actor;
+use crate::platform::audit::{self, Action};
+use crate::platform::db::{DbError, Tx};
+use crate::platform::tasks::{self, TaskKind};
+
+/// Instances that one tick moves; the others come with the next ones.
+const BATCH: i64 = 1_000;
+/// Rest after the first removal that was given up, and the longest.
+const REMOVAL_SECONDS: f64 = 60.0;
+const REMOVAL_SECONDS_MAX: f64 = 24.0 * 60.0 * 60.0;
+
+/// Begins to remove what has lived its time.
+pub async fn expire(deps: &Deps) -> Result<usize, InstanceError> {
+    let due = sweeps_store::list_expired(&deps.db.conn().await?, BATCH).await?;
+    let mut moved = Moved::default();
+    for (unit, ids) in due {
+        moved.note_unit(unit, deps.db.transaction(async |tx| expire_these(tx, deps, ids).await).await)?;
+    }
+    Ok(moved.finish(deps).await)
+}
+
+async fn expire_these(tx: &Tx<'_>, deps: &Deps, ids: Vec<InstanceId>) -> Result<usize, DbError> {
+    let expired = sweeps_store::expire(tx, deps.ids, ids, "Its time is over").await?;
+    let subjects = Vec::from_iter(expired.iter().map(|(subject, _)| *subject));
+    // What is under way goes on until its executor has stopped: no other task begins before.
+    tasks::service::cancel_subjects(tx, &Vec::from_iter(subjects.iter().map(|subject| subject.id.0))).await?;
+    enqueue_removals(tx, deps, &subjects).await?;
+    let entries = expired.iter().map(|(it, at)| {
+        entry(&Actor::System, (it.unit, it.id), Action::InstanceExpire, json!({ "expires_at": at }))
+    });
+    audit::service::record_all(tx, entries.collect()).await?;
+    Ok(expired.len())
+}
+
+/// Goes on removing what should be gone and nobody works on.
+pub async fn resume_removals(deps: &Deps) -> Result<usize, InstanceError> {
+    let conn = deps.db.conn().await?;
+    let due = sweeps_store::list_stranded(&conn, REMOVAL_SECONDS, REMOVAL_SECONDS_MAX, BATCH).await?;
+    drop(conn);
+    let mut moved = Moved::default();
+    for (unit, ids) in due {
+        let resumed = deps.db.transaction(async |tx| {
+            let stranded = sweeps_store::lock_stranded(tx, ids).await?;
+            enqueue_removals(tx, deps, &stranded).await?;
+            Ok(stranded.len())
+        });
+        moved.note_unit(unit, resumed.await)?;
+    }
+    Ok(moved.finish(deps).await)
+}
+
+async fn enqueue_removals(tx: &Tx<'_>, deps: &Deps, subjects: &[Subject]) -> Result<(), DbError> {
+    let removals =
+        Vec::from_iter(subjects.iter().map(|it| Wish::sweep().task(*it, TaskKind::InstanceDeprovision)));
+    tasks::service::enqueue_all(tx, deps.ids, &removals).await
+}
+
+/// How many instances a sweep has moved on.
+#[derive(Default)]
+pub(super) struct Moved(usize);
+
+impl Moved {
+    /// One that cannot be helped does not keep the others waiting.
+    pub(super) fn note(
+        &mut self,
+        id: InstanceId,
+        result: Result<bool, InstanceError>,
+    ) -> Result<(), InstanceError> {
+        match result {
+            Ok(moved) => self.0 += usize::from(moved),
+            Err(InstanceError::Db(error)) if error.is_transient() => return Err(error.into()),
+            Err(error) => tracing::error!(instance.id = %id, %error, "an instance could not be moved on"),
+        }
+        Ok(())
+    }
+
+    /// Nor does a whole unit.
+    fn note_unit(&mut self, unit: BusinessUnitId, result: Result<usize, DbError>) -> Result<(), DbError> {
+        match result {
+            Ok(moved) => self.0 += moved,
+            Err(error) if error.is_transient() => return Err(error),
+            Err(error) => {
+                tracing::error!(business_unit.id = %unit, %error, "a unit's instances could not be moved on")
+            }
+        }
+        Ok(())
+    }
+
+    /// Whoever was moved has a task now.
+    pub(super) async fn finish(self, deps: &Deps) -> usize {
+        if self.0 > 0 {
+            deps.waker.wake(Duration::ZERO).await;
+        }
+        self.0
+    }
+}

@@ -1,0 +1,224 @@
+//! SQL of what the reconciler and the looks at clusters do for instances.
+
+use std::collections::BTreeMap;
+
+use chrono::{DateTime, Utc};
+use uuid::Uuid;
+
+use super::InstanceStatus;
+use super::wishes::Subject;
+use crate::formats::ids::{BusinessUnitId, ClusterId, IdSource, InstanceId};
+use crate::platform::db::{DbError, Query, Row, Tx};
+
+/// Instances, by whose they are.
+type ByUnit = BTreeMap<BusinessUnitId, Vec<InstanceId>>;
+
+fn by_unit(rows: &[Row]) -> ByUnit {
+    let mut units = ByUnit::new();
+    for row in rows {
+        units.entry(row.get("business_unit_id")).or_default().push(row.get("id"));
+    }
+    units
+}
+
+fn subject(row: &Row) -> Subject {
+    Subject { unit: row.get("business_unit_id"), id: row.get("id"), is_module: row.get("is_module") }
+}
+
+const EXPIRED: &str = "
+    SELECT id, business_unit_id FROM instances WHERE status IN ('ready', 'failed') AND expires_at <= plumbline_now()
+    ORDER BY expires_at LIMIT $1";
+
+pub(super) async fn list_expired(query: &impl Query, limit: i64) -> Result<ByUnit, DbError> {
+    Ok(by_unit(&query.query(EXPIRED, &[&limit]).await?))
+}
+
+// Since the list was made somebody may have extended a life, or another tick begun the removal, which the graph lets begin again.
+const EXPIRE: &str = "
+    WITH moved AS (
+        UPDATE instances SET status = 'deleting', status_changed_at = plumbline_now(), error = NULL
+        WHERE id = ANY (ARRAY(
+            SELECT id FROM instances WHERE id = ANY ($1) AND status = ANY ($2) AND status <> 'deleting'
+                                       AND expires_at <= plumbline_now()
+            FOR UPDATE SKIP LOCKED))
+        RETURNING id, business_unit_id, namespace IS NULL AS is_module, expires_at
+    ), events AS (
+        INSERT INTO instance_events (id, business_unit_id, instance_id, kind, message)
+        SELECT event_id, business_unit_id, id, 'deleting', $4 FROM moved JOIN unnest($1, $3) AS listed (id, event_id) USING (id)
+    )
+    SELECT * FROM moved ORDER BY expires_at, id";
+
+/// Moves those to `deleting` whose time is over and that nobody holds, each with an event. Returns them, and when it was over.
+pub(super) async fn expire(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    listed: Vec<InstanceId>,
+    why: &str,
+) -> Result<Vec<(Subject, DateTime<Utc>)>, DbError> {
+    let events: Vec<Uuid> = listed.iter().map(|_| ids.mint()).collect();
+    let rows = tx.query(EXPIRE, &[&listed, &InstanceStatus::Deleting.sources(), &events, &why]).await?;
+    Ok(rows.iter().map(|row| (subject(row), row.get("expires_at"))).collect())
+}
+
+const STRANDED: &str = "
+    SELECT id, business_unit_id FROM instances i
+    WHERE status = 'deleting'
+      AND status_changed_at <= plumbline_now() - make_interval(secs => least($1 * power(2, least(failed_removals, 20)), $2))
+      AND NOT EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = i.id)
+    ORDER BY status_changed_at LIMIT $3";
+
+/// Instances that should be gone and that nobody is removing. How long each has rested grows with its failures.
+pub(super) async fn list_stranded(
+    query: &impl Query,
+    first_seconds: f64,
+    seconds_max: f64,
+    limit: i64,
+) -> Result<ByUnit, DbError> {
+    Ok(by_unit(&query.query(STRANDED, &[&first_seconds, &seconds_max, &limit]).await?))
+}
+
+const LOCK_DELETING: &str = "SELECT ARRAY(SELECT id FROM instances WHERE id = ANY ($1) AND status = 'deleting' FOR UPDATE SKIP LOCKED)";
+// A statement of its own: the one that locks would not see a task of whoever held the lock a moment ago.
+const WITHOUT_TASK: &str = "
+    SELECT id, business_unit_id, namespace IS NULL AS is_module FROM instances i
+    WHERE id = ANY ($1) AND NOT EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = i.id) ORDER BY id";
+
+/// Those that still nobody is removing, and that nobody holds.
+pub(super) async fn lock_stranded(tx: &Tx<'_>, listed: Vec<InstanceId>) -> Result<Vec<Subject>, DbError> {
+    let locked: Vec<InstanceId> = tx.query_one(LOCK_DELETING, &[&listed]).await?.get(0);
+    Ok(tx.query(WITHOUT_TASK, &[&locked]).await?.iter().map(subject).collect())
+}
+
+/// Where something was installed before an instant, and is not found any more.
+pub(super) struct Look<'a> {
+    pub(super) cluster_id: ClusterId,
+    pub(super) began_at: DateTime<Utc>,
+    pub(super) found: &'a [String],
+}
+
+// What came or changed after the look began says nothing. Nor does what a task is working on.
+const MISSING: &str = "
+    SELECT i.id FROM instances i
+    WHERE i.cluster_id = $1 AND i.status = 'ready' AND i.status_changed_at < $2
+      AND NOT (i.namespace || '/' || i.release_name = ANY ($3))
+      AND NOT EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = i.id)
+    ORDER BY i.id LIMIT $4";
+
+pub(super) async fn list_missing(
+    query: &impl Query,
+    look: &Look<'_>,
+    limit: i64,
+) -> Result<Vec<InstanceId>, DbError> {
+    let rows = query.query(MISSING, &[&look.cluster_id, &look.began_at, &look.found, &limit]).await?;
+    Ok(rows.iter().map(|row| row.get(0)).collect())
+}
+
+const NOTE_UNKNOWN: &str = "
+    WITH found AS (
+        SELECT split_part(name, '/', 1) AS namespace, split_part(name, '/', 2) AS release_name
+        FROM unnest($2::text[]) AS name
+    ), unknown AS (
+        SELECT found.* FROM found
+        WHERE EXISTS (SELECT 1 FROM instances i WHERE i.cluster_id = $1 AND i.namespace = found.namespace)
+          AND NOT EXISTS (
+              SELECT 1 FROM instances i
+              WHERE i.release_name = found.release_name AND i.cluster_id = $1 AND i.namespace = found.namespace
+                AND i.status <> 'deleted'
+          )
+    ), gone AS (
+        DELETE FROM unknown_releases u
+        WHERE cluster_id = $1 AND NOT EXISTS (
+            SELECT 1 FROM unknown WHERE unknown.namespace = u.namespace AND unknown.release_name = u.release_name
+        )
+    )
+    INSERT INTO unknown_releases (cluster_id, namespace, release_name) SELECT $1, namespace, release_name FROM unknown
+    ON CONFLICT (cluster_id, namespace, release_name) DO UPDATE SET last_seen_at = plumbline_now()
+    -- A row that was there keeps its first time.
+    RETURNING namespace || '/' || release_name AS name, xmax = 0 AS is_new";
+
+/// Remembers what was found where instances live and belongs to none. Returns those that were not known to be unknown.
+pub(super) async fn note_unknown(
+    tx: &Tx<'_>,
+    cluster: ClusterId,
+    found: &[String],
+) -> Result<Vec<String>, DbError> {
+    let rows = tx.query(NOTE_UNKNOWN, &[&cluster, &found]).await?;
+    Ok(rows.iter().filter(|row| row.get("is_new")).map(|row| row.get("name")).collect())
+}
+
+/// How many instances of a service may be upgraded at a time.
+pub(super) struct Room {
+    pub(super) service: String,
+    pub(super) in_flight_max: i32,
+}
+
+/// The next ones to upgrade, and their services: the operator's own first, then by age.
+pub(super) async fn list_behind(
+    query: &impl Query,
+    open: &[Room],
+    operator: &str,
+) -> Result<Vec<(InstanceId, String)>, DbError> {
+    let services: Vec<&str> = open.iter().map(|room| room.service.as_str()).collect();
+    let most: Vec<i32> = open.iter().map(|room| room.in_flight_max).collect();
+    let rows = query.query(include_str!("sql/list_behind.sql"), &[&services, &most, &operator]).await?;
+    Ok(rows.iter().map(|row| (row.get("id"), row.get("service"))).collect())
+}
+
+const IN_FLIGHT: &str = "
+    SELECT count(DISTINCT i.id) AS count, coalesce(bool_or(t.last_error IS NOT NULL), false) AS is_in_doubt
+    FROM tasks t JOIN instances i ON i.id = t.subject_id
+    WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND NOT t.payload ? 'resize' AND i.service = $1";
+
+/// What the rollout of a service has under way.
+pub(super) struct InFlight {
+    /// Instances that are being upgraded, or looked at after it.
+    pub(super) count: i64,
+    /// Whether an attempt at one of them has failed.
+    pub(super) is_in_doubt: bool,
+}
+
+pub(super) async fn in_flight(query: &impl Query, service: &str) -> Result<InFlight, DbError> {
+    let row = query.query_one(IN_FLIGHT, &[&service]).await?;
+    Ok(InFlight { count: row.get("count"), is_in_doubt: row.get("is_in_doubt") })
+}
+
+const NOW: &str = "SELECT plumbline_now()";
+
+pub(super) async fn now(query: &impl Query) -> Result<DateTime<Utc>, DbError> {
+    Ok(query.query_one(NOW, &[]).await?.get(0))
+}
+
+const UNSEEN: &str = "
+    SELECT c.business_unit_id, c.id FROM clusters c
+    LEFT JOIN release_scans s ON s.cluster_id = c.id
+    WHERE EXISTS (SELECT 1 FROM instances i WHERE i.cluster_id = c.id AND i.status <> 'deleted')
+      AND (s.asked_at IS NULL OR s.asked_at <= plumbline_now() - make_interval(secs => $1))
+    ORDER BY s.asked_at NULLS FIRST";
+
+/// Clusters with instances that nobody was asked to look at for a while, and whose they are.
+pub(super) async fn list_unseen_clusters(
+    query: &impl Query,
+    seconds: f64,
+) -> Result<Vec<(BusinessUnitId, ClusterId)>, DbError> {
+    let rows = query.query(UNSEEN, &[&seconds]).await?;
+    Ok(rows.iter().map(|row| (row.get("business_unit_id"), row.get("id"))).collect())
+}
+
+const ASK_FOR_LOOK: &str = "
+    INSERT INTO release_scans (cluster_id) VALUES ($1)
+    ON CONFLICT (cluster_id) DO UPDATE SET asked_at = plumbline_now()
+        WHERE release_scans.asked_at <= plumbline_now() - make_interval(secs => $2)";
+
+/// `false` if somebody else has asked meanwhile.
+pub(super) async fn ask_for_look(tx: &Tx<'_>, cluster: ClusterId, seconds: f64) -> Result<bool, DbError> {
+    Ok(tx.execute(ASK_FOR_LOOK, &[&cluster, &seconds]).await? == 1)
+}
+
+const LOOKED: &str = "
+    UPDATE release_scans SET error = $2, scanned_at = CASE WHEN $2 IS NULL THEN plumbline_now() ELSE scanned_at END
+    WHERE cluster_id = $1";
+
+pub(super) async fn looked(tx: &Tx<'_>, cluster: ClusterId, error: Option<&str>) -> Result<(), DbError> {
+    tx.execute(LOOKED, &[&cluster, &error]).await?;
+    Ok(())
+}

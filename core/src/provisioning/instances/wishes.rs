@@ -1,0 +1,96 @@
+//! Queuing work on an instance: who wants it, and what follows from that for its task.
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::Instance;
+use crate::formats::ids::{BusinessUnitId, IdSource, InstanceId, PreviewId, UserId};
+use crate::platform::access::{Ctx, TraceParent};
+use crate::platform::db::{DbError, Tx};
+use crate::platform::tasks::{self, ClaimedTask, NewTask, TaskClass, TaskKind};
+
+/// What a tenant waits for comes before what nobody has asked them about.
+const BACKGROUND_PRIORITY: i32 = 150;
+
+/// Why there is a task: its payload. Each is an object in JSON, as payloads are.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Cause {
+    /// The instance's unit has asked.
+    Request {},
+    /// The same, for another size.
+    Resize { from: String, to: String },
+    /// A sweep. Its upgrades are the rollout: they keep to its state, its window and its previews.
+    Sweep {},
+    /// Somebody wants to see what a catalog would do.
+    Preview(PreviewId),
+}
+
+impl Cause {
+    /// Of a task; the most careful one if it does not say.
+    pub(super) fn of(task: &ClaimedTask) -> Self {
+        Self::deserialize(&task.payload).unwrap_or(Self::Sweep {})
+    }
+}
+
+/// The instance that a task is about.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Subject {
+    pub(crate) unit: BusinessUnitId,
+    pub(crate) id: InstanceId,
+    pub(crate) is_module: bool,
+}
+
+impl From<&Instance> for Subject {
+    fn from(instance: &Instance) -> Self {
+        Self { unit: instance.business_unit_id, id: instance.id, is_module: instance.namespace.is_none() }
+    }
+}
+
+/// Who wants something done.
+#[derive(Clone, Debug)]
+pub(crate) struct Wish {
+    pub(crate) cause: Cause,
+    pub(crate) traceparent: Option<TraceParent>,
+    pub(crate) by: Option<UserId>,
+}
+
+impl Wish {
+    /// Whoever calls.
+    pub(crate) fn of(ctx: &Ctx) -> Self {
+        Self { cause: Cause::Request {}, traceparent: ctx.traceparent.clone(), by: ctx.actor.user_id() }
+    }
+
+    /// A sweep.
+    pub(super) fn sweep() -> Self {
+        Self { cause: Cause::Sweep {}, traceparent: None, by: None }
+    }
+
+    /// Queues it.
+    pub(super) async fn enqueue(
+        &self,
+        tx: &Tx<'_>,
+        ids: IdSource,
+        subject: Subject,
+        kind: TaskKind,
+    ) -> Result<(), DbError> {
+        tasks::service::enqueue(tx, ids, &self.task(subject, kind)).await.map(drop)
+    }
+
+    /// The task that does it.
+    pub(crate) fn task(&self, subject: Subject, kind: TaskKind) -> NewTask {
+        let payload = json!(self.cause);
+        // With the cause: two previews of one instance are two tasks.
+        let key = format!("{}:{}:{payload}", kind.as_str(), subject.id);
+        let mut task = NewTask::new(kind, subject.unit, subject.id, key);
+        (task.payload, task.traceparent, task.requested_by) = (payload, self.traceparent.clone(), self.by);
+        if matches!(self.cause, Cause::Sweep {} | Cause::Preview(_)) {
+            task.priority = BACKGROUND_PRIORITY;
+        }
+        if subject.is_module {
+            // It needs no executor: the runs that it orders have their own.
+            task.class = TaskClass::Short;
+        }
+        task
+    }
+}

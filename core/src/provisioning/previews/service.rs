@@ -1,0 +1,73 @@
+//! Use cases of previews, and what the tasks of instances ask of them.
+
+use serde_json::json;
+
+use super::{Preview, Shape, store};
+use crate::Deps;
+use crate::formats::ids::{InstanceId, PreviewId};
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::audit::Action;
+use crate::platform::db::{DbError, Query, Tx};
+use crate::platform::tasks::{self, TaskKind};
+use crate::provisioning::catalog::store::Sizes;
+use crate::provisioning::catalog::{self, CatalogError, NewCatalog, Target};
+use crate::provisioning::instances::Instance;
+use crate::provisioning::instances::wishes::{Cause, Subject, Wish};
+
+/// How long a preview of what was never applied is kept.
+const KEPT_DAYS: i32 = 30;
+
+/// Asks for a look at every instance that a file would upgrade, in the caller's transaction. Wake the worker after the commit.
+pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<Preview, CatalogError> {
+    ctx.require(Permission::AdministerPlatform)?;
+    let file = catalog::parse(&new.catalog)?;
+    catalog::service::check_places(tx, deps, &file).await?;
+    store::forget_old(tx, KEPT_DAYS).await?;
+    let mut preview = Preview { id: deps.ids.mint(), pending: 0, groups: Vec::new() };
+    let wish = Wish { cause: Cause::Preview(preview.id), ..Wish::of(ctx) };
+    let mut looks = Vec::new();
+    for (unit, id, service) in store::insert(tx, preview.id, &Sizes::of(&file)).await? {
+        let subject = Subject { unit, id, is_module: file.services[&service].terraform.is_some() };
+        looks.push(wish.task(subject, TaskKind::InstancePreview));
+        preview.pending += 1;
+    }
+    tasks::service::enqueue_all(tx, deps.ids, &looks).await?;
+    let details = json!({ "preview_id": preview.id, "instances": preview.pending });
+    catalog::service::record(tx, &ctx.actor, Action::CatalogPreview, "catalog", details).await?;
+    Ok(preview)
+}
+
+/// A preview, as far as it has come.
+pub async fn get(deps: &Deps, ctx: &Ctx, id: PreviewId) -> Result<Preview, CatalogError> {
+    ctx.require(Permission::AdministerPlatform)?;
+    store::find(&deps.db.conn().await?, id).await?.ok_or(CatalogError::NotFound("preview"))
+}
+
+/// What the previewed file would install for an instance. `None` if it has no such size.
+pub(crate) async fn find_target(
+    query: &impl Query,
+    id: PreviewId,
+    instance: &Instance,
+) -> Result<Option<Target>, DbError> {
+    store::find_target(query, id, &instance.service_type, &instance.size).await
+}
+
+/// Keeps what an instance's upgrade would be like, or why nobody knows.
+pub(crate) async fn conclude(
+    tx: &Tx<'_>,
+    id: PreviewId,
+    instance: InstanceId,
+    result: Result<&Shape, &str>,
+) -> Result<(), DbError> {
+    store::conclude(tx, id, instance, result).await
+}
+
+/// The shapes that were shown for what an instance is being upgraded to. `None` if that was never previewed.
+pub(crate) async fn seen(query: &impl Query, instance: InstanceId) -> Result<Option<Vec<Shape>>, DbError> {
+    store::seen(query, instance).await
+}
+
+/// The catalog is about to say `next`. Previews of what it said until now are spent: going back there later is another change.
+pub(crate) async fn forget_replaced(tx: &Tx<'_>, next: &Sizes<'_>) -> Result<(), DbError> {
+    store::forget_replaced(tx, next).await
+}

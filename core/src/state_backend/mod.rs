@@ -1,0 +1,4 @@
+//! Terraform state: versions, locks and the resource index.
+
+pub mod resources;
+pub mod tfstates;

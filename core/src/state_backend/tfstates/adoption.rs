@@ -1,0 +1,138 @@
+//! Adoption: an admin copies a state from another backend into a workspace, or declares that the workspace starts empty.
+//!
+//! An adoption replaces a state only if nothing is lost: the state never held a resource, or it is an earlier adoption of
+//! the same lineage that has not changed since.
+
+use serde::{Deserialize, Serialize};
+
+use crate::formats::protocol::{StateUploadAnswer, StateUploadBegin};
+
+/// The body of `POST …/adoptions` and of `POST …/adoptions/{upload_id}/commit`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Adoption {
+    /// Where the state was read, without credentials. `None`: the state is empty, and the workspace starts with it.
+    pub source: Option<String>,
+    /// The state. An adoption takes no lock, so `lock_id` is absent.
+    pub tfstate: StateUploadBegin,
+}
+
+/// The response to both requests.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct AdoptionAnswer {
+    /// What the adoption does, or did.
+    pub effect: AdoptionEffect,
+    /// Where to upload the state before the commit. Absent if there is nothing to store, and after the commit.
+    pub upload: Option<StateUploadAnswer>,
+}
+
+/// What an accepted adoption does to the workspace's state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AdoptionEffect {
+    /// The state is stored.
+    Stored,
+    /// The old state has changed since the last adoption; its newer version is stored.
+    Updated,
+    /// Nothing is stored: the workspace has this state.
+    Unchanged,
+    /// Nothing is stored: the workspace has a later version of this state.
+    Superseded,
+}
+
+impl AdoptionEffect {
+    /// Whether a new version is written.
+    pub fn stores(self) -> bool {
+        matches!(self, Self::Stored | Self::Updated)
+    }
+}
+
+/// Why an adoption is refused. Nothing is stored.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AdoptionRefusal {
+    /// The workspace has the state of something else.
+    #[error(
+        "the workspace already has a state of another lineage ({0}). Check the backend settings and the Terraform \
+         workspace; to replace the state, run `plumb state accept-next-lineage` and adopt again"
+    )]
+    OtherLineage(String),
+    /// Both copies were written to.
+    #[error(
+        "the state has changed both in the old backend (serial {old}) and in Plumbline (serial {here}). Stop writes to the \
+         old backend, compare it with `plumb state pull`, and import the missing resources"
+    )]
+    Diverged {
+        /// The serial in the old backend.
+        old: i64,
+        /// The serial of the head.
+        here: i64,
+    },
+    /// The old backend has an earlier version than the one that was adopted.
+    #[error(
+        "the old backend has serial {old}, but serial {adopted} was adopted before. Check the backend settings, or restore \
+         the newer version there"
+    )]
+    Older {
+        /// The serial in the old backend.
+        old: i64,
+        /// The serial of the last adoption.
+        adopted: i64,
+    },
+    /// Two workspaces would manage the same resources.
+    #[error(
+        "another workspace has adopted this state, and both would manage the same resources. Select this workspace's own \
+         state with --backend-config or `plumb workspace update --terraform-workspace`"
+    )]
+    AdoptedElsewhere,
+    /// Starting empty would lose track of resources.
+    #[error("the workspace already has a state, so it cannot start empty. See `plumb state list`")]
+    HasState,
+}
+
+/// What decides an adoption about the state that a workspace has.
+#[derive(Clone, Copy, Debug)]
+pub struct ExistingState<'a> {
+    /// The lineage of the head.
+    pub lineage: &'a str,
+    /// The serial of the head.
+    pub serial: i64,
+    /// The serial with which this lineage was last adopted, or else first pushed. `None` if a run created it.
+    pub adopted_serial: Option<i64>,
+    /// Whether any version held resources, or may have: encrypted and uncounted versions count.
+    pub held_resources: bool,
+    /// Whether an admin has allowed the next write to change the lineage.
+    pub accept_next_lineage: bool,
+}
+
+/// Decides an adoption. `existing` is `None` before the workspace's first state.
+pub fn judge_adoption(
+    existing: Option<ExistingState<'_>>,
+    adoption: &Adoption,
+) -> Result<AdoptionEffect, AdoptionRefusal> {
+    let Some(existing) = existing else { return Ok(AdoptionEffect::Stored) };
+    if adoption.source.is_none() {
+        return if existing.held_resources {
+            Err(AdoptionRefusal::HasState)
+        } else {
+            Ok(AdoptionEffect::Unchanged)
+        };
+    }
+    if existing.lineage != adoption.tfstate.lineage {
+        return if !existing.held_resources || existing.accept_next_lineage {
+            Ok(AdoptionEffect::Stored)
+        } else {
+            Err(AdoptionRefusal::OtherLineage(existing.lineage.to_owned()))
+        };
+    }
+    let (old, here) = (adoption.tfstate.serial, existing.serial);
+    // Serials of two copies say nothing about each other once both were written to: compare each with the adoption.
+    match existing.adopted_serial {
+        Some(adopted) if old < adopted => Err(AdoptionRefusal::Older { old, adopted }),
+        Some(adopted) if old > adopted && here == adopted => Ok(AdoptionEffect::Updated),
+        Some(adopted) if old > adopted => Err(AdoptionRefusal::Diverged { old, here }),
+        // The old state is a copy of this one, and it is unknown when it was taken.
+        None if old > here => Err(AdoptionRefusal::Diverged { old, here }),
+        _ if old == here => Ok(AdoptionEffect::Unchanged),
+        _ => Ok(AdoptionEffect::Superseded),
+    }
+}

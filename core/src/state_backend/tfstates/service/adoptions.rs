@@ -1,0 +1,176 @@
+//! Adoption: an upload by an admin that ignores `state_writes` and is decided by [`judge_adoption`].
+
+use serde_json::json;
+
+use super::uploads::{self, NO_GENERATION};
+use super::writes::{accept, discard_body};
+use super::{Author, StateActor, lock_row};
+use crate::Deps;
+use crate::formats::ids::{StateUploadId, WorkspaceId};
+use crate::formats::protocol::StateUploadBegin;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::audit::{Action, Draft};
+use crate::platform::db::Tx;
+use crate::state_backend::tfstates::contents::Beginning;
+use crate::state_backend::tfstates::store::{self, StateRow, UploadRow, UploadStatus};
+use crate::state_backend::tfstates::{
+    Adoption, AdoptionAnswer, AdoptionEffect, AdoptionRefusal, ExistingState, StateError, judge_adoption,
+};
+use crate::targets::state_stores::service::Home;
+
+const SOURCE_BYTES_MAX: usize = 2048;
+
+/// Decides an adoption and, if there is something to store, returns where to upload the state.
+pub async fn begin_adoption(
+    deps: &Deps,
+    ctx: &Ctx,
+    workspace_id: WorkspaceId,
+    adoption: &Adoption,
+) -> Result<AdoptionAnswer, StateError> {
+    require_valid(ctx, adoption)?;
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let row = lock_row(&tx, ctx.scope.unit(), workspace_id).await?;
+    let effect = decide(&tx, ctx, &row, adoption).await?;
+    if !effect.stores() {
+        return Ok(AdoptionAnswer { effect, upload: None });
+    }
+    let begun =
+        uploads::register(&tx, deps, &Author::person(ctx), &row, &adoption.tfstate, NO_GENERATION).await?;
+    tx.commit().await?;
+    drop(conn);
+    Ok(AdoptionAnswer { effect, upload: Some(uploads::presign(deps, &adoption.tfstate, begun).await?) })
+}
+
+/// Decides again, and makes the uploaded state the head. A repeated commit succeeds and changes nothing.
+pub async fn commit_adoption(
+    deps: &Deps,
+    ctx: &Ctx,
+    (workspace_id, upload_id): (WorkspaceId, StateUploadId),
+    adoption: &Adoption,
+) -> Result<AdoptionAnswer, StateError> {
+    require_valid(ctx, adoption)?;
+    let upload =
+        store::find_upload(&deps.db.conn().await?, ctx.scope.unit(), workspace_id, upload_id).await?;
+    let upload = upload
+        .filter(|upload| upload.run_id.is_none() && upload.created_by == ctx.actor.user_id())
+        .filter(|upload| is_announced(upload, &adoption.tfstate))
+        .ok_or(StateError::NotFound("upload"))?;
+    if let Some(effect) = settled(&upload)? {
+        return Ok(AdoptionAnswer { effect, upload: None });
+    }
+    let arrived = uploads::arrived(deps, &upload).await?.ok_or(StateError::UploadMissing)?;
+    let home = uploads::bring_home(deps, &upload).await?;
+    let effect = commit(deps, ctx, &upload, (arrived, &home), adoption).await?;
+    Ok(AdoptionAnswer { effect, upload: None })
+}
+
+async fn commit(
+    deps: &Deps,
+    ctx: &Ctx,
+    seen: &UploadRow,
+    (arrived, home): (Beginning, &Home),
+    adoption: &Adoption,
+) -> Result<AdoptionEffect, StateError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let row = lock_row(&tx, Some(seen.business_unit_id), seen.workspace_id).await?;
+    let upload = store::lock_upload(&tx, seen.business_unit_id, seen.id)
+        .await?
+        .ok_or(StateError::NotFound("upload"))?;
+    if let Some(effect) = settled(&upload)? {
+        return Ok(effect);
+    }
+    let decided = match decide(&tx, ctx, &row, adoption).await {
+        Err(StateError::Db(error)) => return Err(error.into()),
+        Ok(_) if arrived.contradiction.is_some() => {
+            Err(StateError::Invalid("the uploaded file is not a state with the announced serial and lineage"))
+        }
+        Ok(_) if adoption.source.is_none() && arrived.resource_count != Some(0) => {
+            Err(StateError::Invalid("a state that has resources needs a source"))
+        }
+        decided => decided,
+    };
+    let is_stored = decided.as_ref().is_ok_and(|effect| effect.stores());
+    if is_stored {
+        let new = uploads::version_of(deps, &upload, &arrived, home);
+        let details = json!({
+            "version_id": new.id, "serial": new.serial, "lineage": new.lineage, "sha256": new.sha256,
+            "size_bytes": new.size_bytes, "resource_count": new.resource_count, "source": adoption.source,
+            "start_empty": adoption.source.is_none(), "replaced_version_id": row.head.as_ref().map(|head| head.version_id),
+        });
+        accept(&tx, &row, &new, &Draft::of(&Author::person(ctx).entry(&row, Action::StateAdopt, details)))
+            .await?;
+        store::set_head_adopted(&tx, &row, adoption.source.as_deref()).await?;
+    }
+    // A refused upload is closed, or the sweep would quarantine a state that the old backend still has.
+    let status = if is_stored { UploadStatus::Committed } else { UploadStatus::Abandoned };
+    store::close_upload(&tx, &upload, status, home.store_id).await?;
+    tx.commit().await?;
+    drop(conn);
+    if !is_stored {
+        discard_body(&*home.blobs, &upload.key).await;
+    }
+    uploads::discard_staged(deps, home, &upload.key).await;
+    decided
+}
+
+/// The caller holds the row's lock.
+async fn decide(
+    tx: &Tx<'_>,
+    ctx: &Ctx,
+    row: &StateRow,
+    adoption: &Adoption,
+) -> Result<AdoptionEffect, StateError> {
+    let actor = StateActor::Person(ctx);
+    actor.require_unit_in_use(tx, row).await?;
+    let history = store::get_adoption_history(tx, row, adoption).await?;
+    let existing = row.head.as_ref().map(|head| ExistingState {
+        lineage: &head.lineage,
+        serial: head.serial,
+        adopted_serial: history.adopted_serial,
+        held_resources: history.held_resources,
+        accept_next_lineage: row.accept_next_lineage,
+    });
+    let effect = judge_adoption(existing, adoption)?;
+    if effect.stores() {
+        if history.is_adopted_elsewhere {
+            return Err(AdoptionRefusal::AdoptedElsewhere.into());
+        }
+        actor.require_not_locked_out(row)?;
+        if let Some(lock) = &row.lock {
+            return Err(StateError::Locked { holder: lock.info.clone() });
+        }
+    }
+    Ok(effect)
+}
+
+fn require_valid(ctx: &Ctx, adoption: &Adoption) -> Result<(), StateError> {
+    ctx.require(Permission::AdministerState)?;
+    ctx.person()?;
+    uploads::checked(&adoption.tfstate)?;
+    if adoption.tfstate.lock_id.is_some() {
+        return Err(StateError::Invalid("an adoption takes no lock: leave out lock_id"));
+    }
+    let is_usable =
+        |text: &str| (1..=SOURCE_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_control);
+    if !adoption.source.as_deref().is_none_or(is_usable) {
+        return Err(StateError::Invalid("source must have 1 to 2048 bytes and no control characters"));
+    }
+    Ok(())
+}
+
+fn is_announced(upload: &UploadRow, tfstate: &StateUploadBegin) -> bool {
+    upload.lock_id.is_none()
+        && (upload.sha256, upload.serial, &upload.lineage)
+            == (tfstate.sha256, tfstate.serial, &tfstate.lineage)
+}
+
+/// `None` while the upload is pending.
+fn settled(upload: &UploadRow) -> Result<Option<AdoptionEffect>, StateError> {
+    match upload.status {
+        UploadStatus::Pending => Ok(None),
+        UploadStatus::Committed => Ok(Some(AdoptionEffect::Unchanged)),
+        UploadStatus::Quarantined | UploadStatus::Abandoned => Err(StateError::UploadClosed),
+    }
+}

@@ -1,0 +1,91 @@
+//! Outputs of a state, for people who may not see the state itself.
+
+use serde_json::json;
+
+use super::bodies::stream;
+use super::{Author, find_row};
+use crate::Deps;
+use crate::formats::ids::{BusinessUnitId, StateVersionId, WorkspaceId};
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::audit::{self, Action};
+use crate::state_backend::tfstates::contents;
+use crate::state_backend::tfstates::store::{self, VersionRow};
+use crate::state_backend::tfstates::{StateError, StateOutputs, StateVersionView};
+
+/// The outputs of a version. Sensitive values are a part of the state: they need its permission and are audited.
+pub async fn version_outputs(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: StateVersionId,
+    shows_sensitive: bool,
+) -> Result<(StateVersionView, StateOutputs), StateError> {
+    ctx.require(permission(shows_sensitive))?;
+    let version = store::find_version(&deps.db.conn().await?, ctx.scope.unit(), id).await?;
+    read(deps, ctx, version.ok_or(StateError::NotFound("state version"))?, shows_sensitive).await
+}
+
+/// The outputs of a workspace's newest version; `None` before the first one.
+pub async fn workspace_outputs(
+    deps: &Deps,
+    ctx: &Ctx,
+    workspace_id: WorkspaceId,
+    shows_sensitive: bool,
+) -> Result<Option<(StateVersionView, StateOutputs)>, StateError> {
+    ctx.require(permission(shows_sensitive))?;
+    let Some(version) = find_newest(deps, ctx.scope.unit(), workspace_id).await? else { return Ok(None) };
+    read(deps, ctx, version, shows_sensitive).await.map(Some)
+}
+
+/// The same for a caller that answers for who sees them, and records it.
+pub(crate) async fn newest_outputs(
+    deps: &Deps,
+    workspace_id: WorkspaceId,
+    shows_sensitive: bool,
+) -> Result<Option<StateOutputs>, StateError> {
+    let Some(version) = find_newest(deps, None, workspace_id).await? else { return Ok(None) };
+    outputs_of(deps, &version, shows_sensitive).await.map(Some)
+}
+
+async fn find_newest(
+    deps: &Deps,
+    unit: Option<BusinessUnitId>,
+    workspace_id: WorkspaceId,
+) -> Result<Option<VersionRow>, StateError> {
+    let conn = deps.db.conn().await?;
+    let Some(head) = find_row(&conn, unit, workspace_id).await?.head else { return Ok(None) };
+    store::find_version(&conn, unit, head.version_id)
+        .await?
+        .ok_or(StateError::NotFound("state version"))
+        .map(Some)
+}
+
+fn permission(shows_sensitive: bool) -> Permission {
+    if shows_sensitive { Permission::ReadState } else { Permission::Read }
+}
+
+async fn read(
+    deps: &Deps,
+    ctx: &Ctx,
+    version: VersionRow,
+    shows_sensitive: bool,
+) -> Result<(StateVersionView, StateOutputs), StateError> {
+    if shows_sensitive {
+        let details = json!({
+            "version_id": version.view.id, "serial": version.view.serial, "sensitive_outputs": true,
+        });
+        let (unit, workspace_id) = (version.business_unit_id, version.view.workspace_id);
+        let entry = Author::person(ctx).entry_in(unit, workspace_id, Action::StateRead, details);
+        audit::service::record(&deps.db.conn().await?, &entry).await?;
+    }
+    let outputs = outputs_of(deps, &version, shows_sensitive).await?;
+    Ok((version.view, outputs))
+}
+
+async fn outputs_of(
+    deps: &Deps,
+    version: &VersionRow,
+    shows_sensitive: bool,
+) -> Result<StateOutputs, StateError> {
+    let body = version.body(deps).await?;
+    Ok(stream(&body, move |body| contents::outputs(body, shows_sensitive)).await??)
+}

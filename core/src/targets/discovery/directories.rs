@@ -1,0 +1,200 @@
+//! Classifies the directories with code: which are root modules or charts, and why the others are skipped.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::tree::{Tree, ancestors, shown, split};
+use super::{environments, var_files};
+use crate::formats::configurations::{self, Module, Unreadable, is_configuration_file};
+use crate::targets::workspaces::{Tool, WorkspaceKind};
+
+/// Directories of other tools. Their files are not read.
+const TOOL_DIRECTORIES: [&str; 7] =
+    [".git", ".terraform", ".terragrunt-cache", "node_modules", ".github", ".idea", ".vscode"];
+const MODULE_DIRECTORIES: [&str; 2] = ["modules", "_modules"];
+const SAMPLE_DIRECTORIES: [&str; 5] = ["examples", "example", "tests", "fixtures", "testdata"];
+const TERRAGRUNT_FILE: &str = "terragrunt.hcl";
+/// File name endings of tools that wrap Terraform.
+const WRAPPERS: [(&str, &str); 6] = [
+    (TERRAGRUNT_FILE, "Terragrunt"),
+    ("terragrunt.hcl.json", "Terragrunt"),
+    ("terragrunt.stack.hcl", "Terragrunt"),
+    ("cdktf.json", "CDK for Terraform"),
+    (".tfcomponent.hcl", "Terraform Stacks"),
+    (".tfstack.hcl", "Terraform Stacks"),
+];
+
+/// A directory with code.
+#[derive(Default)]
+pub(super) struct Directory<'t> {
+    pub module: Module,
+    /// Paths of its configuration files.
+    files: Vec<&'t str>,
+    has_chart: bool,
+    has_var_files: bool,
+    wrapper: Option<&'static str>,
+    /// The directories whose modules it calls.
+    calls: BTreeSet<String>,
+}
+
+impl Directory<'_> {
+    /// `None` if it has only the files of a wrapper.
+    pub(super) fn kind(&self) -> Option<WorkspaceKind> {
+        let chart = self.has_chart.then_some(WorkspaceKind::Helm);
+        if self.files.is_empty() { chart } else { Some(WorkspaceKind::Terraform) }
+    }
+
+    /// Terraform would ignore `.tofu` files without a warning.
+    pub(super) fn tool(&self) -> Tool {
+        let has_tofu = self.files.iter().any(|file| file.trim_end_matches(".json").ends_with(".tofu"));
+        if has_tofu { Tool::Tofu } else { Tool::Terraform }
+    }
+}
+
+/// Every directory with code, by path.
+pub(super) struct Directories<'t> {
+    pub all: BTreeMap<&'t str, Directory<'t>>,
+    /// The directories that call each module.
+    callers: BTreeMap<String, Vec<&'t str>>,
+    /// For each file that is linked from another directory, one such link.
+    linked: BTreeMap<String, &'t str>,
+}
+
+/// Whether discovery needs the content of a file.
+#[cfg(any(feature = "store", test))]
+pub(super) fn is_read(path: &str) -> bool {
+    let (directory, name) = split(path);
+    (is_configuration_file(name) || name == TERRAGRUNT_FILE || var_files::stem(name).is_some())
+        && below(directory, &TOOL_DIRECTORIES).is_none()
+}
+
+impl<'t> Directories<'t> {
+    /// Parses all code. `repository` is the repository's name, to recognize Git module sources that point back to it.
+    pub(super) fn parse(tree: &'t Tree, repository: &str) -> Self {
+        let mut all: BTreeMap<&str, Directory<'_>> = BTreeMap::new();
+        for path in &tree.paths {
+            let (directory, name) = split(path);
+            if is_configuration_file(name) {
+                all.entry(directory).or_default().files.push(path);
+            } else if name == "Chart.yaml" {
+                all.entry(directory).or_default().has_chart = true;
+            } else if let Some((_, wrapper)) = WRAPPERS.iter().find(|(ending, _)| name.ends_with(ending)) {
+                all.entry(directory).or_default().wrapper = Some(wrapper);
+            }
+        }
+        for (directory, name) in tree.paths.iter().map(|path| split(path)) {
+            if let Some(directory) = all.get_mut(directory) {
+                directory.has_var_files |= var_files::stem(name).is_some();
+            }
+        }
+        let mut callers: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+        for (path, directory) in &mut all {
+            directory.module = parse_module(tree, &directory.files);
+            let sources = directory.module.calls.iter().map(|call| call.source.clone());
+            let sources = sources.chain(terragrunt_source(tree, path));
+            directory.calls = sources.filter_map(|source| target(tree, path, &source, repository)).collect();
+            for called in directory.calls.iter().filter(|called| called != path) {
+                callers.entry(called.clone()).or_default().push(path);
+            }
+        }
+        let targets = tree.links.keys().filter_map(|link| Some((tree.resolve(link)?, link.as_str())));
+        let linked = targets.filter(|(target, link)| split(target).0 != split(link).0).collect();
+        Self { all, callers, linked }
+    }
+
+    /// Why the directory is not a candidate; `None` if it is one.
+    pub(super) fn skip_reason(&self, path: &str, directory: &Directory<'_>) -> Option<String> {
+        if let Some(part) = below(path, &TOOL_DIRECTORIES) {
+            return Some(format!("inside {part}"));
+        }
+        if let Some(wrapper) = directory.wrapper {
+            return Some(format!("{wrapper} is not supported"));
+        }
+        if let Some(chart) = self.parent_chart(path) {
+            return Some(format!("subchart of {}", shown(chart)));
+        }
+        if let Some(part) = below(path, &SAMPLE_DIRECTORIES) {
+            return Some(format!("example or test code (inside {part})"));
+        }
+        // Modules for Terragrunt declare an empty backend block; only a root module configures one.
+        let backend = directory.module.backend.as_ref();
+        let has_state = backend.is_some_and(|backend| !backend.settings.is_empty());
+        if let Some(caller) = self.caller(path, directory).filter(|_| !has_state) {
+            return Some(format!("module called by {}", shown(caller)));
+        }
+        if let Some(part) = below(path, &MODULE_DIRECTORIES).filter(|_| !has_state) {
+            return Some(format!("module (inside {part}, no backend configured)"));
+        }
+        // Scripts copy a file such as `env/prod-backend.tf` into the root module.
+        let parent = split(path).0;
+        if directory.has_var_files
+            && directory.module.variables.is_empty()
+            && var_files::is_container(path)
+            && self.all.get(parent).is_some_and(|parent| !parent.files.is_empty())
+        {
+            return Some(format!("holds the var files of {}", shown(parent)));
+        }
+        // `dev/main.tf` may link to `prod/main.tf`, which is still deployed.
+        let link = directory.files.first().and_then(|file| self.linked.get(*file))?;
+        let is_shared = directory.files.iter().all(|file| self.linked.contains_key(*file))
+            && environments::find(path.split('/')).is_none_or(|found| found.name == "shared");
+        is_shared.then(|| format!("its files are shared through symlinks, such as {link}"))
+    }
+
+    /// Whether the module, or a module of this repository that it calls, refers to `terraform.workspace`.
+    pub(super) fn uses_workspace_name(&self, path: &str) -> bool {
+        let (mut pending, mut seen) = (vec![path], BTreeSet::new());
+        while let Some(path) = pending.pop() {
+            let Some(directory) = self.all.get(path).filter(|_| seen.insert(path)) else { continue };
+            if directory.module.uses_workspace_name {
+                return true;
+            }
+            pending.extend(directory.calls.iter().map(String::as_str));
+        }
+        false
+    }
+
+    /// A caller that makes the directory a child module. Tests also call root modules.
+    fn caller(&self, path: &str, directory: &Directory<'_>) -> Option<&'t str> {
+        let looks_like_root = directory.module.backend.is_some() || !directory.module.providers.is_empty();
+        let mut callers = self.callers.get(path)?.iter().copied();
+        callers.find(|caller| !looks_like_root || below(caller, &SAMPLE_DIRECTORIES).is_none())
+    }
+
+    /// The chart that has this directory as a vendored dependency: `<chart>/charts/<path>`.
+    fn parent_chart<'p>(&self, path: &'p str) -> Option<&'p str> {
+        let parents = ancestors(path).skip(1).map(split).filter(|(_, name)| *name == "charts");
+        parents
+            .map(|(chart, _)| chart)
+            .find(|chart| self.all.get(*chart).is_some_and(|found| found.has_chart))
+    }
+}
+
+fn below<'p>(path: &'p str, names: &[&str]) -> Option<&'p str> {
+    path.split('/').find(|part| names.contains(part))
+}
+
+fn parse_module(tree: &Tree, files: &[&str]) -> Module {
+    let contents = || files.iter().filter_map(|path| Some((split(path).1, tree.contents.get(*path)?)));
+    let mut module = Module::parse(contents().filter_map(|(name, read)| Some((name, read.as_deref().ok()?))));
+    module.unreadable.extend(contents().filter_map(|(name, read)| {
+        Some(Unreadable { file: name.to_owned(), reason: (*read.as_ref().err()?).to_owned() })
+    }));
+    module
+}
+
+fn terragrunt_source(tree: &Tree, directory: &str) -> Option<String> {
+    let path = format!("{directory}/{TERRAGRUNT_FILE}");
+    let bytes = tree.contents.get(path.trim_start_matches('/'))?.as_deref().ok()?;
+    let file = configurations::parse_literals(TERRAGRUNT_FILE, bytes).ok()?;
+    file["terraform"][0]["source"].as_str().map(str::to_owned)
+}
+
+/// The directory of this repository that a module source refers to.
+fn target(tree: &Tree, caller: &str, source: &str, repository: &str) -> Option<String> {
+    let source = source.replace('\\', "/");
+    if source == ".." || source.starts_with("./") || source.starts_with("../") {
+        return tree.resolve(&format!("{caller}/{source}"));
+    }
+    let (address, directory) = source.split('?').next()?.rsplit_once("//")?;
+    tree.resolve(directory).filter(|_| super::repository_name(address) == repository)
+}

@@ -1,0 +1,173 @@
+//! Layouts that are recognized from the contents of files.
+
+use crate::targets::discovery::Found;
+use crate::targets::discovery::directories::is_read;
+use crate::targets::discovery::rules::Survey;
+use crate::targets::discovery::tree::Tree;
+
+const ROOT: &str = "variable \"size\" {}\nvariable \"zone\" {}\n";
+const SIZE: &str = "size = 1\n";
+const ZONE: &str = "zone = \"a\"\n";
+const BACKEND: &str =
+    "terraform {\n backend \"s3\" {\n key = \"prod/a.tfstate\"\n secret_key = \"hush\"\n }\n}\n";
+
+/// A content that starts with `->` is the target of a symlink.
+fn survey(files: &[(&str, &str)]) -> Found {
+    let mut tree = Tree::default();
+    for (path, content) in files {
+        tree.paths.insert((*path).into());
+        tree.links.extend(content.strip_prefix("->").map(|target| ((*path).into(), target.into())));
+    }
+    for (path, _) in files.iter().filter(|(path, _)| is_read(path)) {
+        let target = tree.resolve(path).and_then(|target| files.iter().find(|(path, _)| *path == target));
+        tree.contents
+            .insert((*path).into(), target.map(|(_, content)| content.as_bytes().to_vec()).ok_or("broken"));
+    }
+    Survey::new(&tree, "infra").found()
+}
+
+/// Name, environment and var files of each candidate.
+fn workspaces(found: &Found) -> Vec<String> {
+    let line = |one: &crate::targets::discovery::Candidate| {
+        let flag = if one.environment_guessed { "?" } else { "" };
+        format!("{}@{}{flag} {}", one.name, one.environment, one.var_files.join(" ")).trim_end().to_owned()
+    };
+    found.candidates.iter().map(line).collect()
+}
+
+fn skipped(found: &Found) -> Vec<String> {
+    found.skipped.iter().map(|one| format!("{}: {}", one.path, one.reason)).collect()
+}
+
+#[test]
+fn each_deployment_gets_its_own_var_files() {
+    let check = |files: &[(&str, &str)], expected: &[&str]| {
+        assert_eq!(workspaces(&survey(&[&[("app/main.tf", ROOT)], files].concat())), expected);
+    };
+    check(
+        &[
+            ("app/env/dev.tfvars", SIZE),
+            ("app/env/prod.tfvars.json", r#"{"size": 1}"#),
+            ("app/env/common.tfvars", ZONE),
+        ],
+        &[
+            "app-dev@dev env/common.tfvars env/dev.tfvars",
+            "app-prod@prod env/common.tfvars env/prod.tfvars.json",
+        ],
+    );
+    check(
+        &[("app/prod.tfvars", SIZE), ("app/terraform.tfvars", ZONE), ("app/a.auto.tfvars", ZONE)],
+        &["app-prod@prod prod.tfvars"],
+    );
+    check(&[("app/envs/prod/terraform.tfvars", SIZE)], &["app-prod@prod envs/prod/terraform.tfvars"]);
+    check(&[("app/env/acme.tfvars", SIZE)], &["app-acme@dev? env/acme.tfvars"]);
+    check(
+        &[("app/env/prod/a.tfvars", SIZE), ("app/env/prod/b.tfvars", ZONE)],
+        &["app-prod@prod env/prod/a.tfvars env/prod/b.tfvars"],
+    );
+    check(
+        &[("app/prod/blue.tfvars", SIZE), ("app/prod/green.tfvars", SIZE), ("app/prod/common.tfvars", SIZE)],
+        &[
+            "app-prod-blue@prod prod/common.tfvars prod/blue.tfvars",
+            "app-prod-green@prod prod/common.tfvars prod/green.tfvars",
+        ],
+    );
+    check(
+        &[("app/env/prod.tfvars", SIZE), ("app/env/prod-backend.tf", BACKEND)],
+        &["app-prod@prod env/prod.tfvars"],
+    );
+    check(
+        &[
+            ("app/zone.tf", "->../variables/zone.tf"),
+            ("variables/zone.tf", ROOT),
+            ("variables/prod/app.tfvars", SIZE),
+        ],
+        &["app-prod@prod ../variables/prod/app.tfvars"],
+    );
+    check(&[("env/prod.tfvars", SIZE)], &["app-prod@prod ../env/prod.tfvars"]);
+    check(
+        &[
+            ("db/main.tf", ROOT),
+            ("vars/prod/app.tfvars", SIZE),
+            ("vars/prod/db.tfvars", SIZE),
+            ("vars/prod/common.tfvars", ZONE),
+        ],
+        &[
+            "app-prod@prod ../vars/prod/common.tfvars ../vars/prod/app.tfvars",
+            "db-prod@prod ../vars/prod/common.tfvars ../vars/prod/db.tfvars",
+        ],
+    );
+}
+
+#[test]
+fn var_files_that_select_no_deployment_are_listed() {
+    let found = survey(&[
+        ("main.tf", ROOT),
+        ("env/prod.backend.tfvars", "bucket = \"states\"\n"),
+        ("mine.tfvars", SIZE),
+        ("prod.example.tfvars", SIZE),
+    ]);
+    assert_eq!(workspaces(&found), ["infra@dev?"]);
+    let expected = [
+        "env/prod.backend.tfvars: var file not assigned to a workspace: it sets no variable that . declares",
+        "mine.tfvars: var file not assigned to a workspace: its path names no environment",
+        "prod.example.tfvars: example var file",
+    ];
+    assert_eq!(skipped(&found), expected);
+}
+
+#[test]
+fn the_terraform_workspace_is_guessed_only_if_the_code_uses_it() {
+    let call = format!("{ROOT}module \"a\" {{ source = \"../names\" }}\n");
+    let found = survey(&[
+        ("app/main.tf", &call),
+        ("app/env/Prod_EU.tfvars", SIZE),
+        ("names/main.tf", "locals { name = terraform.workspace }\n"),
+        ("web/main.tf", ROOT),
+        ("web/env/prod.tfvars", SIZE),
+    ]);
+    let guesses: Vec<_> =
+        found.candidates.iter().map(|one| (one.terraform_workspace.as_deref(), one.warnings.len())).collect();
+    assert_eq!(guesses, [(Some("Prod_EU"), 1), (None, 0)]);
+}
+
+#[test]
+fn modules_and_other_code_are_skipped_with_a_reason() {
+    let found = survey(&[
+        ("app/main.tofu.json", r#"{"module": {"a": {"source": "./lib/network"}}}"#),
+        ("app/lib", "->../library"),
+        ("app/backend.tf", "->../common/backend.tf"),
+        ("app/broken.tf", "resource {"),
+        ("app/loop.tf", "->loop.tf"),
+        (
+            "app/remote.tf",
+            "module \"b\" { source = \"git::https://git.example.com/infra.git//tagged?ref=v1\" }\n",
+        ),
+        ("common/backend.tf", BACKEND),
+        ("examples/basic/main.tf", "module \"a\" { source = \"../../app\" }\n"),
+        ("library/network/main.tf", ""),
+        ("live/terragrunt.hcl", "terraform { source = \"..//wrapped\" }\n"),
+        ("modules/stack/main.tf", BACKEND),
+        ("modules/unused/main.tf", ""),
+        ("tagged/main.tf", ""),
+        ("wrapped/main.tf", "terraform {\n backend \"s3\" {}\n}\n"),
+    ]);
+    assert_eq!(workspaces(&found), ["app@prod?", "stack@prod?"]);
+    let app = &found.candidates[0];
+    assert_eq!(
+        (app.tool.as_str(), app.backend.as_ref().unwrap().location.as_str()),
+        ("tofu", "s3 (key=prod/a.tfstate)")
+    );
+    let expected = [
+        "app/broken.tf: unreadable file: invalid HCL at line 1",
+        "app/loop.tf: unreadable file: broken",
+        "common: its files are shared through symlinks, such as app/backend.tf",
+        "examples/basic: example or test code (inside examples)",
+        "library/network: module called by app",
+        "live: Terragrunt is not supported",
+        "modules/unused: module (inside modules, no backend configured)",
+        "tagged: module called by app",
+        "wrapped: module called by live",
+    ];
+    assert_eq!(skipped(&found), expected);
+}

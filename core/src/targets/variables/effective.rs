@@ -1,0 +1,79 @@
+//! What reaches a workspace, merged: as people look at it, and as a run is measured before it is taken.
+
+use std::collections::HashMap;
+
+use super::service::{open_sealed, readable};
+use super::{
+    EffectiveVariable, EffectiveVariables, Merged, Origin, Pin, RunVariable, VariableError, VariableValue,
+    check_total, masked_tail, merge_categories, size_of, store,
+};
+use crate::Deps;
+use crate::formats::ids::{BusinessUnitId, WorkspaceId};
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::db::Query;
+use crate::targets::workspaces;
+
+/// What the next run of a workspace would get if it had no variables of its own.
+pub async fn of_workspace(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: WorkspaceId,
+) -> Result<EffectiveVariables, VariableError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let workspace = workspaces::service::find(&conn, ctx.scope, id).await?;
+    let workspace = workspace.ok_or(VariableError::NotFound("workspace"))?;
+    let unit = workspace.business_unit_id;
+    let merged = merge_categories(store::of_workspace(&conn, unit, id).await?, |value| value.category);
+    let total_bytes = total(&merged, |value| usize::try_from(value.value_bytes).unwrap_or(0));
+    let fits = check_total(merged.len(), total_bytes).is_ok();
+    // Values that no run may have would be too long for this answer as well.
+    let sealed = if fits {
+        store::sealed_values(&conn, unit, merged.iter().map(|one| one.value.id)).await?
+    } else {
+        HashMap::new()
+    };
+    drop(conn);
+    let mut items = Vec::with_capacity(merged.len());
+    for one in merged {
+        let opened = match sealed.get(&one.value.id) {
+            Some(sealed) => readable(open_sealed(deps, one.value.id, sealed))?,
+            None => None,
+        };
+        let is_readable = opened.is_some() || !fits;
+        let store::Contender { category, is_secret, is_hcl, .. } = one.value;
+        let pin =
+            Pin { key: one.key, category, is_secret, is_hcl, source: one.source, overrides: one.overrides };
+        items.push(shown(pin, opened, is_readable));
+    }
+    Ok(EffectiveVariables { items, total_bytes, fits, pinned: None, removed_at: None })
+}
+
+/// One merged variable as people see it.
+pub(super) fn shown(pin: Pin, value: Option<VariableValue>, is_readable: bool) -> EffectiveVariable {
+    let Pin { key, category, is_secret, is_hcl, source, overrides } = pin;
+    let masked_tail = value.as_ref().filter(|_| is_secret).and_then(|value| masked_tail(value.as_str()));
+    let value = value.filter(|_| !is_secret);
+    EffectiveVariable { key, category, value, masked_tail, is_readable, is_secret, is_hcl, source, overrides }
+}
+
+/// Keys and values together, in bytes.
+pub(super) fn total<T>(merged: &[Merged<T>], length: impl Fn(&T) -> usize) -> i64 {
+    merged.iter().map(|one| size_of(&one.key, length(&one.value))).sum()
+}
+
+/// Refuses variables of a run with which it would get more than a run may have.
+pub async fn measure(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    workspace: WorkspaceId,
+    own: &[RunVariable],
+) -> Result<(), VariableError> {
+    let others = store::of_workspace(query, unit, workspace).await?;
+    let others = others.into_iter().map(|(origin, key, value)| {
+        (origin, key, (value.category, usize::try_from(value.value_bytes).unwrap_or(0)))
+    });
+    let own = own.iter().map(|one| (Origin::Run, one.key.clone(), (one.category, one.value.as_str().len())));
+    let merged = merge_categories(others.chain(own), |(category, _)| *category);
+    check_total(merged.len(), total(&merged, |(_, length)| *length)).map_err(VariableError::TooMuch)
+}

@@ -1,0 +1,59 @@
+//! SQL of deleting a workspace.
+
+use crate::formats::ids::{RunId, StateStoreId, StateVersionId, WorkspaceId};
+use crate::platform::db::{DbError, Query, Tx};
+
+const LOCK_STATE: &str = "SELECT 1 FROM tfstates WHERE workspace_id = $1 FOR UPDATE";
+
+/// Keeps writes and locks of the state away until the transaction ends.
+pub(super) async fn lock_state(tx: &Tx<'_>, id: WorkspaceId) -> Result<(), DbError> {
+    tx.query_opt(LOCK_STATE, &[&id]).await?;
+    Ok(())
+}
+
+/// What stands against deleting a workspace.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct DeletionFacts {
+    pub state_locked: bool,
+    /// Whether an instance that somebody still wants lives in it.
+    pub is_of_instance: bool,
+    pub running: Option<RunId>,
+    pub head: Option<StateObject>,
+}
+
+/// The newest state, as an object in the store.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct StateObject {
+    pub version_id: StateVersionId,
+    pub key: String,
+    /// `None`: in the platform's own store.
+    pub store_id: Option<StateStoreId>,
+    pub opaque: bool,
+}
+
+/// `None` if the workspace is gone. `ended` are the words of the statuses in which nothing runs any more.
+pub(super) async fn deletion_facts(
+    query: &impl Query,
+    id: WorkspaceId,
+    ended: &[&str],
+) -> Result<Option<DeletionFacts>, DbError> {
+    let row = query.query_opt(include_str!("sql/deletion_facts.sql"), &[&id, &ended]).await?;
+    Ok(row.map(|row| DeletionFacts {
+        state_locked: row.get("locked"),
+        is_of_instance: row.get("is_of_instance"),
+        running: row.get("running"),
+        head: row.get::<_, Option<StateVersionId>>("head_id").map(|version_id| StateObject {
+            version_id,
+            key: row.get("head_key"),
+            store_id: row.get("head_store_id"),
+            opaque: row.get("head_opaque"),
+        }),
+    }))
+}
+
+const DELETE: &str = "DELETE FROM workspaces WHERE id = $1";
+
+pub(super) async fn delete(tx: &Tx<'_>, id: WorkspaceId) -> Result<(), DbError> {
+    tx.execute(DELETE, &[&id]).await?;
+    Ok(())
+}

@@ -1,0 +1,92 @@
+//! SQL of imports.
+
+use serde_json::json;
+
+use super::imports::Existing;
+use super::{Links, Settings};
+use crate::formats::ids::{BusinessUnitId, UserId, WorkspaceId};
+use crate::platform::db::{DbError, Query, Row, Tx};
+
+/// What all workspaces of one import share.
+pub(super) struct Import<'a> {
+    pub unit: BusinessUnitId,
+    pub created_by: Option<UserId>,
+    pub repo_url: &'a str,
+    pub repo_ref: &'a str,
+}
+
+/// Inserts those that are not there yet and returns their ids.
+pub(super) async fn import(
+    tx: &Tx<'_>,
+    import: &Import<'_>,
+    new: &[(WorkspaceId, Settings)],
+) -> Result<Vec<WorkspaceId>, DbError> {
+    fn column<'a>(new: &'a [(WorkspaceId, Settings)], of: impl Fn(&'a Settings) -> &'a str) -> Vec<&'a str> {
+        new.iter().map(|(_, settings)| of(settings)).collect()
+    }
+    let link = |of: fn(&Links) -> &Option<String>| -> Vec<Option<String>> {
+        new.iter().map(|(_, settings)| of(settings.links()).clone()).collect()
+    };
+    let ids: Vec<WorkspaceId> = new.iter().map(|(id, _)| *id).collect();
+    let rows = tx
+        .query(
+            include_str!("sql/import.sql"),
+            &[
+                &ids,
+                &import.unit,
+                &import.created_by,
+                &import.repo_url,
+                &import.repo_ref,
+                &column(new, Settings::name),
+                &column(new, |settings| settings.kind().as_str()),
+                &column(new, Settings::environment),
+                &column(new, Settings::aws_account_id),
+                &column(new, Settings::region),
+                &column(new, Settings::tf_working_dir),
+                &link(|links| &links.azure_subscription_id),
+                &link(|links| &links.gcp_project_id),
+                &new.iter().map(|(_, settings)| json!(settings.var_files())).collect::<Vec<_>>(),
+                &new.iter().map(|(_, settings)| settings.terraform_workspace()).collect::<Vec<_>>(),
+                &column(new, |settings| settings.tool().as_str()),
+            ],
+        )
+        .await?;
+    Ok(rows.iter().map(|row| row.get("id")).collect())
+}
+
+const EXISTING: &str = "SELECT id FROM workspaces WHERE business_unit_id = $1 AND id = ANY ($2)";
+
+pub(super) async fn existing(
+    tx: &Tx<'_>,
+    unit: BusinessUnitId,
+    ids: Vec<WorkspaceId>,
+) -> Result<Vec<WorkspaceId>, DbError> {
+    Ok(tx.query(EXISTING, &[&unit, &ids]).await?.iter().map(|row| row.get("id")).collect())
+}
+
+const LIST_EXISTING: &str = "
+    SELECT id, name, repo_url = $2 AS is_of_repository, aws_account_id, region, environment, tf_working_dir, var_files,
+           terraform_workspace
+    FROM workspaces WHERE business_unit_id = $1 AND instance_id IS NULL ORDER BY id";
+
+pub(super) async fn list_existing(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    repo_url: &str,
+) -> Result<Vec<(WorkspaceId, Existing)>, DbError> {
+    let read = |row: &Row| {
+        let workspace = Existing {
+            name: row.get("name"),
+            is_of_repository: row.get("is_of_repository"),
+            aws_account_id: row.get("aws_account_id"),
+            region: row.get("region"),
+            environment: row.get("environment"),
+            tf_working_dir: row.get("tf_working_dir"),
+            var_files: serde_json::from_value(row.get("var_files"))
+                .map_err(|_| DbError::Row("workspaces.var_files is not a list of paths".into()))?,
+            terraform_workspace: row.get("terraform_workspace"),
+        };
+        Ok((row.get("id"), workspace))
+    };
+    query.query(LIST_EXISTING, &[&unit, &repo_url]).await?.iter().map(read).collect()
+}
