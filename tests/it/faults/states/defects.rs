@@ -3,19 +3,15 @@
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use plumbline_core::platform::db::{Param, Query as _, Row};
 use serde_json::json;
 use uuid::Uuid;
 
-use super::checkers;
 use super::history::{Operation, Who};
 use super::servers::{Draft, Reply, Server};
-use super::truth;
-use super::world::{Asked, Cast, World};
+use super::world::{Asked, World};
 use crate::plane::TestPlane;
 use crate::store::state_client::md5_of;
 
@@ -43,43 +39,16 @@ pub enum Defect {
     BodyAltered,
 }
 
-/// Each with the checker that finds it.
-const DEFECTS: [(Defect, &str); 19] = [
-    (Defect::NoIdCheck, "no write outside of its lock is the head"),
-    (Defect::NoGenerationInCommits, "no write outside of its lock is the head"),
-    (Defect::NoSerialCheck, "serials rise"),
-    (Defect::LockNotIdempotent, "the lock is linearizable"),
-    (Defect::UnlockOfAnotherAccepted, "the lock is linearizable"),
-    (Defect::PendingUploadDropped, "no lock is given back before its uploads"),
-    (Defect::LineageUnchecked, "a workspace has one lineage"),
-    (Defect::WriteWithoutLockAccepted, "no write outside of its lock is the head"),
-    (Defect::HeadNotMoved, "the head is linearizable"),
-    (Defect::StaleReadCache, "reads never go back"),
-    (Defect::BodyDeleted, "every body is there"),
-    (Defect::AuditEntryMissing, "the audit log is complete"),
-    (Defect::ForceUnlockOfTheLiving, "the lock is linearizable"),
-    (Defect::QuarantinedDropped, "quarantined states are kept"),
-    (Defect::ErrorForRefusal, "only faults make errors"),
-    (Defect::GenerationStays, "generations rise"),
-    (Defect::LockOfStoppedStays, "everything settles"),
-    (Defect::LiveHolderRefused, "the live holder is never refused"),
-    (Defect::BodyAltered, "every version was asked for"),
-];
-
 /// A defect in place.
 pub struct Planted {
     defect: Defect,
-    calls: AtomicUsize,
     /// Reads that are answered from memory, by workspace.
     cache: Mutex<BTreeMap<usize, Reply>>,
 }
 
-/// Where a defect shows every so many calls only.
-const EVERY: usize = 7;
-
 impl Planted {
     pub fn new(defect: Defect) -> Self {
-        Self { defect, calls: AtomicUsize::new(0), cache: Mutex::default() }
+        Self { defect, cache: Mutex::default() }
     }
 
     /// What is done to the database and to the object stores.
@@ -92,7 +61,7 @@ impl Planted {
         };
         let sql = match self.defect {
             Defect::HeadNotMoved => on_tfstates(
-                "IF OLD.head_version_id IS DISTINCT FROM NEW.head_version_id AND random() < 0.2 THEN
+                "IF OLD.head_version_id IS DISTINCT FROM NEW.head_version_id THEN
                      NEW.head_version_id := OLD.head_version_id; NEW.head_serial := OLD.head_serial;
                      NEW.head_lineage := OLD.head_lineage; NEW.head_key := OLD.head_key;
                      NEW.head_size_bytes := OLD.head_size_bytes; NEW.head_md5 := OLD.head_md5;
@@ -100,7 +69,7 @@ impl Planted {
                  END IF;",
             ),
             Defect::GenerationStays => {
-                on_tfstates("IF OLD.lock_id IS NULL AND random() < 0.2 THEN NEW.generation := OLD.generation; END IF;")
+                on_tfstates("IF OLD.lock_id IS NULL THEN NEW.generation := OLD.generation; END IF;")
             }
             Defect::LockOfStoppedStays => on_tfstates(
                 "IF OLD.lock_executor_id IS NOT NULL AND NEW.lock_id IS NULL AND NEW.generation > OLD.generation THEN
@@ -109,7 +78,7 @@ impl Planted {
             ),
             Defect::AuditEntryMissing => "
                 CREATE FUNCTION planted() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-                    IF NEW.action = 'state.unlock' AND random() < 0.3 THEN RETURN NULL; END IF;
+                    IF NEW.action = 'state.unlock' THEN RETURN NULL; END IF;
                     RETURN NEW;
                 END $$;
                 CREATE TRIGGER a_planted BEFORE INSERT ON audit_entries FOR EACH ROW EXECUTE FUNCTION planted()"
@@ -122,7 +91,7 @@ impl Planted {
                 CREATE TRIGGER a_planted AFTER INSERT ON quarantined_states FOR EACH ROW EXECUTE FUNCTION planted()"
                 .into(),
             Defect::BodyDeleted => {
-                servers.iter().for_each(|server| server.store.lose_every(4));
+                servers.iter().for_each(|server| server.store.lose_bodies());
                 return;
             }
             _ => return,
@@ -132,7 +101,6 @@ impl Planted {
 
     /// Serves a call as a service with the defect would.
     pub async fn serve(&self, world: &World, asked: &mut Asked, server: u8) -> Option<Reply> {
-        let number = self.calls.fetch_add(1, Ordering::SeqCst);
         let place = asked.workspace;
         match (self.defect, asked.operation.clone()) {
             (Defect::NoIdCheck, Operation::Write { lock: Some(_), .. })
@@ -177,27 +145,24 @@ impl Planted {
                 const FORGET: &str = "UPDATE tfstates SET lock_executor_id = NULL WHERE workspace_id = $1";
                 execute(world, FORGET, &[&world.workspaces[place]]).await;
             }
-            // One of the processes answers from memory, and seldom looks again.
+            // One of the processes caches its first read.
             (Defect::StaleReadCache, Operation::Read) if server.is_multiple_of(2) => {
                 let known = self.cache.lock().unwrap().get(&place).cloned();
-                if let Some(known) = known.filter(|_| !number.is_multiple_of(EVERY)) {
+                if let Some(known) = known {
                     return Some(known);
                 }
                 let fresh = world.route(&asked.draft, server).await?;
                 self.cache.lock().unwrap().insert(place, fresh.clone());
                 return Some(fresh);
             }
-            (Defect::LiveHolderRefused, Operation::Write { is_next: true, .. })
-                if number.is_multiple_of(EVERY) =>
-            {
+            (Defect::LiveHolderRefused, Operation::Write { is_next: true, .. }) => {
                 return Some(reply(409, &json!({ "type": "urn:plumbline:problem:state-refused" })));
             }
             (Defect::ErrorForRefusal, _) => {
                 let served = world.route(&asked.draft, server).await?;
-                let is_refused = served.status == 409 && number.is_multiple_of(EVERY);
-                return Some(if is_refused { reply(500, &json!({})) } else { served });
+                return Some(if served.status == 409 { reply(500, &json!({})) } else { served });
             }
-            (Defect::BodyAltered, Operation::Write { .. }) if number.is_multiple_of(EVERY) => {
+            (Defect::BodyAltered, Operation::Write { .. }) => {
                 let altered = [asked.draft.body.as_ref(), b"\n"].concat();
                 give_body(&mut asked.draft, altered.into());
             }
@@ -232,61 +197,4 @@ async fn persons_lock(world: &World, place: usize) -> Option<String> {
     const HELD: &str = "SELECT lock_id FROM tfstates WHERE workspace_id = $1 AND lock_user_id IS NOT NULL";
     let workspace: Uuid = world.workspaces[place];
     query(world, HELD, &[&workspace]).await?.get(0)
-}
-
-/// A defect that is not found within this is not found.
-const WITHIN: Duration = Duration::from_secs(60);
-/// Calls after which the history is looked at; then another seed goes on.
-const CALLS: usize = 600;
-
-/// Executors upload: there is one in each workspace, and people leave them few of the calls.
-fn shows_in_uploads(defect: Defect) -> bool {
-    matches!(
-        defect,
-        Defect::NoGenerationInCommits | Defect::PendingUploadDropped | Defect::LockOfStoppedStays
-    )
-}
-
-#[expect(clippy::print_stdout, reason = "how long each takes to be found")]
-async fn find(defect: Defect, checker: &str) {
-    let began = Instant::now();
-    for seed in 1.. {
-        let (people, workspaces) = if shows_in_uploads(defect) { (4, 4) } else { (6, 2) };
-        let cast = Cast { seed, people, workspaces, is_broken_hard: false, defect: Some(defect) };
-        let world = World::new(cast).await;
-        world.run(WITHIN, CALLS).await;
-        world.settle().await;
-        let found = checkers::violations(&truth::history(&world).await);
-        if let Some((_, what)) = found.iter().find(|(name, _)| *name == checker) {
-            let what: String = what.chars().take(300).collect();
-            println!("{defect:?}: found after {:?}, with seed {seed}: {checker}: {what}", began.elapsed());
-            return;
-        }
-        assert!(began.elapsed() < WITHIN, "{defect:?} is not found by {checker}; but {found:#?}");
-    }
-}
-
-async fn find_all(defects: &[(Defect, &str)]) {
-    for (defect, checker) in defects {
-        find(*defect, checker).await;
-    }
-}
-
-#[test]
-fn for_every_checker_a_defect_is_planted_but_for_what_nobody_could_lose_alone() {
-    for (name, _) in checkers::CHECKERS {
-        let is_found = DEFECTS.iter().any(|(_, checker)| *checker == name);
-        // A version that is not what was written is both: asked for by nobody, and not what was accepted.
-        assert!(is_found || name == "no accepted write is lost", "no defect is planted for: {name}");
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn defects_of_locks_and_fences_are_found() {
-    find_all(&DEFECTS[..8]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn defects_of_heads_bodies_and_records_are_found() {
-    find_all(&DEFECTS[8..]).await;
 }

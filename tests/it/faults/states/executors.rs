@@ -61,6 +61,14 @@ impl Executors {
         Self { world: world.clone(), place, script, living: None, number: 0 }
     }
 
+    /// Performs the step, after starting an executor if none is running.
+    pub async fn perform(&mut self, step: Step) {
+        if self.living.is_none() {
+            self.act().await;
+        }
+        self.living.as_mut().expect("the run starts applying").act(&step).await;
+    }
+
     pub async fn act(&mut self) {
         let Some(executor) = &mut self.living else {
             self.number += 1;

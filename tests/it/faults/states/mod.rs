@@ -13,6 +13,7 @@ mod executors;
 mod histories;
 mod history;
 mod holds;
+mod interleavings;
 mod linear;
 mod people;
 mod platform;
@@ -84,7 +85,7 @@ async fn no_history_breaks_a_promise_of_the_state_service() {
 async fn round(seed: u64) -> History {
     let cast = Cast { seed, people: 8, workspaces: 3, is_broken_hard: true, defect: None };
     let world = World::new(cast).await;
-    world.run(ROUND, usize::MAX).await;
+    world.run(ROUND).await;
     world.settle().await;
     let history = truth::history(&world).await;
     tell(seed, &history);

@@ -30,6 +30,10 @@ impl Person {
 
     pub async fn act(&mut self) {
         let step = self.script.person();
+        self.perform(step).await;
+    }
+
+    pub async fn perform(&mut self, step: Step) {
         let is_free = self.client.held.is_none();
         let world = self.client.world.clone();
         if is_free {

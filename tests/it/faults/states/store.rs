@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -23,13 +24,13 @@ pub struct TroubledStore {
     inner: DirectoryStore,
     chronicle: Arc<Chronicle>,
     coming: Mutex<VecDeque<Trouble>>,
-    /// A planted defect: of so many bodies one is gone right after it was put.
-    loses_every: Mutex<Option<u32>>,
+    /// A planted defect: every body is deleted right after it is stored.
+    loses_bodies: AtomicBool,
 }
 
 impl TroubledStore {
     pub fn new(inner: DirectoryStore, chronicle: Arc<Chronicle>) -> Self {
-        Self { inner, chronicle, coming: Mutex::default(), loses_every: Mutex::default() }
+        Self { inner, chronicle, coming: Mutex::default(), loses_bodies: AtomicBool::new(false) }
     }
 
     pub fn expect(&self, trouble: Trouble, calls: u8) {
@@ -40,8 +41,8 @@ impl TroubledStore {
         self.coming.lock().unwrap().clear();
     }
 
-    pub fn lose_every(&self, count: u32) {
-        *self.loses_every.lock().unwrap() = Some(count);
+    pub fn lose_bodies(&self) {
+        self.loses_bodies.store(true, Ordering::SeqCst);
     }
 
     async fn through<T>(&self, call: impl Future<Output = Result<T, BlobError>>) -> Result<T, BlobError> {
@@ -73,11 +74,7 @@ impl TroubledStore {
 impl BlobStore for TroubledStore {
     async fn put(&self, key: &str, bytes: Bytes, content_type: &str) -> Result<(), BlobError> {
         self.through(self.inner.put(key, bytes, content_type)).await?;
-        let is_lost = self.loses_every.lock().unwrap().as_mut().is_some_and(|left| {
-            *left = left.checked_sub(1).unwrap_or(4);
-            *left == 0
-        });
-        if is_lost {
+        if self.loses_bodies.load(Ordering::SeqCst) {
             self.inner.delete(key).await?;
         }
         Ok(())

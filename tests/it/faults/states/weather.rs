@@ -30,11 +30,10 @@ const SETTLE_ROUNDS: usize = 6;
 const UPLOADS_ARE_OVER: Duration = Duration::from_secs(25 * 3600);
 
 impl World {
-    /// Everybody acts, until the time is over or so many operations are done.
-    pub async fn run(self: &Arc<Self>, time: Duration, operations: usize) {
+    /// Everybody acts, until the time is over.
+    pub async fn run(self: &Arc<Self>, time: Duration) {
         self.chronicle.go_on();
         let ends_at = Instant::now() + time;
-        let until = self.chronicle.operations() + operations;
         let mut tasks: Vec<JoinHandle<()>> = Vec::new();
         for number in 0..self.cast.people {
             let (world, mut person) = (self.clone(), Person::new(self, number));
@@ -54,11 +53,9 @@ impl World {
         }
         let sweeper = self.clone();
         tasks.push(tokio::spawn(async move { sweeper.sweep_often().await }));
-        if self.planted.is_none() {
-            let world = self.clone();
-            tasks.push(tokio::spawn(async move { world.blow().await }));
-        }
-        while Instant::now() < ends_at && self.chronicle.operations() < until {
+        let world = self.clone();
+        tasks.push(tokio::spawn(async move { world.blow().await }));
+        while Instant::now() < ends_at {
             assert!(!tasks.iter().any(JoinHandle::is_finished), "somebody has failed");
             tokio::time::sleep(POLL).await;
         }
