@@ -2,12 +2,15 @@
 
 use std::process::{Command, Stdio};
 
-/// Runs the tests whose names contain one of the filters, with the variable set. They must pass; returns how many did.
-pub async fn run_again(filters: &[&str], (variable, value): (&str, &str)) -> usize {
+/// Runs the tests whose names contain one of the filters, with the variables set. They must pass; returns how many did.
+/// Their skip notices are passed on.
+pub async fn run_again(filters: &[&str], variables: &[(&str, &str)]) -> usize {
     let mut again = Command::new(std::env::current_exe().unwrap());
-    again.args(filters).arg("--test-threads=4").env(variable, value).stdin(Stdio::null());
+    again.args(filters).args(["--test-threads=4", "--show-output"]);
+    again.envs(variables.iter().copied()).stdin(Stdio::null());
     let output = tokio::task::spawn_blocking(move || again.output().unwrap()).await.unwrap();
     let said = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "with {variable}={value}: {said}");
+    assert!(output.status.success(), "with {variables:?}: {said}");
+    said.lines().filter(|line| line.starts_with("SKIP: ")).for_each(|line| eprintln!("{line}"));
     said.matches(" ... ok").count()
 }

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::process::Command;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -20,11 +21,26 @@ fn openssl(directory: &Path, arguments: &[&str]) {
     assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
+/// Writes an RSA key in PKCS #1 format, different from all that this process wrote before. Generating a key takes
+/// longer than most tests, so the keys are cached in the build directory.
+pub fn write_rsa_key(path: &Path) {
+    static NEXT: AtomicUsize = AtomicUsize::new(0);
+    let cache = Path::new(env!("CARGO_TARGET_TMPDIR"));
+    let cached = cache.join(format!("rsa-{}.pem", NEXT.fetch_add(1, Ordering::Relaxed)));
+    if !cached.exists() {
+        let fresh = format!("rsa-{}.new", uuid::Uuid::new_v4());
+        std::fs::create_dir_all(cache).unwrap();
+        openssl(cache, &["genrsa", "-traditional", "-out", &fresh, "2048"]);
+        std::fs::rename(cache.join(fresh), &cached).unwrap();
+    }
+    std::fs::copy(cached, path).unwrap();
+}
+
 /// `NAME.key` and `NAME.pem` of an authority.
 pub fn authority(directory: &Path, name: &str) {
     let (key, pem, subject) = (format!("{name}.key"), format!("{name}.pem"), format!("/CN={name}"));
-    let made = ["-newkey", "rsa:2048", "-nodes", "-subj", &subject, "-keyout", &key, "-out", &pem];
-    openssl(directory, &[&["req", "-x509", "-days", "2"], &made[..]].concat());
+    write_rsa_key(&directory.join(&key));
+    openssl(directory, &["req", "-x509", "-days", "2", "-key", &key, "-subj", &subject, "-out", &pem]);
 }
 
 /// `NAME.key` and `NAME.pem`, signed by the authority `ca`.
@@ -32,10 +48,8 @@ pub fn certificate(directory: &Path, name: &str, extensions: &str) {
     std::fs::write(directory.join("extensions"), extensions).unwrap();
     let (key, csr, pem) = (format!("{name}.key"), format!("{name}.csr"), format!("{name}.pem"));
     let subject = format!("/CN={name}");
-    openssl(
-        directory,
-        &["req", "-newkey", "rsa:2048", "-nodes", "-subj", &subject, "-keyout", &key, "-out", &csr],
-    );
+    write_rsa_key(&directory.join(&key));
+    openssl(directory, &["req", "-new", "-key", &key, "-subj", &subject, "-out", &csr]);
     let signed = ["x509", "-req", "-CA", "ca.pem", "-CAkey", "ca.key", "-CAcreateserial", "-days", "2"];
     openssl(directory, &[&signed[..], &["-in", &csr, "-extfile", "extensions", "-out", &pem]].concat());
 }

@@ -61,7 +61,7 @@ impl FakeGithub {
         let keys = Arc::new(tempfile::tempdir().unwrap());
         for name in ["app", "stranger"] {
             let at = |ending: &str| keys.path().join(format!("{name}.{ending}")).display().to_string();
-            openssl(&["genrsa", "-traditional", "-out", &at("pem"), "2048"]);
+            crate::certificates::write_rsa_key(at("pem").as_ref());
             openssl(&["rsa", "-in", &at("pem"), "-pubout", "-out", &at("pub")]);
         }
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -190,7 +190,7 @@ async fn keys(State(idp): State<Idp>) -> Response {
 fn new_key(id: &str) -> Key {
     let directory = tempfile::tempdir().unwrap();
     let at = |name: &str| directory.path().join(name).display().to_string();
-    openssl(&["genrsa", "-traditional", "-out", &at("pem"), "2048"]);
+    crate::certificates::write_rsa_key(at("pem").as_ref());
     openssl(&["rsa", "-in", &at("pem"), "-traditional", "-outform", "DER", "-out", &at("der")]);
     let modulus = openssl(&["rsa", "-in", &at("pem"), "-noout", "-modulus"]);
     let modulus = hex::decode(modulus.trim().trim_start_matches("Modulus=")).unwrap();

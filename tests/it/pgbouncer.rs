@@ -32,7 +32,7 @@ impl PgBouncer {
             return None;
         };
         let directory = tempfile::Builder::new().prefix("plumbline-pgbouncer-").tempdir().unwrap();
-        let port = free_port();
+        let port = crate::ports::reserved_port();
         // It refuses to run as root.
         let account = geteuid().is_root().then(|| {
             let user = User::from_name("nobody").unwrap().expect("every Linux has it");
@@ -74,12 +74,7 @@ impl Drop for PgBouncer {
 }
 
 fn find() -> Option<PathBuf> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    // Where distributions put it is seldom on a person's path.
-    std::env::split_paths(&path)
-        .chain([PathBuf::from("/usr/sbin")])
-        .map(|directory| directory.join("pgbouncer"))
-        .find(|program| program.is_file())
+    std::env::var_os("PLUMBLINE_TEST_PGBOUNCER").map(PathBuf::from)
 }
 
 /// Roles and databases are those of the server. Connections take turns, so that nothing stays on one by luck.
@@ -102,9 +97,4 @@ fn write(directory: &Path, name: &str, text: &str, account: Option<Account>) -> 
         chown(&path, Some(uid), Some(gid)).unwrap();
     }
     path
-}
-
-/// A port that was free a moment ago.
-pub fn free_port() -> u16 {
-    std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }

@@ -51,11 +51,6 @@ pub struct Receiver {
     inner: Arc<Inner>,
 }
 
-/// A port that nobody listens on.
-pub fn closed_port() -> u16 {
-    std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
-}
-
 impl Receiver {
     pub async fn start() -> Self {
         Self::start_on(0).await

@@ -15,19 +15,11 @@ pub struct Sshd {
     pub port: u16,
 }
 
-/// Programs are rarely on the PATH of everybody.
-fn program() -> Option<PathBuf> {
-    ["/usr/sbin/sshd", "/usr/local/sbin/sshd", "/sbin/sshd"]
-        .map(PathBuf::from)
-        .into_iter()
-        .find(|path| path.is_file())
-}
-
 impl Sshd {
     /// `None`, with the reason printed, where there is no server.
     pub async fn start() -> Option<Self> {
-        let Some(sshd) = program() else {
-            eprintln!("SKIP: there is no sshd; install openssh-server");
+        let Some(sshd) = std::env::var_os("PLUMBLINE_TEST_SSHD") else {
+            eprintln!("SKIP: PLUMBLINE_TEST_SSHD is not set");
             return None;
         };
         if Command::new("ssh-keygen").arg("-?").output().is_err() {
@@ -45,7 +37,7 @@ impl Sshd {
             std::fs::create_dir_all("/run/sshd").unwrap();
             std::fs::set_permissions("/run/sshd", std::fs::Permissions::from_mode(0o755)).unwrap();
         }
-        let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let port = crate::ports::reserved_port();
         let config = format!(
             "ListenAddress 127.0.0.1:{port}\nHostKey {}\nAuthorizedKeysFile {}\nStrictModes no\nUsePAM no\nPidFile none\n\
              PasswordAuthentication no\nKbdInteractiveAuthentication no\nPermitRootLogin prohibit-password\n\

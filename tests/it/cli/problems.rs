@@ -27,9 +27,7 @@ async fn a_problem_document_becomes_one_sentence_its_facts_and_what_to_do() {
 
 #[tokio::test]
 async fn a_server_that_is_not_there_is_named_with_what_to_check() {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
-    let url = format!("http://{}", listener.local_addr().expect("bound"));
-    drop(listener);
+    let url = format!("http://127.0.0.1:{}", crate::ports::reserved_port());
 
     let ran = Plumb::new(&url).run_with(&["login", "--email", "a@b.c", "--password-stdin"], "x\n").await;
 

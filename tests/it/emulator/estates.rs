@@ -88,7 +88,7 @@ impl Estate {
 }
 
 /// A program or directory that `make test` installs.
-fn installed(setting: &str) -> Option<PathBuf> {
+pub(super) fn installed(setting: &str) -> Option<PathBuf> {
     let path = std::env::var_os(setting);
     if path.is_none() {
         eprintln!("SKIP: {setting} is not set; `make test` sets it");

@@ -12,10 +12,6 @@ use crate::fake_sts::{FakeSts, REGION, Trust};
 
 const ACCOUNT: &str = "123456789012";
 const AUDIENCE: &str = "sts.amazonaws.com";
-/// The real provider, where it is installed.
-const MIRROR: &str = "/opt/tf-plugins";
-const PROVIDER: &str = "registry.terraform.io/hashicorp/aws";
-
 /// Fails unless the child has the keys of a session, and nothing that leads to another one.
 const PROBE: &str = r#"
 resource "terraform_data" "who" {
@@ -100,11 +96,8 @@ async fn a_run_gets_into_aws_with_nothing_stored_and_its_child_never_sees_the_to
 
 #[tokio::test]
 async fn the_real_provider_of_aws_acts_in_the_roles_that_trust_the_issuer() {
-    let mirror = Path::new(MIRROR);
-    if !mirror.join(PROVIDER).is_dir() {
-        eprintln!("SKIP: the AWS provider is not installed in {MIRROR}");
-        return;
-    }
+    let Some(mirror) = super::estates::installed("PLUMBLINE_TEST_AWS_PROVIDER") else { return };
+    let mirror = mirror.as_path();
     let sts = FakeSts::start().await;
     let stack = format!(
         "terraform {{\n  required_providers {{ aws = {{ source = \"hashicorp/aws\" }} }}\n}}\n\

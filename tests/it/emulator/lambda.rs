@@ -4,7 +4,8 @@
 use plumbline_emulator::Hosting;
 
 use super::change::one_change_from_git_to_applied;
-use crate::pgbouncer::{PgBouncer, free_port};
+use crate::pgbouncer::PgBouncer;
+use crate::ports::reserved_port;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_change_goes_from_git_to_applied_in_one_process() {
@@ -19,7 +20,7 @@ async fn one_change_goes_from_git_to_applied_through_the_function_programs() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_change_goes_through_the_function_programs_and_a_transaction_pooler() {
     const PASSWORD: &str = "for-tests-only";
-    let postgres_port = free_port();
+    let postgres_port = reserved_port();
     let Some(pooler) = PgBouncer::start(postgres_port, PASSWORD).await else { return };
     one_change_from_git_to_applied(|options| {
         options.hosting = Hosting::Lambda;

@@ -5,7 +5,8 @@ use serde_json::json;
 
 use super::program::{programs, scratch};
 use super::session::{Session, commit_and_push, git, serve};
-use crate::receiver::{Receiver, closed_port};
+use crate::ports::reserved_port;
+use crate::receiver::Receiver;
 
 const STACK: &str = r#"
 variable "key" {}
@@ -37,7 +38,7 @@ async fn a_webhook_hears_once_of_each_event_of_a_real_run_while_another_channel_
 
     let session = Session::sign_in(&emulator.facts).await;
     let receiver = Receiver::start().await;
-    let dead = format!("http://127.0.0.1:{}/hook", closed_port());
+    let dead = format!("http://127.0.0.1:{}/hook", reserved_port());
     set(&session, "teams", &dead).await;
     set(&session, "notification", &receiver.url).await;
     let secret = json!({ "key": "key", "value": SECRET, "is_secret": true });

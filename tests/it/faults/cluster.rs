@@ -19,18 +19,17 @@ pub struct PrivateCluster {
 impl PrivateCluster {
     pub async fn start() -> Self {
         let scratch = scratch();
-        let mut settings = Settings {
+        let settings = Settings {
             directory: scratch.path().join("cluster"),
             cache: PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../.cache/postgres"),
             log: scratch.path().join("postgres.log"),
-            port: 0,
+            port: crate::ports::reserved_port(),
             password: uuid::Uuid::now_v7().simple().to_string(),
             // Committed is committed, also after an immediate stop.
             fsync: true,
             connections_max: 50,
         };
         let cluster = Cluster::start(&settings).await.unwrap();
-        settings.port = cluster.port;
         Self { settings, cluster: Some(cluster), _scratch: scratch }
     }
 

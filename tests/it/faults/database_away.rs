@@ -1,10 +1,9 @@
-//! Postgres stops at once in the middle of a run, stays away, and comes back. Time is real here: an outage is what
-//! nobody can write about.
+//! Postgres stops abruptly in the middle of a run and comes back later.
 
 use std::time::{Duration, Instant};
 
 use plumbline_core::delivery::gates::GateMode;
-use plumbline_core::platform::db::PgMode;
+use plumbline_core::platform::db::{PgMode, Query as _};
 use plumbline_core::platform::limits::Limits;
 use plumbline_runtime::Function;
 
@@ -13,15 +12,12 @@ use super::points::SLOW_STATE_READ;
 use super::stage::{NoShortTasks, PATIENCE, Stage};
 use crate::plane::TestPlane;
 
-const LEASE: Duration = Duration::from_secs(4);
-const SWEEP: Duration = Duration::from_millis(500);
+const POLL: Duration = Duration::from_millis(100);
 
 async fn stage_on(cluster: &PrivateCluster) -> Stage {
     let limits = Limits {
         bcrypt_cost: 4,
-        lease: LEASE,
         heartbeat: Duration::from_secs(1),
-        sweep_period: Duration::from_secs(1),
         backoff_base: Duration::from_secs(1),
         scan_mode: GateMode::Off,
         ..Limits::default()
@@ -33,7 +29,7 @@ async fn stage_on(cluster: &PrivateCluster) -> Stage {
 async fn tick(stage: &Stage) {
     let reconciler = stage.plane.as_function(Function::Reconciler);
     plumbline_reconciler::handle(&reconciler, &stage.launcher, &NoShortTasks).await;
-    tokio::time::sleep(SWEEP).await;
+    tokio::time::sleep(POLL).await;
 }
 
 /// Ticks until the run has the status; fails at another end.
@@ -51,10 +47,25 @@ async fn tick_until(stage: &Stage, run: &str, wanted: &str) {
     }
 }
 
-/// Away for that long, with the sweeps going on in vain.
-async fn stay_away(stage: &Stage, time: Duration) {
-    let back_at = Instant::now() + time;
-    while Instant::now() < back_at {
+/// Makes the database's clock jump when Postgres restarts, as if the outage had lasted that long.
+async fn advance_at_restart(stage: &Stage, by: Duration) {
+    let conn = stage.plane.db().conn().await.unwrap();
+    let now: String = conn.query_one("SELECT now()::text", &[]).await.unwrap().get(0);
+    let clock = format!(
+        "CREATE OR REPLACE FUNCTION plumbline_now() RETURNS timestamptz LANGUAGE sql VOLATILE PARALLEL SAFE AS $$
+         SELECT clock_timestamp() + (pg_postmaster_start_time() > '{now}')::int * interval '{} seconds' $$",
+        by.as_secs()
+    );
+    conn.batch(&clock).await.unwrap();
+}
+
+/// Ticks until the control plane has failed three requests to the path.
+async fn until_requests_fail(stage: &Stage, path: &str) {
+    let deadline = Instant::now() + PATIENCE;
+    let failed =
+        |(name, status): &&(String, http::StatusCode)| name.contains(path) && status.is_server_error();
+    while stage.gate.answers().iter().filter(failed).count() < 3 {
+        assert!(Instant::now() < deadline, "no request to {path} fails: {:?}", stage.gate.answers());
         tick(stage).await;
     }
 }
@@ -80,12 +91,14 @@ async fn an_apply_survives_postgres_being_away_for_three_leases() {
     stage.work().await;
     stage.second_begun().await;
 
+    advance_at_restart(&stage, 3 * stage.plane.deps.limits.lease + Duration::from_secs(5)).await;
     cluster.stop_immediately().await;
-    stay_away(&stage, LEASE).await;
+    until_requests_fail(&stage, "/heartbeat").await;
     // Terraform ends and writes its state while nobody can take it.
     stage.let_go();
-    stay_away(&stage, 2 * LEASE).await;
+    until_requests_fail(&stage, "/state").await;
     cluster.start_again().await;
+    tick(&stage).await;
 
     tick_until(&stage, &run, "applied").await;
     let versions = stage.get(&format!("workspaces/{}/state-versions", stage.workspace)).await;

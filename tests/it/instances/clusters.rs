@@ -6,7 +6,7 @@ use super::charts::LOGIN;
 use super::live::Live;
 use crate::api::cloud_accounts::aws;
 use crate::executor::helm::world::helms;
-use crate::receiver::closed_port;
+use crate::ports::reserved_port;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_service_is_ordered_resized_patched_and_cleans_itself_up_with_helm_3_and_4() {
@@ -110,7 +110,7 @@ async fn of_600_releases_only_the_vanished_one_is_installed_again_though_another
     live.kubectl(&format!("create --validate=false -f {}", file.display())).await;
     world.insert_ready(600).await;
     let mut away = kubeconfig(&live).await;
-    away["clusters"][0]["cluster"]["server"] = json!(format!("https://127.0.0.1:{}", closed_port()));
+    away["clusters"][0]["cluster"]["server"] = json!(format!("https://127.0.0.1:{}", reserved_port()));
     world.register("clusters", json!({ "name": "away", "kubeconfig": away.to_string() })).await;
     world.execute("UPDATE instances SET cluster_id = (SELECT id FROM clusters WHERE name = 'away') WHERE release_name = 'web-1'").await;
 

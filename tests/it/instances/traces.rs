@@ -14,7 +14,7 @@ use super::charts::{Charts, serve};
 use super::machine::Machine;
 use crate::emulator::program::eventually;
 use crate::executor::helm::world::{one_helm, tool_dirs};
-use crate::receiver::closed_port;
+use crate::ports::reserved_port;
 
 const TRACE: &str = "4bf92f3577b34da6a3ce929d0e0e4736";
 
@@ -92,7 +92,7 @@ async fn an_order_is_one_trace_down_to_helm_and_every_line_of_its_executor_says_
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_collector_that_is_away_stops_nothing_and_every_command_of_the_alerts_runbook_works() {
-    let Some((machine, instance)) = ready(&format!("http://127.0.0.1:{}", closed_port())).await else {
+    let Some((machine, instance)) = ready(&format!("http://127.0.0.1:{}", reserved_port())).await else {
         return;
     };
     let (scratch, facts) = (machine.scratch.path(), machine.up.facts());

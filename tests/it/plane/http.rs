@@ -1,9 +1,12 @@
 //! Calling the functions of a plane over HTTP, in process, as their gateway would.
 
+use std::sync::Arc;
+
 use axum::Router;
 use axum::body::Body;
 use http::{HeaderMap, Request, Response, StatusCode, header};
 use http_body_util::BodyExt as _;
+use plumbline_core::Deps;
 use plumbline_core::formats::ids::{BusinessUnitId, UserId};
 use plumbline_core::identity::users;
 use plumbline_core::platform::access::Role;
@@ -33,9 +36,17 @@ impl TestPlane {
         } else if plumbline_signin::serves(path) {
             plumbline_signin::router(self.as_function(Function::Signin))
         } else {
-            plumbline_api::router(self.as_function(Function::Api))
+            self.api_router()
         };
         router.oneshot(request).await.expect("a router cannot fail")
+    }
+
+    /// Building the router costs more than most requests, so it is reused until a test changes the dependencies.
+    fn api_router(&self) -> Router {
+        let mut cached = self.api.lock().unwrap();
+        cached.take_if(|(deps, _)| !is_same(deps, &self.deps));
+        let build = || (self.deps.clone(), plumbline_api::router(self.as_function(Function::Api)));
+        cached.get_or_insert_with(build).1.clone()
     }
 
     /// Calls a path with a JSON body.
@@ -133,6 +144,41 @@ impl TestPlane {
         assert_eq!(status, StatusCode::OK, "{body}");
         body["access_token"].as_str().expect("a token").to_owned()
     }
+}
+
+/// Whether nothing was replaced. The database is replaced only by `TestPlane::share`, which drops the router.
+fn is_same(old: &Deps, new: &Deps) -> bool {
+    // Exhaustive, so that a new field must be considered here.
+    let Deps {
+        db: _,
+        ids: _,
+        blobs,
+        state_stores,
+        waker,
+        keys,
+        limits,
+        public_url,
+        local_repos_root,
+        allow_private_addresses,
+        task_identity,
+        overrides,
+        audit_signer,
+        issuer_signers,
+        sts_endpoint,
+        endpoints,
+    } = old;
+    Arc::ptr_eq(blobs, &new.blobs)
+        && Arc::ptr_eq(state_stores, &new.state_stores)
+        && Arc::ptr_eq(waker, &new.waker)
+        && Arc::ptr_eq(keys, &new.keys)
+        && Arc::ptr_eq(limits, &new.limits)
+        && Arc::ptr_eq(overrides, &new.overrides)
+        && Arc::ptr_eq(issuer_signers, &new.issuer_signers)
+        && audit_signer.as_ref().map(Arc::as_ptr) == new.audit_signer.as_ref().map(Arc::as_ptr)
+        && task_identity.is_some() == new.task_identity.is_some()
+        && (public_url, local_repos_root) == (&new.public_url, &new.local_repos_root)
+        && (sts_endpoint, endpoints) == (&new.sts_endpoint, &new.endpoints)
+        && *allow_private_addresses == new.allow_private_addresses
 }
 
 /// Reads an answer whole.

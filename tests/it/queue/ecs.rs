@@ -16,7 +16,7 @@ use plumbline_ecs::{EcsLauncher, EcsSettings, config_loader};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::moto;
+use crate::server_process::ServerProcess;
 
 #[derive(Default)]
 struct Cluster {
@@ -237,7 +237,7 @@ fn first_tag(xml: &str, tag: &str) -> String {
 #[tokio::test]
 async fn moto_accepts_launches_and_tells_their_fates() {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let Some((_moto, url)) = moto::start().await else { return };
+    let Some((_moto, url)) = ServerProcess::moto().await else { return };
     aws(&url, "ecs", Some("CreateCluster"), json!({ "clusterName": "plumbline" }).to_string()).await;
     let definition = json!({ "family": "executor", "networkMode": "awsvpc", "cpu": "256", "memory": "512",
         "requiresCompatibilities": ["FARGATE"],

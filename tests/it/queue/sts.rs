@@ -12,7 +12,7 @@ use plumbline_core::platform::ports::{CallerArn, CallerIdentity as _, IdentityEr
 use plumbline_sts::StsCallers;
 
 use crate::fake_sts::{Canned, FakeSts, HOST, Principal, REGION};
-use crate::moto;
+use crate::server_process::ServerProcess;
 
 const BODY: &str = "Action=GetCallerIdentity&Version=2011-06-15";
 const CONTENT_TYPE: &str = "application/x-www-form-urlencoded; charset=utf-8";
@@ -203,7 +203,7 @@ fn element(xml: &str, name: &str) -> String {
 #[tokio::test]
 async fn moto_names_the_session_of_an_assumed_role() {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let Some((_moto, url)) = moto::start().await else { return };
+    let Some((_moto, url)) = ServerProcess::moto().await else { return };
     let http = reqwest::Client::builder().no_proxy().build().unwrap();
     let assume = "Action=AssumeRole&Version=2011-06-15&RoleSessionName=0123456789abcdef\
                   &RoleArn=arn:aws:iam::123456789012:role/executor";

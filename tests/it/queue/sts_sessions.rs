@@ -13,7 +13,7 @@ use plumbline_core::formats::protocol::{AwsKeys, AwsRole};
 use plumbline_sts::{Caller, Sts, StsError, eks_token};
 
 use crate::fake_sts::{FakeSts, Principal, REGION};
-use crate::moto;
+use crate::server_process::ServerProcess;
 
 const USER: &str = "arn:aws:iam::123456789012:user/plumbline";
 const ROLE: &str = "arn:aws:iam::123456789012:role/plumbline/plan";
@@ -109,7 +109,7 @@ fn the_token_of_a_cluster_is_what_awss_own_signer_makes() {
 #[tokio::test]
 async fn moto_gives_a_session_and_knows_it_again() {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let Some((_moto, url)) = moto::start().await else { return };
+    let Some((_moto, url)) = ServerProcess::moto().await else { return };
     let sts = Sts::new(REGION, Some(&url)).unwrap();
     let user = AwsKeys {
         access_key_id: "AKIA0123456789ABCDEF".into(),

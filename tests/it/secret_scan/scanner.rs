@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::Read as _;
+use std::sync::LazyLock;
 
 use aho_corasick::{AhoCorasick, AhoCorasickBuilder, MatchKind};
 use base64::Engine as _;
@@ -142,16 +143,20 @@ fn without_escapes(bytes: &[u8]) -> Option<Vec<u8>> {
 
 /// Long encoded texts are broken into lines.
 fn without_breaks(bytes: &[u8]) -> Option<Vec<u8>> {
-    let is_break = |byte: &u8| matches!(byte, b'\n' | b'\r');
     // Pages of a database are full of them by chance, and hold no broken text that a dump does not.
-    let worth = bytes.iter().any(is_break) && !bytes.contains(&0);
-    worth.then(|| bytes.iter().copied().filter(|byte| !is_break(byte)).collect())
+    memchr::memchr2(b'\n', b'\r', bytes).filter(|_| memchr::memchr(0, bytes).is_none())?;
+    let (mut out, mut start) = (Vec::with_capacity(bytes.len()), 0);
+    for end in memchr::memchr2_iter(b'\n', b'\r', bytes).chain([bytes.len()]) {
+        out.extend_from_slice(&bytes[start..end]);
+        start = end + 1;
+    }
+    Some(out)
 }
 
 /// Replaces what stands after each sign, where the function knows what it means.
 fn replaced(bytes: &[u8], sign: u8, means: impl Fn(&[u8]) -> Option<(Vec<u8>, usize)>) -> Option<Vec<u8>> {
     let (mut out, mut rest, mut found) = (Vec::with_capacity(bytes.len()), bytes, false);
-    while let Some(at) = rest.iter().position(|byte| *byte == sign) {
+    while let Some(at) = memchr::memchr(sign, rest) {
         out.extend_from_slice(&rest[..at]);
         rest = &rest[at + 1..];
         match means(rest) {
@@ -169,8 +174,9 @@ fn replaced(bytes: &[u8], sign: u8, means: impl Fn(&[u8]) -> Option<(Vec<u8>, us
 
 /// What is compressed in it: as it is, in hexadecimal, or in base64.
 fn packed(bytes: &[u8]) -> Vec<Vec<u8>> {
-    let search = AhoCorasick::new([GZIP, b"1f8b08", b"1F8B08", b"H4sI"]).unwrap();
-    let found = search.find_iter(bytes).filter_map(|found| {
+    static SEARCH: LazyLock<AhoCorasick> =
+        LazyLock::new(|| AhoCorasick::new([GZIP, b"1f8b08", b"1F8B08", b"H4sI"]).unwrap());
+    let found = SEARCH.find_iter(bytes).filter_map(|found| {
         let rest = &bytes[found.start()..];
         let run = |is_part: fn(&u8) -> bool| {
             let length = rest.iter().position(|byte| !is_part(byte)).unwrap_or(rest.len());

@@ -110,7 +110,7 @@ pub async fn in_pieces(blobs: &dyn BlobStore, key: &str, bytes: &Bytes) -> Box<d
 }
 
 pub fn varied(length: usize) -> Bytes {
-    (0..length).map(|at| (at % 251) as u8).collect::<Vec<_>>().into()
+    Bytes::from(Vec::from_iter(0..251_u8).repeat(length.div_ceil(251))).slice(..length)
 }
 
 #[tokio::test]

@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 use super::audit::{auditor, checkpoint, record, verify};
 use super::fake_kms::{FakeKms, REGION, credentials, moto_key};
 use super::rekeys::{NEXT_ROOT_KEY, both};
-use crate::moto;
 use crate::plane::{ROOT_KEY, TestPlane};
+use crate::server_process::ServerProcess;
 use plumbline_core::platform::access::Scope;
 
 /// What every signer must do; `other` has another key.
@@ -66,7 +66,7 @@ async fn a_key_of_a_kms_conforms() {
 #[tokio::test]
 async fn moto_takes_the_same_calls() {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let Some((_moto, url)) = moto::start().await else { return };
+    let Some((_moto, url)) = ServerProcess::moto().await else { return };
     let spec = "ECC_NIST_P256";
     let (one, other) = (moto_key(&url, spec).await, moto_key(&url, spec).await);
     let signer = |key: &str| KmsSigner::new(key, REGION, Some(&url), credentials()).unwrap();

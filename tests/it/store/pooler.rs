@@ -55,6 +55,6 @@ async fn transactions_of_one_client_get_different_server_connections() {
 #[tokio::test]
 async fn the_tests_of_the_store_and_the_queue_pass_through_a_transaction_pooler() {
     let Some(pooler) = start().await else { return };
-    let passed = run_again(&THROUGH, (POOLER_PORT_VARIABLE, &pooler.port.to_string())).await;
+    let passed = run_again(&THROUGH, &[(POOLER_PORT_VARIABLE, &pooler.port.to_string())]).await;
     assert!(passed >= TESTS_MIN, "{passed} tests: {}", pooler.log());
 }

@@ -40,7 +40,7 @@ async fn start() -> Option<Server> {
     };
     let cluster = Cluster::start(&settings).await.unwrap();
     for authority in ["ours", "another"] {
-        make_authority(scratch.path(), authority);
+        crate::certificates::authority(scratch.path(), authority);
     }
     make_certificate(scratch.path(), "ours", "DNS:localhost");
     let server = Server { cluster, scratch };
@@ -119,13 +119,6 @@ fn refusal(outcome: Result<Conn, DbError>) -> String {
         cause = error.source();
     }
     text
-}
-
-fn make_authority(directory: &Path, name: &str) {
-    let (key, certificate) = (format!("{name}.key"), format!("{name}.pem"));
-    let subject = format!("/CN={name}");
-    let made = ["-newkey", "rsa:2048", "-nodes", "-subj", &subject, "-keyout", &key, "-out", &certificate];
-    openssl(directory, &[&["req", "-x509", "-days", "2"], &made[..]].concat());
 }
 
 fn openssl(directory: &Path, arguments: &[&str]) {

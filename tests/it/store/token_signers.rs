@@ -12,7 +12,7 @@ use rsa::pkcs8::EncodePrivateKey as _;
 use serde_json::{Value, json};
 
 use super::fake_kms::{FakeKms, REGION, credentials, moto_key};
-use crate::moto;
+use crate::server_process::ServerProcess;
 
 /// An RSA key of 1,024 bits.
 const SHORT: &str = "MIGfMA0GCSqGSIb3DQEBAQUAA4GNADCBiQKBgQDjvNaaYgWv8JrMDG+Bl56YWNwem1l0/JPmMpof/TPDeJZVnR8Gmb+e3zigMD3l\
@@ -89,7 +89,7 @@ async fn a_key_of_a_kms_conforms_and_its_public_half_is_asked_for_once() {
 #[tokio::test]
 async fn moto_takes_the_same_calls() {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let Some((_moto, url)) = moto::start().await else { return };
+    let Some((_moto, url)) = ServerProcess::moto().await else { return };
     let signer =
         KmsTokenSigner::new(&moto_key(&url, "RSA_2048").await, REGION, Some(&url), credentials()).unwrap();
     let public = signer.public_key().await.unwrap();

@@ -29,7 +29,8 @@ pub fn checked_after(connect: &Connect, idle_before_check: Duration) -> Result<D
     Db::build(connect, tokio_postgres::NoTls, idle_before_check)
 }
 
-/// A database of its own, made from a migrated template. Dropped by [`TestDatabase::drop_now`] or with the cluster.
+/// A database of its own, made from a migrated template. Dropped by [`TestDatabase::drop_now`], or by a later
+/// test once the process that created it has exited.
 pub struct TestDatabase {
     /// A libpq URL.
     pub url: String,
@@ -68,7 +69,8 @@ impl TestDatabase {
     }
 
     async fn create_from(admin: Db, cluster_url: &str, template: &str) -> Result<Self, DbError> {
-        let name = format!("test_{}", uuid::Uuid::now_v7().simple());
+        drop_abandoned(&admin.conn().await?).await?;
+        let name = format!("test_{}_{}", std::process::id(), uuid::Uuid::now_v7().simple());
         admin.conn().await?.batch(&["CREATE DATABASE ", &name, " TEMPLATE ", template].concat()).await?;
         Ok(Self { url: url_of(cluster_url, &name), name, admin })
     }
@@ -89,6 +91,20 @@ impl TestDatabase {
             .batch(&["DROP DATABASE IF EXISTS ", &self.name, " WITH (FORCE)"].concat())
             .await
     }
+}
+
+/// Drops the databases of test processes that have exited. Concurrent callers skip the work instead of waiting.
+async fn drop_abandoned(conn: &Conn) -> Result<(), DbError> {
+    const OWNERS: &str = "
+        SELECT datname::text, split_part(datname, '_', 2) FROM pg_database
+        WHERE datname LIKE 'test\\_%\\_%' AND NOT EXISTS (
+            SELECT FROM pg_stat_activity WHERE state = 'active' AND query LIKE 'DROP DATABASE%')";
+    for row in conn.query(OWNERS, &[]).await? {
+        if !std::path::Path::new("/proc").join(row.get::<_, &str>(1)).exists() {
+            conn.batch(&["DROP DATABASE IF EXISTS ", row.get(0), " WITH (FORCE)"].concat()).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Makes the template unless it is there. Processes race for it; the transaction lock lets one of them win.

@@ -69,8 +69,8 @@ async fn what_is_ours_to_protect_is_not_asked_for_repositories_or_tokens() {
 async fn a_host_that_does_not_answer_is_unreachable() {
     let plane = plane().await;
     let admin = plane.user(Role::Admin).await;
-    let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    let id = plane.store_credential(&admin, token_for(&closed.to_string(), TOKEN)).await;
+    let closed = format!("127.0.0.1:{}", crate::ports::reserved_port());
+    let id = plane.store_credential(&admin, token_for(&closed, TOKEN)).await;
     let result = test(&plane, &admin, &id, &format!("http://{closed}/a")).await;
     assert_eq!(result["outcome"], "unreachable", "{result}");
     assert!(!result.to_string().contains(PLANTED));

@@ -8,7 +8,8 @@ use serde_json::json;
 
 use super::{Office, SIGNING};
 use crate::executors::FakeExecutor;
-use crate::receiver::{Posted, Receiver, Reply, closed_port};
+use crate::ports::reserved_port;
+use crate::receiver::{Posted, Receiver, Reply};
 
 /// What a receiver does who wants to be sure: as the guide says.
 fn is_signed(posted: &Posted) -> bool {
@@ -45,7 +46,7 @@ async fn a_message_that_is_not_taken_comes_again_later_with_the_same_id_and_a_si
 #[tokio::test]
 async fn what_never_arrives_is_a_dead_letter_that_says_why_and_can_be_sent_again() {
     let office = Office::open().await;
-    let port = closed_port();
+    let port = reserved_port();
     let url = format!("http://127.0.0.1:{port}/hunter2");
     office.set("notification", json!({ "webhook_url": url })).await;
     office.world.planned().await;

@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 
 use super::{BOT, SIGNING, plane};
 use crate::api::cloud_accounts::Desk;
-use crate::receiver::{Receiver, closed_port};
+use crate::ports::reserved_port;
+use crate::receiver::Receiver;
 use crate::smtpd::{Habit, PASSWORD, Smtpd, USER};
 
 async fn set(desk: &Desk, integration: &str, fields: Value) {
@@ -71,7 +72,7 @@ async fn a_mail_host_is_believed_and_gets_a_password_only_under_a_certificate_th
     assert_eq!(refusal(&desk, "smtp").await, "localhost refuses the user name or password (535)");
     host.be(Habit::Silent);
     assert_eq!(refusal(&desk, "smtp").await, "localhost does not answer in time");
-    set(&desk, "smtp", json!({ "port": closed_port() })).await;
+    set(&desk, "smtp", json!({ "port": reserved_port() })).await;
     assert_eq!(refusal(&desk, "smtp").await, "localhost cannot be reached");
     assert_eq!(host.take().len(), 0);
 }

@@ -11,7 +11,7 @@ use crate::executor::credentials::{EXTERNAL_ID, ROLE, USER, aws, keys_of, role};
 use crate::fake_sts::FakeSts;
 
 /// How long the cluster takes a token. Its clients read a token's file again after 50 seconds.
-const TOKEN_AGE_MAX: Duration = Duration::from_secs(65);
+const TOKEN_AGE_MAX: Duration = Duration::from_secs(62);
 const WORKLOAD: &str = "
 apiVersion: apps/v1
 kind: Deployment
@@ -34,17 +34,18 @@ async fn eks(shop: &mut HelmWorld, sts: &FakeSts) {
     let user = sts.user(USER);
     sts.role(ROLE, USER, Some(EXTERNAL_ID));
     // The keys of the role are over long before the release is there, too.
-    let role = AwsRole { duration_seconds: 20, ..role(EXTERNAL_ID) };
+    let role = AwsRole { duration_seconds: 2, ..role(EXTERNAL_ID) };
     let aws = AwsCredentials { role: Some(role), ..aws(Some(keys_of(&user))) };
     let access = shop.world.bundle.cluster.as_mut().unwrap();
     access.kubeconfig = kubeconfig.to_string();
     access.eks = Some(EksAccess { cluster_name: "prod".into(), aws });
     shop.cluster = cluster;
-    let settings = [("PLUMBLINE_EKS_TOKEN_SECONDS", "5"), ("PLUMBLINE_STS_ENDPOINT", sts.url.as_str())];
+    let settings = [("PLUMBLINE_EKS_TOKEN_SECONDS", "1"), ("PLUMBLINE_STS_ENDPOINT", sts.url.as_str())];
     shop.world.environment.extend(settings.map(|(name, value)| (name.into(), value.into())));
 }
 
-async fn outlives_its_token(helm: std::path::PathBuf) {
+/// Installs a release that becomes ready only after its token was renewed and, if `until_expiry`, has expired.
+async fn install(helm: std::path::PathBuf, until_expiry: bool) {
     let files = [
         ("plumbline.yaml", "helm: {release_name: web, namespace: shop, timeout: 5m}\n"),
         ("Chart.yaml", "apiVersion: v2\nname: web\nversion: 1.0.0\n"),
@@ -61,8 +62,11 @@ async fn outlives_its_token(helm: std::path::PathBuf) {
         assert!(begun.elapsed() < Duration::from_secs(60), "nothing was installed");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    // The first token of this helm is refused by now.
-    tokio::time::sleep(TOKEN_AGE_MAX + Duration::from_secs(10)).await;
+    let issued_before = Instant::now();
+    while sts.sessions().len() <= sessions + 3 || (until_expiry && issued_before.elapsed() <= TOKEN_AGE_MAX) {
+        assert!(begun.elapsed() < Duration::from_secs(180), "the role's keys are not renewed");
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
     let ready = r#"{"spec":{"template":{"metadata":{"annotations":{"plumbline.test/never-ready":null}}}}}"#;
     let patch = ["patch", "deployment", "web", "--namespace=shop", "--type=merge", "--patch", ready];
     let mut kubectl = std::process::Command::new(kubectl());
@@ -71,12 +75,16 @@ async fn outlives_its_token(helm: std::path::PathBuf) {
     let applied = applying.finish().await;
     assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
     assert_eq!(shop.statuses(), ["deployed"]);
-    assert!(sts.sessions().len() > sessions + 3, "{} sessions", sts.sessions().len());
     assert!(!applied.fake.all_logs().contains("k8s-aws-v1."));
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn tokens_and_role_keys_are_renewed_during_an_install() {
+    futures::future::join_all(helms().into_iter().map(|helm| install(helm, false))).await;
+}
+
+/// This takes a real minute, because the interval at which Helm reads the token file is fixed in client-go.
+#[tokio::test(flavor = "multi_thread")]
 async fn a_release_that_takes_longer_than_a_token_lives_is_installed_all_the_same() {
-    // At once: each waits for more than a minute.
-    futures::future::join_all(helms().into_iter().map(outlives_its_token)).await;
+    futures::future::join_all(helms().into_iter().map(|helm| install(helm, true))).await;
 }

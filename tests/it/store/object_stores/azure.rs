@@ -11,8 +11,8 @@ use plumbline_core::platform::ports::BlobStore;
 use plumbline_core::platform::secrets::SecretText;
 use plumbline_object_store::{AzureAccess, AzurePlace, AzureStore};
 
+use super::Store;
 use super::fake_azure::{ACCOUNT, FakeAzure, SECRET, TENANT};
-use super::{BUCKET, Program, Store};
 
 /// The account and key that azurite has unless it is told otherwise: published, and no secret.
 const AZURITE_ACCOUNT: &str = "devstoreaccount1";
@@ -24,21 +24,13 @@ pub async fn fake() -> Store {
     Store::remote("fake Azure", &azure.url, Some("states"), with_principal).await.signing_no_uploads()
 }
 
-pub async fn azurite() -> Option<Store> {
-    let (server, url) = Program::start("PLUMBLINE_TEST_AZURITE", |port| {
-        let port = port.to_string();
-        let told = ["--silent", "--disableTelemetry", "--skipApiVersionCheck", "--inMemoryPersistence"];
-        let place = ["--blobHost", "127.0.0.1", "--blobPort", &port];
-        told.into_iter().chain(place).map(str::to_owned).collect()
-    })
-    .await?;
-    make_container(&url).await;
-    let store = Store::remote("azurite", &url, None, with_account_key).await;
-    Some(store.signing_no_uploads().keeping(server))
+pub async fn azurite(url: &str, container: &str) -> Store {
+    make_container(url, container).await;
+    Store::in_bucket("azurite", url, container, None, with_account_key).await.signing_no_uploads()
 }
 
-async fn make_container(url: &str) {
-    let address = format!("{url}/{AZURITE_ACCOUNT}/{BUCKET}?restype=container");
+async fn make_container(url: &str, container: &str) {
+    let address = format!("{url}/{AZURITE_ACCOUNT}/{container}?restype=container");
     let mut request = Request::new(HttpRequestBody::empty());
     *request.method_mut() = Method::PUT;
     *request.uri_mut() = address.parse().unwrap();

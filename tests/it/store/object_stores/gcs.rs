@@ -6,7 +6,8 @@ use plumbline_core::platform::ports::BlobStore;
 use plumbline_object_store::{GcsAccess, GcsPlace, GcsStore};
 
 pub use super::fake_gcs::{FakeGcs, key_file};
-use super::{BUCKET, Program, Store};
+use super::{BUCKET, Store};
+use crate::server_process::ServerProcess;
 
 pub async fn fake() -> (Store, FakeGcs) {
     let gcs = FakeGcs::start().await;
@@ -16,14 +17,8 @@ pub async fn fake() -> (Store, FakeGcs) {
 
 /// fake-gcs-server with a bucket: it knows no conditions, so it is not one of those that the whole suite runs on.
 pub async fn emulator() -> Option<Store> {
-    let (server, url) = Program::start("PLUMBLINE_TEST_GCS", |port| {
-        let host = format!("127.0.0.1:{port}");
-        let port = port.to_string();
-        let told =
-            ["-scheme", "http", "-host", "127.0.0.1", "-backend", "memory", "-port", &port, "-public-host"];
-        told.into_iter().chain([host.as_str()]).map(str::to_owned).collect()
-    })
-    .await?;
+    let arguments = "-scheme http -host 127.0.0.1 -backend memory -port {port} -public-host 127.0.0.1:{port}";
+    let (server, url) = ServerProcess::start("PLUMBLINE_TEST_GCS", arguments).await?;
     let bucket = serde_json::json!({ "name": BUCKET });
     let address = format!("{url}/storage/v1/b?project=project");
     let made = reqwest::Client::new().post(address).json(&bucket).send().await.unwrap();

@@ -10,9 +10,7 @@ mod shelf;
 
 use std::any::Any;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
-use std::time::Duration;
 
 use axum::Router;
 use axum::extract::{Path as UrlPath, RawQuery, State};
@@ -24,6 +22,8 @@ use plumbline_core::platform::adapters::{DirectoryStore, GrantError};
 use plumbline_core::platform::ports::{BlobError, BlobStore};
 use tokio::net::TcpListener;
 
+use crate::again::run_again;
+use crate::server_process::ServerProcess;
 use lossy_proxy::LossyProxy;
 pub use s3::{s3s_fs, serve_s3s, serve_s3s_to};
 
@@ -59,17 +59,27 @@ type Open = fn(&str, &str, Option<&str>, bool) -> Arc<dyn BlobStore>;
 
 impl Store {
     async fn remote(name: &'static str, url: &str, prefix: Option<&str>, open: Open) -> Self {
+        Self::in_bucket(name, url, BUCKET, prefix, open).await
+    }
+
+    async fn in_bucket(
+        name: &'static str,
+        url: &str,
+        bucket: &str,
+        prefix: Option<&str>,
+        open: Open,
+    ) -> Self {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let proxy = LossyProxy::start(url).await;
         let remote = Remote {
-            elsewhere: open(url, BUCKET, Some("elsewhere"), true),
-            refused: Some(open(url, BUCKET, prefix, false)),
-            lossy: open(&proxy.url, BUCKET, prefix, true),
+            elsewhere: open(url, bucket, Some("elsewhere"), true),
+            refused: Some(open(url, bucket, prefix, false)),
+            lossy: open(&proxy.url, bucket, prefix, true),
             proxy,
         };
         Self {
             name,
-            blobs: open(url, BUCKET, prefix, true),
+            blobs: open(url, bucket, prefix, true),
             missing: open(url, "not-there", prefix, true),
             remote: Some(remote),
             signs_uploads: true,
@@ -110,49 +120,36 @@ impl Store {
     }
 }
 
-/// Every store of this machine: a directory, stand-ins of our own for S3, Azure and Google, and those of others that are
-/// installed.
+/// The URLs of running moto and azurite servers. If they are set, [`all`] returns these two stores.
+const MOTO_URL: &str = "PLUMBLINE_TEST_MOTO_URL";
+const AZURITE_URL: &str = "PLUMBLINE_TEST_AZURITE_URL";
+
+/// The stores under test: a directory and in-process servers for S3, Azure and Google, or else the third-party emulators.
 pub async fn all() -> Vec<Store> {
-    let mut stores = vec![directory().await, s3s_fs().await, s3::s3s_fs_prefix().await];
-    stores.extend(s3::moto().await);
-    stores.push(azure::fake().await);
-    stores.extend(azure::azurite().await);
-    stores.push(gcs::fake().await.0);
-    stores
-}
-
-/// A server of somebody else's, ended with the test.
-struct Program(Child);
-
-impl Drop for Program {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-impl Program {
-    /// Starts what a variable names, on a free port; `None`, with the reason printed, where it names nothing.
-    async fn start(variable: &str, arguments: impl Fn(u16) -> Vec<String>) -> Option<(Self, String)> {
+    if let (Ok(moto), Ok(azurite)) = (std::env::var(MOTO_URL), std::env::var(AZURITE_URL)) {
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let Ok(program) = std::env::var(variable) else {
-            eprintln!("SKIP: {variable} does not name a program");
-            return None;
-        };
-        let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-        let child =
-            Command::new(&program).args(arguments(port)).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
-        let mut started = Self(child.unwrap_or_else(|error| panic!("{program}: {error}")));
-        for _ in 0..1200 {
-            if tokio::net::TcpStream::connect(("127.0.0.1", port)).await.is_ok() {
-                return Some((started, format!("http://127.0.0.1:{port}")));
-            }
-            let ended = started.0.try_wait().unwrap();
-            assert!(ended.is_none(), "{program} has ended: {ended:?}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        panic!("{program} did not start");
+        let bucket = format!("test-{}", uuid::Uuid::new_v4().simple());
+        return vec![s3::moto(&moto, &bucket).await, azure::azurite(&azurite, &bucket).await];
     }
+    vec![
+        directory().await,
+        s3s_fs().await,
+        s3::s3s_fs_prefix().await,
+        azure::fake().await,
+        gcs::fake().await.0,
+    ]
+}
+
+#[tokio::test]
+async fn the_conformance_suite_passes_on_moto_and_azurite() {
+    const AZURITE: &str = "--silent --disableTelemetry --skipApiVersionCheck --inMemoryPersistence \
+        --blobHost 127.0.0.1 --blobPort {port}";
+    let servers =
+        tokio::join!(ServerProcess::moto(), ServerProcess::start("PLUMBLINE_TEST_AZURITE", AZURITE));
+    let (Some((_moto, moto)), Some((_azurite, azurite))) = servers else { return };
+    let suite = ["store::blobs::", "store::blob_faults::"];
+    let passed = run_again(&suite, &[(MOTO_URL, &moto), (AZURITE_URL, &azurite)]).await;
+    assert!(passed >= 23, "only {passed} tests ran");
 }
 
 /// A directory; its signed URLs are served as the port's users are told to.

@@ -85,12 +85,12 @@ fn s3s_fs_of(root: &Path) -> ::s3s_fs::FileSystem {
     ::s3s_fs::FileSystem::new(root).expect("an object store")
 }
 
-pub async fn moto() -> Option<Store> {
-    let (server, url) = crate::moto::start().await?;
-    let made = reqwest::Client::new().put(format!("{url}/{BUCKET}")).send().await.unwrap();
+pub async fn moto(url: &str, bucket: &str) -> Store {
+    let made = reqwest::Client::new().put(format!("{url}/{bucket}")).send().await.unwrap();
     assert!(made.status().is_success(), "moto has no bucket: {}", made.status());
-    let store = Store::remote("moto below a prefix", &url, Some("states"), opened).await;
-    Some(store.taking_any_credentials().keeping(server))
+    Store::in_bucket("moto below a prefix", url, bucket, Some("states"), opened)
+        .await
+        .taking_any_credentials()
 }
 
 fn with_keys(url: &str, bucket: &str, prefix: Option<&str>, is_right: bool) -> Arc<dyn BlobStore> {

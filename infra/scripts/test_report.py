@@ -1,0 +1,61 @@
+"""Summarises a nextest JUnit report: time per module, skipped tests, and the totals as the last line.
+
+With --allowed-skips, a skip whose reason is not a line of that file makes the exit code 1.
+"""
+
+import argparse
+import sys
+from collections import Counter
+from pathlib import Path
+from xml.etree import ElementTree
+
+ROWS = 12
+SKIP = "SKIP: "
+
+
+def module_of(case: ElementTree.Element) -> str:
+    """The top-level module of an integration test, or the package of any other test."""
+    package = case.get("classname", "")
+    if package == "plumbline-tests::it":
+        return case.get("name", "").partition("::")[0]
+    return package.partition("::")[0]
+
+
+def skip_reasons(case: ElementTree.Element) -> set[str]:
+    output = f"{case.findtext('system-out', '')}\n{case.findtext('system-err', '')}"
+    return {line.removeprefix(SKIP) for line in output.splitlines() if line.startswith(SKIP)}
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("report", type=Path)
+    parser.add_argument("--allowed-skips", type=Path)
+    arguments = parser.parse_args()
+    cases = list(ElementTree.parse(arguments.report).iter("testcase"))
+
+    milliseconds: Counter[str] = Counter()
+    for case in cases:
+        milliseconds[module_of(case)] += round(float(case.get("time", 0)) * 1000)
+    tests = Counter(map(module_of, cases))
+    print("seconds  tests  module (tests run in parallel)")
+    for module, spent in milliseconds.most_common(ROWS):
+        print(f"{spent // 1000:7}  {tests[module]:5}  {module}")
+
+    allowed = arguments.allowed_skips and arguments.allowed_skips.read_text().splitlines()
+    failed = skipped = 0
+    for case in cases:
+        reasons = skip_reasons(case)
+        unexpected = set() if allowed is None else reasons.difference(allowed)
+        for reason in sorted(reasons):
+            label = "error: unexpected skip" if reason in unexpected else "skipped"
+            print(f"{label}: {case.get('name')}: {reason}")
+        if unexpected or any(part.tag in ("failure", "error") for part in case):
+            failed += 1
+        elif reasons:
+            skipped += 1
+    print(f"{len(cases) - failed - skipped} passed, {failed} failed, {skipped} skipped")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,50 @@
+//! Third-party servers that run as a child process of a test.
+
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use crate::ports::reserved_port;
+
+/// Killed when dropped.
+pub struct ServerProcess(Child);
+
+impl Drop for ServerProcess {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+impl ServerProcess {
+    /// Starts the program that the environment variable names and returns it with its URL. `{port}` in the arguments is
+    /// replaced. `None`, with a skip notice, if the variable is not set.
+    pub async fn start(variable: &str, arguments: &str) -> Option<(Self, String)> {
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let Ok(program) = std::env::var(variable) else {
+            eprintln!("SKIP: {variable} is not set");
+            return None;
+        };
+        let port = reserved_port();
+        let arguments = arguments.replace("{port}", &port.to_string());
+        let child = Command::new(&program)
+            .args(arguments.split(' '))
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .spawn();
+        let mut server = Self(child.unwrap_or_else(|error| panic!("{program}: {error}")));
+        for _ in 0..1200 {
+            if tokio::net::TcpStream::connect(("127.0.0.1", port)).await.is_ok() {
+                return Some((server, format!("http://127.0.0.1:{port}")));
+            }
+            let status = server.0.try_wait().unwrap();
+            assert!(status.is_none(), "{program} exited: {status:?}");
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+        panic!("{program} did not start");
+    }
+
+    /// moto, a fake of AWS. Versions before 5.2.5 return numbers where AWS returns strings.
+    pub async fn moto() -> Option<(Self, String)> {
+        Self::start("PLUMBLINE_TEST_MOTO", "-H 127.0.0.1 -p {port}").await
+    }
+}
