@@ -110,7 +110,7 @@ async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Res
         terraform::clone(session, log).await?.0
     };
     let configuration = terraform::load_configuration(session, &directory, log)?;
-    let failed = || StepError::machine("the approved files cannot be put in place");
+    let failed = || StepError::machine("failed to restore the approved plan files");
     if let Some(sha256) = reference.lock_file_sha256 {
         let ours = session.layout.ours.join("approved.lock.hcl");
         download(&session.callback, ArtifactKind::LockFile, &ours, sha256).await?;
@@ -172,7 +172,7 @@ async fn apply(
     // Also when the child was lost: what it has written must arrive.
     let delivered = proxy.close().await;
     if told.await.is_err() {
-        tracing::error!("the task that tells what is touched crashed");
+        tracing::error!("the task that reports changed resources crashed");
     }
     let ended = ended?;
     let is_success = ended.code == Some(0);
@@ -191,8 +191,7 @@ async fn apply(
     delivered.map_err(StepError::Permanent)?;
     if went_past_us {
         return Err(StepError::Permanent(
-            "terraform applied the plan without the state of this workspace: the plan names another backend"
-                .into(),
+            "the apply bypassed this workspace's state: the plan uses another backend".into(),
         ));
     }
     Ok(summary)
@@ -218,9 +217,9 @@ async fn save_errored_state(session: &Session, terraform: &Terraform<'_>, log: &
     {
         Ok(None) => {}
         Ok(Some(_)) => {
-            log.line("plumbline: terraform could not write its state; errored.tfstate is kept with the run")
+            log.line("plumbline: terraform failed to write the state; errored.tfstate is saved with the run")
         }
-        Err(error) => log.line(&format!("plumbline: errored.tfstate could not be kept: {error}")),
+        Err(error) => log.line(&format!("plumbline: failed to save errored.tfstate: {error}")),
     }
 }
 
@@ -231,7 +230,7 @@ async fn outputs(
     log: &Log,
 ) -> Result<(), StepError> {
     let path = session.layout.ours.join("outputs.json");
-    let file = std::fs::File::create(&path).map_err(StepError::machine("no file for the outputs"))?;
+    let file = std::fs::File::create(&path).map_err(StepError::machine("failed to create outputs.json"))?;
     let ended =
         terraform.with_proxy(log, Output::File(file), &["output", "-no-color", "-json"], proxy).await?;
     ended.check_stopped(false)?;

@@ -43,7 +43,7 @@ pub(crate) async fn save(
         let is_used = || modules.iter().any(|module| path.starts_with(module));
         match links::require_inside(&path, &metadata, root) {
             Err(error) if is_used() => return Err(error),
-            Err(error) => log.warn(&format!("the apply will not have this link: {error}")),
+            Err(error) => log.warn(&format!("this symlink will be missing during the apply: {error}")),
             // The supervisor can read more than the child: a hard link must not pass such a file on.
             Ok(())
                 if metadata.is_file() && session.isolation.uid().is_some_and(|uid| uid != metadata.uid()) =>
@@ -64,7 +64,7 @@ pub(crate) async fn save(
         return Err(too_large(&entries, root));
     }
     let file = session.layout.ours.join(FILE_NAME);
-    let bytes = pack(root, &entries, &file).map_err(StepError::machine("the checkout cannot be archived"))?;
+    let bytes = pack(root, &entries, &file).map_err(StepError::machine("failed to archive the checkout"))?;
     if bytes > ARCHIVE_BYTES_MAX {
         return Err(too_large(&entries, root));
     }
@@ -105,7 +105,7 @@ pub(crate) async fn restore(session: &Session, sha256: Sha256Digest, log: &Log) 
         let error = format!("the plan's working directory cannot be restored: {error}");
         StepError::Permanent(format!("{error}. Nothing was applied; start a new run"))
     })?;
-    std::fs::remove_file(&file).map_err(StepError::machine("the archive cannot be removed"))?;
+    std::fs::remove_file(&file).map_err(StepError::machine("failed to remove the archive"))?;
     log.line(&format!("Restored the plan's working directory, sha256 {sha256}"));
     Ok(())
 }
@@ -117,7 +117,7 @@ fn unpack(file: &Path, root: &Path) -> io::Result<()> {
         let path = Path::new("/").join(entry.path()?);
         if !path.starts_with(root) {
             return Err(io::Error::other(format!(
-                "it has {}, but this executor's checkout is {}; give all executors the same user and TMPDIR",
+                "the archive contains {}, but the checkout is {}; give all executors the same user and TMPDIR",
                 path.display(),
                 root.display()
             )));
@@ -127,7 +127,7 @@ fn unpack(file: &Path, root: &Path) -> io::Result<()> {
         let kind = entry.header().entry_type();
         let is_plain = kind.is_file() || kind.is_dir() || kind.is_symlink();
         if !is_plain || path.file_name().is_none() || parent.canonicalize()? != parent || path.is_symlink() {
-            return Err(io::Error::other(format!("the entry {} is not allowed", path.display())));
+            return Err(io::Error::other(format!("archive entry {} is not allowed", path.display())));
         }
         entry.unpack(&path)?;
     }

@@ -44,7 +44,7 @@ impl Refusal {
 
     fn into_error(self, what: &str) -> StepError {
         let text: String = String::from_utf8_lossy(&self.body).chars().take(300).collect();
-        let message = format!("{what} was refused with {}: {text}", self.status);
+        let message = format!("the control plane rejected the {what} request with {}: {text}", self.status);
         if self.is_fence() || self.slug == "stale-plan" {
             StepError::Fenced(message)
         } else if self.slug == "lease-not-live" {
@@ -117,7 +117,7 @@ fn client(base: &str) -> Result<reqwest::Client, StepError> {
     if matches!(host.as_deref(), Some("127.0.0.1" | "localhost" | "[::1]")) {
         builder = builder.no_proxy();
     }
-    builder.build().map_err(|error| StepError::Permanent(format!("no HTTP client: {error}")))
+    builder.build().map_err(|error| StepError::Permanent(format!("HTTP client setup failed: {error}")))
 }
 
 impl Callback {
@@ -148,9 +148,9 @@ impl Callback {
                 }
                 Ok(response) if !is_passing(response.status()) => return Ok(Err(refusal(response).await)),
                 Ok(response) => {
-                    tracing::warn!(status = %response.status(), "callback is not well, trying again")
+                    tracing::warn!(status = %response.status(), "callback failed; retrying")
                 }
-                Err(error) => tracing::warn!(error = %error.without_url(), "callback is away, trying again"),
+                Err(error) => tracing::warn!(error = %error.without_url(), "callback unreachable; retrying"),
             }
             if pauses.would_pass(self.deadline) {
                 return Err(StepError::Transient("the control plane could not be reached".into()));
@@ -212,7 +212,7 @@ impl Callback {
             // A gap: a chunk was lost on the way. The answer says where to go on.
             Err(refusal) if refusal.slug == "log-gap" => serde_json::from_slice::<LogAnswer>(&refusal.body)
                 .map(|answer| answer.next_offset)
-                .map_err(|_| StepError::Permanent("the log offset was refused".into())),
+                .map_err(|_| StepError::Permanent("the control plane rejected the log offset".into())),
             answer => decode::<LogAnswer>("log", answer).await.map(|answer| answer.next_offset),
         }
     }
@@ -271,7 +271,7 @@ pub(crate) enum HeartbeatError {
 async fn decode<A: DeserializeOwned>(what: &str, answer: Result<Response, Refusal>) -> Result<A, StepError> {
     let response = answer.map_err(|refusal| refusal.into_error(what))?;
     response.json().await.map_err(|error| {
-        StepError::Transient(format!("{what} gave an answer that cannot be read: {}", error.without_url()))
+        StepError::Transient(format!("failed to read the {what} response: {}", error.without_url()))
     })
 }
 

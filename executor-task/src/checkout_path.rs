@@ -81,7 +81,7 @@ impl Drop for Occupied {
 /// Creates the empty directory `layout.repo`, for this attempt alone.
 pub(crate) async fn occupy(session: &Session, log: &Log) -> Result<Occupied, StepError> {
     let path = session.layout.repo.clone();
-    let failed = || StepError::machine("the checkout directory cannot be created");
+    let failed = || StepError::machine("failed to create the checkout directory");
     let parent = path.parent().unwrap_or(&path);
     ensure_own(parent).map_err(failed())?;
     let is_private = session.settings.has_mount_namespace && mount_private(session, parent).is_ok();
@@ -114,7 +114,7 @@ fn mount_private(session: &Session, target: &Path) -> io::Result<()> {
 }
 
 async fn lock(session: &Session, path: &Path, log: &Log) -> Result<File, StepError> {
-    let failed = || StepError::machine("the checkout directory cannot be locked");
+    let failed = || StepError::machine("failed to lock the checkout directory");
     let file = File::create(path.with_extension("lock")).map_err(failed())?;
     let mut is_announced = false;
     loop {

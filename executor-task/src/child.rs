@@ -146,7 +146,7 @@ impl Program {
         mut output: Output<'_>,
         stop: &StopSignal,
     ) -> Result<Ended, StepError> {
-        let start = StepError::machine("a program could not be started");
+        let start = StepError::machine("failed to start a child process");
         let isolation = self.isolation;
         let awaited = PROGRAMS.read().await;
         let (mut child, mut stdout, mut stderr) = self.spawn(&mut output).map_err(start)?;
@@ -161,7 +161,7 @@ impl Program {
         };
         let status = loop {
             tokio::select! {
-                status = child.wait() => break status.map_err(StepError::machine("a program was lost"))?,
+                status = child.wait() => break status.map_err(StepError::machine("failed to wait for a child"))?,
                 length = read(&mut stderr, &mut from_err) => {
                     feed(&mut stderr, length, &from_err, &mut |bytes| output.take_errors(bytes, &mut tell));
                 }
@@ -181,7 +181,7 @@ impl Program {
                 () = sleep_until(kill_at) => {
                     kill_at = None;
                     was_killed = true;
-                    log.line("plumbline: it did not stop in time and is killed");
+                    log.line("plumbline: the process did not stop within the grace period; killing it");
                     let _ = kill(keeper, Signal::SIGKILL);
                 }
             }

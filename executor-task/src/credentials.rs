@@ -117,7 +117,7 @@ impl Cloud {
             return Ok(Opened { environment, _renewals: Vec::new(), _directory: None });
         }
         let (given, isolation) = (&session.layout.given, session.isolation);
-        let failed = || StepError::machine("the credentials cannot be laid out");
+        let failed = || StepError::machine("failed to write the credential files");
         let directory = tempfile::Builder::new().prefix("credentials-").tempdir_in(given).map_err(failed())?;
         isolation.share(directory.path()).map_err(failed())?;
         let mut renewals = Vec::new();
@@ -208,7 +208,7 @@ impl Cluster {
             return Ok(self.kubeconfig.clone());
         }
         let mut kubeconfig: Value = serde_json::from_str(&self.kubeconfig)
-            .map_err(|_| StepError::Permanent("the kubeconfig of the bundle cannot be read".into()))?;
+            .map_err(|_| StepError::Permanent("the cluster's kubeconfig is malformed".into()))?;
         kubeconfig["users"][0]["user"] = json!({ "tokenFile": token });
         Ok(kubeconfig.to_string())
     }
@@ -223,7 +223,7 @@ pub(crate) async fn keys(
 ) -> Result<AwsKeys, StepError> {
     let Some(role) = &aws.role else {
         return aws.keys.clone().ok_or_else(|| {
-            StepError::Permanent("the AWS account has neither keys nor roles: register it anew".into())
+            StepError::Permanent("the AWS account has no access keys or role; register it again".into())
         });
     };
     let deadline = Instant::now() + PATIENCE;
@@ -243,7 +243,7 @@ pub(crate) async fn keys(
         }
         (None, None) => {
             return Err(StepError::Permanent(format!(
-                "{} cannot be assumed: the AWS account has no keys, and executors here have no role of their own",
+                "failed to assume {}: the AWS account has no access keys and the executor has no task role",
                 role.role_arn
             )));
         }
@@ -275,12 +275,12 @@ async fn assumed(
         match answer {
             Ok(session) => return Ok(session.keys),
             Err(StsError::Refused(why)) => {
-                return Err(StepError::Permanent(format!("{} cannot be assumed: {why}", role.role_arn)));
+                return Err(StepError::Permanent(format!("failed to assume {}: {why}", role.role_arn)));
             }
             Err(StsError::Unavailable(why)) if pauses.would_pass(deadline) => {
-                return Err(StepError::Transient(format!("{} cannot be assumed: {why}", role.role_arn)));
+                return Err(StepError::Transient(format!("failed to assume {}: {why}", role.role_arn)));
             }
-            Err(StsError::Unavailable(why)) => tracing::warn!(why, "AWS is asked for a role again"),
+            Err(StsError::Unavailable(why)) => tracing::warn!(why, "failed to assume the role; retrying"),
         }
         pauses.pause().await;
     }

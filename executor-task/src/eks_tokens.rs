@@ -71,7 +71,7 @@ impl EksTokens {
                 }
                 // Those that we have are good for as long again.
                 Err(error) => {
-                    tracing::warn!(%error, "the keys of a cluster's account are not renewed, trying again");
+                    tracing::warn!(%error, "failed to renew the cluster's AWS credentials; retrying");
                 }
             }
         }

@@ -15,10 +15,10 @@ pub(crate) enum StepError {
     #[error("the run was cancelled")]
     Cancelled,
     /// The wall-clock limit of the attempt passed.
-    #[error("the attempt took longer than its limit of {0} seconds")]
+    #[error("the attempt timed out after {0} seconds")]
     TimedOut(u64),
     /// Another attempt owns the task, or the server has ended this one: nothing may be reported any more.
-    #[error("the attempt does not own its task any more: {0}")]
+    #[error("the attempt no longer owns its task: {0}")]
     Fenced(String),
 }
 

@@ -64,7 +64,7 @@ async fn clone_into(
     let (answers, key) = (write_answers(session, access, &remote)?, write_key(session, access, &remote)?);
     let git = Git { session, log, remote: &remote, into, places, answers, key };
     let result = git.fetch(source).await;
-    let removed = || StepError::machine("the credential cannot be removed");
+    let removed = || StepError::machine("failed to remove the Git credential file");
     if let Some(answers) = &git.answers {
         std::fs::remove_file(answers).map_err(removed())?;
     }
@@ -90,9 +90,9 @@ pub(crate) fn working_dir(repo: &Path, wanted: &str) -> Result<PathBuf, StepErro
         return Err(refuse("must be a relative path inside the repository"));
     }
     let path = repo.join(relative).canonicalize().map_err(|_| refuse("does not exist in the repository"))?;
-    let root = repo.canonicalize().map_err(StepError::machine("the clone cannot be read"))?;
+    let root = repo.canonicalize().map_err(StepError::machine("failed to read the checkout"))?;
     if !path.starts_with(&root) || path.strip_prefix(&root).is_ok_and(|inside| inside.starts_with(".git")) {
-        return Err(refuse("leads out of the repository"));
+        return Err(refuse("is outside the repository"));
     }
     if !path.is_dir() {
         return Err(refuse("is not a directory"));
@@ -111,13 +111,12 @@ fn write_key(
     }
     let key = access.key().ok_or_else(|| {
         StepError::Permanent(
-            "an ssh address needs a Git credential of the kind ssh_key for its host, and this run has none"
-                .into(),
+            "an SSH repository URL requires a Git credential; add an ssh_key credential for its host".into(),
         )
     })?;
     ssh::Files::write(&session.layout.ours, &key.private_key, &key.host_keys, None)
         .map(Some)
-        .map_err(StepError::machine("the credential cannot be handed to ssh"))
+        .map_err(StepError::machine("failed to write the SSH key files"))
 }
 
 fn write_answers(
@@ -132,11 +131,11 @@ fn write_answers(
         password: login.password.clone(),
     };
     let path = session.layout.ours.join("askpass.json");
-    let failed = StepError::machine("the credential cannot be handed to git");
+    let failed = StepError::machine("failed to create the Git credential file");
     let file =
         std::fs::File::options().write(true).create_new(true).mode(0o600).open(&path).map_err(failed)?;
     serde_json::to_writer(file, &answer)
-        .map_err(|_| StepError::Transient("the credential cannot be written".into()))?;
+        .map_err(|_| StepError::Transient("failed to write the Git credential file".into()))?;
     Ok(Some(path))
 }
 
@@ -197,14 +196,14 @@ impl Git<'_> {
             }
         }
         Err(StepError::Transient(format!(
-            "the repository has no branch {name:?}; name an existing branch, refs/tags/NAME or a full commit ID"
+            "the repository has no branch {name:?}; specify an existing branch, refs/tags/NAME or a full commit ID"
         )))
     }
 
     /// Not every server gives a commit by its ID; every one gives the history of `fallback`.
     async fn fetch_commit(&self, commit: &str, fallback: &str) -> Result<(), StepError> {
         if !is_commit_id(commit) {
-            return Err(StepError::Permanent("the pinned commit is not a commit id".into()));
+            return Err(StepError::Permanent("the pinned commit is not a full commit ID".into()));
         }
         self.log.line(&format!("Cloning commit {commit}"));
         match self.fetch_ref(commit, true).await {
@@ -266,15 +265,15 @@ impl Git<'_> {
         if ended.code == Some(0) {
             Ok(())
         } else if NOT_THE_HOST.iter().any(|words| ended.last_words.contains(words)) {
-            Err(StepError::Permanent("the host shows a key that is not one of those that are pinned".into()))
+            Err(StepError::Permanent("the SSH host key does not match the credential's host keys".into()))
         } else if self.answers.is_some() && REDIRECTED.iter().any(|words| ended.last_words.contains(words)) {
-            let why = "the server redirects to another address: use the repository's exact address";
+            let why = "the Git server redirects to another URL; use the repository's exact URL";
             Err(StepError::Permanent(why.into()))
         } else if NOT_LET_IN.iter().any(|words| ended.last_words.contains(words)) {
             let login = if self.answers.is_some() || self.key.is_some() {
-                "refused the login of this run"
+                "rejected the Git credential; check that it is valid and has read access"
             } else {
-                "asks for a login, and this run has none"
+                "requires authentication; add a Git credential for its host"
             };
             Err(StepError::Permanent(format!("the repository {login}")))
         } else if ended.last_words.contains(NO_SUCH_REF) {
@@ -290,7 +289,7 @@ impl Git<'_> {
         // A local repository may belong to another user of this machine. A concurrent git may be reading the file.
         if !config.exists() {
             std::fs::write(&config, "[safe]\n\tdirectory = *\n")
-                .map_err(StepError::machine("git cannot be configured"))?;
+                .map_err(StepError::machine("failed to write the Git configuration"))?;
         }
         let mut environment = passed_on();
         let mut set = |name: &str, value: OsString| environment.push((name.into(), value));
@@ -310,7 +309,7 @@ impl Git<'_> {
         set("GIT_SSH_VARIANT", "ssh".into());
         if let Some(answers) = &self.answers {
             let program =
-                std::env::current_exe().map_err(StepError::machine("our own program cannot be found"))?;
+                std::env::current_exe().map_err(StepError::machine("failed to locate the executor"))?;
             set("GIT_ASKPASS", program.into());
             set(askpass::FILE_VARIABLE, answers.clone().into());
         } else {

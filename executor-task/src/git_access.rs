@@ -132,7 +132,7 @@ impl GitAccess {
     ) -> Result<ModuleAccess, StepError> {
         let mut access = ModuleAccess::default();
         let Some(place) = self.place.as_ref().filter(|_| !self.logins.is_empty()) else { return Ok(access) };
-        let failed = || StepError::machine("git cannot be configured for modules");
+        let failed = || StepError::machine("failed to configure Git for module downloads");
         let (script, config) = (layout.given.join(SCRIPT), layout.given.join(CONFIG));
         let address = format!("{}://{}", self.scheme, place.host);
         for (path, text) in [

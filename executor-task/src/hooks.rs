@@ -95,7 +95,7 @@ pub(crate) fn check(hooks: &Hooks) -> Result<(), String> {
         }
     }
     match hooks.values().find(|commands| commands.len() > COMMANDS_MAX) {
-        Some(_) => Err(format!("at most {COMMANDS_MAX} hooks at one point")),
+        Some(_) => Err(format!("each hook stage allows at most {COMMANDS_MAX} commands")),
         None => Ok(()),
     }
 }
@@ -133,7 +133,7 @@ pub(crate) async fn after_plan(
     if configuration.is_some_and(|found| found.hooks.contains_key(&Point::PostPlan)) {
         std::fs::copy(plan_json, &given)
             .and_then(|_| session.isolation.share(&given))
-            .map_err(StepError::machine("the plan cannot be shared"))?;
+            .map_err(StepError::machine("failed to copy the plan for the hooks"))?;
     }
     run(session, configuration, Point::PostPlan, directory, &[("PLUMBLINE_PLAN_JSON", &given)]).await
 }
@@ -162,7 +162,7 @@ async fn run_one(
     // The attempt's own end comes first: then it was not the command that took too long.
     session.stop.check()?;
     if let Some(Stop::TimedOut(seconds)) = ended.stop {
-        return Err(StepError::Permanent(format!("the hook \"{}\" took more than {seconds} s", hook.line)));
+        return Err(StepError::Permanent(format!("the hook \"{}\" timed out after {seconds} s", hook.line)));
     }
     match ended.code {
         Some(0) => Ok(()),

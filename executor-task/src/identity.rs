@@ -16,7 +16,7 @@ pub(crate) async fn credentials(role: &TaskRole, deadline: Instant) -> Result<Cr
             Err(error) if pauses.would_pass(deadline) => {
                 return Err(StepError::Transient(error.to_string()));
             }
-            Err(error) => tracing::warn!(%error, "trying again"),
+            Err(error) => tracing::warn!(%error, "failed to get the task role's credentials; retrying"),
         }
         pauses.pause().await;
     }

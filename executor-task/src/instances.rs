@@ -28,7 +28,7 @@ const LOG_BYTES_MAX: u64 = 1 << 20;
 
 /// Runs the attempt.
 pub(crate) async fn run(settings: Settings, callback: Callback, instance: InstanceBundle) -> Outcome {
-    tracing::info!("attempt begun");
+    tracing::info!("attempt started");
     // As in a plan: whoever lost the lease stops at once, for the next one may be at work.
     let (stop_sender, stop) = StopSignal::new(settings.grace, RunPhase::Plan);
     let beating =
@@ -47,7 +47,7 @@ async fn work(
 ) -> Result<(), StepError> {
     let bundle = bundle(instance);
     let isolation = Isolation::choose(bundle.run_id, settings.isolate);
-    let failed = StepError::machine("no working directory");
+    let failed = StepError::machine("failed to create the working directory");
     let layout = Layout::make(settings.work_dir.as_deref(), isolation).map_err(failed)?;
     let git_access = GitAccess::open(&bundle.source).await;
     let cloud = Cloud::prepare(&settings, callback, &bundle).await?;

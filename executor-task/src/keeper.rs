@@ -85,7 +85,7 @@ pub(crate) fn keep(args: &[OsString]) -> ExitCode {
         Ok(code) => code,
         Err(error) => {
             tracing_subscriber::fmt().with_writer(io::stderr).without_time().init();
-            tracing::error!(%error, program = %program.display(), "it could not be started");
+            tracing::error!(%error, program = %program.display(), "failed to start the program");
             ExitCode::from(NOT_STARTED)
         }
     }

@@ -10,7 +10,7 @@ use crate::error::StepError;
 
 /// Every entry below a directory, parents first, without following links.
 pub(crate) fn walk(top: &Path, left_out: &[PathBuf]) -> Result<Vec<(PathBuf, Metadata)>, StepError> {
-    let failed = || StepError::machine("the checkout cannot be listed");
+    let failed = || StepError::machine("failed to list the files in the checkout");
     let (mut found, mut pending) = (Vec::new(), vec![top.to_owned()]);
     while let Some(directory) = pending.pop() {
         for entry in std::fs::read_dir(directory).map_err(failed())? {
@@ -30,7 +30,7 @@ pub(crate) fn require_inside(path: &Path, metadata: &Metadata, root: &Path) -> R
     if !metadata.is_symlink() {
         return Ok(());
     }
-    let target = std::fs::read_link(path).map_err(StepError::machine("a link cannot be read"))?;
+    let target = std::fs::read_link(path).map_err(StepError::machine("failed to read a symlink"))?;
     // The target of a broken link may appear later, so it is judged by its name.
     let real = path.canonicalize().unwrap_or_else(|_| normalise(&path.with_file_name("").join(target)));
     if real.starts_with(root) { Ok(()) } else { Err(leaves(path, root)) }

@@ -82,7 +82,7 @@ impl StepLog {
     /// Waits until everything is with `callback`.
     pub(crate) async fn finish(self) -> Result<(), StepError> {
         self.log.close();
-        self.sender.await.unwrap_or_else(|_| Err(StepError::Transient("the log could not be sent".into())))
+        self.sender.await.unwrap_or_else(|_| Err(StepError::Transient("failed to upload the log".into())))
     }
 }
 
@@ -95,7 +95,7 @@ impl Log {
             .create(true)
             .truncate(true)
             .open(path)
-            .map_err(StepError::machine("the log cannot be kept"))?;
+            .map_err(StepError::machine("failed to create the log file"))?;
         let tail_max = TAIL_BYTES_MAX.min(bytes_max / 4);
         let text = Text {
             file,
@@ -202,7 +202,7 @@ impl Text {
         match self.file.write_all(bytes) {
             Ok(()) => self.written += bytes.len() as u64,
             // A full disk costs log, never the run.
-            Err(error) => tracing::warn!(%error, "a piece of log could not be kept"),
+            Err(error) => tracing::warn!(%error, "failed to write to the log file"),
         }
     }
 }
@@ -210,7 +210,7 @@ impl Text {
 async fn send(callback: Callback, position: i16, log: Log) -> Result<(), StepError> {
     let mut offset = 0;
     loop {
-        let (piece, is_last) = log.piece(offset).map_err(StepError::machine("the log cannot be read"))?;
+        let (piece, is_last) = log.piece(offset).map_err(StepError::machine("failed to read the log"))?;
         let is_full = piece.len() == CHUNK_BYTES_MAX;
         let end = offset + piece.len() as u64;
         if !piece.is_empty() {

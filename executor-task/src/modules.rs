@@ -62,7 +62,7 @@ pub(crate) fn prepare(
 
 /// What one directory declares.
 pub(crate) fn read(tool: &str, directory: &Path, root: &Path) -> Result<Module, StepError> {
-    Module::read_as(tool, directory, root).map_err(StepError::machine("a module cannot be read"))
+    Module::read_as(tool, directory, root).map_err(StepError::machine("failed to read a module"))
 }
 
 /// The calls in the manifest of a working directory. Empty if it calls no module.

@@ -60,7 +60,7 @@ pub(crate) async fn collect(
     log: &Log,
 ) -> Result<(), StepError> {
     let root = &session.layout.repo;
-    let file = File::open(plan_json).map_err(StepError::machine("the plan cannot be read"))?;
+    let file = File::open(plan_json).map_err(StepError::machine("failed to read the plan"))?;
     let plan = serde_json::from_reader(BufReader::new(file))
         .map_err(|_| StepError::Permanent("the plan's prior state cannot be read".into()))?;
     let (mut outputs, mut pending) = (BTreeMap::new(), vec![plan]);

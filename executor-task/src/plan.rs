@@ -131,7 +131,7 @@ async fn set_version<'a>(
             if session.isolation == Isolation::Off {
                 log.line("Isolation is off: terraform runs as the executor's own user");
             } else if !session.isolation.can_close_network() {
-                log.line("The network stays open while the plan is shown: to close it takes CAP_SYS_ADMIN");
+                log.line("`terraform show` runs with network access: blocking it requires CAP_SYS_ADMIN");
             }
             terraform::hand_over(session, directory)?;
             let terraform = Terraform::choose(session, log, directory.to_owned(), wish).await?;
@@ -146,12 +146,12 @@ async fn pinned_state(session: &Session) -> Result<Backing, StepError> {
     let Some(pinned) = &session.bundle.state else { return Ok(Backing::Pinned(None)) };
     let path = session.layout.ours.join("pinned-state.json");
     if !plumbline_state_proxy::download(&session.callback, &path).await.map_err(unread)? {
-        return Err(StepError::Transient("the state that the plan is made on is not there".into()));
+        return Err(StepError::Transient("the state version pinned for this plan was not found".into()));
     }
-    let found = digests(&path).map_err(StepError::machine("the state cannot be read"))?;
+    let found = digests(&path).map_err(StepError::machine("failed to read the state file"))?;
     if found.sha256 != pinned.sha256 {
         // It moved since the attempt began; the next attempt is pinned to what is there then.
-        return Err(StepError::Transient("the state is not the version that the plan is made on".into()));
+        return Err(StepError::Transient("the state changed after this attempt started".into()));
     }
     Ok(Backing::Pinned(Some(path)))
 }
@@ -208,9 +208,9 @@ async fn derive(
     let plan = layout.given.join(PLAN_NAME);
     let copied = copy_left_by_child(&layout.made.join(PLAN_NAME), &plan);
     if !copied.map_err(|error| StepError::Permanent(format!("the plan file cannot be read: {error}")))? {
-        return Err(StepError::Permanent("terraform left no plan file".into()));
+        return Err(StepError::Permanent("terraform did not write a plan file".into()));
     }
-    session.isolation.share(&plan).map_err(StepError::machine("the plan cannot be shared"))?;
+    session.isolation.share(&plan).map_err(StepError::machine("failed to set plan file permissions"))?;
     let name = plan.to_string_lossy().into_owned();
     let at = |name: &str| layout.ours.join(name);
     let show = async |format, to| terraform.derive(log, &["show", format, &name], &at(to)).await;
@@ -253,14 +253,14 @@ pub(crate) async fn publish(session: &Session, plan: &Path, log: &Log) -> Result
 async fn upload_lock_file(session: &Session, lock_file: Option<&[u8]>) -> Result<Option<Digests>, StepError> {
     let Some(bytes) = lock_file else { return Ok(None) };
     let path = session.layout.ours.join("planned.lock.hcl");
-    std::fs::write(&path, bytes).map_err(StepError::machine("no file for the lock file"))?;
+    std::fs::write(&path, bytes).map_err(StepError::machine("failed to save the dependency lock file"))?;
     upload(&session.callback, ArtifactKind::LockFile, &path).await.map(Some)
 }
 
 /// Writes what people may see of the plan: its JSON, views and text without what is sensitive. A plan that cannot be read
 /// cannot be redacted either, so there is none then.
 fn redact(session: &Session, at: impl Fn(&str) -> PathBuf) -> Result<PlanIndex, StepError> {
-    let failed = || StepError::machine("the plan cannot be redacted");
+    let failed = || StepError::machine("failed to redact the plan");
     let secret = session.bundle.variables.iter().filter(|variable| variable.is_secret);
     let inputs = crate::environment::inputs(&session.bundle).filter(|(_, variable)| variable.is_secret);
     let variables: Vec<&str> =

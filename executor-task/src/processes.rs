@@ -42,7 +42,7 @@ pub(crate) async fn end_leftovers(isolation: Isolation) -> Result<Vec<String>, S
     let deadline = Instant::now() + KILL_PATIENCE;
     while !found.is_empty() {
         if Instant::now() > deadline {
-            return Err(StepError::Transient("processes of the child could not be ended".into()));
+            return Err(StepError::Transient("failed to kill the run's leftover processes".into()));
         }
         for left in &found {
             // It may have ended since the scan.

@@ -18,7 +18,7 @@ pub(crate) struct Remote {
 
 /// Reads the address of a source. Local paths must lie below the root.
 pub(crate) fn remote(source: &Source, local_root: Option<&Path>) -> Result<Remote, StepError> {
-    let refuse = |why: &str| Err(StepError::Permanent(format!("the repository address {why}")));
+    let refuse = |why: &str| Err(StepError::Permanent(format!("the repository URL {why}")));
     let address = source.repo_url.as_str();
     if address.starts_with('/') || address.starts_with("file://") {
         return local(Path::new(address.strip_prefix("file://").unwrap_or(address)), local_root);
@@ -52,11 +52,11 @@ pub(crate) fn remote(source: &Source, local_root: Option<&Path>) -> Result<Remot
 
 fn local(path: &Path, root: Option<&Path>) -> Result<Remote, StepError> {
     let refuse = |why: &str| StepError::Permanent(format!("the local repository {why}"));
-    let root = root.ok_or_else(|| refuse("is refused: local repositories are not allowed here"))?;
-    let root = root.canonicalize().map_err(|_| refuse("is refused: their root does not exist"))?;
+    let root = root.ok_or_else(|| refuse("cannot be used: local repositories are disabled"))?;
+    let root = root.canonicalize().map_err(|_| refuse("root directory does not exist"))?;
     let path = path.canonicalize().map_err(|_| refuse("does not exist"))?;
     if !path.starts_with(&root) {
-        return Err(refuse("is refused: it lies outside of the allowed root"));
+        return Err(refuse("is outside the allowed root directory"));
     }
     let url = Url::from_file_path(&path).map_err(|()| refuse("has an unusable path"))?;
     Ok(Remote { url: url.to_string(), protocol: "file", host: None })

@@ -284,7 +284,7 @@ impl Session {
     fn position(&self, name: &str) -> Result<i16, StepError> {
         let spec = self.bundle.steps.iter().find(|step| step.name == name);
         spec.map(|step| step.position)
-            .ok_or_else(|| StepError::Permanent(format!("the control plane does not know the step {name:?}")))
+            .ok_or_else(|| StepError::Permanent(format!("the control plane has no step named {name:?}")))
     }
 
     /// Where the child finds its CLI configuration.

@@ -67,14 +67,14 @@ pub(crate) async fn run(settings: Settings) -> Outcome {
             Box::pin(instances::run(settings, callback, *bundle)).instrument(span).await
         }
         Err(error) => {
-            tracing::error!(%error, task.id = %settings.task_id, "the ticket could not be traded");
+            tracing::error!(%error, task.id = %settings.task_id, "failed to redeem the executor ticket");
             if error.kind().is_none() { Outcome::Fenced } else { Outcome::Lost }
         }
     }
 }
 
 async fn run_phase(settings: Settings, callback: Callback, bundle: Bundle) -> Outcome {
-    tracing::info!("attempt begun");
+    tracing::info!("attempt started");
     let (stop_sender, stop) = StopSignal::new(settings.grace, bundle.phase);
     let beating =
         tokio::spawn(beat(callback.clone(), bundle.lease, Duration::ZERO, stop_sender).in_current_span());
@@ -82,9 +82,9 @@ async fn run_phase(settings: Settings, callback: Callback, bundle: Bundle) -> Ou
     let mut left = apply::Left::default();
     let result = async {
         if bundle.protocol != VERSION || bundle.task_id != settings.task_id {
-            return Err(StepError::Permanent("the bundle is not for this executor".into()));
+            return Err(StepError::Permanent("task ID or protocol version mismatch".into()));
         }
-        let failed = || StepError::machine("no working directory");
+        let failed = || StepError::machine("failed to create the working directory");
         let mut layout = Layout::make(settings.work_dir.as_deref(), isolation).map_err(failed())?;
         if bundle.kind == WorkspaceKind::Terraform {
             layout.repo = checkout_path::of(bundle.workspace_id).map_err(failed())?;
@@ -158,12 +158,12 @@ pub(crate) async fn beat(
     let (Ok(mut terminate), Ok(mut interrupt)) =
         (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
     else {
-        tracing::error!("signals cannot be received");
+        tracing::error!("failed to install signal handlers");
         return;
     };
     let drained = async {
         terminate.recv().await;
-        tracing::info!(?drain, "asked to end");
+        tracing::info!(?drain, "received SIGTERM; draining");
         tokio::time::sleep(drain).await;
     };
     tokio::pin!(drained);
@@ -174,7 +174,7 @@ pub(crate) async fn beat(
                 Ok(answer) if answer.cancel == CancelMode::Interrupt => { say(Stop::Cancelled); }
                 Ok(_) => {}
                 Err(HeartbeatError::Fenced) => { say(Stop::Fenced); }
-                Err(HeartbeatError::Away(reason)) => tracing::warn!(reason, "no heartbeat; going on"),
+                Err(HeartbeatError::Away(reason)) => tracing::warn!(reason, "heartbeat failed; continuing"),
             },
             () = &mut over, if !is_over => {
                 is_over = true;

@@ -41,7 +41,7 @@ pub(crate) const LOCK_FILE: &str = ".terraform.lock.hcl";
 pub(crate) async fn start_proxy(session: &Session, backing: Backing) -> Result<StateProxy, StepError> {
     StateProxy::start(backing, &session.bundle.run_password)
         .await
-        .map_err(StepError::machine("the state proxy cannot listen"))
+        .map_err(StepError::machine("failed to start the state proxy"))
 }
 
 /// What the proxy has to say goes to the log of the step that runs.
@@ -87,7 +87,7 @@ pub(crate) fn tidy(session: &Session, directory: &std::path::Path, log: &Log) ->
 /// Gives the clone to the child, but for the directories that lead to the working directory: there it may add files
 /// and not replace ours. From here on the supervisor runs no git in it.
 pub(crate) fn hand_over(session: &Session, directory: &std::path::Path) -> Result<(), StepError> {
-    let failed = || StepError::machine("the clone cannot be handed over");
+    let failed = || StepError::machine("failed to chown the checkout");
     let isolation = session.isolation;
     let root = session.layout.repo.canonicalize().map_err(failed())?;
     isolation.give(&root).map_err(failed())?;
@@ -107,19 +107,19 @@ pub(crate) fn write_cli_config(session: &Session) -> Result<(), StepError> {
     let path = session.cli_config();
     std::fs::write(&path, cli_config(session)?)
         .and_then(|()| session.isolation.share(&path))
-        .map_err(StepError::machine("the CLI configuration cannot be written"))
+        .map_err(StepError::machine("failed to write the Terraform CLI configuration"))
 }
 
 /// The CLI configuration that the operator gave, or one that names their mirror of providers, or an empty one: without
 /// any, the tool takes what a plan's code may have left in its home directory.
 fn cli_config(session: &Session) -> Result<Vec<u8>, StepError> {
     if let Some(path) = &session.settings.cli_config {
-        return std::fs::read(path).map_err(StepError::machine("the CLI configuration cannot be read"));
+        return std::fs::read(path).map_err(StepError::machine("failed to read PLUMBLINE_CLI_CONFIG"));
     }
     let Some(mirror) = &session.settings.provider_mirror else { return Ok(Vec::new()) };
     if session.isolation.uid().is_some() && !reachable_by_others(&mirror.join("x")) {
         return Err(StepError::Permanent(format!(
-            "the user of a run cannot reach the provider mirror {}: let others pass through its directories",
+            "the run's OS user cannot access the provider mirror {}: run `chmod o+x` on it and its parents",
             mirror.display()
         )));
     }
@@ -140,7 +140,7 @@ pub(crate) fn load_configuration(
             Ok(Some(found))
         }
         None => {
-            log.line("No plumbline.yaml here");
+            log.line("No plumbline.yaml in the working directory");
             Ok(None)
         }
     }
@@ -257,7 +257,7 @@ impl<'a> Terraform<'a> {
             return Ok(());
         }
         Err(StepError::Permanent(format!(
-            "the configuration has a backend of its own ({}): remove it, Plumbline keeps the state",
+            "the configuration overrides the backend ({}); remove the override, because Plumbline stores the state",
             kept["backend"]["type"].as_str().unwrap_or("none")
         )))
     }
@@ -312,10 +312,11 @@ impl<'a> Terraform<'a> {
         args: &[&str],
         to: &std::path::Path,
     ) -> Result<(), StepError> {
-        let file = File::create(to).map_err(StepError::machine("no file for the output"))?;
+        let file = File::create(to).map_err(StepError::machine("failed to create the output file"))?;
         // What the plan's code left in its own directories must not decide how the plan is shown.
         let Session { layout, isolation, .. } = self.session;
-        let clean = layout.clean(*isolation).map_err(StepError::machine("no clean directories"))?;
+        let clean =
+            layout.clean(*isolation).map_err(StepError::machine("failed to create temporary directories"))?;
         let mut environment = self.session.plain_environment();
         environment.extend(clean.environment());
         let ended = self.run_in(log, Output::File(file), args, environment, false).await?;
@@ -363,8 +364,8 @@ pub(crate) fn explain_unshared(ended: &Ended, log: &Log) {
     let refused = ["terraform_remote_state", "HTTP remote state endpoint invalid auth"];
     if refused.iter().all(|words| ended.last_words.contains(words)) {
         log.line(
-            "plumbline: a terraform_remote_state was refused: the workspace that it names does not share its outputs \
-             with this one. An admin allows it with plumb workspace share-state",
+            "plumbline: a terraform_remote_state read was denied: the source workspace does not share its outputs \
+             with this workspace. An admin can grant access with `plumb workspace share-state`",
         );
     }
 }

@@ -51,7 +51,7 @@ pub(crate) async fn keep(file: TokenFile) -> Result<Renewal, StepError> {
             pause = match file.renew().await {
                 Ok(pause) => pause,
                 Err(error) => {
-                    tracing::warn!(%error, "the token in a file is not renewed, trying again");
+                    tracing::warn!(%error, "failed to renew a token file; retrying");
                     RENEWAL_PAUSE_MIN
                 }
             };
@@ -70,7 +70,7 @@ impl TokenFile {
             Maker::Eks(tokens) => (tokens.make(&self.secrets).await, tokens.pause()),
         };
         self.secrets.add_passing(&token);
-        self.lay(&token).map_err(StepError::machine("a token cannot be laid out"))?;
+        self.lay(&token).map_err(StepError::machine("failed to write a token file"))?;
         Ok(pause.max(RENEWAL_PAUSE_MIN))
     }
 

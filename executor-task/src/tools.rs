@@ -81,7 +81,7 @@ pub(crate) async fn provide(session: &Session, log: &Log, wish: &Wish) -> Result
     }
     if wish.constraints.is_empty() {
         return Err(StepError::Permanent(format!(
-            "no {} of version {OLDEST_BY_DEFAULT} or newer is installed here, and no version is named that could be downloaded",
+            "{} {OLDEST_BY_DEFAULT} or newer is not installed in this executor; install it, or specify a version to download",
             wish.name
         )));
     }
@@ -210,7 +210,7 @@ fn usable(session: &Session, program: PathBuf) -> Result<PathBuf, StepError> {
         plumbline_core::formats::digest::Sha256Digest::of(program.as_os_str().as_encoded_bytes()).to_string();
     let directory = session.layout.given.join(format!("tool-{}", &digest[..12]));
     let path = directory.join(name);
-    let failed = || StepError::machine("the tool cannot be copied for the child");
+    let failed = || StepError::machine("failed to copy the tool binary for the run");
     if !path.exists() {
         std::fs::create_dir_all(&directory).map_err(failed())?;
         session.isolation.share(&directory).map_err(failed())?;
@@ -224,7 +224,7 @@ fn usable(session: &Session, program: PathBuf) -> Result<PathBuf, StepError> {
 async fn download(session: &Session, log: &Log, name: &str, version: &Version) -> Result<Tool, StepError> {
     let Some(mirror) = &session.settings.tool_mirror else {
         return Err(StepError::Permanent(format!(
-            "{name} {version} is not installed here and no mirror is configured to download it from; install it in \
+            "{name} {version} is not installed in this executor and no mirror is configured; install it in \
              PLUMBLINE_TOOL_DIRS, or set PLUMBLINE_TOOL_MIRROR"
         )));
     };
@@ -239,40 +239,38 @@ async fn download(session: &Session, log: &Log, name: &str, version: &Version) -
     });
     let actual = plumbline_core::formats::digest::Sha256Digest::of(&bytes).to_string();
     if wanted.as_deref() != Some(actual.as_str()) {
-        return Err(StepError::Permanent(format!(
-            "the checksum of {archive} is wrong or missing; it is not used"
-        )));
+        return Err(StepError::Permanent(format!("the checksum of {archive} is wrong or missing")));
     }
     let directory = cache(session).join(name).join(version.to_string());
     let (wanted, version) = (name.to_owned(), version.clone());
     let path = tokio::task::spawn_blocking(move || unpack(&bytes, &wanted, &directory))
         .await
-        .map_err(|_| StepError::Transient("the tool could not be unpacked".into()))?
-        .map_err(StepError::machine("the tool could not be unpacked"))?;
+        .map_err(|_| StepError::Transient("failed to unpack the tool archive".into()))?
+        .map_err(StepError::machine("failed to unpack the tool archive"))?;
     if session.settings.tool_cache.is_none() {
         for part in path.ancestors().take_while(|part| *part != session.layout.given) {
             session
                 .isolation
                 .share(part)
-                .map_err(StepError::machine("the tool cannot be given to the child"))?;
+                .map_err(StepError::machine("failed to set the tool's permissions"))?;
         }
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755))
-            .map_err(StepError::machine("the tool cannot be given to the child"))?;
+            .map_err(StepError::machine("failed to set the tool's permissions"))?;
     }
     let path = usable(session, path)?;
     match version_of(session, log, name, &path).await? {
         Some(found) if found == version => Ok(Tool { name: name.to_owned(), path, version: found }),
-        _ => Err(StepError::Permanent(format!("the downloaded program is not version {version}"))),
+        _ => Err(StepError::Permanent(format!("the downloaded binary is not version {version}"))),
     }
 }
 
 async fn fetch(session: &Session, url: &str) -> Result<Vec<u8>, StepError> {
     let failed =
-        |error: reqwest::Error| StepError::Transient(format!("the tool mirror: {}", error.without_url()));
+        |error: reqwest::Error| StepError::Transient(format!("download failed: {}", error.without_url()));
     let request = session.callback.http().get(url).timeout(DOWNLOAD_TIMEOUT);
     let mut response = request.send().await.map_err(failed)?;
     if !response.status().is_success() {
-        return Err(StepError::Permanent(format!("the tool mirror answered {}", response.status())));
+        return Err(StepError::Permanent(format!("the tool mirror returned {}", response.status())));
     }
     let mut bytes = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(failed)? {

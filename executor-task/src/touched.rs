@@ -34,7 +34,7 @@ async fn send(callback: Callback, mut received: mpsc::UnboundedReceiver<TouchedR
         let report = TouchedReport { resources: std::mem::take(&mut resources) };
         // It helps people after a crash and decides nothing: no reason to fail an apply.
         if let Err(error) = callback.tell(Method::POST, "apply/touched", &report).await {
-            tracing::warn!(%error, "what the apply touches cannot be told");
+            tracing::warn!(%error, "failed to report the resources changed by the apply");
             return;
         }
     }

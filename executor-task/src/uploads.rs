@@ -21,7 +21,7 @@ pub(crate) async fn upload(
     kind: ArtifactKind,
     path: &Path,
 ) -> Result<Digests, StepError> {
-    let found = digests(path).map_err(StepError::machine("an artifact cannot be read"))?;
+    let found = digests(path).map_err(StepError::machine("failed to read an artifact"))?;
     let begin = UploadBegin { kind, size_bytes: found.size_bytes, sha256: found.sha256 };
     let mut pauses = Pauses::up_to(PAUSE_MAX);
     for attempt in 1..=TRIES {
@@ -33,12 +33,12 @@ pub(crate) async fn upload(
                 return Ok(found);
             }
             Err(reason) => {
-                tracing::warn!(artifact = kind.as_str(), attempt, %reason, "an upload did not work")
+                tracing::warn!(artifact = kind.as_str(), attempt, %reason, "upload failed")
             }
         }
         pauses.pause().await;
     }
-    Err(StepError::Transient(format!("the {} could not be uploaded", kind.as_str())))
+    Err(StepError::Transient(format!("failed to upload the {} artifact", kind.as_str())))
 }
 
 /// Downloads an artifact and checks its digest. Returns whether there is one.
@@ -52,22 +52,22 @@ pub(crate) async fn download(
     for attempt in 1..=TRIES {
         let answer: Option<UploadAnswer> = callback.find(&format!("artifacts/{name}")).await?;
         let answer = answer.ok_or_else(|| {
-            StepError::Permanent(format!("the {name} of the plan is not there; start a new run"))
+            StepError::Permanent(format!("the plan's {name} artifact is missing; start a new run"))
         })?;
         match transfers::get(callback.http(), &answer.request, to).await {
             Ok(()) => {
-                let found = digests(to).map_err(StepError::machine("an artifact cannot be read"))?;
+                let found = digests(to).map_err(StepError::machine("failed to read an artifact"))?;
                 if found.sha256 == sha256 {
                     return Ok(());
                 }
                 return Err(StepError::Permanent(format!(
-                    "the {name} is not the one that was approved: it was damaged or replaced in the object store. Nothing \
+                    "the {name} differs from the approved artifact: it was corrupted or replaced in the object store. Nothing \
                      was applied; start a new run"
                 )));
             }
-            Err(reason) => tracing::warn!(artifact = name, attempt, %reason, "a download did not work"),
+            Err(reason) => tracing::warn!(artifact = name, attempt, %reason, "download failed"),
         }
         tokio::time::sleep(Duration::from_millis(200) * attempt).await;
     }
-    Err(StepError::Transient(format!("the {name} could not be downloaded")))
+    Err(StepError::Transient(format!("failed to download the {name} artifact")))
 }

@@ -76,7 +76,7 @@ impl Given {
             return Ok(());
         }
         let path = session.layout.given.join(name);
-        let failed = || StepError::machine("the variables cannot be handed over");
+        let failed = || StepError::machine("failed to write the variable files");
         std::fs::write(&path, content(variables)?).map_err(failed())?;
         // Remembered before it is opened to the child: whatever fails next, the file goes.
         self.files.push(path.clone());
@@ -106,7 +106,7 @@ fn expressions_file(variables: &[&Variable]) -> Result<String, StepError> {
     for one in variables {
         // The API has looked; what is written here must not depend on it.
         hcl::check(&one.value).map_err(|reason| {
-            StepError::Permanent(format!("the variable {} is no HCL expression: {reason}", one.key))
+            StepError::Permanent(format!("the variable {} is not valid HCL: {reason}", one.key))
         })?;
         let _ = writeln!(text, "{} = (\n{}\n)", one.key, one.value);
     }

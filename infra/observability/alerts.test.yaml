@@ -1,7 +1,7 @@
 # promtool test rules alerts.test.yaml
 rule_files: [alerts.yaml]
 tests:
-  - name: retries, a backlog that drains and short hiccups call nobody
+  - name: retries, a draining backlog and brief failures fire no alert
     interval: 1m
     input_series:
       - { series: 'plumbline_task_attempts_failed_total{kind="instance_verify"}', values: '0+1x90' }
@@ -18,7 +18,7 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 90m
         exp_samples: []
-  - name: each trouble has its alert
+  - name: each failure fires its alert
     interval: 1m
     input_series:
       - { series: 'plumbline_task_attempts_failed_total{kind="instance_verify"}', values: '0+1x90' }
@@ -43,7 +43,7 @@ tests:
           - { labels: '{alertname="PlumblineRolloutHalted"}', value: 1 }
           - { labels: '{alertname="PlumblineClusterUnseen"}', value: 1 }
           - { labels: '{alertname="PlumblineUnknownReleases"}', value: 1 }
-  - name: no metrics at all are a trouble, too
+  - name: missing metrics fire an alert
     interval: 1m
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})

@@ -1,4 +1,4 @@
-# Rules for Prometheus. None is about failed attempts: most of those are tried again and succeed.
+# Prometheus alerting rules. Failed attempts have no alert: most succeed when retried.
 groups:
   - name: plumbline
     rules:
@@ -6,52 +6,52 @@ groups:
         expr: increase(plumbline_tasks_dead_lettered_total[15m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: A task of the kind {{ $labels.kind }} was given up
+          summary: A {{ $labels.kind }} task failed permanently and was dead-lettered
           runbook: docs/operations/alerts.md#plumblinetaskdeadlettered
       - alert: PlumblineQueueDepthRising
         expr: sum(plumbline_queue_depth) > 10 and deriv(sum(plumbline_queue_depth)[10m:1m]) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: Tasks come faster than they are claimed
+          summary: The task queue is growing faster than workers claim tasks
           runbook: docs/operations/alerts.md#plumblinequeuedepthrising
       - alert: PlumblineQueueStalled
         expr: max by (business_unit) (plumbline_queue_oldest_age_seconds) > 900
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: A task of {{ $labels.business_unit }} has been due for more than 15 minutes
+          summary: A task in business unit {{ $labels.business_unit }} is more than 15 minutes overdue
           runbook: docs/operations/alerts.md#plumblinequeuestalled
       - alert: PlumblineLeasesExpiring
         expr: sum(increase(plumbline_task_leases_expired_total[30m])) > 5
         labels: { severity: warning }
         annotations:
-          summary: Executors or workers keep dying
+          summary: Task leases keep expiring because executors or workers stop sending heartbeats
           runbook: docs/operations/alerts.md#plumblineleasesexpiring
       - alert: PlumblineReconcilerSilent
         expr: plumbline_sweep_age_seconds > 300 or absent(plumbline_sweep_age_seconds)
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: Nothing is swept, or the metrics cannot be read
+          summary: The reconciler has not run for 5 minutes, or metrics cannot be scraped
           runbook: docs/operations/alerts.md#plumblinereconcilersilent
       - alert: PlumblineRolloutHalted
         expr: plumbline_rollout_state{state="halted"} == 1
         labels: { severity: warning }
         annotations:
-          summary: Upgrades of {{ $labels.service }} are halted
+          summary: The rollout of {{ $labels.service }} is halted
           runbook: docs/operations/alerts.md#plumblinerollouthalted
       - alert: PlumblineClusterUnseen
         expr: plumbline_unseen_clusters > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: The releases of a cluster cannot be listed
+          summary: Helm releases cannot be listed in at least one cluster
           runbook: docs/operations/alerts.md#plumblineclusterunseen
       - alert: PlumblineUnknownReleases
         expr: plumbline_unknown_releases > 0
         for: 1h
         labels: { severity: info }
         annotations:
-          summary: Releases belong to no instance
+          summary: Helm releases exist that do not belong to any instance
           runbook: docs/operations/alerts.md#plumblineunknownreleases

@@ -46,7 +46,7 @@ impl Gates<'_> {
                     Err(error @ (StepError::Cancelled | StepError::TimedOut(_) | StepError::Fenced(_))) => {
                         return Err(error);
                     }
-                    Err(error) => log.line(&format!("There is no estimate: {error}")),
+                    Err(error) => log.line(&format!("No cost estimate: {error}")),
                 }
                 Ok(())
             })
@@ -56,20 +56,18 @@ impl Gates<'_> {
 
 async fn estimate(session: &Session, plan_json: &Path, log: &Log) -> Result<CostReport, StepError> {
     let refused = |error: &dyn std::fmt::Display| StepError::Permanent(error.to_string());
-    let plan = fs::read(plan_json).map_err(StepError::machine("the plan cannot be read"))?;
+    let plan = fs::read(plan_json).map_err(StepError::machine("failed to read the plan"))?;
     if let Some(key) = &session.bundle.gates.costs.infracost_key {
         return ask_infracost(session, key, &plan, log).await;
     }
     let path = session.settings.price_catalogue.as_ref().ok_or_else(|| {
-        StepError::Permanent(
-            "nobody says what things cost: there is neither a key for Infracost nor a price catalogue".into(),
-        )
+        StepError::Permanent("no pricing source: configure an Infracost API key or a price catalogue".into())
     })?;
-    let length = fs::metadata(path).map_err(StepError::machine("the price catalogue cannot be read"))?.len();
+    let length = fs::metadata(path).map_err(StepError::machine("failed to read the price catalogue"))?.len();
     if length > CATALOGUE_BYTES_MAX {
         return Err(StepError::Permanent("the price catalogue is larger than 16 MiB".into()));
     }
-    let bytes = fs::read(path).map_err(StepError::machine("the price catalogue cannot be read"))?;
+    let bytes = fs::read(path).map_err(StepError::machine("failed to read the price catalogue"))?;
     let catalogue = Catalogue::parse(&bytes).map_err(|error| refused(&error))?;
     costs::estimate(&plan, &catalogue).map_err(|error| refused(&error))
 }
@@ -80,12 +78,14 @@ async fn ask_infracost(
     plan: &[u8],
     log: &Log,
 ) -> Result<CostReport, StepError> {
-    let clean =
-        session.layout.clean(session.isolation).map_err(StepError::machine("no clean directories"))?;
+    let clean = session
+        .layout
+        .clean(session.isolation)
+        .map_err(StepError::machine("failed to create temporary directories"))?;
     let file = session.layout.given.join("priced.json");
     fs::write(&file, plan)
         .and_then(|()| session.isolation.share(&file))
-        .map_err(StepError::machine("the plan cannot be shared"))?;
+        .map_err(StepError::machine("failed to copy the plan for Infracost"))?;
     let mut environment = passed_on();
     let currency = &session.bundle.gates.costs.currency;
     environment.extend(
@@ -101,7 +101,7 @@ async fn ask_infracost(
         isolation: session.isolation,
         has_network: true,
     };
-    log.line("Infracost estimates the plan");
+    log.line("Estimating costs with Infracost");
     let mut kept = Kept { stdout: Beginning::of(OUTPUT_BYTES_MAX), stderr: Beginning::of(OUTPUT_BYTES_MAX) };
     let ended = run_bounded(session, "Infracost", program, &mut kept, log).await?;
     infracost::estimate(plan, ended.code, &kept.stdout.bytes, &kept.stderr.bytes)
@@ -111,11 +111,11 @@ async fn ask_infracost(
 /// Keeps the estimate with the run. Returns its sums.
 async fn keep(session: &Session, report: &CostReport, log: &Log) -> Result<Value, StepError> {
     log.line(&format!(
-        "Monthly: {} before, {} after, {} more ({})",
+        "Monthly cost: {} before, {} after, {} difference ({})",
         report.before, report.after, report.delta, report.currency
     ));
     let path = session.layout.ours.join("costs.json");
-    fs::write(&path, json!(report).to_string()).map_err(StepError::machine("no file for the estimate"))?;
+    fs::write(&path, json!(report).to_string()).map_err(StepError::machine("failed to save the estimate"))?;
     upload(&session.callback, ArtifactKind::Costs, &path).await?;
     Ok(json!({
         "currency": report.currency, "before": report.before, "after": report.after, "delta": report.delta,

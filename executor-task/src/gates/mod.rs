@@ -96,7 +96,7 @@ impl<'a> Gates<'a> {
     pub(crate) async fn give_up(self) -> Result<(), StepError> {
         let callback = &self.session.callback;
         let Told { results, sha256 } = self.finish().await?;
-        let gates_sha256 = sha256.ok_or_else(|| StepError::Permanent("no gate is closed".into()))?;
+        let gates_sha256 = sha256.ok_or_else(|| StepError::Permanent("no gate has failed".into()))?;
         let blocked = PlanBlocked { gates: results, gates_sha256 };
         callback.tell(Method::POST, "plan/blocked", &blocked).await
     }
@@ -109,11 +109,10 @@ impl<'a> Gates<'a> {
         }
         // Findings quote code and plan.
         let bytes = self.session.secrets.redact(json!(self.reports).to_string().as_bytes());
-        let reports: Vec<GateReport> = serde_json::from_slice(&bytes).map_err(|_| {
-            StepError::Permanent("what the gates found cannot be written down without a secret".into())
-        })?;
+        let reports: Vec<GateReport> = serde_json::from_slice(&bytes)
+            .map_err(|_| StepError::Permanent("failed to redact secrets from the gate results".into()))?;
         let path = self.session.layout.ours.join("gates.json");
-        std::fs::write(&path, &bytes).map_err(StepError::machine("no file for what the gates found"))?;
+        std::fs::write(&path, &bytes).map_err(StepError::machine("failed to save the gate results"))?;
         let uploaded = upload(&self.session.callback, ArtifactKind::GateResults, &path).await?;
         Ok(Told { results: results(reports), sha256: Some(uploaded.sha256) })
     }
@@ -123,15 +122,15 @@ fn show(report: &GateReport, log: &Log) {
     for finding in &report.findings {
         let word = match (&finding.waived, finding.severity) {
             (Some(_), _) => "waived",
-            (None, Severity::Block) => "BLOCKS",
-            (None, Severity::Warn) => "warns",
-            (None, Severity::Info) => "notes",
+            (None, Severity::Block) => "BLOCKING",
+            (None, Severity::Warn) => "warning",
+            (None, Severity::Info) => "info",
         };
         let about = [&finding.place, &finding.resource].into_iter().flatten();
         let about: String = about.map(|part| format!(" {part}")).collect();
         log.line(&format!("{word} {}{about}: {}", finding.rule, finding.message));
         if let Some(Waived { reason, .. }) = &finding.waived {
-            log.line(&format!("       because: {reason}"));
+            log.line(&format!("       reason: {reason}"));
         }
         if let (None, Some(guideline)) = (&finding.waived, &finding.guideline) {
             log.line(&format!("       see {guideline}"));
@@ -154,10 +153,10 @@ fn find_program(session: &Session, name: &str) -> Result<PathBuf, StepError> {
     match found.canonicalize() {
         Ok(path) if is_reachable(&found) && is_reachable(&path) => Ok(found),
         Ok(_) => Err(StepError::Permanent(format!(
-            "the user of a run cannot reach {}: let others pass through its directories",
+            "the run's OS user cannot access {}: run `chmod o+x` on its parent directories",
             found.display()
         ))),
-        Err(error) => Err(StepError::machine("a program cannot be found")(error)),
+        Err(error) => Err(StepError::machine("failed to resolve the executable's path")(error)),
     }
 }
 
@@ -175,7 +174,7 @@ async fn run_bounded(
     session.stop.check()?;
     if ended.stop.is_some() {
         return Err(StepError::Permanent(format!(
-            "{name} took more than {} minutes",
+            "{name} timed out after {} minutes",
             TIME_MAX.as_secs() / 60
         )));
     }

@@ -150,7 +150,7 @@ impl PlannedCode {
     fn write(&mut self, relative: &Path, bytes: &[u8]) -> io::Result<()> {
         self.copied_bytes += bytes.len();
         if self.copied_bytes > COPY_BYTES_MAX {
-            return Err(io::Error::other(format!("it is larger than {} MiB", COPY_BYTES_MAX >> 20)));
+            return Err(io::Error::other(format!("the code exceeds {} MiB", COPY_BYTES_MAX >> 20)));
         }
         let path = self.path().join(relative);
         std::fs::create_dir_all(path.parent().unwrap_or(self.path()))?;

@@ -29,7 +29,7 @@ impl Gates<'_> {
             let policies = collect(session, set, log).await?;
             let count = policies.len();
             let evaluation = evaluated(session, plan_json, set, policies).await?;
-            log.line(&format!("{} rules of {count} policies were evaluated", evaluation.rules_evaluated));
+            log.line(&format!("Evaluated {} rules in {count} policies", evaluation.rules_evaluated));
             told.summary = Some(json!({ "policies": count, "rules": evaluation.rules_evaluated }));
             findings(evaluation)
         })
@@ -49,20 +49,20 @@ async fn collect(session: &Session, set: &PolicySet, log: &Log) -> Result<Vec<Po
 /// All files of a repository are one policy: they may import each other.
 async fn clone(session: &Session, repository: &PolicyRepository, log: &Log) -> Result<Policy, StepError> {
     let into = session.layout.ours.join("policies");
-    fs::create_dir(&into).map_err(StepError::machine("no directory for policies"))?;
+    fs::create_dir(&into).map_err(StepError::machine("failed to create the policy directory"))?;
     let commit = git::clone_other(session, log, &repository.source, &into).await?;
-    log.line(&format!("Policies are those of commit {commit}"));
+    log.line(&format!("Using policies from commit {commit}"));
     let directory = git::working_dir(&into, &repository.source.working_dir)?;
     let mut files = Vec::new();
     read(&directory, &directory, &mut files)?;
     if files.is_empty() {
-        return Err(StepError::Permanent("the repository of policies has no .rego file there".into()));
+        return Err(StepError::Permanent("the policy repository path has no .rego files".into()));
     }
     Ok(Policy { name: "repository".into(), severity: weight(repository.severity), files })
 }
 
 fn read(root: &Path, directory: &Path, files: &mut Vec<SourceFile>) -> Result<(), StepError> {
-    let unread = || StepError::machine("the policies cannot be read");
+    let unread = || StepError::machine("failed to read the policy files");
     let mut entries: Vec<_> =
         fs::read_dir(directory).and_then(Iterator::collect::<Result<_, _>>).map_err(unread())?;
     entries.sort_by_key(fs::DirEntry::file_name);
@@ -79,7 +79,7 @@ fn read(root: &Path, directory: &Path, files: &mut Vec<SourceFile>) -> Result<()
             files.push(SourceFile { path: name, text });
         }
         if files.len() > FILES_MAX {
-            return Err(StepError::Permanent(format!("there are more than {FILES_MAX} files of policies")));
+            return Err(StepError::Permanent(format!("there are more than {FILES_MAX} policy files")));
         }
     }
     Ok(())
@@ -97,7 +97,7 @@ async fn evaluated(
     });
     let mut stop = session.stop.clone();
     tokio::select! {
-        done = work => done.map_err(|_| StepError::Permanent("the evaluation crashed".into())),
+        done = work => done.map_err(|_| StepError::Permanent("policy evaluation crashed".into())),
         // Its worker ends by itself.
         stop = stop.wanted() => Err(stop.into()),
     }
@@ -106,7 +106,7 @@ async fn evaluated(
 /// An error of one policy is one of the gate: whoever wrote it wanted something to be checked.
 fn findings(evaluation: Evaluation) -> Result<Vec<Finding>, StepError> {
     if let Some(error) = evaluation.errors.first() {
-        let policy = error.policy.as_ref().map_or_else(String::new, |name| format!("the policy {name}: "));
+        let policy = error.policy.as_ref().map_or_else(String::new, |name| format!("policy {name}: "));
         let more = match evaluation.errors.len() - 1 {
             0 => String::new(),
             more => format!(" (and {more} more could not be evaluated)"),
@@ -114,7 +114,7 @@ fn findings(evaluation: Evaluation) -> Result<Vec<Finding>, StepError> {
         return Err(StepError::Permanent(format!("{policy}{}{more}", error.reason)));
     }
     if evaluation.rules_evaluated == 0 {
-        return Err(StepError::Permanent("there is no rule in any policy".into()));
+        return Err(StepError::Permanent("the policies contain no rules to evaluate".into()));
     }
     let finding = |found: plumbline_policy::Finding| Finding {
         rule: format!("{}/{}.{}", found.policy, found.package, found.rule),

@@ -33,11 +33,13 @@ async fn scan(session: &Session, terraform: &Terraform<'_>, log: &Log) -> Result
         other => other,
     })?;
     let code = PlannedCode::copy(session, terraform)
-        .map_err(StepError::machine("the code cannot be copied for the scan"))?;
+        .map_err(StepError::machine("failed to copy the code for the scan"))?;
     let root = code.path().to_string_lossy().into_owned();
     // What lies in the repository or in an earlier HOME must not decide how it is looked at.
-    let clean =
-        session.layout.clean(session.isolation).map_err(StepError::machine("no clean directories"))?;
+    let clean = session
+        .layout
+        .clean(session.isolation)
+        .map_err(StepError::machine("failed to create temporary directories"))?;
     let mut environment = passed_on();
     environment.extend(CHECKOV.environment.iter().map(|(name, value)| (name.into(), value.into())));
     environment.extend(clean.environment());
@@ -55,7 +57,7 @@ async fn scan(session: &Session, terraform: &Terraform<'_>, log: &Log) -> Result
         Kept { stdout: Beginning::of(scans::OUTPUT_BYTES_MAX), stderr: Beginning::of(ERRORS_BYTES_MAX) };
     let ended = run_bounded(session, "Checkov", program, &mut kept, log).await?;
     if kept.stdout.is_cut {
-        return Err(StepError::Permanent("Checkov said more than there is room for".into()));
+        return Err(StepError::Permanent("Checkov's output exceeds the size limit".into()));
     }
     let said = scans::Ended { exit_code: ended.code, stdout: &kept.stdout.bytes, stderr: &kept.stderr.bytes };
     let mut findings = (CHECKOV.findings)(&said, &root).map_err(StepError::Permanent)?;

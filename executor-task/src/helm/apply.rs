@@ -30,11 +30,11 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
             // For the repository's own commands; what is installed comes from the package alone.
             let (directory, _) = terraform::clone(session, log).await?;
             let configuration = terraform::load_configuration(session, &directory, log)?;
-            let failed = StepError::machine("the clone cannot be handed over");
+            let failed = StepError::machine("failed to chown the checkout");
             session.isolation.give(&session.layout.repo).map_err(failed)?;
             let archive = session.layout.ours.join("package.zip");
             download(&session.callback, ArtifactKind::PlanFile, &archive, reference.sha256).await?;
-            let failed = StepError::machine("the approved package cannot be put in place");
+            let failed = StepError::machine("failed to unpack the approved chart package");
             let (package, reviewed) = Package::open(session, &archive).map_err(failed)?;
             session.secrets.add(reviewed.secrets.iter().map(String::as_str));
             Ok((Client::choose(session, log, None).await?, package, reviewed, directory, configuration))
@@ -105,7 +105,7 @@ async fn settled(client: &Client<'_>, reviewed: &Reviewed, log: &Log) -> Result<
             return Ok(history);
         }
         if !is_told {
-            log.line("Another helm is working on the release, or was killed: waiting for it");
+            log.line("Waiting for a pending Helm operation on this release to finish or time out");
             is_told = true;
         }
         tokio::select! {
@@ -123,15 +123,13 @@ pub(super) async fn recover(
     log: &Log,
 ) -> Result<(), StepError> {
     let (Some(latest), Some(revision)) = (history.latest(), history.recovery()) else { return Ok(()) };
-    log.line(&format!("The last helm was killed: {latest} is set right from revision {revision} first"));
+    log.line(&format!("Helm was interrupted at {latest}; rolling back to revision {revision}"));
     let args = client.options.rollback(release, revision);
     let result = client.guarded(release, None).helm(log, args, Reach::Cluster).await;
     client.session.stop.check()?;
     // One that fails is no longer in the middle either, and that is all that an upgrade needs.
     match client.history(log, release).await?.recovery() {
         None => Ok(()),
-        Some(_) => {
-            result.and(Err(StepError::Permanent(format!("{release} is still in the middle: {latest}"))))
-        }
+        Some(_) => result.and(Err(StepError::Permanent(format!("{release} is still pending: {latest}")))),
     }
 }

@@ -78,13 +78,13 @@ impl<'a> Client<'a> {
         repository: Option<&Configuration>,
     ) -> Result<Self, StepError> {
         if session.bundle.cluster.is_none() {
-            return Err(StepError::Permanent("the workspace has no cluster: link it to one".into()));
+            return Err(StepError::Permanent("the workspace has no cluster; link a cluster to it".into()));
         }
         let wish = tools::helm_wish(&session.bundle.tool, repository)?;
         let helm = tools::provide(session, log, &wish).await?;
         let options = Helm::of(&helm.version).map_err(|error| StepError::Permanent(error.to_string()))?;
         let kubectl = tools::find(session, "kubectl")?
-            .ok_or_else(|| StepError::Permanent("kubectl is not installed here".into()))?;
+            .ok_or_else(|| StepError::Permanent("kubectl is not installed in this executor".into()))?;
         log.line(&format!("Using helm {}", helm.version));
         Ok(Self { session, options, helm, kubectl, masked_in_output: Secrets::new([]) })
     }
@@ -131,8 +131,8 @@ impl<'a> Client<'a> {
         let is_kept_out = NOT_LET_IN.iter().any(|words| ended.last_words.contains(words));
         if matches!(reach, Reach::Charts(_)) && ended.code != Some(0) && is_kept_out {
             ended.check_stopped(false)?;
-            let why = "does not let this run in: store a Git credential of the kind token for its host";
-            return Err(StepError::Permanent(format!("a repository of charts {why}")));
+            let why = "denied access; add a Git credential of kind token for its host";
+            return Err(StepError::Permanent(format!("a chart repository {why}")));
         }
         check(
             &name,
@@ -197,7 +197,7 @@ impl<'a> Client<'a> {
         let errors = self.masked(&kept.stderr);
         log.write(errors.as_bytes());
         if kept.stdout.is_cut {
-            return Err(StepError::Permanent(format!("{name} answers more than 64 MiB")));
+            return Err(StepError::Permanent(format!("the output of {name} exceeds 64 MiB")));
         }
         check(&name, &ended, &errors).map(|()| kept.stdout.bytes)
     }
@@ -272,7 +272,7 @@ fn check(name: &str, ended: &Ended, errors: &str) -> Result<(), StepError> {
 /// Reads what a program said in JSON.
 pub(super) fn json<T: DeserializeOwned>(name: &str, answer: &[u8]) -> Result<T, StepError> {
     serde_json::from_slice(answer)
-        .map_err(|error| StepError::Permanent(format!("the answer of {name} cannot be read: {error}")))
+        .map_err(|error| StepError::Permanent(format!("failed to parse the output of {name}: {error}")))
 }
 
 /// Reads rendered objects.

@@ -36,7 +36,7 @@ impl<'a> Cluster<'a> {
         if definitions.objects().iter().all(is_known) {
             return Ok(None);
         }
-        self.log.line("The cluster does not know all kinds of the chart yet, so it does not check it");
+        self.log.line("Skipping server-side validation: some of the chart's CRDs are not installed yet");
         let version = self.client.kubectl(self.log, &["version", "--output=json"]).await?;
         let version: Value = client::json("kubectl version", &version)?;
         let versions = self.client.kubectl(self.log, &["api-versions"]).await?;
@@ -59,7 +59,7 @@ impl<'a> Cluster<'a> {
         }
         let items: Vec<Value> = wanted.into_values().collect();
         let path = session.layout.given.join("objects.json");
-        let failed = || StepError::machine("the names of the objects cannot be handed over");
+        let failed = || StepError::machine("failed to write the object list for kubectl");
         std::fs::write(&path, json!({ "apiVersion": "v1", "kind": "List", "items": items }).to_string())
             .map_err(failed())?;
         session.isolation.share(&path).map_err(failed())?;

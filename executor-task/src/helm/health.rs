@@ -29,7 +29,7 @@ fn why_unready(kind: &str, object: &Value) -> Option<String> {
         _ => return None,
     };
     if !is_seen {
-        return Some("its controller has not looked at it yet".into());
+        return Some("its controller has not observed the latest generation".into());
     }
     (ready < wanted).then(|| format!("{ready} of {wanted} pods are ready"))
 }
@@ -50,7 +50,7 @@ mod tests {
             (object("StatefulSet", json!({}), seen(0)), Some("StatefulSet web: 0 of 1 pods are ready")),
             (
                 object("Deployment", json!({}), json!({ "observedGeneration": 1, "readyReplicas": 1 })),
-                Some("Deployment web: its controller has not looked at it yet"),
+                Some("Deployment web: its controller has not observed the latest generation"),
             ),
             (object("Job", json!({}), json!({ "failed": 3 })), Some("Job web: 3 pods failed")),
             (object("Service", json!({}), json!({})), None),

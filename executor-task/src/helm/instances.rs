@@ -116,9 +116,9 @@ fn explained(error: StepError, patience: Patience) -> StepError {
     const TOO_LATE: [&str; 2] = ["context deadline exceeded", "timed out waiting for the condition"];
     match error {
         StepError::Permanent(said) if TOO_LATE.iter().any(|words| said.contains(words)) => {
-            let advice = "check its size and inputs, or ask those who run the catalog";
+            let advice = "check its size and inputs, or contact a catalog admin";
             StepError::Permanent(format!(
-                "it was not ready within {} s: {advice} ({said})",
+                "the instance was not ready within {} s: {advice} ({said})",
                 patience.timeout_seconds
             ))
         }
@@ -138,7 +138,7 @@ async fn outputs(
         let answer: Value = read("kubectl get", &answer)?;
         let value = answer["data"][key].as_str().and_then(|text| BASE64.decode(text).ok());
         let value = value.and_then(|bytes| String::from_utf8(bytes).ok()).ok_or_else(|| {
-            StepError::Permanent(format!("the Secret {secret} has no text under the key {key}"))
+            StepError::Permanent(format!("key {key} of Secret {secret} is missing or not UTF-8"))
         })?;
         client.session.secrets.add([value.as_str()]);
         found.insert(name.clone(), value);
@@ -156,7 +156,7 @@ async fn verify(
     let release = &order.release;
     let history = client.history(log, release).await?;
     let Some(latest) = history.latest() else {
-        return Err(StepError::Permanent(format!("{release} is not installed any more")));
+        return Err(StepError::Permanent(format!("{release} is no longer installed")));
     };
     if latest.status != RevisionStatus::Deployed {
         return Err(StepError::Permanent(format!("{latest} is not deployed")));

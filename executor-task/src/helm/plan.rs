@@ -50,14 +50,14 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     let client = session
         .step(names::VERSION, async |log, report| {
             let root = &session.layout.repo;
-            session.isolation.give(root).map_err(StepError::machine("the clone cannot be handed over"))?;
+            session.isolation.give(root).map_err(StepError::machine("failed to chown the checkout"))?;
             let client = Client::choose(session, log, configuration.as_ref()).await?;
             report.tool_version = Some(client.version());
             Ok(client)
         })
         .await?;
     hooks::run(session, configuration.as_ref(), Point::PrePlan, &directory, &[]).await?;
-    let failed = StepError::machine("no directory for the package");
+    let failed = StepError::machine("failed to create the chart package directory");
     let mut package = Package::empty(session).map_err(failed)?;
     if session.bundle.command == RunCommand::Destroy {
         session.skip(names::HELM_DEPENDENCIES).await?;
@@ -78,8 +78,8 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     let plan_json = session.layout.ours.join(REDACTED_JSON);
     hooks::after_plan(session, configuration.as_ref(), &directory, &plan_json).await?;
     let mut gates = Gates::new(session);
-    gates.pass(GateKind::Scan, "a chart has no Terraform code");
-    gates.pass(GateKind::Budget, "a chart has no price");
+    gates.pass(GateKind::Scan, "scans do not apply to Helm charts");
+    gates.pass(GateKind::Budget, "cost estimates do not apply to Helm charts");
     gates.policy(&plan_json).await?;
     let told = gates.finish().await?;
     (done.gates, done.gates_sha256) = (told.results, told.sha256);
@@ -150,9 +150,9 @@ async fn pack(
 /// Where a path of the repository leads, which is in the repository. No program of the child runs meanwhile.
 fn inside(repo: &Path, path: &str) -> Result<PathBuf, StepError> {
     let refuse = |why: &str| StepError::Permanent(format!("{path} {why}"));
-    let root = repo.canonicalize().map_err(StepError::machine("the clone cannot be read"))?;
+    let root = repo.canonicalize().map_err(StepError::machine("failed to read the checkout"))?;
     let found = root.join(path).canonicalize().map_err(|_| refuse("is not in the repository"))?;
-    if found.starts_with(&root) { Ok(found) } else { Err(refuse("leads out of the repository")) }
+    if found.starts_with(&root) { Ok(found) } else { Err(refuse("is outside the repository")) }
 }
 
 /// The one archive that `helm` left.
@@ -166,7 +166,7 @@ pub(super) fn find_archive(made: &Path) -> std::io::Result<std::fs::File> {
     }
     match archives.as_slice() {
         [one] => find_left_by_child(one)?.ok_or_else(|| std::io::ErrorKind::NotFound.into()),
-        _ => Err(std::io::Error::other(format!("helm left {} charts instead of one", archives.len()))),
+        _ => Err(std::io::Error::other(format!("expected 1 chart archive, found {}", archives.len()))),
     }
 }
 
@@ -220,7 +220,7 @@ async fn compare(
         .write(&reviewed, &at("package.zip"))
         .and_then(|()| std::fs::write(at(RAW_TEXT), text))
         .and_then(|()| std::fs::write(at(RAW_JSON), plan.document().to_string()))
-        .map_err(StepError::machine("the plan cannot be kept"))?;
+        .map_err(StepError::machine("failed to save the plan"))?;
     publish(session, &at("package.zip"), log).await
 }
 

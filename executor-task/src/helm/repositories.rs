@@ -46,7 +46,7 @@ impl Repositories {
         let basic: Vec<String> = logins.iter().map(basic).collect();
         session.secrets.add(logins.iter().map(|login| login.password.as_str()));
         session.secrets.add(basic.iter().map(String::as_str));
-        lay_out(session, addresses, logins).map_err(StepError::machine("the repositories cannot be told"))
+        lay_out(session, addresses, logins).map_err(StepError::machine("failed to write Helm's config"))
     }
 
     /// For the calls that fetch.

@@ -43,7 +43,7 @@ impl Wish {
             }
             return Ok(());
         };
-        log.line(&format!("{file} asks for {text}"));
+        log.line(&format!("{file} specifies {text}"));
         let numbers = text.trim_start_matches('v');
         match Version::parse(numbers) {
             Ok(version) => self.version = Some(version),

@@ -138,12 +138,9 @@ impl Launcher for EcsLauncher {
         if let Some(failure) = answer.failures().first() {
             return Err(failure_error(failure));
         }
-        answer
-            .tasks()
-            .first()
-            .and_then(Task::task_arn)
-            .map(str::to_owned)
-            .ok_or_else(|| LaunchError::Unavailable("ECS answered with neither a task nor a failure".into()))
+        answer.tasks().first().and_then(Task::task_arn).map(str::to_owned).ok_or_else(|| {
+            LaunchError::Unavailable("ECS RunTask returned neither a task nor a failure".into())
+        })
     }
 
     async fn find(&self, task_id: TaskId, lease_token: i64) -> Result<Option<String>, LaunchError> {

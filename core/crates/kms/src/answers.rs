@@ -39,9 +39,9 @@ pub(crate) fn refusal(status: StatusCode, text: &str) -> SignerError {
     let is_passing = [StatusCode::REQUEST_TIMEOUT, StatusCode::TOO_MANY_REQUESTS].contains(&status)
         || ["ThrottlingException", "RequestLimitExceeded", "LimitExceededException"].contains(&code);
     if status.is_client_error() && !is_passing {
-        SignerError::Refused(format!("KMS answered {said}"))
+        SignerError::Refused(format!("KMS returned {said}"))
     } else {
-        SignerError::Unavailable(format!("KMS answered {said}"))
+        SignerError::Unavailable(format!("KMS returned {said}"))
     }
 }
 
@@ -64,6 +64,6 @@ mod tests {
         assert!(!refused(400, &answer("ThrottlingException")) && !refused(429, "") && !refused(500, ""));
         assert!(!refused(301, "") && !refused(200, ""));
         let said = refusal(StatusCode::BAD_REQUEST, &answer("a code with\\nlines")).to_string();
-        assert!(said.ends_with("KMS answered 400 Bad Request"), "{said}");
+        assert!(said.ends_with("KMS returned 400 Bad Request"), "{said}");
     }
 }

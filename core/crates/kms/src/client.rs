@@ -22,7 +22,7 @@ const SERVICE: &str = "kms";
 
 /// The endpoint cannot be used.
 #[derive(Debug, thiserror::Error)]
-#[error("the address of KMS {0}")]
+#[error("the KMS endpoint {0}")]
 pub struct EndpointError(&'static str);
 
 pub(crate) struct Client {
@@ -47,10 +47,10 @@ impl Client {
         let domain = if region.starts_with("cn-") { "amazonaws.com.cn" } else { "amazonaws.com" };
         let regional = format!("https://{SERVICE}.{region}.{domain}/");
         let endpoint = Url::parse(endpoint.unwrap_or(&regional))
-            .map_err(|_| EndpointError("must be an address with https://"))?;
+            .map_err(|_| EndpointError("must be a valid https:// URL"))?;
         let is_local = matches!(endpoint.host_str(), Some("127.0.0.1" | "localhost" | "[::1]"));
         if endpoint.scheme() != "https" && !(endpoint.scheme() == "http" && is_local) {
-            return Err(EndpointError("must begin with https://"));
+            return Err(EndpointError("must start with https://"));
         }
         let mut http = reqwest::Client::builder()
             .redirect(reqwest::redirect::Policy::none())
@@ -59,7 +59,7 @@ impl Client {
         if is_local {
             http = http.no_proxy();
         }
-        let http = http.build().map_err(|_| EndpointError("cannot be called: there is no HTTP client"))?;
+        let http = http.build().map_err(|_| EndpointError("is unusable: HTTP client setup failed"))?;
         Ok(Self { http, endpoint, region: region.to_owned(), credentials })
     }
 
@@ -85,7 +85,7 @@ impl Client {
             return Err(refusal(status, &text));
         }
         serde_json::from_str(&text)
-            .map_err(|_| SignerError::Unavailable("the answer of KMS cannot be read".into()))
+            .map_err(|_| SignerError::Unavailable("the KMS response is malformed".into()))
     }
 
     /// The headers that prove who calls.
@@ -96,9 +96,9 @@ impl Client {
     ) -> Result<Vec<(String, String)>, SignerError> {
         let credentials = self.credentials.provide_credentials().await;
         let identity = credentials
-            .map_err(|_| SignerError::Unavailable("there are no credentials of AWS at the moment".into()))?
+            .map_err(|_| SignerError::Unavailable("failed to load AWS credentials".into()))?
             .into();
-        let unsignable = || SignerError::Refused("the request cannot be signed".into());
+        let unsignable = || SignerError::Refused("failed to sign the KMS request".into());
         let params = SigningParams::builder()
             .identity(&identity)
             .region(&self.region)
@@ -121,10 +121,10 @@ async fn read(mut answer: Response) -> Result<String, SignerError> {
     while let Some(chunk) = answer.chunk().await.map_err(away)? {
         bytes.extend_from_slice(&chunk);
         if bytes.len() > ANSWER_BYTES_MAX {
-            return Err(SignerError::Unavailable("the answer of KMS is too long".into()));
+            return Err(SignerError::Unavailable("the KMS response exceeds 64 KiB".into()));
         }
     }
-    String::from_utf8(bytes).map_err(|_| SignerError::Unavailable("the answer of KMS cannot be read".into()))
+    String::from_utf8(bytes).map_err(|_| SignerError::Unavailable("the KMS response is malformed".into()))
 }
 
 fn away(error: reqwest::Error) -> SignerError {

@@ -49,6 +49,6 @@ impl<P: Clone> Key<P> {
         let answer: SignAnswer = self.client.call("Sign", &request).await?;
         STANDARD
             .decode(answer.signature)
-            .map_err(|_| SignerError::Unavailable("the answer of KMS cannot be read".into()))
+            .map_err(|_| SignerError::Unavailable("the KMS response is malformed".into()))
     }
 }

@@ -34,7 +34,7 @@ pub enum SetupError {
     #[error("AWS_REGION is not set")]
     Region,
     /// Nothing says who we are.
-    #[error("there are no credentials of AWS")]
+    #[error("no AWS credentials are configured")]
     Credentials,
 }
 
@@ -66,7 +66,7 @@ impl CheckpointSigner for KmsSigner {
             let key = PublicKey::from_spki(spki).ok()?;
             (key.algorithm() == SignatureAlgorithm::EcdsaP256Sha256).then_some(key)
         };
-        self.0.public(read, "the key is not an ECC_NIST_P256 key for signing").await
+        self.0.public(read, "the KMS key must be an ECC_NIST_P256 signing key").await
     }
 
     async fn sign(&self, message: &[u8]) -> Result<Vec<u8>, SignerError> {

@@ -37,7 +37,7 @@ impl KmsTokenSigner {
 impl TokenSigner for KmsTokenSigner {
     async fn public_key(&self) -> Result<RsaPublicKey, SignerError> {
         let read = |spki: &[u8]| RsaPublicKey::from_spki(spki).ok();
-        self.0.public(read, "the key is not an RSA key of 2,048 bits or more for signing").await
+        self.0.public(read, "the KMS key must be an RSA signing key of at least 2,048 bits").await
     }
 
     async fn sign(&self, message: &[u8]) -> Result<Vec<u8>, SignerError> {

@@ -13,7 +13,7 @@ const TOO_MANY_REQUESTS: u16 = 429;
 #[derive(Debug, thiserror::Error)]
 pub enum InvokeError {
     /// The platform refused the call for now: the function was not run.
-    #[error("calls of the function {function} are throttled: {reason}")]
+    #[error("the Lambda function {function} is throttled: {reason}")]
     Throttled {
         /// Its name.
         function: String,
@@ -21,7 +21,7 @@ pub enum InvokeError {
         reason: String,
     },
     /// The platform did not take the call, or the answer was lost.
-    #[error("the function {function} cannot be called: {reason}")]
+    #[error("failed to invoke the Lambda function {function}: {reason}")]
     Unavailable {
         /// Its name.
         function: String,
@@ -29,7 +29,7 @@ pub enum InvokeError {
         reason: String,
     },
     /// The function ended without an answer, as by a panic or at the end of its time.
-    #[error("the function {function} failed ({reason})")]
+    #[error("the Lambda function {function} failed ({reason})")]
     Failed {
         /// Its name.
         function: String,

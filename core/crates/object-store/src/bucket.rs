@@ -44,7 +44,7 @@ pub(crate) trait Existing: Sync {
     async fn written(&self, ended: Result<(), BlobError>) -> Result<(), BlobError> {
         match self.sure(ended).await {
             Err(BlobError::NotFound(_)) => {
-                Err(BlobError::Unavailable("it did not find what it was about to write".into()))
+                Err(BlobError::Unavailable("the write request returned 404 Not Found".into()))
             }
             other => other,
         }
@@ -56,7 +56,7 @@ pub(crate) trait Existing: Sync {
             Err(BlobError::NotFound(_)) => Ok(()),
             // Held by a lease, a snapshot or a rule of its owner's.
             Err(BlobError::Conflict(key)) => {
-                Err(BlobError::Refused(format!("something holds the object {key}")))
+                Err(BlobError::Refused(format!("a lease or hold prevents deleting {key}")))
             }
             other => other,
         }
@@ -71,7 +71,7 @@ impl<S: ObjectStore + Signer> Bucket<S> {
 
     pub(crate) fn path(&self, key: &str) -> Result<Path, BlobError> {
         let full = self.full(key)?;
-        Path::parse(full).map_err(|_| BlobError::Refused(format!("{key:?} is not a key")))
+        Path::parse(full).map_err(|_| BlobError::Refused(format!("invalid object key {key:?}")))
     }
 
     pub(crate) fn fault(&self, key: &str, error: &object_store::Error) -> BlobError {
@@ -124,7 +124,7 @@ impl<S: ObjectStore + Signer> Bucket<S> {
     pub(crate) async fn presign_get(&self, key: &str, age: Duration) -> Result<Presigned, BlobError> {
         let path = self.path(key)?;
         if age > AGE_MAX {
-            return Err(BlobError::Refused("a signature holds for a week at most".into()));
+            return Err(BlobError::Refused("a presigned URL is valid for at most 7 days".into()));
         }
         let url = self.objects.signed_url(Method::GET, &path, age).await;
         let url = url.map_err(|error| self.fault(key, &error))?;
@@ -133,7 +133,7 @@ impl<S: ObjectStore + Signer> Bucket<S> {
 
     pub(crate) fn no_uploads(&self) -> BlobError {
         BlobError::Refused(format!(
-            "{}: no URL can be signed that takes exactly these bytes; uploads go through the platform's own store",
+            "{}: presigned uploads with a checksum are not supported; uploads use the platform's object store",
             self.name
         ))
     }

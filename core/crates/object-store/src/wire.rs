@@ -48,9 +48,9 @@ pub(crate) struct Fault {
 impl Fault {
     fn lost(kind: HttpErrorKind) -> Self {
         let reason = match kind {
-            HttpErrorKind::Connect => "no connection",
-            HttpErrorKind::Timeout => "it did not answer in time",
-            _ => "the connection broke off",
+            HttpErrorKind::Connect => "connection failed",
+            HttpErrorKind::Timeout => "the request timed out",
+            _ => "the connection was interrupted",
         };
         Self { status: None, code: None, reason: reason.into() }
     }
@@ -72,7 +72,7 @@ impl Fault {
             (Some(code), Some(message)) => format!("{code}: {message}"),
             (Some(text), None) => text.clone(),
             (None, Some(text)) => text,
-            (None, None) => format!("it answered {status}"),
+            (None, None) => format!("HTTP status {status}"),
         };
         Self { status: Some(status), code, reason }
     }
@@ -87,13 +87,13 @@ impl Fault {
             cause = error.source();
         }
         // Its own texts may name addresses.
-        Self::strange("an answer that makes no sense")
+        Self::strange("unexpected response")
     }
 
     /// The same of a directory that gives tokens: it knows nothing of objects, whatever its answer's number.
     pub(crate) fn of_the_directory(self) -> Self {
         let status = if self.passes() { self.status } else { Some(401) };
-        Self { status, code: None, reason: format!("no token: {}", self.reason) }
+        Self { status, code: None, reason: format!("failed to get an access token: {}", self.reason) }
     }
 
     pub(crate) fn passes(&self) -> bool {
@@ -222,8 +222,7 @@ impl Call {
     pub(crate) fn request(&self) -> Result<HttpRequest, Fault> {
         let mut request = Request::new(self.body.clone().into());
         *request.method_mut() = self.method.clone();
-        *request.uri_mut() =
-            self.url.as_str().parse().map_err(|_| Fault::strange("an address that is none"))?;
+        *request.uri_mut() = self.url.as_str().parse().map_err(|_| Fault::strange("invalid request URL"))?;
         *request.headers_mut() = self.headers.clone();
         request.headers_mut().insert(http::header::CONTENT_LENGTH, self.body.len().into());
         Ok(request)

@@ -1,4 +1,4 @@
-# Nobody but those who are named reads or writes a bucket.
+# Buckets must not allow public read or write access.
 package plumbline.buckets
 
 import rego.v1
@@ -15,13 +15,13 @@ everybody := {
 	"allAuthenticatedUsers",
 }
 
-deny contains finding(change, "has an ACL that lets everybody in") if {
+deny contains finding(change, "has a public ACL") if {
 	some change in plans.written
 	change.type in {"aws_s3_bucket", "aws_s3_bucket_acl"}
 	change.change.after.acl in public_acls
 }
 
-deny contains finding(change, "grants something to everybody") if {
+deny contains finding(change, "has an ACL grant that allows public access") if {
 	some change in plans.written
 	change.type == "aws_s3_bucket_acl"
 	some policy in change.change.after.access_control_policy
@@ -30,7 +30,7 @@ deny contains finding(change, "grants something to everybody") if {
 	grantee.uri in everybody
 }
 
-deny contains finding(change, sprintf("does not %s", [concat(", ", off)])) if {
+deny contains finding(change, sprintf("does not enable %s", [concat(", ", off)])) if {
 	some change in plans.written
 	change.type == "aws_s3_bucket_public_access_block"
 	switches := ["block_public_acls", "block_public_policy", "ignore_public_acls", "restrict_public_buckets"]
@@ -42,7 +42,7 @@ deny contains finding(change, sprintf("does not %s", [concat(", ", off)])) if {
 	count(off) > 0
 }
 
-deny contains finding(change, "is removed, and its bucket stays") if {
+deny contains finding(change, "would be deleted while its bucket remains") if {
 	some change in plans.destroyed
 	change.type == "aws_s3_bucket_public_access_block"
 	not "create" in change.change.actions
@@ -50,7 +50,7 @@ deny contains finding(change, "is removed, and its bucket stays") if {
 }
 
 # A condition may say who is meant: only a person can judge that.
-deny contains finding(change, "has a policy that lets everybody in") if {
+deny contains finding(change, "has a bucket policy that allows public access") if {
 	some change in plans.written
 	change.type in {"aws_s3_bucket", "aws_s3_bucket_policy"}
 	some statement in documents.statements(change.change.after.policy)
@@ -59,7 +59,7 @@ deny contains finding(change, "has a policy that lets everybody in") if {
 	not statement.Condition
 }
 
-deny contains finding(change, "lets everybody in") if {
+deny contains finding(change, "grants public access") if {
 	some change in plans.written
 	change.type in {"google_storage_bucket_iam_member", "google_storage_bucket_iam_binding"}
 	some member in array.concat(
@@ -69,26 +69,26 @@ deny contains finding(change, "lets everybody in") if {
 	member in everybody
 }
 
-deny contains finding(change, "has an ACL that lets everybody in") if {
+deny contains finding(change, "has a public ACL") if {
 	some change in plans.written
 	change.type in {"google_storage_bucket_acl", "google_storage_default_object_acl"}
 	change.change.after.predefined_acl in public_acls
 }
 
-deny contains finding(change, "grants something to everybody") if {
+deny contains finding(change, "has an ACL grant that allows public access") if {
 	some change in plans.written
 	change.type in {"google_storage_bucket_acl", "google_storage_default_object_acl"}
 	some entry in change.change.after.role_entity
 	split(entry, ":")[1] in everybody
 }
 
-deny contains finding(change, "can be read by everybody") if {
+deny contains finding(change, "allows anonymous read access") if {
 	some change in plans.written
 	change.type == "azurerm_storage_container"
 	change.change.after.container_access_type in {"blob", "container"}
 }
 
-warn contains finding(change, "is known only after the apply") if {
+warn contains finding(change, "cannot be checked: its policy is unknown until apply") if {
 	some change in plans.written
 	change.type == "aws_s3_bucket_policy"
 	plans.is_unknown(change, "policy")

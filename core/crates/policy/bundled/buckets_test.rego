@@ -54,7 +54,7 @@ test_a_block_must_be_whole if {
 	count(buckets.deny) == 0 with input as made("aws_s3_bucket_public_access_block", whole_block)
 	part := object.union(whole_block, {"block_public_policy": false})
 	found := buckets.deny with input as made("aws_s3_bucket_public_access_block", part)
-	{finding.msg | some finding in found} == {"x.this does not block_public_policy"}
+	{finding.msg | some finding in found} == {"x.this does not enable block_public_policy"}
 }
 
 test_a_block_goes_only_with_its_bucket if {

@@ -1,4 +1,4 @@
-# Nothing is destroyed, unless whoever triggered the run has said so.
+# Resources must not be destroyed unless the run was started with allow_destroy.
 package plumbline.destroy
 
 import rego.v1
@@ -9,7 +9,7 @@ deny contains finding if {
 	not input.plumbline.allow_destroy
 	some change in plans.destroyed
 	finding := {
-		"msg": sprintf("%s would be %s: trigger the run with allow_destroy if it shall", [
+		"msg": sprintf("%s would be %s: start the run with allow_destroy to permit this", [
 			change.address,
 			fate(change),
 		]),
@@ -17,9 +17,9 @@ deny contains finding if {
 	}
 }
 
-fate(change) := "destroyed and made anew" if "create" in change.change.actions
+fate(change) := "destroyed and recreated" if "create" in change.change.actions
 
 # What an interrupted replacement left over has the address of its successor.
-else := "destroyed in its old copy" if change.deposed
+else := "destroyed (deposed object)" if change.deposed
 
 else := "destroyed"

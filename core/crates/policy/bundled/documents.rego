@@ -1,4 +1,4 @@
-# IAM policies are JSON text in an attribute. This reads them.
+# Parses IAM policy documents, which are JSON strings in resource attributes.
 package plumbline.documents
 
 import rego.v1

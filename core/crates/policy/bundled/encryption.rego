@@ -1,4 +1,4 @@
-# What is stored is encrypted. S3, DynamoDB, and all that Azure and Google store always are.
+# Storage must be encrypted at rest. S3, DynamoDB, Azure and Google Cloud always encrypt, so they are not checked.
 package plumbline.encryption
 
 import rego.v1
@@ -19,14 +19,14 @@ switches := {
 
 disks := {"root_block_device", "ebs_block_device"}
 
-deny contains finding(change, "stores without encryption") if {
+deny contains finding(change, "is not encrypted at rest") if {
 	some change in plans.written
 	switch := switches[change.type]
 	not is_on(change.change.after[switch])
 	not plans.is_unknown(change, switch)
 }
 
-deny contains finding(change, "has a disk without encryption") if {
+deny contains finding(change, "has an unencrypted block device") if {
 	some change in plans.written
 	change.type == "aws_instance"
 	some kind in disks
@@ -34,7 +34,7 @@ deny contains finding(change, "has a disk without encryption") if {
 	disk.encrypted == false
 }
 
-deny contains finding(change, "stores without encryption") if {
+deny contains finding(change, "is not encrypted at rest") if {
 	some change in plans.written
 	change.type in {"aws_opensearch_domain", "aws_elasticsearch_domain"}
 	not plans.is_unknown(change, "encrypt_at_rest")
@@ -42,7 +42,7 @@ deny contains finding(change, "stores without encryption") if {
 	count(on) == 0
 }
 
-warn contains finding(change, "may store without encryption: only the apply will tell") if {
+warn contains finding(change, "may not be encrypted at rest: the setting is unknown until apply") if {
 	some change in plans.written
 	plans.is_unknown(change, switches[change.type])
 }

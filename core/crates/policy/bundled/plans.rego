@@ -1,4 +1,4 @@
-# What a plan makes, changes and destroys. The other rules start from here.
+# The resources that a plan creates, updates and destroys. Shared by the other policies.
 package plumbline.plans
 
 import rego.v1

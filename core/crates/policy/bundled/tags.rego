@@ -1,4 +1,4 @@
-# Whatever can have tags has those that the business unit requires.
+# Taggable resources must have the business unit's required tags.
 package plumbline.tags
 
 import rego.v1
@@ -15,7 +15,7 @@ deny contains finding if {
 	missing := [tag | some tag in input.plumbline.required_tags; not has_tag(change, tag)]
 	count(missing) > 0
 	finding := {
-		"msg": sprintf("%s lacks the tags %s", [change.address, concat(", ", missing)]),
+		"msg": sprintf("%s is missing required tags: %s", [change.address, concat(", ", missing)]),
 		"resource": change.address,
 	}
 }
@@ -25,7 +25,7 @@ warn contains finding if {
 	some change in plans.written
 	is_undecided(change)
 	finding := {
-		"msg": sprintf("%s gets tags that are known only after the apply", [change.address]),
+		"msg": sprintf("%s cannot be checked: its tags are unknown until apply", [change.address]),
 		"resource": change.address,
 	}
 }

@@ -14,7 +14,7 @@ plan(after, unknown) := {
 
 test_a_missing_tag_is_named if {
 	found := tags.deny with input as plan({"tags": {"Owner": "web"}}, {})
-	{finding.msg | some finding in found} == {"aws_instance.web lacks the tags Stage"}
+	{finding.msg | some finding in found} == {"aws_instance.web is missing required tags: Stage"}
 }
 
 test_all_tags_pass if {

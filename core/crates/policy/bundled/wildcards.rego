@@ -1,4 +1,4 @@
-# No permission is given by a wildcard.
+# IAM policies and roles must not grant wildcard permissions.
 package plumbline.wildcards
 
 import rego.v1
@@ -18,7 +18,7 @@ deny contains finding(change, reason) if {
 	reason := excess(statement)
 }
 
-deny contains finding(change, "lets everybody take the role") if {
+deny contains finding(change, "allows any principal to assume the role") if {
 	some change in plans.written
 	change.type == "aws_iam_role"
 	some statement in documents.statements(change.change.after.assume_role_policy)
@@ -27,7 +27,7 @@ deny contains finding(change, "lets everybody take the role") if {
 	not statement.Condition
 }
 
-deny contains finding(change, "gives full access") if {
+deny contains finding(change, "attaches AdministratorAccess") if {
 	some change in plans.written
 	change.type in attachments
 	endswith(change.change.after.policy_arn, ":policy/AdministratorAccess")
@@ -40,7 +40,7 @@ deny contains finding(change, "allows every action") if {
 	"*" in permissions.actions
 }
 
-warn contains finding(change, "is known only after the apply") if {
+warn contains finding(change, "cannot be checked: its policy is unknown until apply") if {
 	some change in plans.written
 	change.type in policies
 	plans.is_unknown(change, "policy")
@@ -53,7 +53,7 @@ texts(change) := [inline.policy | some inline in change.change.after.inline_poli
 excess(statement) := "allows every action" if {
 	some action in plans.listed(statement.Action)
 	action in {"*", "*:*"}
-} else := "allows everything but what it names" if {
+} else := "allows every action not listed in NotAction" if {
 	statement.NotAction
 } else := sprintf("allows %s on every resource", [concat(", ", whole)]) if {
 	"*" in plans.listed(statement.Resource)

@@ -39,7 +39,7 @@ test_a_denial_may_have_any_wildcard if {
 
 test_all_but_some_is_denied if {
 	rest := document({"Effect": "Allow", "NotAction": "iam:*", "Resource": "*"})
-	messages("aws_iam_group_policy", {"policy": rest}) == {"x.this allows everything but what it names"}
+	messages("aws_iam_group_policy", {"policy": rest}) == {"x.this allows every action not listed in NotAction"}
 }
 
 test_inline_policies_of_roles_are_read if {
@@ -49,13 +49,13 @@ test_inline_policies_of_roles_are_read if {
 test_a_role_for_everybody_is_denied if {
 	anybody := document({"Effect": "Allow", "Principal": {"AWS": "*"}, "Action": "sts:AssumeRole"})
 	service := document({"Effect": "Allow", "Principal": {"Service": "ec2.amazonaws.com"}, "Action": "sts:AssumeRole"})
-	messages("aws_iam_role", {"assume_role_policy": anybody}) == {"x.this lets everybody take the role"}
+	messages("aws_iam_role", {"assume_role_policy": anybody}) == {"x.this allows any principal to assume the role"}
 	messages("aws_iam_role", {"assume_role_policy": service}) == set()
 }
 
 test_the_ready_made_policy_for_everything_is_denied if {
 	full := "arn:aws:iam::aws:policy/AdministratorAccess"
-	messages("aws_iam_role_policy_attachment", {"policy_arn": full}) == {"x.this gives full access"}
+	messages("aws_iam_role_policy_attachment", {"policy_arn": full}) == {"x.this attaches AdministratorAccess"}
 	messages("aws_iam_role_policy_attachment", {"policy_arn": "arn:aws:iam::aws:policy/ReadOnlyAccess"}) == set()
 }
 

@@ -68,30 +68,30 @@ fn one<T: DeserializeOwned>(work: Work, policy: &Policy, limits: &Limits) -> Res
         first: 0,
         limits: limits.clone(),
     };
-    run(order)?.pop().unwrap_or_else(|| Err("it was not looked at".into()))
+    run(order)?.pop().unwrap_or_else(|| Err("the policy was not evaluated".into()))
 }
 
 /// One outcome for each policy, or why there is none for any.
 fn run<T: DeserializeOwned>(mut order: Order) -> Result<Vec<Result<T, String>>, String> {
     if order.policies.is_empty() {
-        return Err("there is no policy".into());
+        return Err("there are no policies to evaluate".into());
     }
     let deadline = Instant::now() + Duration::from_secs(order.limits.seconds.into());
     let mut outcomes = Vec::with_capacity(order.policies.len());
     while outcomes.len() < order.policies.len() {
         let left = deadline.saturating_duration_since(Instant::now()).as_secs_f64().ceil();
         if left == 0.0 {
-            outcomes.push(Err("it was not evaluated: the time for all policies was over".into()));
+            outcomes.push(Err("not evaluated: the total policy time limit was exceeded".into()));
             continue;
         }
         order.first = outcomes.len();
         order.limits.seconds = left as u32;
-        let attempt = attempt::<T>(&order).map_err(|error| format!("no worker could be started: {error}"))?;
+        let attempt = attempt::<T>(&order).map_err(|error| format!("failed to start a worker: {error}"))?;
         let is_in_policy = attempt.is_in_policy;
         outcomes.extend(attempt.outcomes);
         match attempt.death {
             None if outcomes.len() == order.policies.len() => {}
-            None => return Err("the worker stopped before it was done".into()),
+            None => return Err("the policy worker exited before it finished".into()),
             // The next worker goes on behind the policy that ended this one.
             Some(reason) if is_in_policy => outcomes.push(Err(reason)),
             Some(reason) => return Err(reason),
@@ -158,18 +158,18 @@ fn read(file: &mut File, bytes_max: u64) -> io::Result<String> {
 fn cause(status: ExitStatus, complaint: &str, limits: &Limits) -> String {
     let signal = status.signal().and_then(|signal| Signal::try_from(signal).ok());
     match signal {
-        Some(Signal::SIGXCPU) => format!("it computed for more than {} s", limits.policy_seconds),
-        Some(Signal::SIGALRM) => "the time for all policies was over while it was evaluated".into(),
-        Some(Signal::SIGXFSZ) => "it says too much".into(),
+        Some(Signal::SIGXCPU) => format!("exceeded the CPU time limit of {} s", limits.policy_seconds),
+        Some(Signal::SIGALRM) => "interrupted: the total policy time limit was exceeded".into(),
+        Some(Signal::SIGXFSZ) => "exceeded the output size limit".into(),
         // The interpreter has no unsafe code: only a full stack faults.
         Some(Signal::SIGSEGV | Signal::SIGBUS) => TOO_DEEP.into(),
         Some(Signal::SIGABRT) if complaint.contains("overflowed its stack") => TOO_DEEP.into(),
         Some(Signal::SIGABRT) if complaint.contains("memory allocation") => {
-            format!("it needs more than {} MiB of memory", limits.memory_bytes >> 20)
+            format!("exceeded the memory limit of {} MiB", limits.memory_bytes >> 20)
         }
-        Some(signal) => format!("its evaluation was ended by {signal}"),
-        None => "its evaluation failed in the interpreter itself".into(),
+        Some(signal) => format!("evaluation was terminated by {signal}"),
+        None => "the Rego interpreter crashed".into(),
     }
 }
 
-const TOO_DEEP: &str = "it calls itself without end, or is nested too deeply";
+const TOO_DEEP: &str = "stack overflow: infinite recursion or excessive nesting";

@@ -37,11 +37,11 @@ pub(crate) fn judging(modules: &[crate::syntax::Module]) -> Result<BTreeSet<Rule
     let objects = modules.iter().flat_map(|module| &module.rules).filter(|rule| rule.shape == Shape::Object);
     if let Some(rule) = objects.into_iter().find(|rule| judges(&rule.name).is_some()) {
         // In v1 this makes an object, which conftest takes for nothing found.
-        return Err(format!("`{0}[…] if` gives no messages: write `{0} contains … if`", rule.name));
+        return Err(format!("`{0}[…] if` returns no messages: write `{0} contains … if`", rule.name));
     }
     let rules: BTreeSet<RuleName> = named(modules, |name| judges(name).is_some());
     if rules.is_empty() {
-        return Err("it has no rule named deny, violation or warn, so that nothing would be evaluated".into());
+        return Err("the policy has no rule named deny, violation or warn; add at least one".into());
     }
     Ok(rules)
 }
@@ -67,7 +67,7 @@ pub(crate) fn evaluate(policy: &Policy, input: &Rego) -> Result<Evaluated, Strin
             findings.push(finding(policy, rule, said)?);
         }
         if findings.len() > FINDINGS_MAX {
-            return Err(format!("it finds more than {FINDINGS_MAX} things"));
+            return Err(format!("exceeded the limit of {FINDINGS_MAX} findings"));
         }
     }
     Ok(Evaluated { findings, rules: rules.len() })
@@ -78,12 +78,12 @@ fn messages(value: &Rego) -> Result<Vec<Value>, &'static str> {
     if *value == Rego::Undefined {
         return Ok(Vec::new());
     }
-    match serde_json::to_value(value).map_err(|_| "gives something that is not JSON")? {
+    match serde_json::to_value(value).map_err(|_| "returns a value that is not JSON")? {
         Value::Bool(false) => Ok(Vec::new()),
         Value::Array(said) => Ok(said),
         text @ Value::String(_) => Ok(vec![text]),
-        Value::Object(_) => Err("gives an object: write `contains message if`"),
-        Value::Bool(true) | Value::Null | Value::Number(_) => Err("gives no message"),
+        Value::Object(_) => Err("returns an object: write `contains message if`"),
+        Value::Bool(true) | Value::Null | Value::Number(_) => Err("returns no message"),
     }
 }
 
@@ -92,11 +92,13 @@ fn finding(policy: &Policy, rule: &RuleName, said: Value) -> Result<Finding, Str
         Value::String(message) => (message, Map::new()),
         Value::Object(mut fields) => match fields.remove("msg") {
             Some(Value::String(message)) => (message, fields),
-            _ => return Err(format!("{}.{} gives an object without a text `msg`", rule.package, rule.name)),
+            _ => {
+                return Err(format!("{}.{} returns an object with no string `msg`", rule.package, rule.name));
+            }
         },
         _ => {
             return Err(format!(
-                "{}.{} gives something that is neither a text nor an object with `msg`",
+                "{}.{} must return a string or an object with `msg`",
                 rule.package, rule.name
             ));
         }
@@ -124,7 +126,7 @@ pub(crate) fn verify(policy: &Policy) -> Result<Vec<TestResult>, String> {
     let mut modules = modules::load(&policy.files)?;
     let tests = named(&modules.read, |name| name.starts_with("test_"));
     if tests.is_empty() {
-        return Err("it has no unit tests: they are rules whose names begin with test_".into());
+        return Err("the policy has no unit tests; add rules whose names start with test_".into());
     }
     let run = |test: RuleName| {
         let outcome = match modules.engine.eval_rule(format!("data.{}.{}", test.package, test.name)) {

@@ -10,15 +10,15 @@ use crate::syntax::{Module, Shape};
 const REFUSED: [(&str, &str); 8] = [
     ("http.send", NETWORK),
     ("net.lookup_ip_addr", NETWORK),
-    ("opa.runtime", "a policy does not see the environment"),
+    ("opa.runtime", "policies have no access to the environment"),
     ("time.now_ns", CHANGES),
     ("rand.intn", CHANGES),
     ("uuid.rfc4122", CHANGES),
-    ("rego.parse_module", "a policy does not read others"),
-    ("io.jwt.encode_sign", "a policy signs nothing"),
+    ("rego.parse_module", "policies cannot parse other modules"),
+    ("io.jwt.encode_sign", "policies cannot sign tokens"),
 ];
-const NETWORK: &str = "a policy has no network";
-const CHANGES: &str = "a policy must say the same of the same plan each time";
+const NETWORK: &str = "policies have no network access";
+const CHANGES: &str = "policies must be deterministic";
 
 /// Refuses calls of functions that must not be used, and of those that nobody has declared: the rule would end in an error
 /// when somebody's plan first reaches it.
@@ -39,7 +39,7 @@ pub(crate) fn require_allowed(modules: &[Module]) -> Result<(), String> {
                 return Err(format!("{}: {name} cannot be used: {why}", call.place));
             }
             if !BUILTINS.contains_key(call.name.as_str()) && call.name != "print" {
-                return Err(format!("{}: there is no function {}", call.place, call.name));
+                return Err(format!("{}: undefined function {}", call.place, call.name));
             }
         }
     }

@@ -67,10 +67,9 @@ pub(crate) fn check(policy: &Policy) -> Result<Checked, String> {
 fn warnings(module: &Module) -> Vec<String> {
     let strange = module.input_paths.iter().filter_map(|path| unknown_part(path));
     let mut warnings: Vec<String> =
-        strange.map(|path| format!("no plan has {path}: what depends on it never fires")).collect();
+        strange.map(|path| format!("{path} is not a plan field: rules that use it never match")).collect();
     if module.rules.iter().any(|rule| rule.name == "exception") {
-        warnings
-            .push("exceptions are not used here: waive findings instead, with a reason and an end".into());
+        warnings.push("`exception` rules are ignored: create a waiver instead".into());
     }
     warnings
 }

@@ -105,11 +105,11 @@ fn facts_are_in_the_input() {
 fn what_cannot_be_evaluated_is_an_error_and_leaves_the_others() {
     for (rego, reason) in [
         ("package main\ndeny contains \"x\" if {", "policy.rego:2:23: "),
-        ("package main\nallow := true", "it has no rule named deny, violation or warn"),
-        ("package main\ndeny := true", "main.deny gives no message"),
+        ("package main\nallow := true", "the policy has no rule named deny, violation or warn"),
+        ("package main\ndeny := true", "main.deny returns no message"),
         ("package main\ndeny[\"x\"] if input.bad", "write `deny contains"),
-        ("package main\ndeny contains 7", "neither a text nor an object"),
-        ("package main\ndeny contains {\"message\": \"x\"}", "without a text `msg`"),
+        ("package main\ndeny contains 7", "must return a string or an object"),
+        ("package main\ndeny contains {\"message\": \"x\"}", "with no string `msg`"),
         (
             "package main\ndeny contains \"x\" if input.bad == x\nx := 1 if input.bad\nx := 2 if input.bad",
             "policy.rego:",
@@ -123,7 +123,7 @@ fn what_cannot_be_evaluated_is_an_error_and_leaves_the_others() {
         ("package main\ndeny contains \"x\" if time.now_ns() > 0", "time.now_ns cannot be used"),
         (
             "package main\ndeny contains \"x\" if { input.never; stratswith(\"x\", \"x\") }",
-            "there is no function stratswith",
+            "undefined function stratswith",
         ),
     ] {
         let found = evaluate_all(&json!({"bad": true}), &[policy("broken", rego), policy("good", DENIES)]);
@@ -178,11 +178,11 @@ fn whatever_ends_the_worker_is_an_error_of_one_policy() {
     assert_eq!(
         errors,
         [
-            ("loops", "it computed for more than 2 s"),
-            ("recursion", "it calls itself without end, or is nested too deeply"),
-            ("nested", "it computed for more than 2 s"),
-            ("memory", "it needs more than 512 MiB of memory"),
-            ("output", "it says too much"),
+            ("loops", "exceeded the CPU time limit of 2 s"),
+            ("recursion", "stack overflow: infinite recursion or excessive nesting"),
+            ("nested", "exceeded the CPU time limit of 2 s"),
+            ("memory", "exceeded the memory limit of 512 MiB"),
+            ("output", "exceeded the output size limit"),
         ]
     );
     let found: Vec<_> = found.findings.iter().map(|finding| finding.policy.as_str()).collect();
@@ -199,8 +199,8 @@ fn all_policies_together_end_in_time() {
     assert_eq!(
         reasons,
         [
-            "the time for all policies was over while it was evaluated",
-            "it was not evaluated: the time for all policies was over"
+            "interrupted: the total policy time limit was exceeded",
+            "not evaluated: the total policy time limit was exceeded"
         ]
     );
 }
@@ -219,7 +219,7 @@ fn a_killed_worker_is_an_error_of_the_policy_it_was_at() {
     };
     nix::sys::signal::kill(worker, nix::sys::signal::Signal::SIGKILL).unwrap();
     let found = evaluating.join().unwrap();
-    assert_eq!(error_of(&found, "loops"), "its evaluation was ended by SIGKILL");
+    assert_eq!(error_of(&found, "loops"), "evaluation was terminated by SIGKILL");
     assert_eq!(found.findings.len(), 1);
 }
 
@@ -245,7 +245,7 @@ fn an_unusable_input_is_an_error_about_all() {
     let missing = Request { input: "/nowhere".as_ref(), facts: &json!({}), policies: &[policy("p", DENIES)] };
     assert!(evaluate(&missing, &Limits::default()).errors[0].reason.contains("No such file"));
     let none = evaluate_within(&Limits::default(), "{}", &json!({}), &[]);
-    assert_eq!(none.errors[0].reason, "there is no policy");
+    assert_eq!(none.errors[0].reason, "there are no policies to evaluate");
 }
 
 #[test]
@@ -331,5 +331,5 @@ fn a_check_names_rules_and_what_is_odd() {
     assert_eq!(checked.warnings.len(), 2);
     assert!(checked.warnings[0].contains("input.resource_chnages"), "{:?}", checked.warnings);
     let loops = policy("p", "package main\nf(x) := f(x)\ndeny contains \"x\" if f(1)");
-    assert!(check(&loops, &Limits::default()).unwrap_err().contains("without end"));
+    assert!(check(&loops, &Limits::default()).unwrap_err().contains("infinite recursion"));
 }

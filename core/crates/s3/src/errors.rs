@@ -16,9 +16,9 @@ where
         (Some(message), Some(code)) => format!("{code}: {message}"),
         (Some(text), None) | (None, Some(text)) => text.to_owned(),
         (None, None) => match error {
-            SdkError::TimeoutError(_) => "it did not answer in time".to_owned(),
-            SdkError::DispatchFailure(_) => "no connection".to_owned(),
-            _ => "an answer without a reason".to_owned(),
+            SdkError::TimeoutError(_) => "the request timed out".to_owned(),
+            SdkError::DispatchFailure(_) => "connection failed".to_owned(),
+            _ => "error response without details".to_owned(),
         },
     };
     match (code, status(error)) {

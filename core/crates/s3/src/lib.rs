@@ -94,7 +94,7 @@ impl S3Store {
         match self.client.get_object().bucket(&self.bucket).key(full).set_range(range).send().await {
             Ok(answer) => match answer.body.collect().await {
                 Ok(body) => Ok(body.into_bytes()),
-                Err(_) => Err(BlobError::Unavailable("the object broke off".into())),
+                Err(_) => Err(BlobError::Unavailable("the download was interrupted".into())),
             },
             // The range begins where the object ends, or behind it.
             Err(error) if errors::status(&error) == Some(416) => Ok(Bytes::new()),
@@ -133,7 +133,7 @@ impl BlobStore for S3Store {
             Err(conflict @ BlobError::Conflict(_)) => settle(self, key, size_bytes, sha256, conflict).await,
             Err(BlobError::NotFound(_)) => {
                 self.require_bucket().await?;
-                Err(BlobError::Unavailable("it did not find what it was about to write".into()))
+                Err(BlobError::Unavailable("the write request returned 404 Not Found".into()))
             }
             Err(other) => Err(other),
         }
@@ -195,7 +195,7 @@ impl BlobStore for S3Store {
     ) -> Result<Presigned, BlobError> {
         let full = self.prefix.full(key)?;
         let size = i64::try_from(terms.size_bytes)
-            .map_err(|_| BlobError::Refused("no object can be that long".into()))?;
+            .map_err(|_| BlobError::Refused("the object is too large".into()))?;
         let signed = self
             .write(&full, terms.sha256, &terms.content_type)
             .content_length(size)
@@ -219,7 +219,7 @@ fn check_name(what: &str, name: &str) -> Result<(), BlobError> {
     if (3..=63).contains(&name.len()) && name.bytes().all(plain) && !name.starts_with('.') {
         return Ok(());
     }
-    Err(BlobError::Refused(format!("{name:?} is no name of a {what}")))
+    Err(BlobError::Refused(format!("{name:?} is not a valid {what} name")))
 }
 
 fn terms_of(age: Duration) -> Result<PresigningConfig, BlobError> {

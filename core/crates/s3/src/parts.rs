@@ -48,7 +48,7 @@ impl Parts {
     {
         match self.store.error(&self.key, error) {
             // The key of an upload that is under way cannot be missing: the upload is.
-            BlobError::NotFound(_) => BlobError::Unavailable("the store has lost the parts".into()),
+            BlobError::NotFound(_) => BlobError::Unavailable("the upload session was lost".into()),
             other => other,
         }
     }
@@ -76,7 +76,7 @@ impl Parts {
                 return Err(fault);
             }
         };
-        let id = begun.upload_id.ok_or_else(|| BlobError::Unavailable("it named no upload".into()))?;
+        let id = begun.upload_id.ok_or_else(|| BlobError::Unavailable("S3 returned no upload ID".into()))?;
         self.upload_id = Some(id.clone());
         Ok(id)
     }
@@ -84,7 +84,7 @@ impl Parts {
     async fn send(&mut self, part: Bytes) -> Result<(), BlobError> {
         let upload_id = self.upload_id().await?;
         let number = i32::try_from(self.sent.len() + 1)
-            .map_err(|_| BlobError::Refused("no object can have that many parts".into()))?;
+            .map_err(|_| BlobError::Refused("the upload has too many parts".into()))?;
         let checksum = client::base64(&Sha256Digest::of(&part).0);
         let request = self
             .store
@@ -158,7 +158,7 @@ impl PartWriter for Parts {
         if ended.is_err()
             && let Err(error) = self.drop_parts(&upload_id).await
         {
-            tracing::warn!(blob.key = self.key, %error, "parts of an object that was not made stay in the store");
+            tracing::warn!(blob.key = self.key, %error, "failed to abort a multipart upload; its parts remain");
         }
         ended
     }

@@ -56,9 +56,9 @@ impl Waker for SqsWaker {
             Ok(Ok(_)) => {}
             Ok(Err(error)) => {
                 let error = aws_sdk_sqs::error::DisplayErrorContext(error);
-                tracing::warn!(%error, "a wake-up was not sent; the sweep finds the work");
+                tracing::warn!(%error, "failed to send the SQS wake-up; the next sweep picks up the task");
             }
-            Err(_) => tracing::warn!("a wake-up took too long; the sweep finds the work"),
+            Err(_) => tracing::warn!("the SQS wake-up timed out; the next sweep picks up the task"),
         }
     }
 }

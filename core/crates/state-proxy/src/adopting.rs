@@ -38,7 +38,7 @@ async fn send(upstream: &dyn Upstream, call: &Call) -> Result<AdoptionAnswer, Un
             StatusCode::LOCKED => {
                 "the state or the workspace is locked; see `plumb lock show`, and retry later".into()
             }
-            StatusCode::FORBIDDEN => format!("adoption needs an admin: {}", refusal.reason()),
+            StatusCode::FORBIDDEN => format!("adoption requires the admin role: {}", refusal.reason()),
             _ => refusal.reason(),
         })
     })?;

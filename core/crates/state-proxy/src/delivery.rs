@@ -128,7 +128,7 @@ impl Delivery {
         let settled = progress.wait_for(|progress| progress.open.first().is_none_or(|open| *open > number));
         match settled.await {
             Ok(progress) => progress.refused.clone().map_or(Ok(()), Err),
-            Err(_) => Err("the state could not be delivered".into()),
+            Err(_) => Err("failed to upload the state to the control plane".into()),
         }
     }
 
@@ -205,7 +205,7 @@ async fn send(upstream: &dyn Upstream, body: &Waiting) -> Result<(), Unsent> {
     loop {
         match send_file(upstream, &body.path, &body.digests, body.lock_id.as_deref()).await {
             Ok(_) => return Ok(()),
-            Err(Unsent::Away(reason)) => tracing::warn!(%reason, "the state waits for the control plane"),
+            Err(Unsent::Away(reason)) => tracing::warn!(%reason, "failed to upload the state; retrying"),
             Err(unsent) => return Err(unsent),
         }
         tokio::time::sleep(RETRY_PAUSE).await;

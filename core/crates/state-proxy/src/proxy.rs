@@ -97,7 +97,7 @@ impl StateProxy {
         // Otherwise the second half of an answer waits until terraform acknowledges the first: 40 ms.
         let listener = listener.tap_io(|socket| {
             if let Err(error) = socket.set_nodelay(true) {
-                tracing::debug!(%error, "a connection broke before it was served");
+                tracing::debug!(%error, "a connection closed before it was served");
             }
         });
         tokio::spawn(async move { axum::serve(listener, router).await });
@@ -141,13 +141,13 @@ impl StateProxy {
         let delivered = live.delivery.settled().await;
         let left = guard(&self.shared.lock).take();
         if let Some((_, info)) = left {
-            self.shared.say("the state lock was left behind and is given back");
+            self.shared.say("the state lock is still held; releasing it");
             match give_lock_back(&*live.upstream, info).await {
                 Ok(Ok(_)) => live.forget_lock(),
                 Ok(Err(refusal)) => {
-                    tracing::warn!(status = %refusal.status, "the state lock could not be given back");
+                    tracing::warn!(status = %refusal.status, "failed to release the state lock");
                 }
-                Err(away) => tracing::warn!(%away, "the state lock could not be given back"),
+                Err(away) => tracing::warn!(%away, "failed to release the state lock"),
             }
         }
         delivered
@@ -166,7 +166,7 @@ impl Shared {
         if findings.len() < FINDINGS_MAX {
             findings.push(what.to_owned());
             drop(findings);
-            tracing::warn!(finding = what, "the child tried what it may not");
+            tracing::warn!(finding = what, "the child process attempted a forbidden operation");
             self.say(&format!("finding: {what}"));
         }
     }

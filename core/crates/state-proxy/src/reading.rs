@@ -15,10 +15,10 @@ const READ_TIMEOUT: Duration = Duration::from_secs(900);
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     /// For good.
-    #[error("reading the state was refused with {}: {}", .0.status, .0.reason())]
+    #[error("the state read was rejected with {}: {}", .0.status, .0.reason())]
     Refused(Refusal),
     /// It may work another time.
-    #[error("the state could not be read: {0}")]
+    #[error("failed to read the state: {0}")]
     Passing(String),
 }
 
@@ -34,7 +34,7 @@ pub async fn download(upstream: &dyn Upstream, to: &Path) -> Result<bool, ReadEr
         let url = response.headers().get(header::LOCATION).and_then(|url| url.to_str().ok());
         let url = url
             .filter(|url| upstream.trusts(url))
-            .ok_or_else(|| ReadError::Passing("a redirect to nowhere that can be followed".into()))?;
+            .ok_or_else(|| ReadError::Passing("the redirect URL is missing or not HTTPS".into()))?;
         let signed = Presigned { method: "GET".into(), url: url.to_owned(), headers: Default::default() };
         transfers::get(upstream.http(), &signed, to).await.map_err(ReadError::Passing)?;
     } else {

@@ -122,12 +122,14 @@ pub(crate) async fn upload<F: Future<Output = Result<StateUploadAnswer, Unsent>>
     let mut attempt = 1;
     loop {
         if !upstream.trusts(&place.request.url) {
-            return Err(Unsent::Refused("the object store has an address that is not encrypted".into()));
+            return Err(Unsent::Refused("the object store's upload URL does not use HTTPS".into()));
         }
         match transfers::put(upstream.http(), &place.request, path, found.size_bytes).await {
             Ok(()) => return Ok(place.upload_id),
             Err(reason) if attempt == TRIES => return Err(Unsent::Away(reason)),
-            Err(reason) => tracing::warn!(%reason, "a state upload did not work, trying again"),
+            Err(reason) => {
+                tracing::warn!(%reason, "object store upload failed; retrying")
+            }
         }
         pauses.pause().await;
         // The URL may have expired while the store was away.
@@ -143,7 +145,7 @@ async fn commit(upstream: &dyn Upstream, upload_id: StateUploadId) -> Result<(),
     match answer.json().await {
         Ok(StateUploadCommit::Accepted) => Ok(()),
         Ok(StateUploadCommit::Quarantined) => Err(Unsent::Quarantined(
-            "the lock was lost, or the stored state has moved on; the state is kept in quarantine".into(),
+            "the lock was lost or the stored state has changed; the uploaded state was quarantined".into(),
         )),
         // The same commit once more answers the same.
         Err(error) => Err(Unsent::Away(error.without_url().to_string())),
@@ -155,7 +157,7 @@ pub(crate) fn json(value: &impl Serialize) -> Bytes {
 }
 
 fn unreadable(error: std::io::Error) -> Unsent {
-    Unsent::Refused(format!("the state cannot be read: {error}"))
+    Unsent::Refused(format!("failed to read the state file: {error}"))
 }
 
 fn refused(refusal: &Refusal) -> Unsent {
@@ -164,8 +166,8 @@ fn refused(refusal: &Refusal) -> Unsent {
         return Unsent::Quarantined(text);
     }
     Unsent::Refused(match refusal.status {
-        StatusCode::LOCKED => format!("the state was refused, somebody else holds its lock: {text}"),
-        StatusCode::CONFLICT => format!("the state was refused: {text}"),
-        status => format!("the state was refused with {status}: {text}"),
+        StatusCode::LOCKED => format!("the state was rejected: another client holds the lock: {text}"),
+        StatusCode::CONFLICT => format!("the state was rejected: {text}"),
+        status => format!("the state was rejected with {status}: {text}"),
     })
 }

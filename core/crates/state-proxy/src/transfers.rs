@@ -24,7 +24,7 @@ pub async fn put(http: &Client, to: &Presigned, path: &Path, size_bytes: u64) ->
     if response.status().is_success() {
         Ok(())
     } else {
-        Err(format!("the object store answered {}", response.status()))
+        Err(format!("the object store returned {}", response.status()))
     }
 }
 
@@ -32,7 +32,7 @@ pub async fn put(http: &Client, to: &Presigned, path: &Path, size_bytes: u64) ->
 pub async fn get(http: &Client, from: &Presigned, to: &Path) -> Result<(), String> {
     let response = signed(http, from)?.send().await.map_err(|error| error.without_url().to_string())?;
     if response.status() != StatusCode::OK {
-        return Err(format!("the object store answered {}", response.status()));
+        return Err(format!("the object store returned {}", response.status()));
     }
     save(response, to).await
 }
@@ -53,7 +53,7 @@ pub(crate) async fn create_private(path: &Path) -> std::io::Result<tokio::fs::Fi
 
 fn signed(http: &Client, request: &Presigned) -> Result<RequestBuilder, String> {
     let method = Method::from_bytes(request.method.as_bytes())
-        .map_err(|_| "the signed method is not valid".to_owned())?;
+        .map_err(|_| "the presigned request has an invalid HTTP method".to_owned())?;
     let mut builder = http.request(method, &request.url).timeout(TRANSFER_TIMEOUT);
     for (name, value) in &request.headers {
         builder = builder.header(name, value);

@@ -38,7 +38,7 @@ pub fn init(service: &str, lines: impl Layer<Registry> + Send + Sync) {
     let Some(Ok(provider)) = provider else {
         if logs.try_init().is_ok() && provider.is_some() {
             // Not the error: it quotes the address, which may have a password in it.
-            tracing::error!("no traces are sent: a setting that begins with OTEL_EXPORTER_OTLP is wrong");
+            tracing::error!("tracing is disabled: an OTEL_EXPORTER_OTLP_* variable is invalid");
         }
         return;
     };
@@ -96,13 +96,13 @@ pub async fn flush() {
     let sent = tokio::task::spawn_blocking(|| provider.force_flush());
     if !matches!(tokio::time::timeout(EXPORT_PATIENCE, sent).await, Ok(Ok(Ok(())))) {
         *failed_at() = Some(Instant::now());
-        tracing::warn!("the collector did not take the traces");
+        tracing::warn!("failed to export traces to the collector");
     }
 }
 
 /// Sends the last spans. Call it once the async runtime is gone: a task of it keeps the span open that it was spawned in.
 pub fn shut_down() {
     if PROVIDER.get().is_some_and(|provider| provider.shutdown_with_timeout(2 * EXPORT_PATIENCE).is_err()) {
-        tracing::warn!("the collector did not take the last traces");
+        tracing::warn!("failed to export the remaining traces at shutdown");
     }
 }

@@ -18,7 +18,7 @@ pub(super) fn credentials(
     let (tenant_id, client_id, client_secret, directory) = match access {
         AzureAccess::AccountKey(key) => {
             let key = AzureAccessKey::try_new(key.expose())
-                .map_err(|_| BlobError::Refused("the key of the storage account is no base64".into()))?;
+                .map_err(|_| BlobError::Refused("the storage account key is not valid base64".into()))?;
             return Ok(Arc::new(StaticCredentialProvider::new(AzureCredential::AccessKey(key))));
         }
         AzureAccess::ClientSecret { tenant_id, client_id, client_secret, directory_endpoint } => {
@@ -28,7 +28,7 @@ pub(super) fn credentials(
     // It stands in the address of the directory.
     let plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'.');
     if tenant_id.is_empty() || !tenant_id.bytes().all(plain) {
-        return Err(BlobError::Refused(format!("{tenant_id:?} is no id of a directory")));
+        return Err(BlobError::Refused(format!("{tenant_id:?} is not a valid tenant ID")));
     }
     let mut builder = MicrosoftAzureBuilder::new()
         .with_account(&place.account)
@@ -59,7 +59,7 @@ impl CredentialProvider for Directory {
 
     async fn get_credential(&self) -> object_store::Result<Arc<AzureCredential>> {
         self.0.get_credential().await.map_err(|error| object_store::Error::Generic {
-            store: "the directory",
+            store: "Microsoft Entra ID",
             source: Box::new(Fault::of(&error).of_the_directory()),
         })
     }

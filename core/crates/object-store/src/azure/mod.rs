@@ -88,7 +88,7 @@ impl AzureStore {
         let container = Url::parse(&format!("{endpoint}/{}/", place.container))
             .ok()
             .filter(|url| matches!(url.scheme(), "http" | "https") && url.query().is_none())
-            .ok_or_else(|| BlobError::Refused("the endpoint is no address".into()))?;
+            .ok_or_else(|| BlobError::Refused("the endpoint is not a valid URL".into()))?;
 
         let options = wire::options([endpoint.as_str()]);
         let client = Telling.connect(&options).map_err(|error| unusable(&error))?;
@@ -109,7 +109,7 @@ impl AzureStore {
 
     fn url(&self, key: &str) -> Result<Url, BlobError> {
         let full = self.bucket.full(key)?;
-        self.container.join(&full).map_err(|_| BlobError::Refused(format!("{key:?} is not a key")))
+        self.container.join(&full).map_err(|_| BlobError::Refused(format!("invalid object key {key:?}")))
     }
 
     /// Writes if nothing has the key; a [`BlobError::Conflict`] may be our own earlier success.
@@ -164,12 +164,12 @@ fn check_name(what: &str, name: &str) -> Result<(), BlobError> {
     if (3..=63).contains(&name.len()) && name.bytes().all(plain) {
         return Ok(());
     }
-    Err(BlobError::Refused(format!("{name:?} is no name of a {what}")))
+    Err(BlobError::Refused(format!("{name:?} is not a valid {what} name")))
 }
 
 /// Texts of `object_store` may contain what it was given.
 fn unusable(_: &object_store::Error) -> BlobError {
-    BlobError::Refused("the access to Azure cannot be used".into())
+    BlobError::Refused("the Azure credentials or endpoint are not valid".into())
 }
 
 #[async_trait]

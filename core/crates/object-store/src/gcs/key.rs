@@ -17,7 +17,7 @@ struct Key {
 }
 
 pub(super) fn only_the_key(file: &SecretText) -> Result<SecretText, BlobError> {
-    let refused = || BlobError::Refused("this is no key file of a service account".into());
+    let refused = || BlobError::Refused("not a valid service account key file".into());
     // What serde says of it may quote it.
     let key: Key = serde_json::from_str(file.expose()).map_err(|_| refused())?;
     if key.kind != "service_account" {

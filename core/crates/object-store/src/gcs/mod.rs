@@ -74,7 +74,7 @@ impl GcsStore {
             .filter(|url| {
                 matches!(url.scheme(), "http" | "https") && url.path() == "/" && url.query().is_none()
             })
-            .ok_or_else(|| BlobError::Refused("the endpoint is no address".into()))?;
+            .ok_or_else(|| BlobError::Refused("the endpoint is not a valid URL".into()))?;
         let GcsAccess::ServiceAccountKey(key) = access;
 
         let options = wire::options([base]);
@@ -161,12 +161,12 @@ fn check_name(name: &str) -> Result<(), BlobError> {
     if (3..=222).contains(&name.len()) && name.bytes().all(plain) && !name.starts_with('.') {
         return Ok(());
     }
-    Err(BlobError::Refused(format!("{name:?} is no name of a bucket")))
+    Err(BlobError::Refused(format!("{name:?} is not a valid bucket name")))
 }
 
 /// Texts of `object_store` may contain what it was given.
 fn unusable(_: &object_store::Error) -> BlobError {
-    BlobError::Refused("the key of the service account cannot be used".into())
+    BlobError::Refused("the service account key is not valid".into())
 }
 
 #[async_trait]

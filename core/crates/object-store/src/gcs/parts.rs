@@ -67,7 +67,7 @@ impl Parts {
                 place
                     .and_then(|place| Url::parse(place).ok())
                     .map(Upload::To)
-                    .ok_or_else(|| BlobError::Unavailable("it named no upload".into()))
+                    .ok_or_else(|| BlobError::Unavailable("the response has no upload session URL".into()))
             }
             Err(fault) => match self.fault(fault).await {
                 BlobError::Conflict(_) => Ok(Upload::Taken),
@@ -119,7 +119,7 @@ impl Parts {
 }
 
 fn lost() -> BlobError {
-    BlobError::Unavailable("the store has lost the parts".into())
+    BlobError::Unavailable("the upload session was lost".into())
 }
 
 fn strange(fault: Fault) -> BlobError {
@@ -152,7 +152,7 @@ async fn send_piece(
                 let has = has.and_then(|range| range.rsplit_once('-')?.1.parse::<u64>().ok());
                 let has = has.map_or(0, |last| last + 1);
                 if has < from || has > end {
-                    return Err(Fault::strange("it has other pieces than were sent"));
+                    return Err(Fault::strange("the stored byte range differs from the uploaded range"));
                 }
                 if has == end && whole_bytes.is_none() {
                     return Ok(());
@@ -164,7 +164,7 @@ async fn send_piece(
                     continue;
                 }
                 if tries == wire::TRIES {
-                    return Err(Fault::strange("it keeps nothing of what is sent"));
+                    return Err(Fault::strange("the resumable upload is making no progress"));
                 }
             }
             Ok(_) => return Ok(()),
@@ -203,7 +203,7 @@ impl PartWriter for Parts {
         if ended.is_err()
             && let Err(error) = self.give_up().await
         {
-            tracing::warn!(blob.key = self.key, %error, "parts of an object that was not made stay for a week");
+            tracing::warn!(blob.key = self.key, %error, "failed to abort an upload; its parts expire in 7 days");
         }
         ended
     }

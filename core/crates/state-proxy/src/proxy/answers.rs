@@ -32,7 +32,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 pub(super) async fn answer(State(shared): State<Arc<Shared>>, request: Request) -> Response {
     let given = request.headers().get(header::AUTHORIZATION).map(|value| value.as_bytes());
     if given != Some(shared.authorization.as_bytes()) {
-        shared.finding("somebody asked the state proxy without its password");
+        shared.finding("the state proxy rejected a request with a missing or wrong password");
         return (StatusCode::UNAUTHORIZED, [(header::WWW_AUTHENTICATE, "Basic")]).into_response();
     }
     let (method, path) = (request.method().clone(), request.uri().path().to_owned());
@@ -42,7 +42,7 @@ pub(super) async fn answer(State(shared): State<Arc<Shared>>, request: Request) 
             StatusCode::OK.into_response()
         }
         (Backing::Pinned(_), _, _) => {
-            shared.finding("the plan tried to write the state; refused");
+            shared.finding("the plan tried to write the state; rejected");
             (StatusCode::FORBIDDEN, "a plan cannot write state").into_response()
         }
         (Backing::Live(live), "/state", "GET") => read(&shared, live).await,
@@ -50,7 +50,7 @@ pub(super) async fn answer(State(shared): State<Arc<Shared>>, request: Request) 
         (Backing::Live(live), "/lock", "POST" | "LOCK") => lock(&shared, live, request).await,
         (Backing::Live(live), "/lock", "DELETE" | "UNLOCK") => unlock(&shared, live, request).await,
         (Backing::Live(_), _, _) => {
-            shared.finding(&format!("the child sent {method} {path} to the state proxy; refused"));
+            shared.finding(&format!("the state proxy rejected an unsupported request: {method} {path}"));
             StatusCode::FORBIDDEN.into_response()
         }
     }
@@ -122,8 +122,8 @@ async fn write(shared: &Shared, live: &Live, request: Request) -> Response {
     let held = guard(&shared.lock).as_ref().map(|(id, _)| id.clone());
     let may_go_without = lock_id.is_none() && live.child == Child::Person;
     if !may_go_without && (lock_id.is_none() || lock_id != held) {
-        shared.finding("a state write came without the lock; refused");
-        return (StatusCode::CONFLICT, "the state is written under its lock only").into_response();
+        shared.finding("rejected a state write that did not hold the state lock");
+        return (StatusCode::CONFLICT, "writing the state requires the state lock").into_response();
     }
     let headers = request.headers().clone();
     let place = live.delivery.spool();
@@ -137,14 +137,14 @@ async fn write(shared: &Shared, live: &Live, request: Request) -> Response {
     match kept.await {
         Ok(Ok(Kept::Delivered)) => StatusCode::OK.into_response(),
         Ok(Ok(Kept::OnDisk)) => {
-            shared.say("the control plane does not take the state yet; it is kept on disk and sent again");
+            shared.say("the control plane has not accepted the state yet; it is saved on disk for retry");
             StatusCode::OK.into_response()
         }
         Ok(Err((status, reason))) => {
             shared.say(&reason);
             (status, reason).into_response()
         }
-        Err(_) => (StatusCode::INTERNAL_SERVER_ERROR, "the state was not kept").into_response(),
+        Err(_) => (StatusCode::INTERNAL_SERVER_ERROR, "failed to save the state").into_response(),
     }
 }
 
@@ -168,7 +168,7 @@ async fn spool(body: Body, path: &Path, headers: &HeaderMap) -> Result<Digests, 
 
 async fn lock(shared: &Shared, live: &Live, request: Request) -> Response {
     let Some((id, info)) = body_of(request).await.and_then(lock_info) else {
-        return (StatusCode::BAD_REQUEST, "not a LockInfo").into_response();
+        return (StatusCode::BAD_REQUEST, "invalid lock info").into_response();
     };
     if let Err(error) = live.remember_lock(&info) {
         return (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response();
@@ -183,7 +183,7 @@ async fn lock(shared: &Shared, live: &Live, request: Request) -> Response {
             live.forget_lock();
             // Of another holder terraform tells itself.
             if refusal.status != StatusCode::LOCKED {
-                shared.say(&format!("the lock was refused with {}: {}", refusal.status, refusal.reason()));
+                shared.say(&format!("failed to lock the state ({}): {}", refusal.status, refusal.reason()));
             }
             (refusal.status, [(header::CONTENT_TYPE, "application/json")], refusal.body).into_response()
         }
@@ -194,22 +194,21 @@ async fn lock(shared: &Shared, live: &Live, request: Request) -> Response {
 
 async fn unlock(shared: &Shared, live: &Live, request: Request) -> Response {
     let Some(body) = body_of(request).await else {
-        return (StatusCode::BAD_REQUEST, "not a LockInfo").into_response();
+        return (StatusCode::BAD_REQUEST, "invalid lock info").into_response();
     };
     let Some((_, info)) = lock_info(body.clone()) else {
         return match live.child {
             Child::Person if body.is_empty() => force_unlock(shared, live).await,
-            Child::Person => (StatusCode::BAD_REQUEST, "not a LockInfo").into_response(),
+            Child::Person => (StatusCode::BAD_REQUEST, "invalid lock info").into_response(),
             Child::Run => {
                 // An empty body is a forced unlock.
-                shared.finding("the child tried to force the state lock; refused");
+                shared.finding("the run tried to force-unlock the state; rejected");
                 StatusCode::FORBIDDEN.into_response()
             }
         };
     };
     let Some(delivered) = settle(shared, live).await else {
-        let reason =
-            "the control plane does not take the state: it stays on disk, and the lock is kept for it";
+        let reason = "the state upload did not finish: the state is saved on disk and remains locked";
         return (StatusCode::CONFLICT, reason).into_response();
     };
     match give_lock_back(&*live.upstream, info).await {
@@ -222,7 +221,7 @@ async fn unlock(shared: &Shared, live: &Live, request: Request) -> Response {
             )
         }
         Ok(Err(refusal)) => {
-            shared.say(&format!("the unlock was refused with {}: {}", refusal.status, refusal.reason()));
+            shared.say(&format!("failed to unlock the state ({}): {}", refusal.status, refusal.reason()));
             (refusal.status, refusal.body).into_response()
         }
         Err(error) => (StatusCode::FORBIDDEN, error.to_string()).into_response(),
@@ -236,7 +235,7 @@ async fn settle(shared: &Shared, live: &Live) -> Option<Result<(), String>> {
     if let Ok(delivered) = tokio::time::timeout(SILENCE_MAX, &mut settled).await {
         return Some(delivered);
     }
-    shared.say("the lock is given back once the control plane has taken the state; waiting for it");
+    shared.say("waiting for the state upload to finish before releasing the lock");
     match live.unlock_patience {
         None => Some(settled.await),
         Some(patience) => tokio::time::timeout(patience.saturating_sub(SILENCE_MAX), settled).await.ok(),
@@ -248,7 +247,7 @@ async fn force_unlock(shared: &Shared, live: &Live) -> Response {
     match force_lock_open(&*live.upstream).await {
         Ok(Ok(_)) => StatusCode::OK.into_response(),
         Ok(Err(refusal)) => {
-            shared.say(&format!("the unlock was refused with {}: {}", refusal.status, refusal.reason()));
+            shared.say(&format!("failed to unlock the state ({}): {}", refusal.status, refusal.reason()));
             (refusal.status, refusal.body).into_response()
         }
         Err(error) => (StatusCode::FORBIDDEN, error.to_string()).into_response(),
