@@ -94,11 +94,7 @@ struct Prepared<'a> {
 }
 
 async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Result<Prepared<'a>, StepError> {
-    let reference = session
-        .bundle
-        .plan
-        .as_ref()
-        .ok_or_else(|| StepError::Permanent("there is no plan to apply".into()))?;
+    let reference = session.plan()?;
     let occupied = checkout_path::occupy(session, log).await?;
     let directory = if let Some(sha256) = reference.working_directory_sha256 {
         archive::restore(session, sha256, log).await?;
@@ -142,11 +138,7 @@ async fn apply(
     log: &Log,
     left: &mut Left,
 ) -> Result<Option<Value>, StepError> {
-    let reference = session
-        .bundle
-        .plan
-        .as_ref()
-        .ok_or_else(|| StepError::Permanent("there is no plan to apply".into()))?;
+    let reference = session.plan()?;
     // From here on the attempt is never repeated.
     let begun = ApplyBegun {
         plan_sha256: reference.sha256,
@@ -233,10 +225,7 @@ async fn outputs(
     let file = std::fs::File::create(&path).map_err(StepError::machine("failed to create outputs.json"))?;
     let ended =
         terraform.with_proxy(log, Output::File(file), &["output", "-no-color", "-json"], proxy).await?;
-    ended.check_stopped(false)?;
-    if ended.code != Some(0) {
-        return Err(StepError::Permanent(format!("terraform output {}", ended.describe())));
-    }
+    ended.require_success("terraform output")?;
     upload(&session.callback, ArtifactKind::Outputs, &path).await?;
     Ok(())
 }

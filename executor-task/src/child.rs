@@ -131,6 +131,15 @@ impl Ended {
         }
     }
 
+    /// Fails unless `command` exited with code 0 and was not stopped.
+    pub(crate) fn require_success(&self, command: &str) -> Result<(), StepError> {
+        self.check_stopped(false)?;
+        match self.code {
+            Some(0) => Ok(()),
+            _ => Err(StepError::Permanent(format!("{command} {}", self.describe()))),
+        }
+    }
+
     /// The exit code as people say it.
     pub(crate) fn describe(&self) -> String {
         self.code

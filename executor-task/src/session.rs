@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use plumbline_core::formats::protocol::{Bundle, RunPhase, StepReport, StepStatus};
+use plumbline_core::formats::protocol::{Bundle, PlanReference, RunPhase, StepReport, StepStatus};
 use plumbline_core::targets::variables::hcl;
 use tempfile::TempDir;
 use tokio::sync::watch;
@@ -195,18 +195,6 @@ impl Clean {
     }
 }
 
-impl Layout {
-    /// Makes directories that no earlier call has seen.
-    pub(crate) fn clean(&self, isolation: Isolation) -> std::io::Result<Clean> {
-        let beside = |path: &Path, prefix| {
-            let made = tempfile::Builder::new().prefix(prefix).tempdir_in(path.parent().unwrap_or(path))?;
-            isolation.give(made.path())?;
-            std::io::Result::Ok(made)
-        };
-        Ok(Clean { home: beside(&self.home, "home-")?, tmp: beside(&self.tmp, "tmp-")? })
-    }
-}
-
 /// One attempt.
 pub(crate) struct Session {
     /// How we were started.
@@ -238,6 +226,21 @@ pub(crate) fn report(status: StepStatus) -> Report {
 }
 
 impl Session {
+    /// The approved plan of an apply phase.
+    pub(crate) fn plan(&self) -> Result<&PlanReference, StepError> {
+        self.bundle.plan.as_ref().ok_or_else(|| StepError::Permanent("there is no plan to apply".into()))
+    }
+
+    /// Makes directories that no earlier call has seen.
+    pub(crate) fn clean(&self) -> Result<Clean, StepError> {
+        let beside = |path: &Path, prefix| {
+            let made = tempfile::Builder::new().prefix(prefix).tempdir_in(path.parent().unwrap_or(path));
+            made.and_then(|made| self.isolation.give(made.path()).map(|()| made))
+                .map_err(StepError::machine("failed to create a temporary directory"))
+        };
+        Ok(Clean { home: beside(&self.layout.home, "home-")?, tmp: beside(&self.layout.tmp, "tmp-")? })
+    }
+
     /// Runs one step: reports it, keeps its log, reports how it ended.
     pub(crate) async fn step<T>(
         &self,

@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::fs::File;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use plumbline_core::formats::protocol::ArtifactKind;
 use plumbline_state_proxy::{Backing, Digests, StateProxy};
@@ -66,7 +66,7 @@ pub(crate) async fn clone(session: &Session, log: &Log) -> Result<(PathBuf, Stri
 }
 
 /// Makes a fresh clone ready for `init`.
-pub(crate) fn tidy(session: &Session, directory: &std::path::Path, log: &Log) -> Result<(), StepError> {
+pub(crate) fn tidy(session: &Session, directory: &Path, log: &Log) -> Result<(), StepError> {
     let root = &session.layout.repo;
     for (path, metadata) in links::walk(directory, &[root.join(".git"), directory.join(PROVIDERS_DIRECTORY)])?
     {
@@ -86,7 +86,7 @@ pub(crate) fn tidy(session: &Session, directory: &std::path::Path, log: &Log) ->
 
 /// Gives the clone to the child, but for the directories that lead to the working directory: there it may add files
 /// and not replace ours. From here on the supervisor runs no git in it.
-pub(crate) fn hand_over(session: &Session, directory: &std::path::Path) -> Result<(), StepError> {
+pub(crate) fn hand_over(session: &Session, directory: &Path) -> Result<(), StepError> {
     let failed = || StepError::machine("failed to chown the checkout");
     let isolation = session.isolation;
     let root = session.layout.repo.canonicalize().map_err(failed())?;
@@ -131,7 +131,7 @@ fn cli_config(session: &Session) -> Result<Vec<u8>, StepError> {
 /// What the repository says about itself, for the log.
 pub(crate) fn load_configuration(
     session: &Session,
-    directory: &std::path::Path,
+    directory: &Path,
     log: &Log,
 ) -> Result<Option<Configuration>, StepError> {
     match configuration::load(directory, &session.layout.repo)? {
@@ -170,7 +170,7 @@ impl<'a> Terraform<'a> {
     }
 
     /// The working directory.
-    pub(crate) fn directory(&self) -> &std::path::Path {
+    pub(crate) fn directory(&self) -> &Path {
         &self.directory
     }
 
@@ -192,12 +192,7 @@ impl<'a> Terraform<'a> {
         let modules = git_access.for_modules(layout, *isolation)?;
         let environment =
             [environment::for_init(&self.session.bundle)?, modules.environment.clone()].concat();
-        let ended = self.run(log, Output::Log, &["get", "-no-color"], environment, true).await?;
-        ended.check_stopped(false)?;
-        match ended.code {
-            Some(0) => Ok(()),
-            _ => Err(StepError::Permanent(format!("terraform get {}", ended.describe()))),
-        }
+        self.run(log, Output::Log, &["get", "-no-color"], environment).await?.require_success("terraform get")
     }
 
     /// `init` in a restored working directory: the modules are there, and providers must match the lock file.
@@ -213,7 +208,7 @@ impl<'a> Terraform<'a> {
     ) -> Result<(), StepError> {
         let args = [&["init", "-input=false", "-no-color"], options].concat();
         let environment = [environment::for_init(&self.session.bundle)?, environment].concat();
-        let ended = self.run(log, Output::Log, &args, environment, true).await?;
+        let ended = self.run(log, Output::Log, &args, environment).await?;
         ended.check_stopped(false)?;
         if ended.code == Some(0) {
             return self.require_own_backend();
@@ -285,13 +280,8 @@ impl<'a> Terraform<'a> {
         };
         // After the command's name: a plan file must stay the last argument.
         let (name, rest) = args.split_at(1);
-        let args: Vec<&str> = name
-            .iter()
-            .copied()
-            .chain(files.iter().map(String::as_str))
-            .chain(rest.iter().copied())
-            .collect();
-        self.run(log, output, &args, environment, true).await
+        let args = [name, &Vec::from_iter(files.iter().map(String::as_str)), rest].concat();
+        self.run(log, output, &args, environment).await
     }
 
     /// A call that reads the state and needs no credentials.
@@ -302,29 +292,18 @@ impl<'a> Terraform<'a> {
         args: &[&str],
         proxy: &StateProxy,
     ) -> Result<Ended, StepError> {
-        self.run(log, output, args, proxy.environment(), true).await
+        self.run(log, output, args, proxy.environment()).await
     }
 
     /// A call that only reads files: no credentials, no state, no network. Its output goes to a file of ours.
-    pub(crate) async fn derive(
-        &self,
-        log: &Log,
-        args: &[&str],
-        to: &std::path::Path,
-    ) -> Result<(), StepError> {
+    pub(crate) async fn derive(&self, log: &Log, args: &[&str], to: &Path) -> Result<(), StepError> {
         let file = File::create(to).map_err(StepError::machine("failed to create the output file"))?;
         // What the plan's code left in its own directories must not decide how the plan is shown.
-        let Session { layout, isolation, .. } = self.session;
-        let clean =
-            layout.clean(*isolation).map_err(StepError::machine("failed to create temporary directories"))?;
+        let clean = self.session.clean()?;
         let mut environment = self.session.plain_environment();
         environment.extend(clean.environment());
         let ended = self.run_in(log, Output::File(file), args, environment, false).await?;
-        ended.check_stopped(false)?;
-        match ended.code {
-            Some(0) => Ok(()),
-            _ => Err(StepError::Permanent(format!("terraform {} {}", args[0], ended.describe()))),
-        }
+        ended.require_success(&format!("terraform {}", args[0]))
     }
 
     async fn run(
@@ -333,10 +312,8 @@ impl<'a> Terraform<'a> {
         output: Output<'_>,
         args: &[&str],
         more: Vec<(OsString, OsString)>,
-        has_network: bool,
     ) -> Result<Ended, StepError> {
-        let environment = environment::complete(self.session, more);
-        self.run_in(log, output, args, environment, has_network).await
+        self.run_in(log, output, args, environment::complete(self.session, more), true).await
     }
 
     async fn run_in(
@@ -374,7 +351,7 @@ pub(crate) fn explain_unshared(ended: &Ended, log: &Log) {
 pub(crate) async fn upload_left(
     session: &Session,
     kind: ArtifactKind,
-    from: &std::path::Path,
+    from: &Path,
 ) -> Result<Option<Digests>, StepError> {
     let copy = session.layout.ours.join(format!("{}.upload", kind.as_str()));
     let is_there = crate::files::copy_left_by_child(from, &copy)

@@ -248,14 +248,11 @@ async fn download(session: &Session, log: &Log, name: &str, version: &Version) -
         .map_err(|_| StepError::Transient("failed to unpack the tool archive".into()))?
         .map_err(StepError::machine("failed to unpack the tool archive"))?;
     if session.settings.tool_cache.is_none() {
+        let failed = || StepError::machine("failed to set the tool's permissions");
         for part in path.ancestors().take_while(|part| *part != session.layout.given) {
-            session
-                .isolation
-                .share(part)
-                .map_err(StepError::machine("failed to set the tool's permissions"))?;
+            session.isolation.share(part).map_err(failed())?;
         }
-        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755))
-            .map_err(StepError::machine("failed to set the tool's permissions"))?;
+        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).map_err(failed())?;
     }
     let path = usable(session, path)?;
     match version_of(session, log, name, &path).await? {

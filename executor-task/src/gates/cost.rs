@@ -78,10 +78,7 @@ async fn ask_infracost(
     plan: &[u8],
     log: &Log,
 ) -> Result<CostReport, StepError> {
-    let clean = session
-        .layout
-        .clean(session.isolation)
-        .map_err(StepError::machine("failed to create temporary directories"))?;
+    let clean = session.clean()?;
     let file = session.layout.given.join("priced.json");
     fs::write(&file, plan)
         .and_then(|()| session.isolation.share(&file))

@@ -36,10 +36,7 @@ async fn scan(session: &Session, terraform: &Terraform<'_>, log: &Log) -> Result
         .map_err(StepError::machine("failed to copy the code for the scan"))?;
     let root = code.path().to_string_lossy().into_owned();
     // What lies in the repository or in an earlier HOME must not decide how it is looked at.
-    let clean = session
-        .layout
-        .clean(session.isolation)
-        .map_err(StepError::machine("failed to create temporary directories"))?;
+    let clean = session.clean()?;
     let mut environment = passed_on();
     environment.extend(CHECKOV.environment.iter().map(|(name, value)| (name.into(), value.into())));
     environment.extend(clean.environment());

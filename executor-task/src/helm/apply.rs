@@ -23,8 +23,7 @@ const PAUSE: Duration = Duration::from_secs(2);
 
 /// Runs all steps and reports the apply.
 pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepError> {
-    let reference = session.bundle.plan.as_ref();
-    let reference = reference.ok_or_else(|| StepError::Permanent("there is no plan to apply".into()))?;
+    let reference = session.plan()?;
     let (client, package, reviewed, directory, configuration) = session
         .step(names::PREPARE, async |log, _| {
             // For the repository's own commands; what is installed comes from the package alone.

@@ -88,20 +88,14 @@ fn messages(value: &Rego) -> Result<Vec<Value>, &'static str> {
 }
 
 fn finding(policy: &Policy, rule: &RuleName, said: Value) -> Result<Finding, String> {
+    let invalid = |why: &str| Err(format!("{}.{} {why}", rule.package, rule.name));
     let (message, mut metadata) = match said {
         Value::String(message) => (message, Map::new()),
         Value::Object(mut fields) => match fields.remove("msg") {
             Some(Value::String(message)) => (message, fields),
-            _ => {
-                return Err(format!("{}.{} returns an object with no string `msg`", rule.package, rule.name));
-            }
+            _ => return invalid("returns an object with no string `msg`"),
         },
-        _ => {
-            return Err(format!(
-                "{}.{} must return a string or an object with `msg`",
-                rule.package, rule.name
-            ));
-        }
+        _ => return invalid("must return a string or an object with `msg`"),
     };
     let mut text = |name: &str| match metadata.get(name) {
         Some(Value::String(_)) => metadata.remove(name).and_then(|value| value.as_str().map(str::to_owned)),

@@ -104,12 +104,8 @@ impl Parts {
 
     async fn give_up(&self) -> Result<(), BlobError> {
         let Upload::To(url) = &self.upload else { return Ok(()) };
-        match wire::once(
-            &self.store.client,
-            Call::new(Method::DELETE, url.clone()).request().map_err(strange)?,
-        )
-        .await
-        {
+        let request = Call::new(Method::DELETE, url.clone()).request().map_err(strange)?;
+        match wire::once(&self.store.client, request).await {
             Ok(_) => Ok(()),
             // 499 is how the service says that it stopped.
             Err(fault) if matches!(fault.status, Some(404 | 410 | 499)) => Ok(()),
