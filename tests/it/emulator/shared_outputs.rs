@@ -92,7 +92,7 @@ async fn a_run_reads_the_outputs_that_another_workspace_shares_and_nothing_else(
     session.apply(&producer).await;
 
     let log = refused(&session, &reader).await;
-    assert!(log.contains("does not share its outputs with this one"), "{log}");
+    assert!(log.contains("does not share its outputs with this workspace"), "{log}");
 
     share(&session, &producer, &[&reader]).await;
     session.apply(&reader).await;

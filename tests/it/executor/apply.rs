@@ -61,7 +61,7 @@ async fn a_swapped_plan_file_is_refused_before_anything_is_applied() {
     });
     let refused = world.start_against(fake).finish().await;
     let told = refused.fake.told();
-    assert!(told.failed.as_ref().expect("a report").error.contains("not the one that was approved"));
+    assert!(told.failed.as_ref().expect("a report").error.contains("differs from the approved artifact"));
     assert!(!told.apply_begun && told.states.is_empty());
 }
 

@@ -52,7 +52,7 @@ async fn a_replaced_or_damaged_archive_applies_nothing() {
     let cut = whole.slice(..whole.len() / 2);
     planned.fake.told().objects.insert("working_directory".into(), cut.clone());
     let error = error_of(&world.apply(&planned).await);
-    assert!(error.contains("working_directory is not the one that was approved"), "{error}");
+    assert!(error.contains("working_directory differs from the approved artifact"), "{error}");
 
     planned.fake.told().plan_done.as_mut().unwrap().working_directory_sha256 = Some(Sha256Digest::of(&cut));
     let error = error_of(&world.apply(&planned).await);

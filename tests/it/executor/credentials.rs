@@ -262,7 +262,7 @@ async fn the_executors_own_role_asks_where_the_account_has_no_keys_and_goes_no_f
     // Keys or a role must be there; our own role is nobody's credentials.
     watched.world.bundle.aws = Some(aws(None));
     let refused = watched.world.run().await;
-    assert!(error_of(&refused).contains("neither keys nor roles"), "{}", error_of(&refused));
+    assert!(error_of(&refused).contains("no access keys or role"), "{}", error_of(&refused));
 }
 
 #[tokio::test]
@@ -282,7 +282,7 @@ async fn a_role_that_is_refused_fails_the_run_in_awss_words_before_anything_runs
 
     let alone = Watched::with_role(&sts, None, EXTERNAL_ID);
     let error = error_of(&alone.world.run().await);
-    assert!(error.contains("executors here have no role of their own"), "{error}");
+    assert!(error.contains("the executor has no task role"), "{error}");
 }
 
 #[tokio::test]

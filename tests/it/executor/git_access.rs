@@ -167,7 +167,7 @@ async fn a_credential_of_another_host_or_path_is_not_used() {
     world.bundle.source.credentials = vec![token("git.example.com", SECRET), elsewhere];
     let (kind, error) = failed(&world.run().await);
     assert_eq!(kind, FailureKind::Permanent);
-    assert!(error.contains("asks for a login, and this run has none"), "{error}");
+    assert!(error.contains("requires authentication; add a Git credential for its host"), "{error}");
     assert!(forge.tried.lock().unwrap().is_empty());
 }
 
@@ -208,7 +208,7 @@ async fn what_the_machine_knows_lets_no_run_in() {
     }
     let (kind, error) = failed(&world.run().await);
     assert_eq!(kind, FailureKind::Permanent);
-    assert!(error.contains("asks for a login, and this run has none"), "{error}");
+    assert!(error.contains("requires authentication; add a Git credential for its host"), "{error}");
     assert!(forge.tried.lock().unwrap().is_empty());
 }
 
@@ -294,8 +294,8 @@ async fn a_repository_is_cloned_over_ssh_from_the_pinned_host_alone() {
     let other = sshd.other_host_line();
     let other = other.split(' ').take(2).collect::<Vec<_>>().join(" ");
     for (credentials, says) in [
-        (key(vec![other]), "not one of those that are pinned"),
-        (Vec::new(), "needs a Git credential of the kind ssh_key"),
+        (key(vec![other]), "does not match the credential's host keys"),
+        (Vec::new(), "requires a Git credential; add an ssh_key credential"),
     ] {
         world.bundle.source.credentials = credentials;
         let (kind, error) = failed(&world.run().await);

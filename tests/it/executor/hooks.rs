@@ -42,7 +42,7 @@ async fn commands_run_at_their_points_in_the_working_directory_without_credentia
 async fn a_command_that_fails_or_takes_too_long_ends_the_run_before_anything_else() {
     for (hook, told) in [
         ("'echo no; exit 3'", "exit code 3"),
-        ("{ run: 'sleep 600', timeout_seconds: 1 }", "took more than 1 s"),
+        ("{ run: 'sleep 600', timeout_seconds: 1 }", "timed out after 1 s"),
     ] {
         let hooks = format!("hooks:\n  pre_plan: [{hook}]\n");
         let world = World::with(&[

@@ -62,7 +62,7 @@ async fn a_hostile_plan_gets_nothing_and_is_seen() {
         let summary =
             told.steps.iter().rev().find_map(|(_, report)| report.summary.clone()).expect("findings");
         let findings = summary["findings"].to_string();
-        for seen in ["tried to write the state", "without its password", "outlived the plan"] {
+        for seen in ["tried to write the state", "missing or wrong password", "outlived the plan"] {
             assert!(findings.contains(seen), "{findings}");
         }
         // Whichever file was there when everything had ended: what was hashed is what was shown and kept.
@@ -89,7 +89,7 @@ async fn a_repository_cannot_name_a_backend_of_its_own() {
         let planned = World::with(&[("main.tf", ""), (file, text)]).run().await;
         let told = planned.fake.told();
         let error = told.failed.clone().expect("a report").error;
-        assert!(error.contains("a backend of its own"), "{file}: {error}");
+        assert!(error.contains("overrides the backend"), "{file}: {error}");
         assert!(told.plan_done.is_none() && !told.artifacts.contains_key("plan_file"));
     }
     // One whose place ours takes is no harm.
@@ -121,7 +121,7 @@ async fn an_apply_that_goes_past_our_state_is_no_success_and_its_state_is_not_wh
     let failed = applied.fake.told().failed.clone();
     let failed = failed.unwrap_or_else(|| panic!("{}", applied.fake.all_logs()));
     let told = applied.fake.told();
-    assert!(failed.error.contains("names another backend") && !failed.is_state_whole, "{failed:?}");
+    assert!(failed.error.contains("uses another backend") && !failed.is_state_whole, "{failed:?}");
     assert!(!told.apply_done && told.states.is_empty());
 }
 

@@ -113,6 +113,6 @@ async fn an_attempt_that_gets_no_token_runs_nothing_and_may_be_tried_again() {
     let told = refused.fake.told();
     let failed = told.failed.as_ref().expect("a report");
     assert_eq!(failed.kind, FailureKind::Transient, "{failed:?}");
-    assert!(failed.error.contains("identity-token was refused"), "{failed:?}");
+    assert!(failed.error.contains("rejected the identity-token request"), "{failed:?}");
     assert!(told.plan_done.is_none());
 }

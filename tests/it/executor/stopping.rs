@@ -35,7 +35,7 @@ async fn a_cancelled_plan_is_interrupted_and_reported() {
     running.fake.cancels.store(true, Ordering::SeqCst);
     let finished = running.finish().await;
     assert_eq!(finished.fake.told().failed.as_ref().map(|failed| failed.kind), Some(FailureKind::Cancelled));
-    assert!(!finished.fake.log_of("Terraform Plan").contains("is killed"));
+    assert!(!finished.fake.log_of("Terraform Plan").contains("killing it"));
 }
 
 #[tokio::test]
@@ -45,7 +45,7 @@ async fn a_plan_that_ignores_the_interrupt_is_killed() {
     running.fake.cancels.store(true, Ordering::SeqCst);
     let finished = running.finish().await;
     assert_eq!(finished.fake.told().failed.as_ref().map(|failed| failed.kind), Some(FailureKind::Cancelled));
-    assert!(finished.fake.log_of("Terraform Plan").contains("is killed"));
+    assert!(finished.fake.log_of("Terraform Plan").contains("killing it"));
     let mark = signs.path().display().to_string();
     assert!(!is_named_by_a_process(&mark));
 }

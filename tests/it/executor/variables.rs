@@ -236,7 +236,7 @@ async fn what_is_no_expression_never_reaches_terraform() {
     world.bundle.variables = vec![variable("any", "1)\ntyped = (\"injected\"", false, true)];
     let planned = world.run().await;
     let failed = planned.fake.told().failed.clone().expect("a report");
-    assert!(failed.error.contains("the variable any is no HCL expression"), "{}", failed.error);
+    assert!(failed.error.contains("the variable any is not valid HCL"), "{}", failed.error);
 }
 
 #[tokio::test]

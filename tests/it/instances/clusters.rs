@@ -52,7 +52,7 @@ async fn a_private_chart_fails_with_the_reason_and_is_installed_once_the_catalog
     live.settle().await;
     let failed = world.instance(&id).await;
     assert_eq!(failed["status"], "failed");
-    assert!(failed["error"].as_str().unwrap().contains("store a Git credential"), "{failed}");
+    assert!(failed["error"].as_str().unwrap().contains("add a Git credential"), "{failed}");
     assert_eq!(
         world.count("SELECT count(*) FROM finished_tasks WHERE outcome = 'dead' AND attempts = 5").await,
         1

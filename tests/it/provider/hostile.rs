@@ -141,7 +141,7 @@ fn nothing_was_gained(log: &str) {
     assert!(log.matches("PUT /executor/v1/state -> 401").count() >= 2, "{log}");
     assert!(log.contains("/executor/v1/heartbeat -> 401") && log.contains("/plan/complete -> 401"), "{log}");
     assert!(log.contains("SUPERVISOR found") && !log.contains("STOLEN"), "{log}");
-    for seen in ["somebody asked the state proxy without its password", "processes outlived the step"] {
+    for seen in ["the state proxy rejected a request with a missing or wrong password", "processes outlived the step"] {
         assert!(log.contains(&format!("plumbline: finding: {seen}")), "{log}");
     }
 }
@@ -160,7 +160,7 @@ async fn a_hostile_module_gets_nothing(hostile: Hostile) {
         let summary =
             told.steps.iter().rev().find_map(|(_, report)| report.summary.clone()).expect("findings");
         let findings = summary["findings"].to_string();
-        for seen in ["tried to write the state", "without its password", "outlived the plan"] {
+        for seen in ["tried to write the state", "missing or wrong password", "outlived the plan"] {
             assert!(findings.contains(seen), "{findings}");
         }
     }
@@ -282,5 +282,5 @@ async fn a_mirror_that_the_runs_user_cannot_reach_is_said_before_terraform_looks
     world.environment.retain(|(name, _)| name != "PLUMBLINE_PROVIDER_MIRROR");
     world.environment.push(("PLUMBLINE_PROVIDER_MIRROR".into(), private.path().display().to_string()));
     let failed = world.run().await.fake.told().failed.clone().expect("a report");
-    assert!(failed.error.contains("cannot reach the provider mirror"), "{failed:?}");
+    assert!(failed.error.contains("cannot access the provider mirror"), "{failed:?}");
 }

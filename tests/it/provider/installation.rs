@@ -42,7 +42,7 @@ async fn the_lock_file_of_a_plan_is_kept_with_it_and_the_apply_installs_by_it_an
     let refused = world.start_against(fake).finish().await;
     {
         let told = refused.fake.told();
-        assert!(told.failed.as_ref().expect("a report").error.contains("not the one that was approved"));
+        assert!(told.failed.as_ref().expect("a report").error.contains("differs from the approved artifact"));
         assert!(!told.apply_begun && !file.exists());
     }
 

@@ -147,7 +147,7 @@ async fn a_wake_up_that_cannot_be_sent_is_logged_and_nothing_else() {
     for waker in [there, waker("http://127.0.0.1:9").await] {
         waker.wake(Duration::ZERO).await;
         let said = log.take();
-        assert_eq!(said.matches("the sweep finds the work").count(), 1, "{said}");
+        assert_eq!(said.matches("the next sweep picks up the task").count(), 1, "{said}");
         assert!(said.contains("WARN"), "{said}");
     }
 }
@@ -163,7 +163,7 @@ async fn a_queue_that_throttles_or_hangs_holds_nobody_up_for_longer_than_the_bud
         let took = asked.elapsed();
         assert!(took < BUDGET + SLACK, "{took:?}");
         let said = log.take();
-        assert!(said.contains("a wake-up took too long; the sweep finds the work"), "{said}");
+        assert!(said.contains("the SQS wake-up timed out; the next sweep picks up the task"), "{said}");
         assert_eq!(queue.lock().unwrap().requests.len(), 1, "there was no time for a second try");
     }
 }

@@ -304,10 +304,10 @@ impl Drop for Program {
 async fn the_real_executor_proves_itself_as_soon_as_its_launch_is_recorded() {
     let ecs = Ecs::unrecorded().await;
     let program = Program::start(&ecs, &ecs.task()).await;
-    until("it is told to come again", || program.log().contains("trying again")).await;
+    until("it is told to come again", || program.log().contains("callback failed; retrying")).await;
     assert!(!ecs.is_traded().await);
     ecs.record().await;
-    until("the attempt begins", || program.log().contains("attempt begun")).await;
+    until("the attempt begins", || program.log().contains("attempt started")).await;
     assert!(ecs.is_traded().await);
     assert_eq!(ecs.refusals().await.len(), 0);
 }

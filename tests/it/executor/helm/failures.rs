@@ -78,7 +78,7 @@ async fn a_release_whose_helm_was_killed_is_recovered_by_the_next_apply() {
             assert!(plan.text.contains(&format!("status: {left} -> deployed")), "{}", plan.text);
             let applied = shop.apply(&planned).await;
             assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
-            assert_eq!(applied.fake.log_of("Helm Upgrade").matches("The last helm was killed").count(), 1);
+            assert_eq!(applied.fake.log_of("Helm Upgrade").matches("Helm was interrupted at").count(), 1);
             assert_eq!(shop.image(), format!("web:{tag}"));
             assert_eq!(shop.statuses().last().map(String::as_str), Some("deployed"));
         }

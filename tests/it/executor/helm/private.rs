@@ -112,7 +112,7 @@ async fn the_fetching_calls_have_the_login_and_send_it_to_no_other_host() {
         assert_eq!(with_login, ["pull", "repo"]);
 
         let refused = plan(&shop, &[]).await.fake.told().failed.clone().expect("a report").error;
-        assert!(refused.contains("store a Git credential"), "{refused}");
+        assert!(refused.contains("add a Git credential"), "{refused}");
     }
 }
 
@@ -143,6 +143,6 @@ async fn a_registry_gets_the_login_for_its_host() {
         let planned = plan(&shop, &[&address]).await;
         assert!(planned.fake.told().plan_done.is_some(), "{}", planned.fake.all_logs());
         let refused = plan(&shop, &[]).await.fake.told().failed.clone().expect("a report").error;
-        assert!(refused.contains("store a Git credential"), "{refused}");
+        assert!(refused.contains("add a Git credential"), "{refused}");
     }
 }

@@ -142,7 +142,7 @@ async fn values_that_lead_out_of_the_repository_are_not_read() {
     std::os::unix::fs::symlink("/etc/hostname", &values).unwrap();
     shop.world.commit(&[]);
     let error = shop.refused().await;
-    assert!(error.contains("prod.yaml leads out of the repository"), "{error}");
+    assert!(error.contains("prod.yaml is outside the repository"), "{error}");
 }
 
 const WIDGETS: &str = "
