@@ -68,14 +68,14 @@ pub(crate) async fn read_within(body: axum::body::Body, bytes_max: usize) -> Res
             StatusCode::PAYLOAD_TOO_LARGE,
             "body-too-large",
             "The body is too large",
-            format!("At most {bytes_max} bytes are accepted here."),
+            format!("The request body must not exceed {bytes_max} bytes."),
         )
         .with("bytes_max", bytes_max)
     };
     match Limited::new(body, bytes_max).collect().await {
         Ok(body) => Ok(body.to_bytes()),
         Err(error) if error.downcast_ref::<LengthLimitError>().is_some() => Err(too_large()),
-        Err(_) => Err(malformed("The body ended before it was whole.")),
+        Err(_) => Err(malformed("the request ended before the body was complete")),
     }
 }
 
@@ -104,7 +104,7 @@ pub(crate) fn decode<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
             // The kind alone does not tell: a null where one of some words must stand counts as broken JSON.
             (_, Ok(_)) => invalid_field(&path, &without_position(&cause.to_string())),
             // Broken JSON is broken even where a wrong value comes first.
-            (Category::Data, Err(_)) => malformed("it ends too early or is damaged"),
+            (Category::Data, Err(_)) => malformed("it is truncated or malformed"),
             (Category::Syntax | Category::Eof | Category::Io, Err(_)) => malformed(&cause.to_string()),
         }
     })?;
@@ -158,7 +158,7 @@ pub(crate) fn invalid_field(field: &str, reason: &str) -> Problem {
     Problem::new(
         StatusCode::UNPROCESSABLE_ENTITY,
         "invalid-field",
-        "A field has a wrong value",
+        "Invalid field value",
         format!("{named}: {reason}."),
     )
     .with("field", field)
@@ -173,11 +173,11 @@ impl<T: DeserializeOwned + Send> FromRequestParts<Deps> for Path<T> {
 
     async fn from_request_parts(parts: &mut Parts, deps: &Deps) -> Result<Self, Problem> {
         if parts.uri.path().contains("%00") {
-            return Err(Problem::not_found("thing"));
+            return Err(Problem::not_found("resource"));
         }
         match axum::extract::Path::from_request_parts(parts, deps).await {
             Ok(axum::extract::Path(value)) => Ok(Self(value)),
-            Err(_) => Err(Problem::not_found("thing")),
+            Err(_) => Err(Problem::not_found("resource")),
         }
     }
 }

@@ -63,8 +63,8 @@ impl FromRequestParts<Deps> for IfMatch {
             return Err(Problem::new(
                 StatusCode::PRECONDITION_REQUIRED,
                 "precondition-required",
-                "If-Match is needed",
-                "Read it first, and send its ETag as If-Match, so that no one else's change is lost.",
+                "The If-Match header is required",
+                "Fetch the resource and send its ETag in the If-Match header to avoid overwriting concurrent changes.",
             ));
         };
         let text = value.to_str().unwrap_or_default().trim();
@@ -92,7 +92,7 @@ pub fn changed() -> Problem {
     Problem::new(
         StatusCode::PRECONDITION_FAILED,
         "changed-meanwhile",
-        "It was changed meanwhile",
-        "Read it again, look at what changed, and repeat your change with the new ETag.",
+        "The resource was modified concurrently",
+        "Fetch the resource again, review the changes, and retry with the new ETag.",
     )
 }

@@ -43,8 +43,8 @@ async fn no_such_method(method: Method) -> Problem {
     Problem::new(
         StatusCode::METHOD_NOT_ALLOWED,
         "method-not-allowed",
-        "Wrong method",
-        format!("This path does not know {method}; the header Allow says what it knows."),
+        "Method not allowed",
+        format!("This path does not support {method}. The Allow header lists the supported methods."),
     )
 }
 
@@ -75,7 +75,7 @@ async fn observe(request: Request, next: Next) -> Response {
         tracing::info!(
             http.status = response.status().as_u16(),
             duration.milliseconds = u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX),
-            "request answered"
+            "request completed"
         );
         response
     }
@@ -90,6 +90,6 @@ fn panicked(panic: &(dyn std::any::Any + Send)) -> Problem {
         .map(|text| (*text).to_owned())
         .or_else(|| panic.downcast_ref::<String>().cloned())
         .unwrap_or_default();
-    tracing::error!(panic = message, "request failed by a panic");
+    tracing::error!(panic = message, "request handler panicked");
     Problem::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", "Internal error", "")
 }

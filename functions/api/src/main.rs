@@ -11,5 +11,5 @@ async fn main() -> anyhow::Result<()> {
     lambda_http::run(plumbline_api::layers::flushing(plumbline_api::router(deps)))
         .await
         .map_err(anyhow::Error::from_boxed)
-        .context("the Lambda runtime ended")
+        .context("the Lambda runtime stopped")
 }

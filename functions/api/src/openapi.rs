@@ -1,8 +1,7 @@
 //! The OpenAPI document, generated from the handlers.
 //!
-//! Handlers describe what is theirs: success, and problems with a meaning of their own (409, 412). What follows from
-//! the shape of a route is added here to all of them: who may not call it, what a wrong path, query or body is answered,
-//! and that the database may be away.
+//! Handlers document their success response and any specific errors. Everything that follows from a route's shape is
+//! added here: shared header descriptions, and the responses for authentication, validation and preconditions.
 
 use std::sync::LazyLock;
 
@@ -26,6 +25,11 @@ use crate::routes;
 const PREFIX: &str = "/api/v1";
 const PROBLEM_TYPE: &str = "application/problem+json";
 const BEARER: &str = "bearer";
+const HEADERS: [(&str, &str); 3] = [
+    ("Idempotency-Key", "A unique key that makes retries safe: a retry returns the original response."),
+    ("If-Match", "The ETag of the version being changed, or `*` to match any version."),
+    ("If-None-Match", "The ETag of a cached response."),
+];
 
 /// The whole document.
 pub fn document() -> OpenApi {
@@ -42,7 +46,7 @@ pub(crate) fn documented_router() -> (Router<Deps>, OpenApi) {
                 .title("Plumbline")
                 .version(env!("CARGO_PKG_VERSION"))
                 .description(Some(
-                    "Change infrastructure through a gate. Errors are problem documents (RFC 9457).",
+                    "Manage Terraform workspaces, runs, state and Helm services. Errors are RFC 9457 problem documents.",
                 ))
                 .build(),
         )
@@ -84,51 +88,64 @@ fn operations(item: &mut PathItem) -> impl Iterator<Item = &mut Operation> {
 }
 
 fn complete_operation(operation: &mut Operation) {
+    // The first sentence of a handler's doc comment is the summary, and the rest is the description.
+    let text = operation.summary.as_deref().unwrap_or_default().replace('\n', " ");
+    if let Some((summary, description)) = text.split_once(". ") {
+        (operation.summary, operation.description) = (Some(format!("{summary}.")), Some(description.into()));
+    }
     let open = operation.security.is_some();
     let parameters = operation.parameters.get_or_insert_default();
+    let [keyed, conditional, cached] = HEADERS.map(|(name, description)| {
+        let found = parameters.iter_mut().find_map(|parameter| match parameter {
+            RefOr::T(parameter) if parameter.name == name => Some(parameter),
+            _ => None,
+        });
+        found.map(|parameter| parameter.description = Some(description.into())).is_some()
+    });
     let has = |place: ParameterIn| {
         parameters.iter().any(|one| matches!(one, RefOr::T(one) if one.parameter_in == place))
     };
     let (in_path, in_query) = (has(ParameterIn::Path), has(ParameterIn::Query));
     let with_body = operation.request_body.is_some();
-    let keyed = parameters.iter().any(|one| matches!(one, RefOr::T(one) if one.name == "Idempotency-Key"));
     if !open {
         let unit = ParameterBuilder::new()
             .name("X-Business-Unit")
             .parameter_in(ParameterIn::Header)
-            .description(Some("A business unit's slug, or `all` for superadmins."))
+            .description(Some("The business unit slug. Superadmins can specify `all`."))
             .schema(Some(ObjectBuilder::new().schema_type(Type::String)))
             .build();
         parameters.push(RefOr::T(unit));
         operation.security = Some(vec![SecurityRequirement::new(BEARER, Vec::<String>::new())]);
     }
     let answers = [
-        (!open, "401", "Not signed in."),
-        (!open, "403", "Not allowed."),
-        (!open || in_path, "404", "Not there, or not yours."),
-        (with_body, "400", "The body is missing or not JSON."),
-        (with_body, "413", "The body is too large."),
-        (with_body, "415", "The body is not JSON by its content type."),
-        (with_body || in_query || keyed, "422", "A field or parameter has a wrong value."),
-        (keyed, "409", "It cannot be made now, or the first request with this key is still under way."),
+        (!open, "401", "Authentication is missing or invalid."),
+        (!open, "403", "Permission denied."),
+        (!open || in_path, "404", "The resource does not exist or is not visible to the caller."),
+        (with_body, "400", "The request body is missing or is not valid JSON."),
+        (with_body, "413", "The request body is too large."),
+        (with_body, "415", "The Content-Type is not application/json."),
+        (with_body || in_query || keyed, "422", "A field or parameter is invalid."),
+        (keyed, "409", "The resource's state conflicts, or a request with the same key is in progress."),
+        (cached, "304", "The resource has not changed."),
+        (conditional, "412", "The resource was modified concurrently."),
+        (conditional, "428", "The If-Match header is missing."),
         (!open, "429", "Too many requests; see Retry-After."),
-        (true, "503", "Passes by itself; see Retry-After."),
-        (true, "500", "A defect of ours."),
+        (true, "503", "Temporarily unavailable; see Retry-After."),
+        (true, "500", "Internal server error."),
     ];
     let responses = &mut operation.responses.responses;
     for (applies, status, description) in answers {
         if applies && !responses.contains_key(status) {
-            responses.insert(status.into(), RefOr::T(problem(description)));
+            responses.insert(status.into(), RefOr::T(Response::new(description)));
         }
     }
     for (status, response) in responses.iter_mut() {
-        if let (true, RefOr::T(response)) = (status.starts_with(['4', '5']), response) {
-            response.content = problem("").content;
+        let RefOr::T(response) = response else { continue };
+        if status.starts_with(['4', '5']) {
+            let content = Content::new(Some(Ref::from_schema_name(Problem::name())));
+            response.content = ResponseBuilder::new().content(PROBLEM_TYPE, content).build().content;
+        } else if response.description.is_empty() {
+            response.description = "The request succeeded.".into();
         }
     }
-}
-
-fn problem(description: &str) -> Response {
-    let schema = Ref::from_schema_name(Problem::name());
-    ResponseBuilder::new().description(description).content(PROBLEM_TYPE, Content::new(Some(schema))).build()
 }

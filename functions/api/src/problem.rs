@@ -1,6 +1,6 @@
 //! Errors on the wire: RFC 9457 problem documents. The only place that turns the features' errors into HTTP.
 //!
-//! Every slug has a page `docs/problems/<slug>.md`.
+//! Every slug has an entry in `docs/reference/errors.md`.
 
 mod cloud_accounts;
 mod config;
@@ -24,20 +24,20 @@ use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-/// A problem document.
+/// An error response in RFC 9457 format.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct Problem {
-    /// `urn:plumbline:problem:<slug>`.
+    /// The error type, as `urn:plumbline:problem:<slug>`.
     #[serde(rename = "type")]
     pub kind: String,
-    /// The slug as a short sentence.
+    /// A short summary of the error type.
     pub title: String,
-    /// The HTTP status once more.
+    /// The HTTP status code.
     pub status: u16,
-    /// What to do about this one, for a tired person.
+    /// What failed in this request and how to resolve it.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub detail: String,
-    /// Facts for programs, by problem.
+    /// Additional machine-readable fields, which depend on the error type.
     #[serde(flatten)]
     #[schema(value_type = Object)]
     pub facts: Map<String, Value>,
@@ -80,7 +80,7 @@ impl Problem {
 
     /// Another tenant's row, or none: the caller cannot tell which.
     pub fn not_found(what: &str) -> Self {
-        Self::new(StatusCode::NOT_FOUND, "not-found", "Not found", format!("There is no such {what} here."))
+        Self::new(StatusCode::NOT_FOUND, "not-found", "Not found", format!("The {what} was not found."))
     }
 
     /// A defect of ours. The cause is logged here, once; the caller gets no detail.
@@ -92,7 +92,7 @@ impl Problem {
             causes.push_str(&cause.to_string());
             next = cause.source();
         }
-        tracing::error!(error = causes, "request failed by a defect");
+        tracing::error!(error = causes, "request failed with an internal error");
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", "Internal error", "")
     }
 
@@ -133,7 +133,7 @@ impl From<plumbline_core::platform::access::AccessError> for Problem {
             AccessError::UnitRequired => Self::new(
                 StatusCode::BAD_REQUEST,
                 "unit-required",
-                "One business unit is needed",
+                "A single business unit must be selected",
                 error.to_string(),
             ),
             AccessError::Forbidden { .. }
@@ -141,7 +141,7 @@ impl From<plumbline_core::platform::access::AccessError> for Problem {
             | AccessError::KeysForbidden
             | AccessError::KeyConfined
             | AccessError::PersonRequired => {
-                Self::new(StatusCode::FORBIDDEN, "forbidden", "Not allowed", error.to_string())
+                Self::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", error.to_string())
             }
             AccessError::UnitArchived => Self::new(
                 StatusCode::CONFLICT,
@@ -158,18 +158,16 @@ impl From<plumbline_core::platform::db::DbError> for Problem {
         use plumbline_core::platform::db::DbError;
         if error.is_transient() {
             tracing::warn!(error = %error, "the database is not available");
-            return Self::unavailable(
-                "The database cannot be reached at the moment; the same request may work in a moment.",
-            );
+            return Self::unavailable("The database is temporarily unavailable. Retry shortly.");
         }
         if let DbError::Missing { constraint } = &error {
             // Each feature looks first; only what was removed since then ends here.
-            tracing::warn!(constraint, "something was removed while a request used it");
+            tracing::warn!(constraint, "a referenced row was deleted concurrently");
             return Self::new(
                 StatusCode::CONFLICT,
                 "removed-meanwhile",
-                "Something was removed meanwhile",
-                "Something that this request refers to was removed while it was under way. Look again, then try again.",
+                "A referenced resource was deleted",
+                "A resource that this request refers to was deleted concurrently. Check that it exists and retry.",
             );
         }
         Self::internal(&error)
@@ -191,38 +189,37 @@ impl From<plumbline_core::delivery::runs::RunError> for Problem {
             }
             RunError::StalePlan { .. } => conflict("stale-plan", "The plan is stale", sentence),
             RunError::DigestMismatch { actual } => {
-                conflict("digest-mismatch", "The plan is not the one you saw", sentence)
+                conflict("digest-mismatch", "The plan has changed since it was reviewed", sentence)
                     .with("approval_digest", actual.to_string())
             }
             RunError::PlanExpired => conflict("plan-expired", "The plan has expired", sentence),
             RunError::GateClosed(refused) => {
-                conflict("gate-closed", "A gate is closed", sentence).with("gate", refused.gate.as_str())
+                conflict("gate-closed", "A gate failed", sentence).with("gate", refused.gate.as_str())
             }
             RunError::NotCounted(_) => {
-                conflict("approval-not-counted", "This approval cannot count", sentence)
+                conflict("approval-not-counted", "The approval does not count", sentence)
             }
             RunError::WorkspaceBlocked { .. } => {
                 conflict("workspace-blocked", "The workspace is blocked", sentence)
             }
             RunError::WorkspaceLocked(locked) => Self::workspace_locked(&locked, sentence),
             RunError::TooManyWaiting { .. } => {
-                conflict("too-many-waiting", "Too many runs wait for this workspace", sentence)
+                conflict("too-many-waiting", "Too many runs are waiting for this workspace", sentence)
             }
             RunError::Invalid { field, .. } => {
-                Self::new(StatusCode::UNPROCESSABLE_ENTITY, "invalid-field", "A value is wrong", sentence)
+                Self::new(StatusCode::UNPROCESSABLE_ENTITY, "invalid-field", "Invalid field value", sentence)
                     .with("field", field)
             }
-            RunError::Artifact { .. } => conflict("artifact-refused", "The artifact was refused", sentence),
+            RunError::Artifact { .. } => conflict("artifact-refused", "The artifact was rejected", sentence),
             RunError::LogGap { expected } => {
-                conflict("log-gap", "The log chunk does not follow", sentence).with("next_offset", expected)
+                conflict("log-gap", "The log chunk is out of order", sentence).with("next_offset", expected)
             }
             RunError::LogNotStored { bytes } => {
-                conflict("log-not-stored", "The log is too long for one answer", sentence)
-                    .with("bytes", bytes)
+                conflict("log-not-stored", "The log is too large to return", sentence).with("bytes", bytes)
             }
-            RunError::Step { .. } => conflict("step-refused", "The step report was refused", sentence),
-            RunError::CommentStays => conflict("comment-stays", "The comment stays", sentence),
-            RunError::LeaseLost => conflict("lease-lost", "The lease was lost", sentence),
+            RunError::Step { .. } => conflict("step-refused", "The step report was rejected", sentence),
+            RunError::CommentStays => conflict("comment-stays", "The comment cannot be deleted", sentence),
+            RunError::LeaseLost => conflict("lease-lost", "The task lease was lost", sentence),
             RunError::Access(error) => error.into(),
             RunError::Blob(error) => error.into(),
             RunError::State(error) => error.into(),
@@ -243,23 +240,18 @@ impl From<plumbline_core::platform::ports::BlobError> for Problem {
                 StatusCode::FAILED_DEPENDENCY,
                 "store-missing",
                 "The object store is missing",
-                format!(
-                    "The bucket or directory {name} is not there ({reason}). Nothing was lost; restore it."
-                ),
+                format!("The bucket or directory {name} was not found ({reason}). Restore it and retry."),
             ),
             BlobError::Unusable { name, reason } => Self::new(
                 StatusCode::FAILED_DEPENDENCY,
                 "state-store-unusable",
-                "The store of this state cannot be used",
-                format!(
-                    "The state lies in {name}, which cannot be used: {reason}. Nothing was lost; once this is mended \
-                     the same request works."
-                ),
+                "The state store is not accessible",
+                format!("Cannot access the state store {name}: {reason}. Fix this and retry."),
             )
             .with("store", name.as_str()),
             BlobError::Unavailable(_) => {
                 tracing::warn!(error = %error, "the object store is not available");
-                Self::unavailable("The object store cannot be reached at the moment.")
+                Self::unavailable("The object store is temporarily unavailable. Retry shortly.")
             }
             BlobError::NotFound(_) | BlobError::Conflict(_) | BlobError::Refused(_) => Self::internal(&error),
         }

@@ -13,31 +13,31 @@ pub(crate) fn of_executor(error: ExecutorError) -> Problem {
     let sentence = error.to_string();
     match error {
         ExecutorError::TicketVoid => {
-            Problem::new(StatusCode::GONE, "ticket-void", "Ticket is void", sentence)
+            Problem::new(StatusCode::GONE, "ticket-void", "The executor ticket is no longer valid", sentence)
         }
         ExecutorError::TicketReused => {
-            Problem::new(StatusCode::CONFLICT, "ticket-reused", "Ticket was traded already", sentence)
+            Problem::new(StatusCode::CONFLICT, "ticket-reused", "The ticket was already redeemed", sentence)
         }
         ExecutorError::Protocol(_) => Problem::new(
             StatusCode::BAD_REQUEST,
             "protocol-unsupported",
-            "Protocol is not supported",
+            "Unsupported executor protocol",
             sentence,
         ),
         ExecutorError::Token => {
-            Problem::new(StatusCode::UNAUTHORIZED, "token-invalid", "Token is not valid", sentence)
+            Problem::new(StatusCode::UNAUTHORIZED, "token-invalid", "Invalid executor token", sentence)
         }
         ExecutorError::IdentityRefused(_) => {
-            Problem::new(StatusCode::FORBIDDEN, "identity-refused", "Identity was not proved", sentence)
+            Problem::new(StatusCode::FORBIDDEN, "identity-refused", "Identity verification failed", sentence)
         }
         ExecutorError::IdentityUnavailable(error) => {
-            tracing::warn!(%error, "who trades a ticket cannot be found out");
-            Problem::unavailable("AWS cannot be asked at the moment who is calling.")
+            tracing::warn!(%error, "failed to verify the executor's identity");
+            Problem::unavailable("AWS STS is unavailable, so the executor's identity cannot be verified.")
         }
         ExecutorError::LaunchUnrecorded => Problem::new(
             StatusCode::SERVICE_UNAVAILABLE,
             "launch-unrecorded",
-            "The launch is not recorded yet",
+            "The executor launch is not recorded yet",
             sentence,
         )
         .retry_after(LAUNCH_RECORDED_IN_SECONDS),

@@ -44,9 +44,7 @@ pub async fn handle(db: &Db) -> Result<Report, DbError> {
         tx.batch(GRANTS).await?;
         tx.commit().await?;
     } else {
-        tracing::warn!(
-            "this role may not create roles: the functions' roles and grants were left as they are"
-        );
+        tracing::warn!("the database user lacks CREATEROLE; function roles and grants were not updated");
     }
     Ok(Report { migrations_applied, grants_applied })
 }
@@ -58,7 +56,7 @@ pub const ROOT_KEY_IDS: &str = "PLUMBLINE_ROOT_KEY_IDS";
 /// for: no key is needed here.
 pub async fn check_roots(db: &Db, key_ids: Option<&str>) -> anyhow::Result<()> {
     let Some(key_ids) = key_ids else {
-        tracing::warn!("{ROOT_KEY_IDS} is not set: nobody looks whether a root key was taken away too early");
+        tracing::warn!("{ROOT_KEY_IDS} is not set; skipping the check for root keys that are still in use");
         return Ok(());
     };
     let known: Vec<&str> = key_ids.split_whitespace().collect();

@@ -45,7 +45,7 @@ impl From<WebError> for Failed {
 
 /// What a service says in JSON.
 pub(crate) fn read<T: DeserializeOwned>(who: &str, answer: &Answer) -> Result<T, Failed> {
-    serde_json::from_slice(&answer.body).map_err(|_| Failed(format!("what {who} answers cannot be read")))
+    serde_json::from_slice(&answer.body).map_err(|_| Failed(format!("cannot parse the response from {who}")))
 }
 
 /// A short word of somebody else, if it is nothing but a word.

@@ -19,7 +19,9 @@ pub(crate) async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
     match try_out(&sts, &trial, Utc::now()).await {
         Ok(found) => Ok(json!(found)),
         Err(StsError::Refused(why)) => Ok(json!(failed(why))),
-        Err(StsError::Unavailable(why)) => Err(FailedAttempt::Retry(format!("AWS cannot be asked: {why}"))),
+        Err(StsError::Unavailable(why)) => {
+            Err(FailedAttempt::Retry(format!("AWS STS is unavailable: {why}")))
+        }
     }
 }
 
@@ -30,7 +32,8 @@ fn failed(why: String) -> AwsTest {
 async fn try_out(sts: &Sts, trial: &AwsTrial, at: DateTime<Utc>) -> Result<AwsTest, StsError> {
     let Some(keys) = &trial.keys else {
         return Ok(failed(
-            "it has no keys: executors assume its roles, and only a run shows whether they may".into(),
+            "the account has no access keys; start a run to test whether executors can assume its roles"
+                .into(),
         ));
     };
     let caller = sts.caller(keys, at).await?;
@@ -51,7 +54,7 @@ async fn try_out(sts: &Sts, trial: &AwsTrial, at: DateTime<Utc>) -> Result<AwsTe
     if trial.roles.is_empty() && caller.account != trial.account_id {
         found.ok = false;
         found.detail = Some(format!(
-            "the keys belong to account {}, and runs would act there and not in {}",
+            "the access keys belong to AWS account {}, not to account {}",
             caller.account, trial.account_id
         ));
     }

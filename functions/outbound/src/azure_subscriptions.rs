@@ -60,7 +60,7 @@ async fn try_out(deps: &Deps, trial: &AzureTrial) -> Result<Option<String>, Fail
     let answer = asker.ask(Question::get(&own).bearer(&token.access_token)).await?;
     if !answer.status.is_success() {
         return Err(Failed(format!(
-            "the service principal gets in, but does not see the subscription ({}): give it a role there",
+            "the service principal signed in but cannot read the subscription ({}); assign it a role there",
             answer.status
         )));
     }
@@ -70,7 +70,7 @@ async fn try_out(deps: &Deps, trial: &AzureTrial) -> Result<Option<String>, Fail
 /// In Azure's own numbers; its sentences are long and hold names of others.
 fn refused(answer: &Answer) -> Failed {
     let Ok(refusal) = serde_json::from_slice::<Refusal>(&answer.body) else {
-        return Failed(format!("Azure refuses the service principal ({})", answer.status));
+        return Failed(format!("Azure rejected the service principal ({})", answer.status));
     };
     let number = refusal.error_description.split_once("AADSTS").map(|(_, rest)| rest);
     let number: String =
@@ -78,5 +78,5 @@ fn refused(answer: &Answer) -> Failed {
     let word: String =
         refusal.error.chars().filter(|c| c.is_ascii_lowercase() || *c == '_').take(40).collect();
     let said = if number.is_empty() { word } else { format!("{word}, AADSTS{number}") };
-    Failed(format!("Azure refuses the service principal: {said}"))
+    Failed(format!("Azure rejected the service principal: {said}"))
 }

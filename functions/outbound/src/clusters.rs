@@ -50,13 +50,13 @@ pub(crate) async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
 async fn try_out(deps: &Deps, trial: ClusterTrial) -> Result<String, Failed> {
     let server = ApiServer::of(deps, trial).await?;
     // Anybody may ask most servers for their version, so it shows nothing about the user.
-    read::<Api>("the server", &server.ask(&["api"], &[]).await?)?;
+    read::<Api>("the API server", &server.ask(&["api"], &[]).await?)?;
     let answer = server.ask(&["version"], &[]).await?;
-    let version: Version = read("the server", &answer)?;
+    let version: Version = read("the API server", &answer)?;
     let text = version.git_version;
     // `v1.33.1+k3s1`
     let plain: String = text.chars().take_while(|c| *c != '+').collect();
-    word(&plain).map(str::to_owned).ok_or_else(|| Failed("what the server answers cannot be read".into()))
+    word(&plain).map(str::to_owned).ok_or_else(|| Failed("cannot parse the API server's version".into()))
 }
 
 /// The API server of a registered cluster, and what lets in.
@@ -103,9 +103,9 @@ impl ApiServer {
         let answer = self.asker.ask(question).await?;
         match answer.status.as_u16() {
             200 => Ok(answer),
-            401 => Err(Failed("the server does not know the user of the kubeconfig (401)".into())),
-            403 => Err(Failed("the server lets the user of the kubeconfig see nothing (403)".into())),
-            status => Err(Failed(format!("the server answers {status} to what every API server knows"))),
+            401 => Err(Failed("the API server rejected the kubeconfig's credentials (401)".into())),
+            403 => Err(Failed("the API server denied access to the kubeconfig's user (403)".into())),
+            status => Err(Failed(format!("the API server returned unexpected status {status}"))),
         }
     }
 }
@@ -115,7 +115,7 @@ async fn token_of(deps: &Deps, cluster_name: &str, aws: &AwsTrial) -> Result<Sec
     let account = |why: &str| Failed(format!("AWS account {}: {why}", aws.account_id));
     let Some(keys) = &aws.keys else {
         return Err(account(
-            "it has no keys: executors assume its roles, and only a run shows whether they may",
+            "the account has no access keys; start a run to test whether executors can assume its roles",
         ));
     };
     let sts = Sts::new(&aws.region, deps.sts_endpoint.as_deref())
@@ -127,7 +127,7 @@ async fn token_of(deps: &Deps, cluster_name: &str, aws: &AwsTrial) -> Result<Sec
         Some(role) => {
             session = sts.assume(keys, now, role).await.map_err(|error| match error {
                 StsError::Refused(why) => account(&format!("{} cannot be assumed: {why}", role.role_arn)),
-                StsError::Unavailable(why) => account(&format!("AWS cannot be asked: {why}")),
+                StsError::Unavailable(why) => account(&format!("AWS STS is unavailable: {why}")),
             })?;
             &session.keys
         }

@@ -45,12 +45,12 @@ async fn try_out(deps: &Deps, trial: &GcpTrial) -> Result<(), Failed> {
     if answer.status.is_success() {
         let token: Token = read("Google", &answer)?;
         return if token.access_token.is_empty() {
-            Err(Failed("Google gives no token".into()))
+            Err(Failed("Google returned no access token".into()))
         } else {
             Ok(())
         };
     }
     let refusal = serde_json::from_slice::<Refusal>(&answer.body).ok();
     let said = refusal.as_ref().and_then(|refusal| word(&refusal.error)).unwrap_or(answer.status.as_str());
-    Err(Failed(format!("Google refuses the key of the service account: {said}")))
+    Err(Failed(format!("Google rejected the service account key: {said}")))
 }

@@ -48,8 +48,8 @@ async fn ask_slack(deps: &Deps, token: &SecretText) -> Result<SlackAnswer, Faile
     if said.ok {
         return Ok(said);
     }
-    let error = said.error.as_deref().and_then(word).unwrap_or("without a reason");
-    Err(Failed(format!("Slack refuses the bot token: {error}")))
+    let error = said.error.as_deref().and_then(word).unwrap_or("no reason given");
+    Err(Failed(format!("Slack rejected the bot token: {error}")))
 }
 
 /// An [`InfracostTest`]: asks for no price at all.
@@ -70,11 +70,11 @@ async fn ask_infracost(deps: &Deps, key: SecretText) -> Result<(), Failed> {
     match asker.ask(question).await? {
         Answer { status, body } if status.is_success() => {
             let is_list = serde_json::from_slice::<Vec<Value>>(&body).is_ok();
-            if is_list { Ok(()) } else { Err(Failed("what Infracost answers cannot be read".into())) }
+            if is_list { Ok(()) } else { Err(Failed("cannot parse the response from Infracost".into())) }
         }
         Answer { status, .. } if [401, 403].contains(&status.as_u16()) => {
-            Err(Failed(format!("Infracost refuses the API key ({status})")))
+            Err(Failed(format!("Infracost rejected the API key ({status})")))
         }
-        Answer { status, .. } => Err(Failed(format!("Infracost answers {status}"))),
+        Answer { status, .. } => Err(Failed(format!("Infracost returned {status}"))),
     }
 }

@@ -50,11 +50,9 @@ pub async fn handle(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
         | TaskKind::InstanceVerify
         | TaskKind::InstancePreview
         | TaskKind::InstanceDeprovision => {
-            Err(FailedAttempt::Permanent("this kind of task needs an executor".into()))
+            Err(FailedAttempt::Permanent("this task kind must run in an executor".into()))
         }
-        TaskKind::StateIndex => {
-            Err(FailedAttempt::Permanent("the worker itself does this kind of task".into()))
-        }
+        TaskKind::StateIndex => Err(FailedAttempt::Permanent("this task kind must run in the worker".into())),
     }
 }
 

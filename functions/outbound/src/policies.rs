@@ -106,5 +106,5 @@ fn policy(candidate: Candidate) -> Policy {
 /// Waits for a worker without keeping others from going on.
 async fn evaluated<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, FailedAttempt> {
     let work = tokio::task::spawn_blocking(work).await;
-    work.map_err(|_| FailedAttempt::Retry("the evaluation crashed".into()))
+    work.map_err(|_| FailedAttempt::Retry("the policy evaluation crashed".into()))
 }

@@ -72,7 +72,7 @@ async fn list(server: &ApiServer) -> Result<Vec<ReleaseName>, Failed> {
     for _ in 0..PAGES_MAX {
         let query = [("labelSelector", SELECTOR), ("limit", PAGE), ("continue", &next)];
         let answer = server.ask(&["api", "v1", "secrets"], &query).await?;
-        let page: List = read("the server", &answer)?;
+        let page: List = read("the API server", &answer)?;
         found.extend(
             page.items.into_iter().map(|item| ReleaseName {
                 namespace: item.metadata.namespace,
@@ -84,5 +84,5 @@ async fn list(server: &ApiServer) -> Result<Vec<ReleaseName>, Failed> {
             None => return Ok(found),
         }
     }
-    Err(Failed("the cluster has more releases than can be listed".into()))
+    Err(Failed("the cluster has too many Helm releases to list".into()))
 }

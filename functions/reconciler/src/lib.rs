@@ -18,7 +18,7 @@ pub struct Reconciled {
 pub async fn handle(deps: &Deps, launcher: &dyn Launcher, outbound: &dyn Outbound) -> Reconciled {
     let sweeps = sweeps::run_all(deps, launcher).await;
     let worked = plumbline_worker::handle(deps, launcher, outbound).await.map_err(|error| {
-        tracing::error!(%error, "the claim routine failed");
+        tracing::error!(%error, "failed to claim tasks");
         error.to_string()
     });
     Reconciled { sweeps, worked }

@@ -21,7 +21,7 @@ async fn main() -> Result<(), Error> {
         if failed.is_empty() && done.worked.is_ok() {
             Ok(())
         } else {
-            Err(Error::from(["these failed: ", &failed.join(", ")].concat()))
+            Err(Error::from(["reconciliation failed: ", &failed.join(", ")].concat()))
         }
     }))
     .await

@@ -81,13 +81,13 @@ impl AccountStores {
             (keys, Some(role)) => {
                 let keys = keys.or(self.own.as_ref()).ok_or_else(|| {
                     OpenError::Refused(
-                        "the account has no keys, and this function has no role that could assume the account's".into(),
+                        "the account has no access keys, and this function has no AWS credentials to assume its role".into(),
                     )
                 })?;
                 self.assume(keys, role, sts_region).await?
             }
             (None, None) => {
-                return Err(OpenError::Refused("the account has neither keys nor a role".into()));
+                return Err(OpenError::Refused("the account has neither access keys nor a role".into()));
             }
         };
         let credentials = S3Credentials {
@@ -114,7 +114,7 @@ impl AccountStores {
                 OpenError::Refused(format!("{} cannot be assumed: {why}", role.role_arn))
             }
             StsError::Unavailable(why) => {
-                OpenError::Unavailable(format!("AWS cannot be asked for {}: {why}", role.role_arn))
+                OpenError::Unavailable(format!("AWS STS is unavailable to assume {}: {why}", role.role_arn))
             }
         })?;
         let half = Duration::from_secs(u64::try_from(role.duration_seconds / 2).unwrap_or(0));
@@ -158,7 +158,7 @@ impl StateStores for AccountStores {
                 let access = GcsAccess::ServiceAccountKey(service_account.clone());
                 Ok(lasting(GcsStore::open(&place, &access).map_err(refused)?))
             }
-            _ => Err(OpenError::Refused("the place is of another cloud than its account".into())),
+            _ => Err(OpenError::Refused("the state store and its account are in different clouds".into())),
         }
     }
 }

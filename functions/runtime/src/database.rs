@@ -36,7 +36,7 @@ fn pool_size(environment: &Environment) -> Result<usize, SettingError> {
     match environment.find(name).map(str::parse::<usize>) {
         None => Ok(1),
         Some(Ok(size)) if size > 0 => Ok(size),
-        Some(_) => Err(SettingError::wrong(name, "must be a whole number above zero")),
+        Some(_) => Err(SettingError::wrong(name, "must be a positive integer")),
     }
 }
 
@@ -65,7 +65,7 @@ fn address(environment: &Environment) -> Result<(String, Tls), SettingError> {
 
 /// libpq's variables as a URL.
 fn from_parts(environment: &Environment) -> Result<String, SettingError> {
-    let meaning = "the database's address: set DATABASE_URL, or PGHOST, PGUSER, PGDATABASE and PGPASSWORD";
+    let meaning = "the database connection; set DATABASE_URL, or PGHOST, PGUSER, PGDATABASE and PGPASSWORD";
     let host = environment.find("PGHOST").ok_or(SettingError::Missing { name: URL.into(), meaning })?;
     let user = environment.get("PGUSER", meaning)?;
     let database = environment.get("PGDATABASE", meaning)?;

@@ -33,7 +33,7 @@ pub enum SettingError {
         meaning: &'static str,
     },
     /// It cannot be understood.
-    #[error("{name} has a wrong value: {expected}")]
+    #[error("{name} is invalid: {expected}")]
     Wrong {
         /// The variable.
         name: String,
@@ -164,7 +164,7 @@ fn allow_private_addresses(environment: &Environment) -> Result<bool, SettingErr
 
 fn public_url(environment: &Environment) -> Result<String, SettingError> {
     let name = "PLUMBLINE_PUBLIC_URL";
-    let url = environment.get(name, "the address where people reach this installation, with https://")?;
+    let url = environment.get(name, "the public https:// URL of this installation")?;
     // Executors fetch credentials from there.
     let is_of_this_machine = || {
         let host = url.strip_prefix("http://").unwrap_or_default();
@@ -177,7 +177,7 @@ fn public_url(environment: &Environment) -> Result<String, SettingError> {
     if url.starts_with("https://") || is_plain_allowed {
         Ok(url.trim_end_matches('/').to_owned())
     } else {
-        Err(SettingError::wrong(name, "must begin with https://, because credentials are fetched from there"))
+        Err(SettingError::wrong(name, "must start with https:// because it serves credentials"))
     }
 }
 

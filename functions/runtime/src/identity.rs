@@ -17,8 +17,8 @@ pub fn task_identity(environment: &Environment) -> Result<Option<TaskIdentity>, 
         None | Some("ecs") => {}
         Some(_) => return Err(SettingError::wrong(LAUNCHER, "must be ecs or local")),
     }
-    let region = environment.get("AWS_REGION", "the region whose STS is asked who an executor is")?;
-    let role = environment.get(ROLE, "the name of the role that executors on ECS have as their task role")?;
+    let region = environment.get("AWS_REGION", "the AWS region in which STS verifies executors")?;
+    let role = environment.get(ROLE, "the name of the executors' ECS task role")?;
     if role.contains([':', '/']) {
         return Err(SettingError::wrong(ROLE, "must be the name of a role, not its ARN or path"));
     }

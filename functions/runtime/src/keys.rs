@@ -14,14 +14,13 @@ pub(crate) fn keyring(environment: &Environment) -> Result<Keyring, SettingError
     match (derived, environment.find(ROOT)) {
         (Some(_), Some(_)) => Err(SettingError::wrong(
             ROOT,
-            "must not be set beside derived keys (PLUMBLINE_KEY_<DOMAIN>): a function that has those needs no root key",
+            "must not be set together with derived keys (PLUMBLINE_KEY_<DOMAIN>); unset the root key",
         )),
         (Some(ring), None) => Ok(ring),
         (None, Some(root)) => from_roots(root, environment.find(PREVIOUS).unwrap_or_default()),
         (None, None) => Err(SettingError::Missing {
             name: ROOT.into(),
-            meaning: "the root key of all secrets, at least 32 characters, with no default; or derived keys as \
-                      PLUMBLINE_KEY_<DOMAIN>",
+            meaning: "the root encryption key (at least 32 characters); alternatively, set PLUMBLINE_KEY_<DOMAIN>",
         }),
     }
 }
@@ -32,7 +31,7 @@ pub(crate) fn check(function: Function, ring: &Keyring) -> Result<(), SettingErr
     missing.map_or(Ok(()), |domain| {
         Err(SettingError::Missing {
             name: domain.variable(),
-            meaning: "a key that this function needs, derived from the root key",
+            meaning: "a key derived from the root key, required by this function",
         })
     })
 }
@@ -43,7 +42,7 @@ fn derived(environment: &Environment) -> Result<Option<Keyring>, SettingError> {
     match Keyring::from_derived(environment.find(ID).unwrap_or_default(), find).map_err(wrong)? {
         Some(_) if environment.find(ID).is_none() => Err(SettingError::Missing {
             name: ID.into(),
-            meaning: "names the root key that the keys PLUMBLINE_KEY_<DOMAIN> come from",
+            meaning: "the ID of the root key that the PLUMBLINE_KEY_<DOMAIN> keys are derived from",
         }),
         derived => Ok(derived),
     }
@@ -111,7 +110,9 @@ mod tests {
         let unnamed: Vec<_> = all.iter().copied().filter(|(name, _)| *name != ID).collect();
         assert!(ring(&unnamed).expect_err("no name").contains(ID));
         assert!(
-            ring(&[&all[..], &[(ROOT, NEW)][..]].concat()).expect_err("both").contains("beside derived keys")
+            ring(&[&all[..], &[(ROOT, NEW)][..]].concat())
+                .expect_err("both")
+                .contains("together with derived")
         );
     }
 }

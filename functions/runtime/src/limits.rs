@@ -16,7 +16,7 @@ trait Limit: Sized {
 }
 
 impl Limit for Duration {
-    const EXPECTED: &'static str = "must be a time such as 30, 30s, 5m or 4h";
+    const EXPECTED: &'static str = "must be a duration such as 30, 30s, 5m or 4h";
     fn read(text: &str) -> Option<Self> {
         let (number, unit) = split(text);
         let seconds = match unit {
@@ -32,7 +32,7 @@ impl Limit for Duration {
 macro_rules! counts {
     ($($kind:ty)*) => {$(
         impl Limit for $kind {
-            const EXPECTED: &'static str = "must be a whole number, not negative; bytes may end with KiB, MiB or GiB";
+            const EXPECTED: &'static str = "must be a non-negative integer; sizes may end in KiB, MiB or GiB";
             fn read(text: &str) -> Option<Self> {
                 let (number, unit) = split(text);
                 let factor = match unit {
@@ -51,7 +51,7 @@ macro_rules! counts {
 counts! { i32 i64 u32 u64 usize }
 
 impl Limit for f64 {
-    const EXPECTED: &'static str = "must be a number above zero";
+    const EXPECTED: &'static str = "must be a positive number";
     fn read(text: &str) -> Option<Self> {
         text.parse().ok().filter(|number: &Self| number.is_finite() && *number > 0.0)
     }
@@ -85,7 +85,7 @@ macro_rules! overrides {
                     $(stringify!($field) => set($field, name, text)?,)*
                     _ => return Err(SettingError::wrong(
                         [PREFIX, name].concat(),
-                        concat!("no limit has this name; there are", $(" ", stringify!($field)),*),
+                        concat!("unknown limit; valid names are", $(" ", stringify!($field)),*),
                     )),
                 }
             }

@@ -15,13 +15,13 @@ pub fn overrides(environment: &Environment) -> Result<Overrides, SettingError> {
     if environment.find(NOT_OURS).is_some() {
         return Err(SettingError::wrong(
             NOT_OURS,
-            "is not a setting; say with AUTH_PROVIDER how people sign in",
+            "unknown setting; use AUTH_PROVIDER to select the sign-in method",
         ));
     }
     let mut overrides = Overrides::default();
     for (name, text) in overriding(environment) {
         overrides.take(&name, &text).map_err(|error| match error {
-            OverrideError::Unknown => SettingError::wrong(&name, "no setting has this name"),
+            OverrideError::Unknown => SettingError::wrong(&name, "unknown setting"),
             OverrideError::Invalid(reason) => SettingError::wrong(&name, reason),
         })?;
     }

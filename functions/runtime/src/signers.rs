@@ -27,7 +27,7 @@ pub(crate) async fn issuer_signers(environment: &Environment) -> Result<Arc<[Nam
     let names = environment.find(ISSUER_KMS_KEYS).unwrap_or_default();
     for name in names.split(',').map(str::trim).filter(|name| !name.is_empty()) {
         if signers.iter().any(|known| known.name == name) {
-            return Err(SettingError::wrong(ISSUER_KMS_KEYS, "names a key twice"));
+            return Err(SettingError::wrong(ISSUER_KMS_KEYS, "lists the same key twice"));
         }
         let signer = KmsTokenSigner::from_environment(name, environment.find(KMS_ENDPOINT)).await;
         let signer = Arc::new(signer.map_err(|error| unusable(ISSUER_KMS_KEYS, &error))?);

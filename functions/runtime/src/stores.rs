@@ -35,7 +35,7 @@ pub(crate) async fn blob_store(
         return Err(SettingError::wrong(BLOBS, "the directory does not exist"));
     }
     let key = keys.key(Domain::Blobs).map_err(|_| {
-        SettingError::wrong(BLOBS, "a directory needs the key PLUMBLINE_KEY_BLOBS to sign URLs")
+        SettingError::wrong(BLOBS, "a directory store requires PLUMBLINE_KEY_BLOBS to sign URLs")
     })?;
     let base_url = match environment.find("PLUMBLINE_BLOBS_URL") {
         Some(url) => url.trim_end_matches('/').to_owned(),

@@ -2,14 +2,14 @@
 (async () => {
   const said = document.getElementById("said");
   const reasons = {
-    "oidc-off": "Nobody signs in through an identity provider here.",
-    "oidc-misconfigured": "The identity provider is not set up completely. Tell whoever administers Plumbline.",
-    "oidc-provider-away": "The identity provider does not answer at the moment. Try again in a moment.",
-    "oidc-start-again": "This sign-in took too long or was used already. Start again.",
-    "oidc-refused": "The identity provider's answer was not accepted. The audit log says why.",
-    "oidc-denied": "The identity provider did not let you in.",
-    "oidc-email-unverified": "The identity provider does not say that your e-mail address is verified.",
-    "oidc-account-linked": "The account with your e-mail address belongs to another identity.",
+    "oidc-off": "Sign-in through an identity provider is not enabled.",
+    "oidc-misconfigured": "The identity provider is misconfigured. Contact your Plumbline administrator.",
+    "oidc-provider-away": "The identity provider is unavailable. Try again shortly.",
+    "oidc-start-again": "This sign-in has expired or was already used. Sign in again.",
+    "oidc-refused": "The identity provider's response was rejected. The reason is in the audit log.",
+    "oidc-denied": "The identity provider denied access.",
+    "oidc-email-unverified": "The identity provider has not verified your email address.",
+    "oidc-account-linked": "The account with your email address is linked to another identity.",
     "oidc-account-disabled": "Your account is disabled.",
     "too-many-attempts": "Too many attempts. Try again in a minute.",
   };
@@ -28,20 +28,20 @@
   try {
     const code = given.get("code");
     if (!code) {
-      said.textContent = reasons[given.get("error")] || "You were not signed in. Start again.";
+      said.textContent = reasons[given.get("error")] || "Sign-in failed. Try again.";
       return;
     }
     const traded = await call("POST", "/auth/oidc/token", null, { code });
     if (!traded.ok) {
-      said.textContent = "The sign-in code is not valid any more. Start again.";
+      said.textContent = "The sign-in code is no longer valid. Sign in again.";
       return;
     }
     const token = (await traded.json()).access_token;
     const me = await (await call("GET", "/me", token)).json();
     await call("POST", "/auth/logout", token);
-    said.textContent = "Signing in works" + (me.email ? ", as " + me.email : "") +
-      ". There is no web console yet: work with the command line, and sign in there with: plumb login";
+    said.textContent = "Sign-in succeeded" + (me.email ? " for " + me.email : "") +
+      ". There is no web console yet. To use the CLI, run: plumb login";
   } catch {
-    said.textContent = "Plumbline does not answer at the moment. Try again in a moment.";
+    said.textContent = "Plumbline is unavailable. Try again shortly.";
   }
 })();

@@ -19,7 +19,7 @@ static PAGE: LazyLock<String> = LazyLock::new(|| {
     [
         "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n<title>Plumbline: sign-in</title>\n<style>",
         STYLE,
-        "</style>\n<h1>Plumbline</h1>\n<p id=\"said\">This page needs JavaScript.</p>\n<script>",
+        "</style>\n<h1>Plumbline</h1>\n<p id=\"said\">This page requires JavaScript.</p>\n<script>",
         SCRIPT,
         "</script>\n</html>\n",
     ]

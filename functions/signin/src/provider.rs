@@ -103,7 +103,7 @@ impl Providers {
         let web = web(deps)?;
         let documents = self.documents(&web, &provider.issuer).await?;
         if !web.may_use(documents.authorization_endpoint().url()) {
-            return Err(misconfigured("the provider's page for signing in is not encrypted"));
+            return Err(misconfigured("the provider's authorization endpoint must use HTTPS"));
         }
         let (challenge, verifier) = PkceCodeChallenge::new_random_sha256();
         let client = CoreClient::from_provider_metadata(
@@ -172,7 +172,7 @@ impl Asked {
         let last = self.failed.as_ref().filter(|failed| failed.issuer == issuer);
         match last.filter(|failed| failed.at.elapsed() < FAILED_PAUSE) {
             Some(Failed { away: true, .. }) => return Err(OidcError::Away),
-            Some(_) => return Err(misconfigured("the provider's documents could not be used a moment ago")),
+            Some(_) => return Err(misconfigured("OIDC discovery failed recently; retry shortly")),
             None => {}
         }
         let documents = read(web, issuer).await;
@@ -200,21 +200,20 @@ fn misconfigured(why: &str) -> OidcError {
 }
 
 fn redirect_uri(provider: &Provider) -> Result<RedirectUrl, OidcError> {
-    RedirectUrl::new(provider.redirect_uri.clone())
-        .map_err(|_| misconfigured("the redirect URI is no address"))
+    RedirectUrl::new(provider.redirect_uri.clone()).map_err(|_| misconfigured("the redirect URI is invalid"))
 }
 
 /// Discovery document and keys.
 async fn read(web: &Web, issuer: &str) -> Result<CoreProviderMetadata, OidcError> {
-    let url = IssuerUrl::new(issuer.to_owned()).map_err(|_| misconfigured("the issuer is no address"))?;
+    let url = IssuerUrl::new(issuer.to_owned()).map_err(|_| misconfigured("the issuer URL is invalid"))?;
     CoreProviderMetadata::discover_async(url, web).await.map_err(|error| {
-        tracing::warn!(error = %error, "the identity provider's documents cannot be read");
+        tracing::warn!(error = %error, "OIDC discovery failed");
         match error {
             DiscoveryError::Request(WebError::Away) => OidcError::Away,
             DiscoveryError::Request(WebError::Plain) => {
-                misconfigured("an address of the provider is not encrypted")
+                misconfigured("the provider's endpoints must use HTTPS")
             }
-            _ => misconfigured("the provider's documents are not those of the issuer"),
+            _ => misconfigured("the discovery document is invalid or does not match the issuer"),
         }
     })
 }
@@ -236,7 +235,7 @@ async fn exchange(
     .set_auth_type(auth_type(documents));
     let request = client
         .exchange_code(AuthorizationCode::new(code))
-        .map_err(|_| misconfigured("the provider has no place where codes are exchanged"))?;
+        .map_err(|_| misconfigured("the provider has no token endpoint"))?;
     let answer = request
         .set_pkce_verifier(PkceCodeVerifier::new(begun.verifier.clone()))
         .request_async(web)
@@ -244,12 +243,12 @@ async fn exchange(
         .map_err(|error| match error {
             RequestTokenError::Request(WebError::Away) => OidcError::Away,
             RequestTokenError::Request(WebError::Plain) => {
-                misconfigured("an address of the provider is not encrypted")
+                misconfigured("the provider's endpoints must use HTTPS")
             }
             RequestTokenError::Request(WebError::TooLong) => Refusal::Answer("token_answer_too_long").into(),
             // Its word for what is wrong is logged; what it says beside that may quote what we sent.
             RequestTokenError::ServerResponse(said) => {
-                tracing::warn!(error = %said.error(), "the identity provider refused its own code");
+                tracing::warn!(error = %said.error(), "the identity provider rejected the authorization code");
                 Refusal::Answer("code_refused").into()
             }
             RequestTokenError::Parse(..) | RequestTokenError::Other(_) => {
@@ -317,10 +316,10 @@ fn verify(
         // The database's clock decides.
         .set_time_fn(move || now - SKEW)
         .set_issue_time_verifier_fn(move |issued| {
-            if issued > now + SKEW { Err("it was issued in the future".to_owned()) } else { Ok(()) }
+            if issued > now + SKEW { Err("the token was issued in the future".to_owned()) } else { Ok(()) }
         });
     token.claims(&verifier, &Nonce::new(nonce.to_owned())).map(drop).map_err(|error| {
-        tracing::warn!(error = %error, "a token of the identity provider was not accepted");
+        tracing::warn!(error = %error, "ID token verification failed");
         match error {
             ClaimsVerificationError::Expired(_) => Unverified::Expired,
             ClaimsVerificationError::InvalidAudience(_) => Unverified::Audience,
@@ -347,7 +346,7 @@ async fn userinfo(web: &Web, place: &Url, access: &AccessToken) -> Result<Map<St
     // Without it somebody could seem to be in no group: an answer that does not come is no answer.
     let answer = web.send(request).await.map_err(|error| match error {
         WebError::Away => OidcError::Away,
-        WebError::Plain => misconfigured("an address of the provider is not encrypted"),
+        WebError::Plain => misconfigured("the provider's endpoints must use HTTPS"),
         WebError::TooLong => Refusal::Answer("userinfo_too_long").into(),
     })?;
     if !answer.status().is_success() {

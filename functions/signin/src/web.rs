@@ -21,13 +21,13 @@ const ANSWER_BYTES_MAX: usize = 512 << 10;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum WebError {
     /// Asking again may work.
-    #[error("it does not answer")]
+    #[error("the identity provider is unavailable")]
     Away,
     /// Nobody would wait for that.
-    #[error("its answer is longer than anybody would believe")]
+    #[error("the response is too large")]
     TooLong,
     /// Anybody on the way could read and change it.
-    #[error("its address is not encrypted")]
+    #[error("the URL does not use HTTPS")]
     Plain,
 }
 

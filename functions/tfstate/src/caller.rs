@@ -27,8 +27,7 @@ pub(crate) async fn authenticate(deps: &Deps, headers: &HeaderMap) -> Result<Cal
     if credentials.token.starts_with(readers::RUN_PASSWORD_PREFIX) {
         let reader = readers::find(&deps.db.conn().await?, &credentials.token).await?;
         return reader.map(Caller::Run).ok_or_else(|| {
-            SessionError::Unauthenticated("this run password is not known, or its run's attempt has ended")
-                .into()
+            SessionError::Unauthenticated("the run password is invalid, or the run attempt has ended").into()
         });
     }
     let unit = match headers.get(plumbline_api::caller::BUSINESS_UNIT) {

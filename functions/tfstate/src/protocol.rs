@@ -63,12 +63,14 @@ pub const METHODS: &[(&str, bool, Call)] = &[
 pub fn call_of(method: &Method, on_lock: bool) -> Result<Call, Problem> {
     let known = METHODS.iter().find(|(name, lock, _)| *name == method.as_str() && *lock == on_lock);
     known.map(|(.., call)| *call).ok_or_else(|| {
-        wrong_method("The state answers GET, POST, PUT, LOCK and UNLOCK, and POST and DELETE on its /lock.")
+        wrong_method(
+            "The state URL supports GET, POST, PUT, LOCK and UNLOCK; /lock supports POST and DELETE.",
+        )
     })
 }
 
 pub(crate) fn wrong_method(answers: &str) -> Problem {
-    Problem::new(StatusCode::METHOD_NOT_ALLOWED, "method-not-allowed", "Method is not allowed", answers)
+    Problem::new(StatusCode::METHOD_NOT_ALLOWED, "method-not-allowed", "Method not allowed", answers)
 }
 
 /// Answers one call.
@@ -184,8 +186,8 @@ async fn bytes(mut body: Body, max: usize) -> Result<Option<Bytes>, Problem> {
             Problem::new(
                 StatusCode::BAD_REQUEST,
                 "malformed-body",
-                "The body broke off",
-                "The connection ended before the whole body had come.",
+                "The request body is incomplete",
+                "The connection closed before the whole body was received. Retry the request.",
             )
         })?;
         let Ok(data) = frame.into_data() else { continue };

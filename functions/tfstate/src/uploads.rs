@@ -51,5 +51,5 @@ pub(crate) fn require_post(request: &Request<Body>) -> Result<(), Problem> {
     if request.method() == Method::POST {
         return Ok(());
     }
-    Err(wrong_method("Uploads of a state answer POST alone."))
+    Err(wrong_method("State upload endpoints support only POST."))
 }

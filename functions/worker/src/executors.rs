@@ -55,7 +55,7 @@ async fn launch(deps: &Deps, launcher: &dyn Launcher, task: &ClaimedTask) -> Lau
     match try_launch(deps, launcher, task).await {
         Ok(launch) => launch,
         Err(error) => {
-            tracing::error!(task.id = %task.lease.task_id, %error, "a launch was left to the sweep");
+            tracing::error!(task.id = %task.lease.task_id, %error, "launch failed; the reconciler will retry");
             Launch::Failed
         }
     }
@@ -78,7 +78,7 @@ async fn try_launch(
             Ok(Launch::Started)
         }
         Err(error) => {
-            tracing::warn!(task.id = %task.lease.task_id, %error, "an executor was not launched");
+            tracing::warn!(task.id = %task.lease.task_id, %error, "failed to launch an executor");
             executors::service::launch_failed(deps, task, &error).await?;
             Ok(match error {
                 LaunchError::Throttled(_) => Launch::Throttled,

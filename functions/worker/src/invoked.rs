@@ -25,7 +25,7 @@ impl InvokedOutbound {
     /// The function that `PLUMBLINE_OUTBOUND_FUNCTION` names.
     pub async fn from_environment() -> anyhow::Result<Self> {
         let name = std::env::var(FUNCTION)
-            .with_context(|| format!("{FUNCTION} is not set: the name of the function `outbound`"))?;
+            .with_context(|| format!("{FUNCTION} is not set: the name of the `outbound` Lambda function"))?;
         Ok(Self(Function::from_environment(name).await))
     }
 }
@@ -34,16 +34,16 @@ impl InvokedOutbound {
 impl Outbound for InvokedOutbound {
     async fn handle(&self, _deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
         let retry = |error: &dyn std::fmt::Display| {
-            tracing::warn!(task.id = %task.lease.task_id, %error, "a short task was not done");
-            FailedAttempt::Retry("the function that does short tasks gave no answer".into())
+            tracing::warn!(task.id = %task.lease.task_id, %error, "outbound invocation failed");
+            FailedAttempt::Retry("the outbound function did not return a result".into())
         };
         let reference = TaskReference { task_id: task.lease.task_id, lease_token: task.lease.token };
         let event = serde_json::to_vec(&reference).map_err(|error| retry(&error))?;
         let answer = match self.0.invoke(event).await {
             Ok(answer) => answer,
             Err(throttled @ InvokeError::Throttled { .. }) => {
-                tracing::warn!(task.id = %task.lease.task_id, error = %throttled, "a short task was not begun");
-                return Err(FailedAttempt::NotBegun("the function that does short tasks is busy".into()));
+                tracing::warn!(task.id = %task.lease.task_id, error = %throttled, "outbound invocation throttled");
+                return Err(FailedAttempt::NotBegun("the outbound function is throttled".into()));
             }
             Err(error) => return Err(retry(&error)),
         };

@@ -16,7 +16,7 @@ pub async fn from_environment() -> anyhow::Result<Box<dyn Launcher>> {
     match std::env::var("PLUMBLINE_LAUNCHER").as_deref() {
         Ok("local") => Ok(Box::new(local()?)),
         Ok("ecs") | Err(_) => Ok(Box::new(EcsLauncher::from_environment().await?)),
-        Ok(other) => anyhow::bail!("PLUMBLINE_LAUNCHER is {other:?}; it can be `ecs` or `local`"),
+        Ok(other) => anyhow::bail!("PLUMBLINE_LAUNCHER is {other:?}; it must be `ecs` or `local`"),
     }
 }
 
@@ -24,7 +24,7 @@ fn local() -> anyhow::Result<LocalLauncher> {
     let path = |name: &str| {
         std::env::var(name)
             .map(PathBuf::from)
-            .with_context(|| format!("PLUMBLINE_LAUNCHER=local needs {name}"))
+            .with_context(|| format!("PLUMBLINE_LAUNCHER=local requires {name}"))
     };
     let handed_on =
         HANDED_ON.iter().filter_map(|name| Some(((*name).to_owned(), std::env::var(name).ok()?))).collect();

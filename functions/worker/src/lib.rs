@@ -56,7 +56,7 @@ pub async fn handle(
     let worked = Worked { launched: launched?, short_tasks: short_tasks? };
     wake_when_due(deps).await?;
     if worked != Worked::default() {
-        tracing::info!(worked.launched, worked.short_tasks, "the worker worked");
+        tracing::info!(worked.launched, worked.short_tasks, "worker processed tasks");
     }
     Ok(worked)
 }
@@ -67,7 +67,9 @@ async fn slug_of(deps: &Deps, batch: &[ClaimedTask]) -> Option<String> {
     let found = async { business_units::service::find_slug(&deps.db.conn().await?, unit).await };
     found
         .await
-        .inspect_err(|error| tracing::warn!(business_unit.id = %unit, %error, "a unit's slug was not read"))
+        .inspect_err(
+            |error| tracing::warn!(business_unit.id = %unit, %error, "failed to read the unit's slug"),
+        )
         .ok()?
 }
 

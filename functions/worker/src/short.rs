@@ -85,7 +85,7 @@ async fn record_together(deps: &Deps, together: Vec<(&ClaimedTask, Result<Option
                 Ok(()) => {}
                 Err(TaskError::LeaseLost) => warn_of_lost_lease(task.lease),
                 Err(error) => {
-                    tracing::error!(task.id = %task.lease.task_id, %error, "a failure was not recorded");
+                    tracing::error!(task.id = %task.lease.task_id, %error, "failed to record a task failure");
                 }
             },
         }
@@ -93,7 +93,7 @@ async fn record_together(deps: &Deps, together: Vec<(&ClaimedTask, Result<Option
     if !done.is_empty()
         && let Err(error) = record_done(deps, &done).await
     {
-        tracing::error!(tasks = done.len(), %error, "results were not recorded");
+        tracing::error!(tasks = done.len(), %error, "failed to record task results");
     }
 }
 
@@ -105,13 +105,13 @@ async fn record_done(deps: &Deps, done: &[(&ClaimedTask, Value)]) -> Result<(), 
 }
 
 fn warn_of_lost_lease(lease: Lease) {
-    tracing::warn!(task.id = %lease.task_id, "a short task was given to another attempt");
+    tracing::warn!(task.id = %lease.task_id, "task lease was lost to another attempt");
 }
 
 /// A result becomes a row.
 fn bounded(result: Value) -> Result<Value, FailedAttempt> {
     if result.to_string().len() > RESULT_BYTES_MAX {
-        return Err(FailedAttempt::Permanent("the result is too large to be kept".into()));
+        return Err(FailedAttempt::Permanent("the task result is too large to store".into()));
     }
     Ok(result)
 }
@@ -140,7 +140,7 @@ async fn attend(deps: &Deps, outbound: &dyn Outbound, task: &ClaimedTask) -> Res
     tokio::select! {
         answer = handler => {
             answer
-                .unwrap_or_else(|_| Err(FailedAttempt::Retry("the task's handler crashed".into())))
+                .unwrap_or_else(|_| Err(FailedAttempt::Retry("the task handler crashed".into())))
                 .map_err(NotDone::Failed)
         }
         ended = keep_lease(deps, task) => Err(ended),
@@ -155,7 +155,7 @@ async fn keep_lease(deps: &Deps, task: &ClaimedTask) -> NotDone {
             Ok(false) => {}
             Ok(true) => return NotDone::Stopped,
             Err(TaskError::LeaseLost) => return NotDone::LeaseLost,
-            Err(error) => tracing::warn!(%error, "a heartbeat was not recorded"),
+            Err(error) => tracing::warn!(%error, "failed to record a heartbeat"),
         }
     }
 }
@@ -173,11 +173,11 @@ async fn record_failure(deps: &Deps, task: &ClaimedTask, ended: NotDone) -> Resu
         NotDone::Failed(failure) => dispatch::fail_attempt(&tx, deps, task, &failure).await?,
         // Its instance would wait for ever for a task that is merely gone.
         NotDone::Stopped if instances::tasks::operation_of(task.kind).is_some() => {
-            let failure = FailedAttempt::Retry("a step took longer than its wall-clock limit".into());
+            let failure = FailedAttempt::Retry("a step exceeded its time limit".into());
             dispatch::fail_attempt(&tx, deps, task, &failure).await?;
         }
         NotDone::Stopped => {
-            let why = "the task was asked to stop, or took longer than its wall-clock limit";
+            let why = "the task was cancelled or exceeded its time limit";
             tasks::service::finish(&tx, task.lease, FinishedOutcome::Cancelled, Some(why), None).await?;
         }
         NotDone::LeaseLost => return Err(TaskError::LeaseLost),

@@ -57,7 +57,7 @@ async fn limit_rate(deps: &Deps, principal: Uuid) -> Result<(), Problem> {
         return Ok(());
     }
     let detail = format!(
-        "More than {} requests a second; nothing was done. Send it again in a moment.",
+        "The limit of {} requests per second was exceeded. The request was not processed; retry it shortly.",
         deps.limits.requests_per_second
     );
     Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, "rate-limited", "Too many requests", detail)
@@ -70,7 +70,7 @@ fn rule_of(request: &Request) -> Result<Option<&'static Rule>, Problem> {
     let method = if request.method() == Method::HEAD { &Method::GET } else { request.method() };
     let of_path: Vec<_> = RULES.iter().filter(|rule| rule.is_of(path.as_str())).collect();
     if of_path.is_empty() {
-        tracing::error!(http.route = path.as_str(), "a route has no rule");
+        tracing::error!(http.route = path.as_str(), "route has no authorization rule");
         return Err(Problem::closed());
     }
     Ok(of_path.into_iter().find(|rule| rule.method == method.as_str()))

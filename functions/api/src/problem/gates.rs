@@ -11,7 +11,7 @@ impl From<GateError> for Problem {
         match error {
             GateError::NotFound(what) => Self::not_found(what),
             GateError::Invalid { field, .. } => {
-                Self::new(StatusCode::UNPROCESSABLE_ENTITY, "invalid-field", "A value is wrong", sentence)
+                Self::new(StatusCode::UNPROCESSABLE_ENTITY, "invalid-field", "Invalid field value", sentence)
                     .with("field", field)
             }
             GateError::Access(error) => error.into(),

@@ -14,13 +14,14 @@ impl From<GitCredentialError> for Problem {
             GitCredentialError::NotFound => Self::not_found("Git credential"),
             GitCredentialError::Invalid(error) => error.into(),
             GitCredentialError::Duplicate(_) => {
-                conflict("git-credential-exists", "The Git credential exists")
+                conflict("git-credential-exists", "The Git credential already exists")
             }
             GitCredentialError::VersionMismatch { actual } => {
                 etag::changed().with("current_etag", etag::of_version(actual))
             }
             GitCredentialError::InUse { workspaces } => {
-                conflict("git-credential-in-use", "The Git credential is used").with("workspaces", workspaces)
+                conflict("git-credential-in-use", "The Git credential is in use")
+                    .with("workspaces", workspaces)
             }
             GitCredentialError::Access(error) => error.into(),
             GitCredentialError::Db(error) => error.into(),

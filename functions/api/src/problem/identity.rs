@@ -26,7 +26,7 @@ impl From<SessionError> for Problem {
             SessionError::PasswordsOff => Self::new(
                 StatusCode::FORBIDDEN,
                 "passwords-off",
-                "People sign in through the identity provider",
+                "Password sign-in is disabled",
                 sentence(&detail),
             ),
             SessionError::Throttled { retry_after_seconds } => Self::new(
@@ -40,10 +40,10 @@ impl From<SessionError> for Problem {
                 unauthenticated("unauthenticated", "Not signed in", sentence(&detail))
             }
             SessionError::RefreshRaced => {
-                unauthenticated("refresh-raced", "The tokens were refreshed elsewhere", sentence(&detail))
+                unauthenticated("refresh-raced", "The refresh token was used concurrently", sentence(&detail))
             }
             SessionError::RefreshReused => {
-                unauthenticated("refresh-reused", "The session was ended", sentence(&detail))
+                unauthenticated("refresh-reused", "The refresh token was reused", sentence(&detail))
             }
             SessionError::UnitNotFound => Self::not_found("business unit"),
             SessionError::NotFound => Self::not_found("session"),
@@ -64,11 +64,11 @@ impl From<SessionError> for Problem {
             | SessionError::NoMemberships
             | SessionError::KeyForbidden
             | SessionError::KeyUnitArchived => {
-                Self::new(StatusCode::FORBIDDEN, "forbidden", "Not allowed", sentence(&detail))
+                Self::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", sentence(&detail))
             }
             SessionError::OverlapTooLong { minutes_max } => invalid_field(
                 "overlap_minutes",
-                &format!("must be 0 to {minutes_max}, the life of an access token"),
+                &format!("must be between 0 and {minutes_max}, the access token lifetime"),
             ),
             SessionError::Access(error) => error.into(),
             SessionError::Db(error) => error.into(),
@@ -85,8 +85,8 @@ impl From<ApiKeyError> for Problem {
             ApiKeyError::Access(error) => error.into(),
             ApiKeyError::NotFound => Self::not_found("API key"),
             ApiKeyError::Invalid { field, reason } => invalid_field(field, reason),
-            ApiKeyError::Dead(_) => conflict("api-key-dead", "The API key is dead"),
-            ApiKeyError::Rotated => conflict("api-key-rotated", "The API key was rotated before"),
+            ApiKeyError::Dead(_) => conflict("api-key-dead", "The API key is no longer valid"),
+            ApiKeyError::Rotated => conflict("api-key-rotated", "The API key has already been rotated"),
             ApiKeyError::Db(error) => error.into(),
         }
     }
@@ -99,11 +99,11 @@ impl From<CiLoginError> for Problem {
             CiLoginError::Access(error) => error.into(),
             CiLoginError::NotFound => Self::not_found("trust rule"),
             CiLoginError::Duplicate => {
-                Self::new(StatusCode::CONFLICT, "ci-trust-rule-exists", "The name is taken", detail)
+                Self::new(StatusCode::CONFLICT, "ci-trust-rule-exists", "The name is already in use", detail)
             }
             CiLoginError::Invalid { field, reason } => invalid_field(field, reason),
             CiLoginError::Refused(_) => {
-                Self::new(StatusCode::UNAUTHORIZED, "ci-token-refused", "The token was not taken", detail)
+                Self::new(StatusCode::UNAUTHORIZED, "ci-token-refused", "The CI token was rejected", detail)
             }
             CiLoginError::KeysPending { retry_after_seconds } => {
                 Self::unavailable(detail).retry_after(retry_after_seconds)
@@ -113,7 +113,7 @@ impl From<CiLoginError> for Problem {
                 Self::new(StatusCode::CONFLICT, "too-many-trust-rules", "Too many trust rules", detail)
             }
             CiLoginError::Ambiguous => {
-                Self::new(StatusCode::CONFLICT, "ci-token-ambiguous", "Several trust rules apply", detail)
+                Self::new(StatusCode::CONFLICT, "ci-token-ambiguous", "Several trust rules match", detail)
             }
             CiLoginError::Db(error) => error.into(),
         }
@@ -126,22 +126,24 @@ impl From<UserError> for Problem {
         let conflict = |slug, title, detail| Self::new(StatusCode::CONFLICT, slug, title, detail);
         match error {
             UserError::Access(error) => error.into(),
-            UserError::OutOfReach(_) => Self::new(StatusCode::FORBIDDEN, "forbidden", "Not allowed", detail),
+            UserError::OutOfReach(_) => {
+                Self::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", detail)
+            }
             UserError::NotFound => Self::not_found("user"),
             UserError::UnitNotFound(_) => Self::not_found("business unit"),
             UserError::UnitArchived(unit) => {
                 conflict("unit-archived", "The business unit is archived", detail)
                     .with("business_unit_id", unit.to_string())
             }
-            UserError::NotFirst => conflict("not-first-user", "There are users already", String::new()),
-            UserError::Duplicate => conflict("user-exists", "The e-mail is taken", detail),
+            UserError::NotFirst => conflict("not-first-user", "Users already exist", String::new()),
+            UserError::Duplicate => conflict("user-exists", "The email address is already in use", detail),
             UserError::LastSuperadmin => conflict("last-superadmin", "This is the last superadmin", detail),
             UserError::Disabled => conflict("user-disabled", "The account is disabled", detail),
             UserError::Invalid { field, reason } => invalid_field(field, reason),
-            UserError::Email => invalid_field("email", "must be an e-mail address"),
+            UserError::Email => invalid_field("email", "must be a valid email address"),
             UserError::Password { field, fault } => invalid_field(field, fault.reason()),
             UserError::WrongPassword => {
-                Self::new(StatusCode::FORBIDDEN, "wrong-password", "The password is wrong", detail)
+                Self::new(StatusCode::FORBIDDEN, "wrong-password", "The password is incorrect", detail)
             }
             UserError::InviteInvalid => {
                 Self::new(StatusCode::UNAUTHORIZED, "invite-invalid", "The invitation is not valid", detail)
@@ -172,8 +174,8 @@ impl From<BusinessUnitError> for Problem {
             BusinessUnitError::Duplicate => Self::new(
                 StatusCode::CONFLICT,
                 "business-unit-exists",
-                "The slug is taken",
-                "A business unit with this slug exists; choose another slug.",
+                "The slug is already in use",
+                "A business unit with this slug already exists. Choose a different slug.",
             ),
             BusinessUnitError::Archived => Self::new(
                 StatusCode::CONFLICT,
@@ -184,7 +186,7 @@ impl From<BusinessUnitError> for Problem {
             BusinessUnitError::InUse { locks } => Self::new(
                 StatusCode::CONFLICT,
                 "unit-in-use",
-                "People work in the business unit",
+                "The business unit has active state locks",
                 sentence(&error.to_string()),
             )
             .with("locks", locks),
@@ -203,7 +205,7 @@ impl From<AuditError> for Problem {
             AuditError::Blob(error) => error.into(),
             AuditError::Signer(SignerError::Unavailable(_)) => {
                 tracing::warn!(error = %error, "the signing service is not available");
-                Self::unavailable("The key that signs checkpoints cannot be asked for at the moment.")
+                Self::unavailable("The audit checkpoint signing service is unavailable. Retry shortly.")
             }
             AuditError::Signer(SignerError::Refused(_)) | AuditError::Key(_) => Self::internal(&error),
         }
@@ -214,7 +216,7 @@ impl From<RekeyError> for Problem {
     fn from(error: RekeyError) -> Self {
         match error {
             RekeyError::Access(error) => error.into(),
-            RekeyError::NotFound => Self::not_found("rekey"),
+            RekeyError::NotFound => Self::not_found("re-encryption job"),
             RekeyError::Db(error) => error.into(),
             RekeyError::Seal(_) | RekeyError::Strangers(_) => Self::internal(&error),
         }
@@ -228,13 +230,13 @@ impl From<IdempotencyError> for Problem {
             IdempotencyError::OtherRequest => Self::new(
                 StatusCode::UNPROCESSABLE_ENTITY,
                 "idempotency-key-reused",
-                "The Idempotency-Key belongs to another request",
+                "The Idempotency-Key was used for a different request",
                 detail,
             ),
             IdempotencyError::InProgress => Self::new(
                 StatusCode::CONFLICT,
                 "idempotency-in-progress",
-                "The first request is still under way",
+                "The original request is still in progress",
                 detail,
             )
             .retry_after(1),

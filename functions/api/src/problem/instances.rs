@@ -18,7 +18,7 @@ impl From<CatalogError> for Problem {
             CatalogError::Moved { actual } => Self::new(
                 StatusCode::CONFLICT,
                 "catalog-moved",
-                "The catalog was changed meanwhile",
+                "The catalog was modified concurrently",
                 sentence,
             )
             .with("version", actual),
@@ -35,7 +35,7 @@ impl From<InstanceError> for Problem {
             InstanceError::NotFound(what) => Self::not_found(what),
             InstanceError::Invalid(error) => error.into(),
             InstanceError::Quota { quota } => {
-                Self::new(StatusCode::CONFLICT, "quota-reached", "The quota is reached", sentence)
+                Self::new(StatusCode::CONFLICT, "quota-reached", "Instance quota reached", sentence)
                     .with("quota", quota)
             }
             InstanceError::Status { .. }
@@ -50,7 +50,7 @@ impl From<InstanceError> for Problem {
             InstanceError::Busy => Self::new(
                 StatusCode::SERVICE_UNAVAILABLE,
                 "instance-busy",
-                "Another task works on the instance",
+                "Another task is running on the instance",
                 sentence,
             )
             .retry_after(FREE_IN_SECONDS),

@@ -13,21 +13,21 @@ impl From<IssuerError> for Problem {
         sentence.push('.');
         match error {
             IssuerError::Off(_) => {
-                Self::new(StatusCode::NOT_FOUND, "issuer-off", "This installation issues no tokens", sentence)
+                Self::new(StatusCode::NOT_FOUND, "issuer-off", "The OIDC issuer is disabled", sentence)
             }
             IssuerError::NextNotReady(_) => Self::new(
                 StatusCode::CONFLICT,
                 "issuer-key-not-ready",
-                "The next key cannot sign yet",
+                "The next signing key is not ready",
                 sentence,
             ),
-            IssuerError::NoAccount => Self::not_found("account that trusts tokens"),
+            IssuerError::NoAccount => Self::not_found("cloud account with OIDC federation"),
             IssuerError::LeaseNotLive => {
-                Self::new(StatusCode::CONFLICT, "lease-not-live", "The lease is not live", sentence)
+                Self::new(StatusCode::CONFLICT, "lease-not-live", "The task lease is not active", sentence)
             }
             IssuerError::Signer(SignerError::Unavailable(_)) => {
                 tracing::warn!(error = %error, "the signing service is not available");
-                Self::unavailable("The key that signs tokens cannot be asked for at the moment.")
+                Self::unavailable("The token signing service is unavailable. Retry shortly.")
             }
             IssuerError::Signer(SignerError::Refused(_)) => Self::internal(&error),
             IssuerError::Access(error) => error.into(),

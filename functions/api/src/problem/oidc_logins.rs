@@ -13,24 +13,24 @@ impl From<OidcError> for Problem {
         let detail = sentence(&error.to_string());
         match error {
             OidcError::Off => {
-                Self::new(StatusCode::NOT_FOUND, "oidc-off", "No identity provider is connected", detail)
+                Self::new(StatusCode::NOT_FOUND, "oidc-off", "OIDC sign-in is not enabled", detail)
             }
             OidcError::Misconfigured(_) => Self::new(
                 StatusCode::FAILED_DEPENDENCY,
                 "oidc-misconfigured",
-                "The identity provider is not set up",
+                "The identity provider is misconfigured",
                 detail,
             ),
             OidcError::Away => Self::new(
                 StatusCode::SERVICE_UNAVAILABLE,
                 "oidc-provider-away",
-                "The identity provider does not answer",
+                "The identity provider is unavailable",
                 detail,
             )
             .retry_after(AWAY_SECONDS),
             OidcError::Refused(refusal) => of_refusal(refusal, detail),
             OidcError::Cli(_) => {
-                Self::new(StatusCode::BAD_REQUEST, "oidc-cli-parameters", "A parameter is wrong", detail)
+                Self::new(StatusCode::BAD_REQUEST, "oidc-cli-parameters", "Invalid CLI parameter", detail)
             }
             OidcError::CodeInvalid => Self::new(
                 StatusCode::UNAUTHORIZED,
@@ -48,17 +48,17 @@ impl From<OidcError> for Problem {
 fn of_refusal(refusal: Refusal, detail: String) -> Problem {
     let (status, slug, title) = match refusal {
         Refusal::NotBegun | Refusal::Expired | Refusal::Replayed | Refusal::ProviderChanged => {
-            (StatusCode::UNAUTHORIZED, "oidc-start-again", "The sign-in has to be started again")
+            (StatusCode::UNAUTHORIZED, "oidc-start-again", "The sign-in must be restarted")
         }
         Refusal::Answer(_) => {
-            (StatusCode::UNAUTHORIZED, "oidc-refused", "The identity provider's answer was not accepted")
+            (StatusCode::UNAUTHORIZED, "oidc-refused", "The identity provider's response was rejected")
         }
-        Refusal::Denied => (StatusCode::FORBIDDEN, "oidc-denied", "The identity provider did not let you in"),
+        Refusal::Denied => (StatusCode::FORBIDDEN, "oidc-denied", "The identity provider denied access"),
         Refusal::EmailMissing | Refusal::EmailUnverified => {
-            (StatusCode::FORBIDDEN, "oidc-email-unverified", "Your e-mail address is not verified")
+            (StatusCode::FORBIDDEN, "oidc-email-unverified", "Your email address is not verified")
         }
         Refusal::AccountLinked => {
-            (StatusCode::FORBIDDEN, "oidc-account-linked", "The account belongs to another identity")
+            (StatusCode::FORBIDDEN, "oidc-account-linked", "The account is linked to another identity")
         }
         Refusal::AccountDisabled => {
             (StatusCode::FORBIDDEN, "oidc-account-disabled", "The account is disabled")
@@ -66,7 +66,7 @@ fn of_refusal(refusal: Refusal, detail: String) -> Problem {
     };
     // What was wrong with a token helps its forger; the audit log has it.
     let detail = match refusal {
-        Refusal::Answer(_) => "The reason is in the audit log.".to_owned(),
+        Refusal::Answer(_) => "See the audit log for the reason.".to_owned(),
         _ => detail,
     };
     Problem::new(status, slug, title, detail)

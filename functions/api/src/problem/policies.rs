@@ -13,7 +13,7 @@ impl From<PolicyError> for Problem {
             PolicyError::NotFound(what) => Self::not_found(what),
             PolicyError::Invalid(error) => error.into(),
             PolicyError::Exists => {
-                Self::new(StatusCode::CONFLICT, "policy-exists", "The policy exists", sentence)
+                Self::new(StatusCode::CONFLICT, "policy-exists", "The policy already exists", sentence)
             }
             PolicyError::VersionMismatch { actual } => {
                 etag::changed().with("current_etag", etag::of_version(actual))

@@ -13,17 +13,16 @@ impl From<PromotionError> for Problem {
             PromotionError::OutsideChain { environment, .. } => Self::new(
                 StatusCode::BAD_REQUEST,
                 "not-promoted",
-                "The environment is not promoted",
+                "The environment is not in the promotion chain",
                 sentence,
             )
             .with("environment", environment),
             PromotionError::LastEnvironment { environment } => {
-                conflict("last-environment", "Nothing comes after this environment")
-                    .with("environment", environment)
+                conflict("last-environment", "There is no next environment").with("environment", environment)
             }
             PromotionError::NothingApplied(_) => conflict("nothing-applied", "There is nothing to promote"),
             PromotionError::Ambiguous { environment } => {
-                conflict("target-ambiguous", "Several workspaces could be meant")
+                conflict("target-ambiguous", "Several target workspaces match")
                     .with("environment", environment)
             }
             PromotionError::Invalid(error) => error.into(),

@@ -13,7 +13,7 @@ impl From<ScheduleError> for Problem {
         match error {
             ScheduleError::NotFound(what) => Self::not_found(what),
             ScheduleError::Invalid(error) => error.into(),
-            ScheduleError::Exists => conflict("schedule-exists", "The schedule exists", sentence),
+            ScheduleError::Exists => conflict("schedule-exists", "The schedule already exists", sentence),
             ScheduleError::TooMany(_) => conflict("too-many-schedules", "Too many schedules", sentence),
             ScheduleError::VersionMismatch { actual } => {
                 etag::changed().with("current_etag", etag::of_version(actual))

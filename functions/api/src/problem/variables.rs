@@ -15,15 +15,17 @@ impl From<VariableError> for Problem {
             VariableError::NotFound(what) => Self::not_found(what),
             VariableError::Invalid(error) => invalid_field(error.field, &error.reason),
             VariableError::TooMuch(reason) => invalid_field("variables", &reason),
-            VariableError::Exists => conflict("variable-exists", "The variable exists", sentence),
-            VariableError::SetExists => conflict("variable-set-exists", "The variable set exists", sentence),
+            VariableError::Exists => conflict("variable-exists", "The variable already exists", sentence),
+            VariableError::SetExists => {
+                conflict("variable-set-exists", "The variable set already exists", sentence)
+            }
             VariableError::VersionMismatch { actual } => {
                 etag::changed().with("current_etag", etag::of_version(actual))
             }
             VariableError::Access(error) => error.into(),
             VariableError::Db(error) => error.into(),
             VariableError::Unreadable { .. } | VariableError::Lost(_) => {
-                conflict("variables-unreadable", "Variables cannot be opened", sentence)
+                conflict("variables-unreadable", "Variables cannot be decrypted", sentence)
             }
             VariableError::Seal(_) => Self::internal(&error),
         }

@@ -29,7 +29,7 @@ impl From<WorkspaceError> for Problem {
         match error {
             WorkspaceError::NotFound => Self::not_found("workspace"),
             WorkspaceError::Invalid(error) => error.into(),
-            WorkspaceError::Duplicate => conflict("workspace-exists", "The workspace exists", sentence).with(
+            WorkspaceError::Duplicate => conflict("workspace-exists", "Duplicate workspace", sentence).with(
                 "fields",
                 ["aws_account_id", "region", "environment", "repo_url", "tf_working_dir"].as_slice(),
             ),
@@ -37,19 +37,25 @@ impl From<WorkspaceError> for Problem {
                 etag::changed().with("current_etag", etag::of_version(actual))
             }
             WorkspaceError::RunActive { run_id } => {
-                conflict("run-active", "A run is under way", sentence).with("run_id", run_id.to_string())
+                conflict("run-active", "A run is in progress", sentence).with("run_id", run_id.to_string())
             }
-            WorkspaceError::StateLocked => conflict("state-locked", "The state is locked", sentence),
+            WorkspaceError::StateLocked => conflict("state-locked", "The state is locked.", sentence),
             WorkspaceError::HasResources => {
                 conflict("workspace-has-resources", "The workspace has resources", sentence)
             }
-            WorkspaceError::StateMoved => conflict("state-moved", "The state changed meanwhile", sentence),
-            WorkspaceError::NotBlocked => conflict("workspace-not-blocked", "Nothing is blocked", sentence),
+            WorkspaceError::StateMoved => {
+                conflict("state-moved", "The state was modified concurrently", sentence)
+            }
+            WorkspaceError::NotBlocked => {
+                conflict("workspace-not-blocked", "The workspace is not blocked", sentence)
+            }
             WorkspaceError::Locked(locked) => Self::workspace_locked(&locked, sentence),
-            WorkspaceError::NotLocked => conflict("workspace-not-locked", "Nothing is locked", sentence),
+            WorkspaceError::NotLocked => {
+                conflict("workspace-not-locked", "The workspace is not locked", sentence)
+            }
             WorkspaceError::Run(error) => (*error).into(),
             WorkspaceError::StateQuarantined => {
-                conflict("state-quarantined", "A quarantined state waits", sentence)
+                conflict("state-quarantined", "A quarantined state needs review", sentence)
             }
             WorkspaceError::Access(error) => error.into(),
             WorkspaceError::Blob(error) => error.into(),

@@ -19,28 +19,28 @@ use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(get, revoke))
-        .routes(routes!(regenerate))
-        .routes(routes!(rotate))
+        .routes(routes!(list_api_keys, create_api_key))
+        .routes(routes!(get_api_key, revoke_api_key))
+        .routes(routes!(regenerate_api_key))
+        .routes(routes!(rotate_api_key))
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct ListQuery {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// The unit's keys, newest first, the dead ones included.
+/// List API keys. Returns the business unit's keys, newest first, including revoked and expired keys.
 #[utoipa::path(get, path = "/api-keys", tag = "api-keys", params(ListQuery), responses(
     (status = 200, body = Page<ApiKeyView>),
-    (status = 400, description = "Name one business unit."),
+    (status = 400, description = "The request must select a single business unit."),
 ))]
-async fn list(
+async fn list_api_keys(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListQuery>,
@@ -49,11 +49,10 @@ async fn list(
     Ok(Json(api_keys::service::list(&deps, &ctx, page).await?))
 }
 
-/// Makes a key that acts for the caller. The token is shown this once; a repeated request makes another key.
-#[utoipa::path(post, path = "/api-keys", tag = "api-keys", request_body = NewApiKey, responses(
-    (status = 201, body = MintedKey),
-))]
-async fn create(
+/// Create an API key that acts as the caller. The token is returned only once; a retry creates another key.
+#[utoipa::path(post, path = "/api-keys", tag = "api-keys", request_body = NewApiKey,
+    responses((status = 201, body = MintedKey)))]
+async fn create_api_key(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Body(new): Body<NewApiKey>,
@@ -61,11 +60,10 @@ async fn create(
     Ok(created(api_keys::service::create(&deps, &ctx, &new).await?))
 }
 
-/// One key.
-#[utoipa::path(get, path = "/api-keys/{id}", tag = "api-keys", params(("id" = Uuid, Path)), responses(
-    (status = 200, body = ApiKeyView),
-))]
-async fn get(
+/// Get an API key.
+#[utoipa::path(get, path = "/api-keys/{id}", tag = "api-keys", params(("id" = Uuid, Path)),
+    responses((status = 200, body = ApiKeyView)))]
+async fn get_api_key(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<ApiKeyId>,
@@ -73,11 +71,10 @@ async fn get(
     Ok(Json(api_keys::service::get(&deps, &ctx, id).await?))
 }
 
-/// Ends a key. Ending an ended one is success.
-#[utoipa::path(delete, path = "/api-keys/{id}", tag = "api-keys", params(("id" = Uuid, Path)), responses(
-    (status = 200, body = ApiKeyView),
-))]
-async fn revoke(
+/// Revoke an API key. Revoking a key that is already revoked succeeds.
+#[utoipa::path(delete, path = "/api-keys/{id}", tag = "api-keys", params(("id" = Uuid, Path)),
+    responses((status = 200, body = ApiKeyView)))]
+async fn revoke_api_key(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<ApiKeyId>,
@@ -85,12 +82,12 @@ async fn revoke(
     Ok(Json(api_keys::service::revoke(&deps, &ctx, id).await?))
 }
 
-/// Gives a key another token, shown this once; the old one is dead at once.
+/// Regenerate an API key's token. The new token is returned only once; the old token stops working immediately.
 #[utoipa::path(post, path = "/api-keys/{id}/regenerate", tag = "api-keys", params(("id" = Uuid, Path)), responses(
     (status = 200, body = MintedKey),
-    (status = 409, description = "The key is dead."),
+    (status = 409, description = "The key is revoked or expired."),
 ))]
-async fn regenerate(
+async fn regenerate_api_key(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<ApiKeyId>,
@@ -98,13 +95,13 @@ async fn regenerate(
     Ok(Json(api_keys::service::regenerate(&deps, &ctx, id).await?))
 }
 
-/// Makes a successor whose token is shown this once; the key itself ends after an overlap.
+/// Rotate an API key. The new key's token is returned only once; the old key expires after an overlap period.
 #[utoipa::path(post, path = "/api-keys/{id}/rotate", tag = "api-keys", params(("id" = Uuid, Path)),
     request_body = Rotation, responses(
         (status = 201, body = MintedKey),
-        (status = 409, description = "The key is dead, or was rotated before."),
+        (status = 409, description = "The key is revoked, expired or already rotated."),
     ))]
-async fn rotate(
+async fn rotate_api_key(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<ApiKeyId>,

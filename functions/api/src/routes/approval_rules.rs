@@ -21,7 +21,10 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(delete)).routes(routes!(standing))
+    OpenApiRouter::new()
+        .routes(routes!(list_approval_rules, create_approval_rule))
+        .routes(routes!(delete_approval_rule))
+        .routes(routes!(get_run_approvals))
 }
 
 /// Which page.
@@ -29,16 +32,16 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListApprovalRules {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// Approval rules, newest first. Without any, one person who may approve is enough.
+/// List approval rules, newest first. If there are none, one approval from an authorized user is enough.
 #[utoipa::path(get, path = "/approval-rules", tag = "approvals", params(ListApprovalRules),
-    responses((status = 200, body = Page<ApprovalRule>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<ApprovalRule>)))]
+async fn list_approval_rules(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListApprovalRules>,
@@ -47,11 +50,10 @@ async fn list(
     Ok(Json(approval_rules::service::list(&deps, &ctx, page).await?))
 }
 
-/// Makes an approval rule. It holds at once, also for plans that wait for approval.
+/// Create an approval rule. It takes effect immediately, including for plans already awaiting approval.
 #[utoipa::path(post, path = "/approval-rules", tag = "approvals", request_body = NewApprovalRule,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
-    responses((status = 201, body = ApprovalRule, description = "It holds")))]
-async fn create(
+    params(("Idempotency-Key" = Option<String>, Header)), responses((status = 201, body = ApprovalRule)))]
+async fn create_approval_rule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<NewApprovalRule>,
@@ -63,10 +65,10 @@ async fn create(
     .await
 }
 
-/// Takes an approval rule away.
+/// Delete an approval rule.
 #[utoipa::path(delete, path = "/approval-rules/{id}", tag = "approvals", params(("id" = Uuid, Path)),
-    responses((status = 204, description = "It is gone")))]
-async fn delete(
+    responses((status = 204)))]
+async fn delete_approval_rule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<ApprovalRuleId>,
@@ -75,10 +77,10 @@ async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Who has approved the plan of a run, and what its rules still want.
+/// Get a run's approvals. Shows who approved the plan and which approval rules are not yet satisfied.
 #[utoipa::path(get, path = "/runs/{id}/approvals", tag = "approvals", params(("id" = Uuid, Path)),
-    responses((status = 200, body = Approvals, description = "Approvals and rules")))]
-async fn standing(
+    responses((status = 200, body = Approvals)))]
+async fn get_run_approvals(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,

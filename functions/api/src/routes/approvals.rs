@@ -17,31 +17,31 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(approve)).routes(routes!(reject))
+    OpenApiRouter::new().routes(routes!(approve_run)).routes(routes!(reject_run))
 }
 
-/// A decision.
+/// Request to approve a run.
 #[derive(Debug, Deserialize, Serialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Approve {
-    /// For the history; at most 1,000 characters.
+    /// Recorded in the run history. At most 1,000 characters.
     #[serde(default)]
     comment: Option<String>,
-    /// The `approval_digest` that you were shown: refused if the plan is another one by now.
+    /// The `approval_digest` of the plan you reviewed. The approval is rejected if the plan has changed.
     #[serde(default)]
     digest: Option<Sha256Digest>,
-    /// For an emergency, by an admin: why the plan is applied in spite of policies, budget and approval rules.
+    /// Justification for an emergency override of policies, budget and approval rules. Admins only.
     #[serde(default)]
     break_glass: Option<String>,
 }
 
-/// Approve the plan of a run. It binds to plan, lock file, commit, tool version and state. Any operator may, as far as no
-/// approval rule wants more: then the run waits on, and `GET /runs/{id}/approvals` says for whom.
+/// Approve a run's plan. The approval is bound to the plan, lock file, commit, tool version and state. Any operator can
+/// approve. If approval rules require more, the run keeps waiting; see `GET /runs/{id}/approvals`.
 #[utoipa::path(post, path = "/approvals/{run_id}/approve", tag = "approvals", params(("run_id" = Uuid, Path)),
     request_body = Approve, responses(
-        (status = 200, body = Run, description = "The run: applying, or waiting for others to approve as well"),
-        (status = 409, description = "Nothing waits for approval, the plan is stale or too old or not the one that was seen, a gate is closed, or this approval cannot count")))]
-async fn approve(
+        (status = 200, body = Run, description = "The run, either applying or awaiting more approvals."),
+        (status = 409, description = "The run is not awaiting approval, the plan is stale, expired or has changed, a gate failed, or the approval does not count.")))]
+async fn approve_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(run_id): Path<RunId>,
@@ -52,21 +52,21 @@ async fn approve(
     Ok(Json(run))
 }
 
-/// A refusal.
+/// Request to reject a run.
 #[derive(Debug, Deserialize, Serialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Reject {
-    /// For the history; at most 1,000 characters.
+    /// Recorded in the run history. At most 1,000 characters.
     #[serde(default)]
     comment: Option<String>,
 }
 
-/// Refuse the plan of a run; the run is cancelled.
+/// Reject a run's plan and cancel the run.
 #[utoipa::path(post, path = "/approvals/{run_id}/reject", tag = "approvals", params(("run_id" = Uuid, Path)),
     request_body = Reject, responses(
-        (status = 200, body = Run, description = "The run, cancelled"),
-        (status = 409, description = "Nothing waits for approval")))]
-async fn reject(
+        (status = 200, body = Run, description = "The cancelled run."),
+        (status = 409, description = "The run is not awaiting approval.")))]
+async fn reject_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(run_id): Path<RunId>,

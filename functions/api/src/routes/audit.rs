@@ -16,44 +16,44 @@ use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(verify))
-        .routes(routes!(export))
-        .routes(routes!(chains))
+        .routes(routes!(list_audit_entries))
+        .routes(routes!(verify_audit_log))
+        .routes(routes!(export_audit_log))
+        .routes(routes!(list_audit_chains))
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct ListQuery {
-    /// Entries of one workspace.
+    /// Filter by workspace.
     #[param(value_type = Option<Uuid>)]
     workspace_id: Option<WorkspaceId>,
-    /// Entries of one run.
+    /// Filter by run.
     #[param(value_type = Option<Uuid>)]
     run_id: Option<RunId>,
-    /// Entries of one action, such as `run.approve`.
+    /// Filter by action, such as `run.approve`.
     action: Option<String>,
-    /// What one person did.
+    /// Filter by the user who performed the action.
     #[param(value_type = Option<Uuid>)]
     user_id: Option<UserId>,
-    /// What was done to one kind of thing, such as `workspace`.
+    /// Filter by resource type, such as `workspace`.
     resource_type: Option<String>,
-    /// What was done to one thing.
+    /// Filter by resource ID.
     resource_id: Option<String>,
-    /// Not earlier than this, in RFC 3339.
+    /// Start of the time range (inclusive), in RFC 3339 format.
     from: Option<DateTime<Utc>>,
-    /// Earlier than this, in RFC 3339.
+    /// End of the time range (exclusive), in RFC 3339 format.
     to: Option<DateTime<Utc>>,
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<String>,
 }
 
-/// The entries of the caller's scope, newest first. Admins only.
+/// List audit log entries in the caller's scope, newest first. Admins only.
 #[utoipa::path(get, path = "/audit", tag = "audit", params(ListQuery), responses((status = 200, body = EntryPage)))]
-async fn list(
+async fn list_audit_entries(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListQuery>,
@@ -71,9 +71,12 @@ async fn list(
     Ok(Json(audit::service::list(&deps, &ctx, &filter, query.cursor.as_deref(), query.limit).await?))
 }
 
-/// Checks every hash chain of the caller's scope, and the signed checkpoints. Admins only.
+/// Verify the audit log. Checks every hash chain in the caller's scope and the signed checkpoints. Admins only.
 #[utoipa::path(get, path = "/audit/verify", tag = "audit", responses((status = 200, body = Verification)))]
-async fn verify(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Verification>, Problem> {
+async fn verify_audit_log(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+) -> Result<Json<Verification>, Problem> {
     Ok(Json(audit::service::verify(&deps, &ctx).await?))
 }
 
@@ -81,19 +84,20 @@ async fn verify(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Ve
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct ExportQuery {
-    /// In all units: which chain; absent is the platform's.
+    /// The chain to export when `X-Business-Unit` is `all`. Defaults to the platform chain.
     #[param(value_type = Option<Uuid>)]
     chain_id: Option<ChainId>,
-    /// `next_after` of the page before.
+    /// The `next_after` value from the previous page.
     after: Option<i64>,
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
 }
 
-/// Entries of one chain as they were hashed, oldest first, with the newest checkpoint: enough to verify the log
-/// elsewhere. Admins only.
-#[utoipa::path(get, path = "/audit/export", tag = "audit", params(ExportQuery), responses((status = 200, body = Export)))]
-async fn export(
+/// Export an audit chain for offline verification. Returns the entries exactly as they were hashed, oldest first, with
+/// the latest checkpoint. Admins only.
+#[utoipa::path(get, path = "/audit/export", tag = "audit", params(ExportQuery),
+    responses((status = 200, body = Export)))]
+async fn export_audit_log(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ExportQuery>,
@@ -106,16 +110,17 @@ async fn export(
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct ChainsQuery {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     #[param(value_type = Option<Uuid>)]
     cursor: Option<ChainId>,
 }
 
-/// Where each chain of the caller's scope ends, with the newest checkpoint: what an export begins with. Admins only.
-#[utoipa::path(get, path = "/audit/chains", tag = "audit", params(ChainsQuery), responses((status = 200, body = Chains)))]
-async fn chains(
+/// List audit chains. Returns the head of each chain in the caller's scope and the latest checkpoint. Admins only.
+#[utoipa::path(get, path = "/audit/chains", tag = "audit", params(ChainsQuery),
+    responses((status = 200, body = Chains)))]
+async fn list_audit_chains(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ChainsQuery>,

@@ -19,22 +19,22 @@ use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(login))
-        .routes(routes!(refresh))
-        .routes(routes!(logout))
-        .routes(routes!(logout_all))
+        .routes(routes!(sign_in))
+        .routes(routes!(refresh_tokens))
+        .routes(routes!(sign_out))
+        .routes(routes!(sign_out_everywhere))
         .routes(routes!(accept_invite))
-        .routes(routes!(trade))
-        .routes(routes!(config))
-        .routes(routes!(me))
+        .routes(routes!(exchange_oidc_code))
+        .routes(routes!(get_auth_config))
+        .routes(routes!(get_current_user))
         .routes(routes!(change_password))
 }
 
-/// E-mail and password.
+/// Sign-in credentials.
 #[derive(Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Credentials {
-    /// The e-mail, in any case.
+    /// Email address (case-insensitive).
     email: String,
     /// The password.
     #[schema(format = Password)]
@@ -45,53 +45,53 @@ struct Credentials {
 #[derive(Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RefreshRequest {
-    /// The newest one; it is used up by this call.
+    /// The most recent refresh token. It can be used only once.
     refresh_token: String,
 }
 
-/// An invitation, and the password that its bearer wants.
+/// Request to accept an invitation and set a password.
 #[derive(Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Acceptance {
-    /// As it was handed over.
+    /// The invitation token.
     token: String,
     /// At least 12 characters.
     #[schema(format = Password)]
     password: Password,
 }
 
-/// An old and a new password.
+/// Request to change the caller's password.
 #[derive(Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct PasswordChange {
-    /// The one that is good now.
+    /// The current password.
     #[schema(format = Password)]
     current_password: Password,
-    /// At least 12 characters, and another one.
+    /// At least 12 characters. Must differ from the current password.
     #[schema(format = Password)]
     new_password: Password,
 }
 
-/// How people sign in here.
+/// The sign-in methods that this installation supports.
 #[derive(Serialize, utoipa::ToSchema)]
 struct AuthConfig {
-    /// `local` with e-mail and password, `oidc` through the identity provider, `both` either way.
+    /// `local` (email and password), `oidc` (identity provider) or `both`.
     mode: &'static str,
-    /// Whether people can sign in through an identity provider.
+    /// Whether users can sign in through an identity provider.
     oidc_enabled: bool,
-    /// The identity provider's issuer, where people sign in through it.
+    /// The identity provider's issuer URL, if OIDC sign-in is enabled.
     oidc_issuer: Option<String>,
-    /// Whether the command line can sign in through the browser.
+    /// Whether the CLI can sign in through a browser.
     cli_loopback: bool,
 }
 
-/// Signs in with e-mail and password.
+/// Sign in with an email address and password.
 #[utoipa::path(post, path = "/auth/token", tag = "auth", security(()), request_body = Credentials, responses(
     (status = 200, body = TokenPair),
-    (status = 401, description = "E-mail or password is wrong."),
+    (status = 401, description = "The email address or password is incorrect."),
     (status = 429, description = "Too many attempts; see Retry-After."),
 ))]
-async fn login(
+async fn sign_in(
     State(deps): State<Deps>,
     Client(origin): Client,
     Body(given): Body<Credentials>,
@@ -99,33 +99,33 @@ async fn login(
     Ok(Json(sessions::service::login(&deps, &given.email, &given.password, &origin).await?))
 }
 
-/// The next pair of tokens for a refresh token, which is used up.
+/// Exchange a refresh token for a new token pair. Each refresh token can be used only once.
 #[utoipa::path(post, path = "/auth/refresh", tag = "auth", security(()), request_body = RefreshRequest, responses(
     (status = 200, body = TokenPair),
-    (status = 401, description = "The token is not valid, was used before, or its session has ended."),
+    (status = 401, description = "The token is invalid or already used, or its session has ended."),
 ))]
-async fn refresh(
+async fn refresh_tokens(
     State(deps): State<Deps>,
     Body(given): Body<RefreshRequest>,
 ) -> Result<Json<TokenPair>, Problem> {
     Ok(Json(sessions::service::refresh(&deps, &given.refresh_token).await?))
 }
 
-/// Ends the session of the access token, with all its tokens.
-#[utoipa::path(post, path = "/auth/logout", tag = "auth", responses((status = 204, description = "Ended.")))]
-async fn logout(State(deps): State<Deps>, headers: HeaderMap) -> Result<StatusCode, Problem> {
+/// Sign out. Ends the current session and revokes its tokens.
+#[utoipa::path(post, path = "/auth/logout", tag = "auth", responses((status = 204)))]
+async fn sign_out(State(deps): State<Deps>, headers: HeaderMap) -> Result<StatusCode, Problem> {
     sessions::service::logout(&deps, bearer(&headers)?).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Ends every session of the caller, with all their tokens. Open to those who must change their password first.
-#[utoipa::path(post, path = "/auth/logout-all", tag = "auth", responses((status = 204, description = "Ended.")))]
-async fn logout_all(State(deps): State<Deps>, Own(bearer): Own) -> Result<StatusCode, Problem> {
+/// End all of the caller's sessions and revoke their tokens. Allowed while a password change is required.
+#[utoipa::path(post, path = "/auth/logout-all", tag = "auth", responses((status = 204)))]
+async fn sign_out_everywhere(State(deps): State<Deps>, Own(bearer): Own) -> Result<StatusCode, Problem> {
     sessions::own::end_everywhere(&deps, &bearer).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Sets the password of whoever was invited. The token is used up; sign in with the password afterwards.
+/// Accept an invitation and set a password. The invitation token can be used only once; sign in afterwards.
 #[utoipa::path(post, path = "/auth/accept-invite", tag = "auth", security(()), request_body = Acceptance, responses(
     (status = 204, description = "The password is set."),
     (status = 401, description = "The invitation was used, replaced or revoked, or has expired."),
@@ -140,9 +140,9 @@ async fn accept_invite(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// How people sign in here.
+/// Get the supported sign-in methods.
 #[utoipa::path(get, path = "/auth/config", tag = "auth", security(()), responses((status = 200, body = AuthConfig)))]
-async fn config(State(deps): State<Deps>) -> Result<Json<AuthConfig>, Problem> {
+async fn get_auth_config(State(deps): State<Deps>) -> Result<Json<AuthConfig>, Problem> {
     let (mode, issuer) = oidc_logins::settings::advertised(&deps.db.conn().await?, &deps).await?;
     let enabled = mode != Mode::Local && issuer.is_some();
     Ok(Json(AuthConfig {
@@ -153,14 +153,14 @@ async fn config(State(deps): State<Deps>) -> Result<Json<AuthConfig>, Problem> {
     }))
 }
 
-/// Trades the one-time code of a sign-in through the identity provider for tokens. A code is good for a minute and once;
-/// if it comes twice, the session that it opened ends.
+/// Exchange an OIDC sign-in code for tokens. A code is valid for one minute and can be used only once; reusing it ends
+/// the session that it created.
 #[utoipa::path(post, path = "/auth/oidc/token", tag = "auth", security(()), request_body = CodeTrade, responses(
     (status = 200, body = TokenPair),
-    (status = 401, description = "The code was used, has expired, or belongs to another program."),
+    (status = 401, description = "The code is already used, has expired, or was issued to another client."),
     (status = 429, description = "Too many attempts; see Retry-After."),
 ))]
-async fn trade(
+async fn exchange_oidc_code(
     State(deps): State<Deps>,
     Client(origin): Client,
     Body(given): Body<CodeTrade>,
@@ -168,15 +168,15 @@ async fn trade(
     Ok(Json(oidc_logins::trade::trade(&deps, &given, &origin).await?))
 }
 
-/// The caller. Open to those who must change their password first.
+/// Get the current user. Allowed while a password change is required.
 #[utoipa::path(get, path = "/me", tag = "auth", responses((status = 200, body = Me)))]
-async fn me(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Me>, Problem> {
+async fn get_current_user(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Me>, Problem> {
     Ok(Json(users::service::me(&deps, &ctx).await?))
 }
 
-/// Changes the caller's password. Their other sessions end; this one goes on.
+/// Change the caller's password. Ends all of the caller's other sessions.
 #[utoipa::path(put, path = "/me/password", tag = "auth", request_body = PasswordChange, responses(
-    (status = 204, description = "Changed."),
+    (status = 204),
     (status = 429, description = "Too many attempts; see Retry-After."),
 ))]
 async fn change_password(

@@ -19,29 +19,28 @@ use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(get, update))
-        .routes(routes!(archive))
-        .routes(routes!(unarchive))
+        .routes(routes!(list_business_units, create_business_unit))
+        .routes(routes!(get_business_unit, rename_business_unit))
+        .routes(routes!(archive_business_unit))
+        .routes(routes!(unarchive_business_unit))
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct ListQuery {
-    /// The archived ones instead of those in use.
+    /// List archived business units instead of active ones.
     archived: Option<bool>,
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// The units that the caller sees.
-#[utoipa::path(get, path = "/business-units", tag = "business-units", params(ListQuery), responses(
-    (status = 200, body = Page<BusinessUnitView>),
-))]
-async fn list(
+/// List the business units visible to the caller.
+#[utoipa::path(get, path = "/business-units", tag = "business-units", params(ListQuery),
+    responses((status = 200, body = Page<BusinessUnitView>)))]
+async fn list_business_units(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListQuery>,
@@ -50,14 +49,14 @@ async fn list(
     Ok(Json(business_units::service::list(&deps, &ctx, query.archived.unwrap_or(false), page).await?))
 }
 
-/// Makes a unit. Superadmins only.
+/// Create a business unit. Superadmins only.
 #[utoipa::path(post, path = "/business-units", tag = "business-units", request_body = NewBusinessUnit,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+    params(("Idempotency-Key" = Option<String>, Header)),
     responses(
         (status = 201, body = BusinessUnitView),
-        (status = 409, description = "The slug is taken, or the first request with the key is under way."),
+        (status = 409, description = "The slug is in use, or a request with the same key is in progress."),
     ))]
-async fn create(
+async fn create_business_unit(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<NewBusinessUnit>,
@@ -69,11 +68,10 @@ async fn create(
     .await
 }
 
-/// One unit.
-#[utoipa::path(get, path = "/business-units/{id}", tag = "business-units", params(("id" = Uuid, Path)), responses(
-    (status = 200, body = BusinessUnitView),
-))]
-async fn get(
+/// Get a business unit.
+#[utoipa::path(get, path = "/business-units/{id}", tag = "business-units", params(("id" = Uuid, Path)),
+    responses((status = 200, body = BusinessUnitView)))]
+async fn get_business_unit(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<BusinessUnitId>,
@@ -81,13 +79,13 @@ async fn get(
     Ok(Json(business_units::service::get(&deps, &ctx, id).await?))
 }
 
-/// Gives a unit another name; its slug stays. Superadmins only.
+/// Rename a business unit. The slug does not change. Superadmins only.
 #[utoipa::path(put, path = "/business-units/{id}", tag = "business-units", params(("id" = Uuid, Path)),
     request_body = BusinessUnitChange, responses(
         (status = 200, body = BusinessUnitView),
-        (status = 409, description = "The unit is archived."),
+        (status = 409, description = "The business unit is archived."),
     ))]
-async fn update(
+async fn rename_business_unit(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<BusinessUnitId>,
@@ -96,14 +94,14 @@ async fn update(
     Ok(Json(business_units::service::rename(&deps, &ctx, id, &change).await?))
 }
 
-/// Takes a unit out of use: nothing new is done in it, its members are told so, and within a minute what waits or plans
-/// is cancelled. A begun apply is finished. Superadmins only.
+/// Archive a business unit. New operations are rejected, and waiting or planning runs are cancelled within a minute.
+/// Applies in progress run to completion. Superadmins only.
 #[utoipa::path(post, path = "/business-units/{id}/archive", tag = "business-units", params(("id" = Uuid, Path)),
     responses(
         (status = 200, body = BusinessUnitView),
-        (status = 409, description = "People hold locks of Terraform states of the unit."),
+        (status = 409, description = "Users hold Terraform state locks in the business unit."),
     ))]
-async fn archive(
+async fn archive_business_unit(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<BusinessUnitId>,
@@ -111,10 +109,10 @@ async fn archive(
     Ok(Json(business_units::service::set_archived(&deps, &ctx, id, true).await?))
 }
 
-/// Puts an archived unit back into use. Superadmins only.
+/// Restore an archived business unit. Superadmins only.
 #[utoipa::path(post, path = "/business-units/{id}/unarchive", tag = "business-units", params(("id" = Uuid, Path)),
     responses((status = 200, body = BusinessUnitView)))]
-async fn unarchive(
+async fn unarchive_business_unit(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<BusinessUnitId>,

@@ -17,27 +17,26 @@ use crate::problem::Problem;
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(get, apply))
-        .routes(routes!(compare))
-        .routes(routes!(versions))
-        .routes(routes!(pause))
-        .routes(routes!(resume))
+        .routes(routes!(get_catalog, apply_catalog))
+        .routes(routes!(diff_catalog))
+        .routes(routes!(list_catalog_versions))
+        .routes(routes!(pause_rollout))
+        .routes(routes!(resume_rollout))
 }
 
-/// What can be ordered, in which sizes, and where upgrades stand.
-#[utoipa::path(get, path = "/catalog", tag = "catalog",
-    responses((status = 200, body = Catalog, description = "The catalog as it is now")))]
-async fn get(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Catalog>, Problem> {
+/// Get the service catalog. Lists the available services, their sizes and their rollout status.
+#[utoipa::path(get, path = "/catalog", tag = "catalog", responses((status = 200, body = Catalog)))]
+async fn get_catalog(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Catalog>, Problem> {
     Ok(Json(service::get(&deps, &ctx).await?))
 }
 
-/// Makes a file the catalog. Instances follow by themselves: a few at a time, in their maintenance windows.
+/// Apply a catalog file. Instances are upgraded automatically, a few at a time, in their maintenance windows.
 #[utoipa::path(put, path = "/catalog", tag = "catalog", request_body = NewCatalog,
     responses(
-        (status = 200, body = CatalogChange, description = "What it changes"),
-        (status = 409, description = "It was changed since the version that this one was made from"),
+        (status = 200, body = CatalogChange, description = "The changes to the catalog."),
+        (status = 409, description = "The catalog has changed since the version this file is based on."),
     ))]
-async fn apply(
+async fn apply_catalog(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Body(new): Body<NewCatalog>,
@@ -45,10 +44,10 @@ async fn apply(
     Ok(Json(service::apply(&deps, &ctx, &new).await?))
 }
 
-/// What applying a file would change, and how many instances it would upgrade. Changes nothing.
+/// Compare a file with the current catalog. Reports the changes and how many instances would be upgraded (dry run).
 #[utoipa::path(post, path = "/catalog/diff", tag = "catalog", request_body = NewCatalog,
-    responses((status = 200, body = CatalogChange, description = "What it would change")))]
-async fn compare(
+    responses((status = 200, body = CatalogChange, description = "The changes that applying the file would make.")))]
+async fn diff_catalog(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Body(new): Body<NewCatalog>,
@@ -61,14 +60,14 @@ async fn compare(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListVersions {
-    /// Only versions before this one.
+    /// Return only versions older than this version.
     before: Option<i32>,
 }
 
-/// The catalog's files as they were applied, newest first; 20 at a time.
+/// List applied catalog versions with their files, newest first. Returns 20 per request.
 #[utoipa::path(get, path = "/catalog/versions", tag = "catalog", params(ListVersions),
-    responses((status = 200, body = Vec<CatalogVersion>, description = "Files with their versions")))]
-async fn versions(
+    responses((status = 200, body = Vec<CatalogVersion>)))]
+async fn list_catalog_versions(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListVersions>,
@@ -76,19 +75,19 @@ async fn versions(
     Ok(Json(service::versions(&deps, &ctx, query.before).await?))
 }
 
-/// Why.
+/// Request to pause or resume a rollout.
 #[derive(Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RolloutReason {
-    /// In a sentence, for whoever wonders.
+    /// A short explanation, shown with the rollout status.
     #[serde(default)]
     reason: Option<String>,
 }
 
-/// Begins no more upgrades of a service. What is under way is finished.
+/// Pause a service's rollout. Upgrades in progress run to completion.
 #[utoipa::path(post, path = "/catalog/{service}/pause", tag = "catalog", request_body = RolloutReason,
-    params(("service" = String, Path)), responses((status = 200, body = Rollout, description = "Where it stands")))]
-async fn pause(
+    params(("service" = String, Path)), responses((status = 200, body = Rollout, description = "The rollout status.")))]
+async fn pause_rollout(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(name): Path<String>,
@@ -98,10 +97,10 @@ async fn pause(
     Ok(Json(service::set_rollout(&deps, &ctx, &name, state, why.reason.as_deref()).await?))
 }
 
-/// Goes on with upgrades that were paused, or that a bad version has halted.
+/// Resume a rollout that was paused, or halted by a faulty version.
 #[utoipa::path(post, path = "/catalog/{service}/resume", tag = "catalog", request_body = RolloutReason,
-    params(("service" = String, Path)), responses((status = 200, body = Rollout, description = "Where it stands")))]
-async fn resume(
+    params(("service" = String, Path)), responses((status = 200, body = Rollout, description = "The rollout status.")))]
+async fn resume_rollout(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(name): Path<String>,

@@ -19,19 +19,22 @@ use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(login)).routes(routes!(list, create)).routes(routes!(get, delete))
+    OpenApiRouter::new()
+        .routes(routes!(exchange_ci_token))
+        .routes(routes!(list_trust_rules, create_trust_rule))
+        .routes(routes!(get_trust_rule, delete_trust_rule))
 }
 
-/// Trades the identity token of a CI job for a short API key.
+/// Exchange a CI job's OIDC token for a short-lived API key.
 #[utoipa::path(post, path = "/auth/ci-token", tag = "auth", security(()), request_body = CiLogin, responses(
     (status = 200, body = CiKey),
-    (status = 401, description = "The token is not believed, or no trust rule takes it."),
-    (status = 409, description = "Several trust rules take it; name one."),
-    (status = 422, description = "Neither a business unit nor a trust rule is named."),
+    (status = 401, description = "The token is invalid or matches no trust rule."),
+    (status = 409, description = "The token matches several trust rules; specify one."),
+    (status = 422, description = "The request specifies neither a business unit nor a trust rule."),
     (status = 429, description = "Too many attempts; see Retry-After."),
-    (status = 503, description = "The keys of the issuer are being fetched; see Retry-After."),
+    (status = 503, description = "The issuer's signing keys are being fetched; see Retry-After."),
 ))]
-async fn login(
+async fn exchange_ci_token(
     State(deps): State<Deps>,
     Client(origin): Client,
     Body(wish): Body<CiLogin>,
@@ -43,18 +46,18 @@ async fn login(
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct ListQuery {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// The unit's trust rules, newest first.
-#[utoipa::path(get, path = "/ci-trust-rules", tag = "api-keys", params(ListQuery), responses(
+/// List the business unit's CI trust rules, newest first.
+#[utoipa::path(get, path = "/ci-trust-rules", tag = "ci-trust-rules", params(ListQuery), responses(
     (status = 200, body = Page<TrustRuleView>),
-    (status = 400, description = "Name one business unit."),
+    (status = 400, description = "The request must select a single business unit."),
 ))]
-async fn list(
+async fn list_trust_rules(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListQuery>,
@@ -63,14 +66,14 @@ async fn list(
     Ok(Json(ci_logins::service::list(&deps, &ctx, page).await?))
 }
 
-/// Says whose tokens are taken, and for what.
-#[utoipa::path(post, path = "/ci-trust-rules", tag = "api-keys", request_body = NewTrustRule,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+/// Create a CI trust rule. It defines which OIDC tokens are accepted and what access they grant.
+#[utoipa::path(post, path = "/ci-trust-rules", tag = "ci-trust-rules", request_body = NewTrustRule,
+    params(("Idempotency-Key" = Option<String>, Header)),
     responses(
         (status = 201, body = TrustRuleView),
-        (status = 409, description = "The name is taken, or the first request with the key is under way."),
+        (status = 409, description = "The name is in use, or a request with the same key is in progress."),
     ))]
-async fn create(
+async fn create_trust_rule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<NewTrustRule>,
@@ -85,11 +88,10 @@ async fn create(
     Ok(response)
 }
 
-/// One trust rule.
-#[utoipa::path(get, path = "/ci-trust-rules/{id}", tag = "api-keys", params(("id" = Uuid, Path)), responses(
-    (status = 200, body = TrustRuleView),
-))]
-async fn get(
+/// Get a CI trust rule.
+#[utoipa::path(get, path = "/ci-trust-rules/{id}", tag = "ci-trust-rules", params(("id" = Uuid, Path)),
+    responses((status = 200, body = TrustRuleView)))]
+async fn get_trust_rule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<TrustRuleId>,
@@ -97,11 +99,10 @@ async fn get(
     Ok(Json(ci_logins::service::get(&deps, &ctx, id).await?))
 }
 
-/// Removes a trust rule; the keys that it gave are dead with it.
-#[utoipa::path(delete, path = "/ci-trust-rules/{id}", tag = "api-keys", params(("id" = Uuid, Path)), responses(
-    (status = 204, description = "Gone."),
-))]
-async fn delete(
+/// Delete a CI trust rule and revoke the API keys issued through it.
+#[utoipa::path(delete, path = "/ci-trust-rules/{id}", tag = "ci-trust-rules", params(("id" = Uuid, Path)),
+    responses((status = 204)))]
+async fn delete_trust_rule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<TrustRuleId>,

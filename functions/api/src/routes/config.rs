@@ -20,14 +20,17 @@ use crate::etag::{self, IfMatch};
 use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(get, set, unset)).routes(routes!(history))
+    OpenApiRouter::new()
+        .routes(routes!(list_settings))
+        .routes(routes!(get_setting, set_setting, reset_setting))
+        .routes(routes!(list_setting_history))
 }
 
-/// The new value of a tunable.
+/// The new value of a setting.
 #[derive(Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewValue {
-    /// A boolean, a number or a text, as the tunable's type says.
+    /// A boolean, number or string, depending on the setting's type.
     #[schema(value_type = plumbline_core::platform::config::Value)]
     value: serde_json::Value,
 }
@@ -37,9 +40,9 @@ struct NewValue {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(super) struct HistoryQuery {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
@@ -49,24 +52,21 @@ impl HistoryQuery {
     }
 }
 
-/// Every tunable by key, with what holds and what it may be. Admins only; superadmins change them.
+/// List runtime settings with their current and allowed values. Admins only.
 #[utoipa::path(get, path = "/runtime-config", tag = "config",
     responses((status = 200, body = BTreeMap<String, SettingView>)))]
-async fn list(
+async fn list_settings(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
 ) -> Result<Json<BTreeMap<&'static str, SettingView>>, Problem> {
     Ok(Json(config::service::list_tunables(&deps, &ctx).await?))
 }
 
-/// One tunable, with its version as `ETag`.
+/// Get a runtime setting. The `ETag` header contains its version.
 #[utoipa::path(get, path = "/runtime-config/{key}", tag = "config",
-    params(("key" = String, Path), ("If-None-Match" = Option<String>, Header, description = "An ETag from before")),
-    responses(
-        (status = 200, body = SettingView, description = "The tunable"),
-        (status = 304, description = "It is as the caller knows it"),
-    ))]
-async fn get(
+    params(("key" = String, Path), ("If-None-Match" = Option<String>, Header)),
+    responses((status = 200, body = SettingView)))]
+async fn get_setting(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(key): Path<String>,
@@ -76,15 +76,11 @@ async fn get(
     etag::respond(&headers, &tunable, Some(tunable.version))
 }
 
-/// Sets a tunable. Superadmins only.
+/// Change a runtime setting. Superadmins only.
 #[utoipa::path(put, path = "/runtime-config/{key}", tag = "config", request_body = NewValue,
-    params(("key" = String, Path), ("If-Match" = String, Header, description = "The ETag that was edited, or *")),
-    responses(
-        (status = 200, body = SettingView, description = "As it is now"),
-        (status = 412, description = "It was changed meanwhile"),
-        (status = 428, description = "If-Match is missing"),
-    ))]
-async fn set(
+    params(("key" = String, Path), ("If-Match" = String, Header)),
+    responses((status = 200, body = SettingView)))]
+async fn set_setting(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(key): Path<String>,
@@ -95,15 +91,10 @@ async fn set(
     etag::respond(&HeaderMap::new(), &tunable, Some(tunable.version))
 }
 
-/// Takes a tunable's value away: its default holds again. Superadmins only.
+/// Reset a runtime setting to its default. Superadmins only.
 #[utoipa::path(delete, path = "/runtime-config/{key}", tag = "config",
-    params(("key" = String, Path), ("If-Match" = String, Header, description = "The ETag that was seen, or *")),
-    responses(
-        (status = 204, description = "The default holds"),
-        (status = 412, description = "It was changed meanwhile"),
-        (status = 428, description = "If-Match is missing"),
-    ))]
-async fn unset(
+    params(("key" = String, Path), ("If-Match" = String, Header)), responses((status = 204)))]
+async fn reset_setting(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(key): Path<String>,
@@ -113,10 +104,10 @@ async fn unset(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Who changed a tunable, when, and from what to what; of secrets only that they were changed. Superadmins only.
+/// List the changes to a runtime setting. Secret values are omitted. Superadmins only.
 #[utoipa::path(get, path = "/runtime-config/{key}/history", tag = "config",
     params(("key" = String, Path), HistoryQuery), responses((status = 200, body = Page<HistoryEntry>)))]
-async fn history(
+async fn list_setting_history(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(key): Path<String>,

@@ -23,13 +23,16 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(findings)).routes(routes!(list, create)).routes(routes!(end))
+    OpenApiRouter::new()
+        .routes(routes!(list_run_findings))
+        .routes(routes!(list_waivers, create_waiver))
+        .routes(routes!(revoke_waiver))
 }
 
-/// What the gates found in a run's plan: at most 2,000 findings of each, the heaviest first.
+/// List a run's gate findings. Returns at most 2,000 findings per gate, highest severity first.
 #[utoipa::path(get, path = "/runs/{id}/findings", tag = "gates", params(("id" = Uuid, Path)),
-    responses((status = 200, body = Items<GateReport>, description = "One report for each gate; empty if none was asked")))]
-async fn findings(
+    responses((status = 200, body = Items<GateReport>, description = "One report per evaluated gate.")))]
+async fn list_run_findings(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -42,16 +45,16 @@ async fn findings(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListWaivers {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// Waivers in force, newest first.
+/// List active gate waivers, newest first.
 #[utoipa::path(get, path = "/gate-waivers", tag = "gates", params(ListWaivers),
-    responses((status = 200, body = Page<Waiver>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<Waiver>)))]
+async fn list_waivers(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListWaivers>,
@@ -60,11 +63,10 @@ async fn list(
     Ok(Json(waivers::list(&deps, &ctx, page).await?))
 }
 
-/// Lets findings of a scan or a policy not count for some days, with a reason. It holds from the next plan on.
+/// Create a gate waiver. It exempts scan or policy findings for a number of days, starting with the next plan.
 #[utoipa::path(post, path = "/gate-waivers", tag = "gates", request_body = NewWaiver,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
-    responses((status = 201, body = Waiver, description = "It is in force")))]
-async fn create(
+    params(("Idempotency-Key" = Option<String>, Header)), responses((status = 201, body = Waiver)))]
+async fn create_waiver(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<NewWaiver>,
@@ -76,10 +78,10 @@ async fn create(
     .await
 }
 
-/// Ends a waiver: from the next plan on its findings count again.
+/// Revoke a gate waiver. Its findings count again, starting with the next plan.
 #[utoipa::path(delete, path = "/gate-waivers/{id}", tag = "gates", params(("id" = Uuid, Path)),
-    responses((status = 204, description = "It has ended")))]
-async fn end(
+    responses((status = 204)))]
+async fn revoke_waiver(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<GateWaiverId>,

@@ -27,10 +27,10 @@ use crate::problem::Problem;
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(get, update, delete))
-        .routes(routes!(usage))
-        .routes(routes!(test))
+        .routes(routes!(list_git_credentials, create_git_credential))
+        .routes(routes!(get_git_credential, update_git_credential, delete_git_credential))
+        .routes(routes!(get_git_credential_usage))
+        .routes(routes!(test_git_credential))
 }
 
 /// Which page.
@@ -38,16 +38,16 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListGitCredentials {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// Git credentials, newest first, without their secrets.
+/// List Git credentials, newest first. Secrets are never returned.
 #[utoipa::path(get, path = "/git-credentials", tag = "git-credentials", params(ListGitCredentials),
-    responses((status = 200, body = Page<GitCredential>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<GitCredential>)))]
+async fn list_git_credentials(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListGitCredentials>,
@@ -56,14 +56,14 @@ async fn list(
     Ok(Json(git_credentials::service::list(&deps, &ctx, page).await?))
 }
 
-/// Stores a Git credential. For each repository the one with the longest `path_prefix` is used.
+/// Create a Git credential. Each repository uses the credential with the longest matching `path_prefix`.
 #[utoipa::path(post, path = "/git-credentials", tag = "git-credentials", request_body = NewGitCredential,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+    params(("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = GitCredential, description = "It is stored"),
-        (status = 409, description = "Another one has this name, or is for this host and path prefix"),
+        (status = 201, body = GitCredential),
+        (status = 409, description = "A credential with this name, or this host and path prefix, already exists."),
     ))]
-async fn create(
+async fn create_git_credential(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<NewGitCredential>,
@@ -75,14 +75,11 @@ async fn create(
     .await
 }
 
-/// One Git credential without its secret, with its version as `ETag`.
+/// Get a Git credential, without its secret. The `ETag` header contains its version.
 #[utoipa::path(get, path = "/git-credentials/{id}", tag = "git-credentials",
-    params(("id" = Uuid, Path), ("If-None-Match" = Option<String>, Header, description = "An ETag from before")),
-    responses(
-        (status = 200, body = GitCredential, description = "The credential"),
-        (status = 304, description = "It is as the caller knows it"),
-    ))]
-async fn get(
+    params(("id" = Uuid, Path), ("If-None-Match" = Option<String>, Header)),
+    responses((status = 200, body = GitCredential)))]
+async fn get_git_credential(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<GitCredentialId>,
@@ -91,16 +88,14 @@ async fn get(
     answer(&headers, &git_credentials::service::get(&deps, &ctx, id).await?)
 }
 
-/// Edits a Git credential; what is absent stays, the secret too. Its host stays always.
+/// Update a Git credential. Omitted fields, including the secret, are unchanged. The host cannot be changed.
 #[utoipa::path(patch, path = "/git-credentials/{id}", tag = "git-credentials", request_body = GitCredentialChange,
-    params(("id" = Uuid, Path), ("If-Match" = String, Header, description = "The ETag that was edited, or *")),
+    params(("id" = Uuid, Path), ("If-Match" = String, Header)),
     responses(
-        (status = 200, body = GitCredential, description = "As it is now"),
-        (status = 409, description = "Another one has this name, or is for this host and path prefix"),
-        (status = 412, description = "It was edited meanwhile"),
-        (status = 428, description = "If-Match is missing"),
+        (status = 200, body = GitCredential),
+        (status = 409, description = "A credential with this name, or this host and path prefix, already exists."),
     ))]
-async fn update(
+async fn update_git_credential(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<GitCredentialId>,
@@ -116,19 +111,19 @@ async fn update(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct DeleteGitCredential {
-    /// Also if workspaces use it. Their runs then fail to clone.
+    /// Delete the credential even if workspaces use it. Their runs will fail to clone the repository.
     #[serde(default)]
     force: bool,
 }
 
-/// Deletes a Git credential and its secret.
+/// Delete a Git credential and its secret.
 #[utoipa::path(delete, path = "/git-credentials/{id}", tag = "git-credentials",
     params(("id" = Uuid, Path), DeleteGitCredential),
     responses(
-        (status = 204, description = "It is gone"),
-        (status = 409, description = "Workspaces use it"),
+        (status = 204),
+        (status = 409, description = "The credential is in use by workspaces."),
     ))]
-async fn delete(
+async fn delete_git_credential(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<GitCredentialId>,
@@ -138,10 +133,10 @@ async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The workspaces whose repositories a Git credential is used for.
+/// List the workspaces that use a Git credential.
 #[utoipa::path(get, path = "/git-credentials/{id}/usage", tag = "git-credentials", params(("id" = Uuid, Path)),
-    responses((status = 200, body = GitCredentialUsage, description = "Who would miss it")))]
-async fn usage(
+    responses((status = 200, body = GitCredentialUsage)))]
+async fn get_git_credential_usage(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<GitCredentialId>,
@@ -149,11 +144,11 @@ async fn usage(
     Ok(Json(git_credentials::service::usage(&deps, &ctx, id).await?))
 }
 
-/// Looks at a repository with a Git credential. The result says `ok`, `refused`, `host_key_mismatch` or `unreachable`.
+/// Test a Git credential against a repository. The result is `ok`, `refused`, `host_key_mismatch` or `unreachable`.
 #[utoipa::path(post, path = "/git-credentials/{id}/test", tag = "git-credentials", request_body = TestGitCredential,
-    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header, description = "The same key gives the same task")),
-    responses((status = 202, body = TaskAccepted, description = "A task asks the repository; its result says what it said")))]
-async fn test(
+    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 202, body = TaskAccepted, description = "The test is queued as a task.")))]
+async fn test_git_credential(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<GitCredentialId>,

@@ -11,43 +11,44 @@ use utoipa_axum::routes;
 use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(live)).routes(routes!(ready)).routes(routes!(server_info))
+    OpenApiRouter::new()
+        .routes(routes!(check_liveness))
+        .routes(routes!(check_readiness))
+        .routes(routes!(get_server_info))
 }
 
 #[derive(Serialize, utoipa::ToSchema)]
 struct Health {
-    /// `ok`; anything else is a problem document.
+    /// Always `ok`. Failures return a problem document.
     status: &'static str,
 }
 
 #[derive(Serialize, utoipa::ToSchema)]
 struct ServerInfo {
-    /// Of the program.
+    /// The server version.
     version: &'static str,
-    /// Of the interface.
+    /// The API version.
     api: &'static str,
 }
 
-/// Whether the process lives.
+/// Check that the process is running.
 #[utoipa::path(get, path = "/health/live", tag = "health", security(()), responses((status = 200, body = Health)))]
-async fn live() -> Json<Health> {
+async fn check_liveness() -> Json<Health> {
     Json(Health { status: "ok" })
 }
 
-/// Whether requests can be served: the database answers and has the schema that this program needs.
+/// Check that the server can handle requests. The database must be reachable and fully migrated.
 #[utoipa::path(get, path = "/health/ready", tag = "health", security(()), responses((status = 200, body = Health)))]
-async fn ready(State(deps): State<Deps>) -> Result<Json<Health>, Problem> {
+async fn check_readiness(State(deps): State<Deps>) -> Result<Json<Health>, Problem> {
     let pending = pending_migrations(&deps.db.conn().await?).await?;
     if pending.is_empty() {
         return Ok(Json(Health { status: "ok" }));
     }
-    Err(Problem::unavailable(
-        "The database is being brought to this version; migrations are still to be applied.",
-    ))
+    Err(Problem::unavailable("Database migrations are pending. Retry after they have been applied."))
 }
 
-/// What this server is.
+/// Get the server and API versions.
 #[utoipa::path(get, path = "/server-info", tag = "health", security(()), responses((status = 200, body = ServerInfo)))]
-async fn server_info() -> Json<ServerInfo> {
+async fn get_server_info() -> Json<ServerInfo> {
     Json(ServerInfo { version: env!("CARGO_PKG_VERSION"), api: "v1" })
 }

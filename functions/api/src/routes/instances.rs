@@ -26,11 +26,11 @@ use crate::problem::Problem;
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(get, update, delete))
-        .routes(routes!(outputs))
-        .routes(routes!(retry))
-        .routes(routes!(fleet))
+        .routes(routes!(list_instances, create_instance))
+        .routes(routes!(get_instance, update_instance, delete_instance))
+        .routes(routes!(get_instance_outputs))
+        .routes(routes!(retry_instance))
+        .routes(routes!(get_fleet))
 }
 
 /// Which ones, and which page.
@@ -38,20 +38,20 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListInstances {
-    /// Only of this service.
+    /// Filter by service type.
     service_type: Option<String>,
-    /// Only with this status; without it, all but those that are gone.
+    /// Filter by status. By default, deleted instances are excluded.
     status: Option<InstanceStatus>,
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// Instances, newest first.
+/// List service instances, newest first.
 #[utoipa::path(get, path = "/instances", tag = "instances", params(ListInstances),
-    responses((status = 200, body = Page<Instance>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<Instance>)))]
+async fn list_instances(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListInstances>,
@@ -60,14 +60,14 @@ async fn list(
     Ok(Json(service::list(&deps, &ctx, query.service_type.as_deref(), query.status, page).await?))
 }
 
-/// Orders an instance. It is there once its status says `ready`, which takes minutes.
+/// Order a service instance. Provisioning takes several minutes; the status then becomes `ready`.
 #[utoipa::path(post, path = "/instances", tag = "instances", request_body = NewInstance,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+    params(("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 202, body = Instance, description = "It will be installed; `Location` says how that goes"),
-        (status = 409, description = "The business unit has as many as it may have"),
+        (status = 202, body = Instance, description = "Provisioning is queued. Poll the `Location` URL."),
+        (status = 409, description = "The business unit has reached its instance quota."),
     ))]
-async fn create(
+async fn create_instance(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<NewInstance>,
@@ -82,10 +82,10 @@ async fn create(
     Ok(response)
 }
 
-/// One instance, with what became of it.
+/// Get a service instance and its event history.
 #[utoipa::path(get, path = "/instances/{id}", tag = "instances", params(("id" = Uuid, Path)),
-    responses((status = 200, body = InstanceDetail, description = "The instance")))]
-async fn get(
+    responses((status = 200, body = InstanceDetail)))]
+async fn get_instance(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<InstanceId>,
@@ -93,14 +93,14 @@ async fn get(
     Ok(Json(service::get(&deps, &ctx, id).await?))
 }
 
-/// Changes an instance's size, to which it is upgraded at once, or how long it lives.
+/// Change an instance's size or TTL. A size change starts an upgrade immediately.
 #[utoipa::path(patch, path = "/instances/{id}", tag = "instances", request_body = InstanceChange,
     params(("id" = Uuid, Path)),
     responses(
-        (status = 200, body = Instance, description = "The instance as it is now"),
-        (status = 409, description = "Its status does not allow it"),
+        (status = 200, body = Instance),
+        (status = 409, description = "The instance's status does not allow the change."),
     ))]
-async fn update(
+async fn update_instance(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<InstanceId>,
@@ -111,10 +111,10 @@ async fn update(
     Ok(Json(changed))
 }
 
-/// Removes an instance and everything in it.
+/// Delete an instance and all of its data.
 #[utoipa::path(delete, path = "/instances/{id}", tag = "instances", params(("id" = Uuid, Path)),
-    responses((status = 202, body = Instance, description = "It is being removed, or is gone already")))]
-async fn delete(
+    responses((status = 202, body = Instance, description = "The instance is being deleted, or is already deleted.")))]
+async fn delete_instance(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<InstanceId>,
@@ -124,10 +124,10 @@ async fn delete(
     Ok((StatusCode::ACCEPTED, Json(instance)))
 }
 
-/// What one needs to get into an instance, in the clear. Every look is recorded.
+/// Get an instance's connection details in plaintext. Every request is audited.
 #[utoipa::path(get, path = "/instances/{id}/outputs", tag = "instances", params(("id" = Uuid, Path)),
-    responses((status = 200, body = RevealedOutputs, description = "Outputs by name")))]
-async fn outputs(
+    responses((status = 200, body = RevealedOutputs, description = "Outputs by name.")))]
+async fn get_instance_outputs(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<InstanceId>,
@@ -135,17 +135,14 @@ async fn outputs(
     Ok(Json(service::reveal(&deps, &ctx, id).await?))
 }
 
-/// Installs a failed instance once more.
+/// Retry provisioning a failed instance.
 #[utoipa::path(post, path = "/instances/{id}/retry", tag = "instances",
-    params(
-        ("id" = Uuid, Path),
-        ("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did."),
-    ),
+    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 202, body = Instance, description = "It will be installed"),
-        (status = 409, description = "It has not failed"),
+        (status = 202, body = Instance, description = "Provisioning is queued."),
+        (status = 409, description = "The instance has not failed."),
     ))]
-async fn retry(
+async fn retry_instance(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<InstanceId>,
@@ -161,9 +158,8 @@ async fn retry(
     Ok(response)
 }
 
-/// The instances of all business units by service, how far they follow the catalog, and what a person should look at.
-#[utoipa::path(get, path = "/fleet", tag = "catalog",
-    responses((status = 200, body = Fleet, description = "The fleet at a glance")))]
-async fn fleet(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Fleet>, Problem> {
+/// Get the fleet status. Summarizes all business units' instances by service, with rollout progress and problems.
+#[utoipa::path(get, path = "/fleet", tag = "catalog", responses((status = 200, body = Fleet)))]
+async fn get_fleet(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Fleet>, Problem> {
     Ok(Json(instances::fleet::get(&deps, &ctx).await?))
 }

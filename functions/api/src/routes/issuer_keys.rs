@@ -26,7 +26,7 @@ const CACHED: &str = "public, max-age=300";
 const NOT_CACHED: &str = "no-cache";
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list, rotate))
+    OpenApiRouter::new().routes(routes!(list_issuer_keys, rotate_issuer_key))
 }
 
 /// The documents of the issuer, at the root of our address: open to everybody, and no part of the API.
@@ -52,16 +52,16 @@ fn document(headers: &HeaderMap, body: &impl Serialize, cached: &'static str) ->
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListKeys {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// The keys of our own issuer, newest first; never what is secret of them. Superadmins only.
-#[utoipa::path(get, path = "/auth/issuer-keys", tag = "auth", params(ListKeys),
+/// List the OIDC issuer's signing keys, newest first. Private keys are never returned. Superadmins only.
+#[utoipa::path(get, path = "/auth/issuer-keys", tag = "admin", params(ListKeys),
     responses((status = 200, body = Page<IssuerKeyView>)))]
-async fn list(
+async fn list_issuer_keys(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListKeys>,
@@ -70,15 +70,15 @@ async fn list(
     Ok(Json(service::list(&deps, &ctx, page).await?))
 }
 
-/// Lets the next key sign the tokens of our own issuer. The one before stays published until its tokens are over, unless
-/// it has leaked. Superadmins only.
-#[utoipa::path(post, path = "/auth/issuer-keys", tag = "auth", request_body = RotateIssuerKey,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+/// Rotate the OIDC issuer's signing key. The previous key stays published until its tokens expire, unless it is
+/// reported as leaked. Superadmins only.
+#[utoipa::path(post, path = "/auth/issuer-keys", tag = "admin", request_body = RotateIssuerKey,
+    params(("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = RotatedIssuerKey, description = "Another key signs"),
-        (status = 409, description = "The next key is not made, or not published for long enough"),
+        (status = 201, body = RotatedIssuerKey, description = "The next key is now the signing key."),
+        (status = 409, description = "The next key does not exist yet or has not been published long enough."),
     ))]
-async fn rotate(
+async fn rotate_issuer_key(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<RotateIssuerKey>,

@@ -17,23 +17,23 @@ use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list, rotate))
+    OpenApiRouter::new().routes(routes!(list_jwt_secrets, rotate_jwt_secret))
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListSecrets {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// The secrets that access tokens are signed with, newest first; never what they are. Superadmins only.
-#[utoipa::path(get, path = "/auth/jwt-secrets", tag = "auth", params(ListSecrets),
+/// List access token signing secrets, newest first. Secret values are never returned. Superadmins only.
+#[utoipa::path(get, path = "/auth/jwt-secrets", tag = "admin", params(ListSecrets),
     responses((status = 200, body = Page<JwtSecretView>)))]
-async fn list(
+async fn list_jwt_secrets(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListSecrets>,
@@ -42,12 +42,12 @@ async fn list(
     Ok(Json(jwt_secrets::list(&deps, &ctx, page).await?))
 }
 
-/// Makes the secret that signs access tokens from now on. Tokens of the one before are accepted for a while: everybody
-/// stays signed in. Superadmins only.
-#[utoipa::path(post, path = "/auth/jwt-secrets", tag = "auth", request_body = RotateJwtSecret,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
-    responses((status = 201, body = JwtSecretView, description = "It signs")))]
-async fn rotate(
+/// Rotate the access token signing secret. Tokens signed with the previous secret are accepted for an overlap period,
+/// so users stay signed in. Superadmins only.
+#[utoipa::path(post, path = "/auth/jwt-secrets", tag = "admin", request_body = RotateJwtSecret,
+    params(("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 201, body = JwtSecretView, description = "The new signing secret, without its value.")))]
+async fn rotate_jwt_secret(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<RotateJwtSecret>,

@@ -30,7 +30,7 @@ pub(crate) fn route() -> Router<Deps> {
 
 async fn scrape(State(deps): State<Deps>, headers: HeaderMap) -> Result<impl IntoResponse, Problem> {
     let refused = || {
-        let detail = "Send what the setting metrics.token says as Authorization: Bearer.";
+        let detail = "Send the value of the metrics.token setting in an Authorization: Bearer header.";
         Problem::new(StatusCode::UNAUTHORIZED, "unauthenticated", "Not signed in", detail)
     };
     let metrics =
@@ -40,7 +40,7 @@ async fn scrape(State(deps): State<Deps>, headers: HeaderMap) -> Result<impl Int
     add_depths(&mut registry, metrics.depths);
     add_fleet(&mut registry, metrics.fleet);
     if let Some(seconds) = metrics.sweep_age_seconds {
-        add::<Gauge>(&mut registry, "sweep_age_seconds", "Time since leases were swept").set(seconds);
+        add::<Gauge>(&mut registry, "sweep_age_seconds", "Seconds since the last lease sweep").set(seconds);
     }
     let mut text = String::new();
     encode(&mut text, &registry).map_err(|error| Problem::internal(&error))?;
@@ -55,9 +55,9 @@ fn add<M: Metric + Clone + Default>(registry: &mut Registry, name: &str, help: &
 
 fn add_counts(registry: &mut Registry, all: Vec<TaskCounts>) {
     let mut counter = |name, help| add::<Labelled<Counter>>(registry, name, help);
-    let failed = counter("task_attempts_failed", "Attempts that failed, most of which are tried again");
-    let dead = counter("tasks_dead_lettered", "Tasks that were given up");
-    let expired = counter("task_leases_expired", "Attempts that fell silent and were ended by the sweep");
+    let failed = counter("task_attempts_failed", "Failed task attempts, including those that are retried");
+    let dead = counter("tasks_dead_lettered", "Tasks that failed permanently and became dead letters");
+    let expired = counter("task_leases_expired", "Task attempts ended because their lease expired");
     for counts in all {
         let labels = vec![("kind", counts.kind)];
         failed.get_or_create(&labels).inc_by(counts.attempts_failed.unsigned_abs());
@@ -68,9 +68,9 @@ fn add_counts(registry: &mut Registry, all: Vec<TaskCounts>) {
 
 fn add_depths(registry: &mut Registry, all: Vec<QueueDepth>) {
     let mut gauge = |name, help| add::<Labelled<Gauge>>(registry, name, help);
-    let due = gauge("queue_depth", "Tasks that are due and not claimed");
-    let oldest = gauge("queue_oldest_age_seconds", "How long the first of them has been due");
-    let running = gauge("tasks_running", "Tasks that an attempt holds");
+    let due = gauge("queue_depth", "Tasks that are due but not yet claimed");
+    let oldest = gauge("queue_oldest_age_seconds", "Seconds the oldest unclaimed task has been due");
+    let running = gauge("tasks_running", "Tasks currently running");
     for depth in all {
         let labels = vec![("business_unit", depth.business_unit), ("kind", depth.kind)];
         due.get_or_create(&labels).set(depth.due);
@@ -81,9 +81,9 @@ fn add_depths(registry: &mut Registry, all: Vec<QueueDepth>) {
 
 fn add_fleet(registry: &mut Registry, fleet: Fleet) {
     let mut gauge = |name, help| add::<Labelled<Gauge>>(registry, name, help);
-    let rollout = gauge("rollout_state", "1 for the state that a service's rollout is in");
-    let instances = gauge("service_instances", "Instances that are not deleted");
-    let behind = gauge("instances_behind", "Ready instances that the catalog has something newer for");
+    let rollout = gauge("rollout_state", "Rollout state of a service (1 for the current state)");
+    let instances = gauge("service_instances", "Service instances, excluding deleted instances");
+    let behind = gauge("instances_behind", "Ready instances with a pending catalog upgrade");
     for service in fleet.services {
         let name = || ("service", service.service_type.clone());
         for state in [RolloutState::Rolling, RolloutState::Paused, RolloutState::Halted] {
@@ -97,7 +97,7 @@ fn add_fleet(registry: &mut Registry, fleet: Fleet) {
         behind.get_or_create(&vec![name()]).set(service.behind);
     }
     for (name, help, count) in [
-        ("unknown_releases", "Releases that belong to no instance, up to 200", fleet.unknown_releases.len()),
+        ("unknown_releases", "Helm releases without an instance (at most 200)", fleet.unknown_releases.len()),
         ("unseen_clusters", "Clusters whose releases could not be listed", fleet.unseen_clusters.len()),
     ] {
         add::<Gauge>(registry, name, help).set(i64::try_from(count).unwrap_or(i64::MAX));

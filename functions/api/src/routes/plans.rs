@@ -21,16 +21,16 @@ use crate::problem::Problem;
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(get))
-        .routes(routes!(changes))
-        .routes(routes!(graph))
-        .routes(routes!(text))
+        .routes(routes!(get_plan))
+        .routes(routes!(list_plan_changes))
+        .routes(routes!(get_plan_graph))
+        .routes(routes!(download_plan_text))
 }
 
-/// The plan in numbers: what it changes, and how dangerous that is.
+/// Get a run's plan summary. Includes change counts and the risk assessment.
 #[utoipa::path(get, path = "/runs/{id}/plan", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 200, body = PlanView, description = "The plan")))]
-async fn get(
+    responses((status = 200, body = PlanView)))]
+async fn get_plan(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -43,22 +43,22 @@ async fn get(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListChanges {
-    /// Those of which this is the heaviest class.
+    /// Filter by a change's highest risk class.
     risk: Option<RiskClass>,
-    /// Those that do this.
+    /// Filter by planned action.
     action: Option<PlanAction>,
-    /// Those of the resource with this address.
+    /// Filter by resource address.
     address: Option<String>,
-    /// Changes at most; no more than 50.
+    /// Maximum number of changes per page, up to 50.
     limit: Option<usize>,
-    /// From an earlier page.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<usize>,
 }
 
-/// What the plan changes, the most dangerous first, attribute by attribute. Who may not read logs gets no values.
+/// List a plan's changes by attribute, highest risk first. Values are omitted unless the caller can read logs.
 #[utoipa::path(get, path = "/runs/{id}/plan/changes", tag = "runs", params(("id" = Uuid, Path), ListChanges),
-    responses((status = 200, body = PlanChanges, description = "One page")))]
-async fn changes(
+    responses((status = 200, body = PlanChanges)))]
+async fn list_plan_changes(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -68,10 +68,10 @@ async fn changes(
     Ok(Json(plans::changes(&deps, &ctx, id, &filter, (query.cursor, query.limit)).await?))
 }
 
-/// The plan's resources, and what each of them needs.
+/// Get a plan's resource dependency graph.
 #[utoipa::path(get, path = "/runs/{id}/plan/graph", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 200, body = PlanGraph, description = "For drawing")))]
-async fn graph(
+    responses((status = 200, body = PlanGraph)))]
+async fn get_plan_graph(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -79,10 +79,10 @@ async fn graph(
     Ok(Json(plans::graph(&deps, &ctx, id).await?))
 }
 
-/// The plan as Terraform prints it: redirects to a signed URL of the object store.
+/// Download a plan as Terraform prints it.
 #[utoipa::path(get, path = "/runs/{id}/plan/text", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 307, description = "Where the text is")))]
-async fn text(
+    responses((status = 307, description = "Redirect to a presigned download URL.")))]
+async fn download_plan_text(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,

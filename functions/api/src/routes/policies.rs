@@ -28,13 +28,13 @@ use crate::problem::Problem;
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(test))
-        .routes(routes!(verify))
-        .routes(routes!(get, update, delete))
-        .routes(routes!(versions))
-        .routes(routes!(version))
-        .routes(routes!(restore))
+        .routes(routes!(list_policies, create_policy))
+        .routes(routes!(test_policies))
+        .routes(routes!(verify_policy))
+        .routes(routes!(get_policy, update_policy, delete_policy))
+        .routes(routes!(list_policy_versions))
+        .routes(routes!(get_policy_version))
+        .routes(routes!(restore_policy_version))
 }
 
 /// Which page.
@@ -42,16 +42,16 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListPolicies {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// Policies without their texts, newest first.
+/// List policies, newest first. The Rego source is omitted.
 #[utoipa::path(get, path = "/policies", tag = "policies", params(ListPolicies),
-    responses((status = 200, body = Page<Policy>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<Policy>)))]
+async fn list_policies(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListPolicies>,
@@ -60,14 +60,14 @@ async fn list(
     Ok(Json(service::list(&deps, &ctx, page).await?))
 }
 
-/// Saves a policy. Runs evaluate it when `check` says `passed`: a task looks at it first, which takes a moment.
+/// Create a policy. A background task validates it; runs evaluate the policy once `check` is `passed`.
 #[utoipa::path(post, path = "/policies", tag = "policies", request_body = NewPolicy,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+    params(("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = PolicyWithSource, description = "Its first version"),
-        (status = 409, description = "Another policy of the unit has this name"),
+        (status = 201, body = PolicyWithSource, description = "The first version of the policy."),
+        (status = 409, description = "A policy with this name already exists."),
     ))]
-async fn create(
+async fn create_policy(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<NewPolicy>,
@@ -82,10 +82,10 @@ async fn create(
     Ok(response)
 }
 
-/// One policy as it was saved last, with its version as `ETag`.
+/// Get the latest version of a policy. The `ETag` header contains the version.
 #[utoipa::path(get, path = "/policies/{id}", tag = "policies", params(("id" = Uuid, Path)),
-    responses((status = 200, body = PolicyWithSource, description = "The policy")))]
-async fn get(
+    responses((status = 200, body = PolicyWithSource)))]
+async fn get_policy(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<PolicyId>,
@@ -93,16 +93,14 @@ async fn get(
     answer(&service::get(&deps, &ctx, id).await?)
 }
 
-/// Saves a new version of a policy; what is absent stays. Until its check has passed, runs evaluate the text from before.
+/// Update a policy. Omitted fields are unchanged. Runs use the previous source until the new version is validated.
 #[utoipa::path(put, path = "/policies/{id}", tag = "policies", request_body = PolicyChange,
-    params(("id" = Uuid, Path), ("If-Match" = String, Header, description = "The ETag that was edited, or *")),
+    params(("id" = Uuid, Path), ("If-Match" = String, Header)),
     responses(
-        (status = 200, body = PolicyWithSource, description = "The new version"),
-        (status = 409, description = "Another policy of the unit has this name"),
-        (status = 412, description = "It was edited meanwhile"),
-        (status = 428, description = "If-Match is missing"),
+        (status = 200, body = PolicyWithSource, description = "The new version."),
+        (status = 409, description = "A policy with this name already exists."),
     ))]
-async fn update(
+async fn update_policy(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<PolicyId>,
@@ -114,10 +112,10 @@ async fn update(
     answer(&changed)
 }
 
-/// Deletes a policy. Its versions stay, and restoring one of them brings it back.
+/// Delete a policy. Its versions are kept; restore a version to recover the policy.
 #[utoipa::path(delete, path = "/policies/{id}", tag = "policies", params(("id" = Uuid, Path)),
-    responses((status = 204, description = "Runs do not evaluate it any more")))]
-async fn delete(
+    responses((status = 204)))]
+async fn delete_policy(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<PolicyId>,
@@ -126,10 +124,10 @@ async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The newest 200 versions of a policy without their texts, also of one that was deleted.
+/// List the latest 200 versions of a policy, newest first. Omits the Rego source. Also works for deleted policies.
 #[utoipa::path(get, path = "/policies/{id}/versions", tag = "policies", params(("id" = Uuid, Path)),
-    responses((status = 200, body = Vec<PolicyVersion>, description = "Newest first")))]
-async fn versions(
+    responses((status = 200, body = Vec<PolicyVersion>)))]
+async fn list_policy_versions(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<PolicyId>,
@@ -137,11 +135,11 @@ async fn versions(
     Ok(Json(service::versions(&deps, &ctx, id).await?))
 }
 
-/// One version of a policy with its text.
+/// Get a policy version, including its Rego source.
 #[utoipa::path(get, path = "/policies/{id}/versions/{version}", tag = "policies",
     params(("id" = Uuid, Path), ("version" = i32, Path)),
-    responses((status = 200, body = PolicyVersionSource, description = "The version")))]
-async fn version(
+    responses((status = 200, body = PolicyVersionSource)))]
+async fn get_policy_version(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, version)): Path<(PolicyId, i32)>,
@@ -149,15 +147,14 @@ async fn version(
     Ok(Json(service::version(&deps, &ctx, id, version).await?))
 }
 
-/// Saves an older version once more, as the newest. Brings back a policy that was deleted.
+/// Restore an earlier policy version as the latest version. This also recovers a deleted policy.
 #[utoipa::path(post, path = "/policies/{id}/versions/{version}/restore", tag = "policies",
-    params(("id" = Uuid, Path), ("version" = i32, Path),
-        ("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+    params(("id" = Uuid, Path), ("version" = i32, Path), ("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = PolicyWithSource, description = "The new version"),
-        (status = 409, description = "Another policy has taken the name of the deleted one"),
+        (status = 201, body = PolicyWithSource, description = "The new version."),
+        (status = 409, description = "Another policy now uses the deleted policy's name."),
     ))]
-async fn restore(
+async fn restore_policy_version(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, version)): Path<(PolicyId, i32)>,
@@ -173,11 +170,11 @@ async fn restore(
     Ok(response)
 }
 
-/// Evaluates policies over the plan of a run, or over one that is sent along, without consequences.
+/// Evaluate policies against a run's plan or a supplied plan (dry run).
 #[utoipa::path(post, path = "/policies/test", tag = "policies", request_body = TestPolicies,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
-    responses((status = 202, body = TaskAccepted, description = "A task evaluates them; its result has what they found")))]
-async fn test(
+    params(("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 202, body = TaskAccepted, description = "A task is queued. Its result contains the findings.")))]
+async fn test_policies(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<TestPolicies>,
@@ -191,11 +188,11 @@ async fn test(
     Ok(response)
 }
 
-/// Runs the unit tests of a policy, saved or not.
+/// Run a policy's unit tests. The policy does not have to be saved.
 #[utoipa::path(post, path = "/policies/verify", tag = "policies", request_body = VerifyPolicy,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
-    responses((status = 202, body = TaskAccepted, description = "A task runs them; its result says how each ended")))]
-async fn verify(
+    params(("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 202, body = TaskAccepted, description = "A task is queued. Its result lists the test outcomes.")))]
+async fn verify_policy(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<VerifyPolicy>,

@@ -16,33 +16,32 @@ use crate::caller::Caller;
 use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list, ping))
+    OpenApiRouter::new().routes(routes!(list_presence, report_presence))
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct ListQuery {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// What the caller looks at.
+/// The business unit that the caller is viewing.
 #[derive(Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Ping {
-    /// A unit's slug, or `all` for superadmins; without it, what the request is about.
+    /// A business unit slug, or `all` for superadmins. Defaults to the request's business unit.
     #[serde(default)]
     bu_slug: Option<String>,
 }
 
-/// Who was there within the last minute, in the caller's units. Superadmins see everybody.
-#[utoipa::path(get, path = "/presence", tag = "presence", params(ListQuery), responses(
-    (status = 200, body = Page<PresenceView>),
-))]
-async fn list(
+/// List users active in the last minute in the caller's business units. Superadmins see all users.
+#[utoipa::path(get, path = "/presence", tag = "presence", params(ListQuery),
+    responses((status = 200, body = Page<PresenceView>)))]
+async fn list_presence(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListQuery>,
@@ -51,11 +50,9 @@ async fn list(
     Ok(Json(presence::service::list(&deps, &ctx, page).await?))
 }
 
-/// The caller is there. Send it twice a minute.
-#[utoipa::path(post, path = "/presence", tag = "presence", request_body = Ping, responses(
-    (status = 204, description = "Noted."),
-))]
-async fn ping(
+/// Report that the caller is active. Send this request every 30 seconds.
+#[utoipa::path(post, path = "/presence", tag = "presence", request_body = Ping, responses((status = 204)))]
+async fn report_presence(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Body(ping): Body<Ping>,

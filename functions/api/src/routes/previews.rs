@@ -19,15 +19,15 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(create)).routes(routes!(get))
+    OpenApiRouter::new().routes(routes!(create_catalog_preview)).routes(routes!(get_catalog_preview))
 }
 
-/// Renders what a file would change of every live instance. Once the file is applied, an upgrade of a shape that no preview has
-/// shown halts the rollout.
+/// Preview a catalog file's effect on every live instance. After the file is applied, the rollout halts if an upgrade
+/// makes changes that no preview showed.
 #[utoipa::path(post, path = "/catalog/previews", tag = "catalog", request_body = NewCatalog,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
-    responses((status = 202, body = Preview, description = "Instances are looked at; `Location` says what is found")))]
-async fn create(
+    params(("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 202, body = Preview, description = "The preview is queued. Poll the `Location` URL.")))]
+async fn create_catalog_preview(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<NewCatalog>,
@@ -42,10 +42,10 @@ async fn create(
     Ok(response)
 }
 
-/// A preview: instances grouped by the shape of their upgrade.
+/// Get a catalog preview. Instances with the same kind of changes are grouped together.
 #[utoipa::path(get, path = "/catalog/previews/{id}", tag = "catalog", params(("id" = Uuid, Path)),
-    responses((status = 200, body = Preview, description = "What is known so far")))]
-async fn get(
+    responses((status = 200, body = Preview, description = "The results so far.")))]
+async fn get_catalog_preview(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<PreviewId>,

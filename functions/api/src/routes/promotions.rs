@@ -15,20 +15,19 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(promote))
+    OpenApiRouter::new().routes(routes!(promote_workspace))
 }
 
-/// Plans in the next environment what was applied in this workspace. Its counterpart there is found, or made as a copy with a
-/// state of its own; the new run waits for an approval.
-#[utoipa::path(post, path = "/environments/{id}/promote", tag = "environments", request_body = NewPromotion,
-    params(("id" = Uuid, Path),
-        ("Idempotency-Key" = Option<String>, Header, description = "The same key gives the same run")),
+/// Promote a workspace's applied change to the next environment. If the target workspace does not exist, it is created
+/// as a copy with its own state. The new run requires approval.
+#[utoipa::path(post, path = "/environments/{id}/promote", tag = "workspaces", request_body = NewPromotion,
+    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = Promotion, description = "The run was queued, or waits"),
-        (status = 400, description = "The workspace's environment is none that is promoted"),
-        (status = 409, description = "It is the last environment, nothing was applied, or several workspaces could be meant"),
+        (status = 201, body = Promotion, description = "The run is queued or waiting."),
+        (status = 400, description = "The workspace's environment is not in the promotion chain."),
+        (status = 409, description = "This is the last environment, nothing has been applied, or several target workspaces match."),
     ))]
-async fn promote(
+async fn promote_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,

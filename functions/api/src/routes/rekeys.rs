@@ -13,24 +13,24 @@ use crate::idempotency::{Created, OnceByPath};
 use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(get, request))
+    OpenApiRouter::new().routes(routes!(get_rekey, start_rekey))
 }
 
-/// The newest job that seals everything under the current root key, and how far it is. Superadmins only.
+/// Get the progress of the latest re-encryption job. Superadmins only.
 #[utoipa::path(get, path = "/admin/rekey", tag = "admin", responses(
     (status = 200, body = Rekey),
-    (status = 404, description = "Nobody has asked for one yet."),
+    (status = 404, description = "No re-encryption job has been started."),
 ))]
-async fn get(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Rekey>, Problem> {
+async fn get_rekey(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Rekey>, Problem> {
     Ok(Json(rekeys::service::get(&deps, &ctx).await?))
 }
 
-/// Seals everything under the current root key, while everything runs; gives the job that does so already. Superadmins
-/// only.
+/// Re-encrypt all secrets with the current root key. Requires no downtime. If a job is already running, returns that
+/// job. Superadmins only.
 #[utoipa::path(post, path = "/admin/rekey", tag = "admin",
-    params(("Idempotency-Key" = Option<String>, Header, description = "The same key gives the same job")),
-    responses((status = 202, body = Rekey, description = "The job")))]
-async fn request(
+    params(("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 202, body = Rekey, description = "The re-encryption job.")))]
+async fn start_rekey(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     OnceByPath(once): OnceByPath,

@@ -17,7 +17,7 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(search))
+    OpenApiRouter::new().routes(routes!(search_resources))
 }
 
 /// Which resources.
@@ -25,28 +25,28 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct SearchResources {
-    /// Words that must all occur in address, id, ARN, provider or names; parts of words too, in any case.
+    /// Search terms. Each must occur in the address, ID, ARN, provider or names (case-insensitive substring match).
     q: Option<String>,
-    /// Of one type, such as `aws_instance`.
+    /// Filter by resource type, such as `aws_instance`.
     #[serde(rename = "type")]
     #[param(rename = "type")]
     kind: Option<String>,
-    /// Of one provider: its source or the end of it, such as `aws` or `hashicorp/aws`.
+    /// Filter by provider source address or its suffix, such as `aws` or `hashicorp/aws`.
     provider: Option<String>,
-    /// Of one workspace.
+    /// Filter by workspace.
     workspace_id: Option<WorkspaceId>,
-    /// Rows at most.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// From an earlier page.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// Resources in the newest states of the workspaces that the caller sees; those that were indexed last come first. A state
-/// is in the index a minute after it was written at the latest, sooner after an apply.
+/// Search resources across workspaces. Covers the latest state of each workspace visible to the caller, most recently
+/// indexed first. A state is indexed within a minute of being written, or sooner after an apply.
 #[utoipa::path(get, path = "/resources", tag = "state", params(SearchResources),
-    responses((status = 200, body = Page<ResourceView>, description = "One page"),
-              (status = 422, body = Problem, description = "The search is no search")))]
-async fn search(
+    responses((status = 200, body = Page<ResourceView>),
+              (status = 422, body = Problem, description = "The search parameters are invalid.")))]
+async fn search_resources(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<SearchResources>,

@@ -20,7 +20,9 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(delete))
+    OpenApiRouter::new()
+        .routes(routes!(list_run_comments, create_run_comment))
+        .routes(routes!(delete_run_comment))
 }
 
 /// Which page.
@@ -28,16 +30,16 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListRunComments {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// What people have said about a run, newest first; also with their approval or rejection.
+/// List a run's comments, newest first. Includes approval and rejection comments.
 #[utoipa::path(get, path = "/runs/{id}/comments", tag = "runs", params(("id" = Uuid, Path), ListRunComments),
-    responses((status = 200, body = Page<RunComment>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<RunComment>)))]
+async fn list_run_comments(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -47,7 +49,7 @@ async fn list(
     Ok(Json(comments::list(&deps, &ctx, id, page).await?))
 }
 
-/// What to say.
+/// Request to comment on a run.
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct CreateRunComment {
@@ -55,12 +57,11 @@ struct CreateRunComment {
     text: String,
 }
 
-/// Says something about a run, whatever its status.
+/// Add a comment to a run in any status.
 #[utoipa::path(post, path = "/runs/{id}/comments", tag = "runs", request_body = CreateRunComment,
-    params(("id" = Uuid, Path),
-        ("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
-    responses((status = 201, body = RunComment, description = "It was said")))]
-async fn create(
+    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 201, body = RunComment)))]
+async fn create_run_comment(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -73,13 +74,13 @@ async fn create(
     .await
 }
 
-/// Takes a comment back. For its author, and for admins.
+/// Delete a run comment. Allowed for its author and admins.
 #[utoipa::path(delete, path = "/runs/{id}/comments/{comment_id}", tag = "runs",
     params(("id" = Uuid, Path), ("comment_id" = Uuid, Path)),
     responses(
-        (status = 204, description = "It is gone"),
-        (status = 409, description = "It belongs to an approval or a rejection")))]
-async fn delete(
+        (status = 204),
+        (status = 409, description = "Approval and rejection comments cannot be deleted.")))]
+async fn delete_run_comment(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, comment_id)): Path<(RunId, RunCommentId)>,

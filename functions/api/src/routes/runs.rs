@@ -27,57 +27,57 @@ use crate::problem::Problem;
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(create, list))
-        .routes(routes!(get))
-        .routes(routes!(cancel))
-        .routes(routes!(promote))
-        .routes(routes!(repeat))
-        .routes(routes!(steps))
-        .routes(routes!(logs))
-        .routes(routes!(artifacts))
-        .routes(routes!(download))
-        .routes(routes!(unrecorded))
+        .routes(routes!(create_run, list_runs))
+        .routes(routes!(get_run))
+        .routes(routes!(cancel_run))
+        .routes(routes!(promote_run))
+        .routes(routes!(repeat_run))
+        .routes(routes!(list_run_steps))
+        .routes(routes!(get_run_log))
+        .routes(routes!(list_run_artifacts))
+        .routes(routes!(download_run_artifact))
+        .routes(routes!(list_unrecorded_resources))
 }
 
-/// What to run.
+/// Request to create a run.
 #[derive(Debug, Deserialize, Serialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct CreateRun {
     /// The workspace.
     workspace_id: WorkspaceId,
-    /// What for.
+    /// The command to run.
     command: RunCommand,
-    /// Another branch than the workspace's; does not change the workspace.
+    /// Overrides the workspace's branch for this run only.
     #[serde(default)]
     branch: Option<String>,
-    /// Why, for the history; at most 1,000 characters.
+    /// The reason for the run, recorded in its history. At most 1,000 characters.
     #[serde(default)]
     message: Option<String>,
-    /// Variables of this run only; sealed at rest.
+    /// Variables for this run only. Encrypted at rest.
     #[serde(default)]
     variables: Vec<RunVariable>,
-    /// Apply without a person if the plan is provably empty.
+    /// Approve automatically if the plan contains no changes.
     #[serde(default)]
     auto_approve_if_no_changes: bool,
-    /// With the former: skip the empty apply.
+    /// With `auto_approve_if_no_changes`, skip the empty apply.
     #[serde(default)]
     auto_approve_skip_apply: bool,
-    /// Tells policies that the run is meant to destroy.
+    /// Indicates to policies that destroying resources is intended.
     #[serde(default)]
     allow_destroy: bool,
-    /// What terraform is asked for beside the command.
+    /// Additional Terraform options.
     #[serde(default)]
     options: RunOptions,
-    /// For an emergency, by an admin: why the run goes on in spite of policies, budget and approval rules.
+    /// Justification for an emergency override of policies, budget and approval rules. Admins only.
     #[serde(default)]
     break_glass: Option<String>,
 }
 
-/// Ask for a run. It waits if it could change a workspace that another run holds.
+/// Create a run. A run that can change the workspace waits while another run holds the workspace.
 #[utoipa::path(post, path = "/runs", tag = "runs", request_body = CreateRun,
-    params(("Idempotency-Key" = Option<String>, Header, description = "The same key gives the same run")),
-    responses((status = 201, body = Run, description = "The run was queued, or waits")))]
-async fn create(
+    params(("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 201, body = Run, description = "The run is queued or waiting.")))]
+async fn create_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<CreateRun>,
@@ -109,22 +109,22 @@ async fn create(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListRuns {
-    /// Of one workspace.
+    /// Filter by workspace.
     workspace_id: Option<WorkspaceId>,
-    /// In one status.
+    /// Filter by status.
     status: Option<RunStatus>,
-    /// Of one command.
+    /// Filter by command.
     command: Option<RunCommand>,
-    /// Rows at most.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// From an earlier page.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// Runs, newest first.
+/// List runs, newest first.
 #[utoipa::path(get, path = "/runs", tag = "runs", params(ListRuns),
-    responses((status = 200, body = Page<Run>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<Run>)))]
+async fn list_runs(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListRuns>,
@@ -134,10 +134,10 @@ async fn list(
     Ok(Json(runs::service::list(&deps, &ctx, &filter, page).await?))
 }
 
-/// One run.
+/// Get a run.
 #[utoipa::path(get, path = "/runs/{id}", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 200, body = Run, description = "The run")))]
-async fn get(
+    responses((status = 200, body = Run)))]
+async fn get_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -145,21 +145,21 @@ async fn get(
     Ok(Json(runs::service::get(&deps, &ctx, id).await?))
 }
 
-/// Why to cancel.
+/// Request to cancel a run.
 #[derive(Debug, Default, Deserialize, Serialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct CancelRun {
-    /// For the history; at most 1,000 characters.
+    /// Recorded in the run history. At most 1,000 characters.
     #[serde(default)]
     reason: Option<String>,
 }
 
-/// Stop a run: at once before its apply has begun; a begun apply is asked to stop and ends as failed.
+/// Cancel a run. Takes effect immediately before the apply starts; a running apply is interrupted and fails.
 #[utoipa::path(post, path = "/runs/{id}/cancel", tag = "runs", params(("id" = Uuid, Path)),
     request_body = CancelRun, responses(
-        (status = 200, body = Run, description = "The run afterwards"),
-        (status = 409, description = "It has ended")))]
-async fn cancel(
+        (status = 200, body = Run, description = "The updated run."),
+        (status = 409, description = "The run has already finished.")))]
+async fn cancel_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -168,16 +168,16 @@ async fn cancel(
     Ok(Json(runs::service::cancel(&deps, &ctx, id, request.reason.as_deref()).await?))
 }
 
-/// Nothing to say: an empty object.
+/// An empty object.
 #[derive(Debug, Deserialize, Serialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct PromoteRun {}
 
-/// Turn a finished plan-only run into one that can be applied.
+/// Promote a finished plan-only run to a run that can be applied.
 #[utoipa::path(post, path = "/runs/{id}/promote", tag = "runs", request_body = PromoteRun,
-    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header, description = "The same key gives the same run")),
-    responses((status = 201, body = Run, description = "The new run, planned anew")))]
-async fn promote(
+    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 201, body = Run, description = "The new run, which creates a new plan.")))]
+async fn promote_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -193,22 +193,22 @@ async fn promote(
     Ok(response)
 }
 
-/// How to do it again.
+/// Request to repeat a run.
 #[derive(Debug, Default, Deserialize, Serialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RepeatRun {
-    /// At the commit that the run was at; else at the newest one of its branch.
+    /// Use the original run's commit instead of the latest commit on its branch.
     #[serde(default)]
     at_same_commit: bool,
 }
 
-/// Ask for the same as an ended run once more: command, branch, variables and options, planned anew on today's state.
+/// Repeat a finished run. Plans against the current state with the same command, branch, variables and options.
 #[utoipa::path(post, path = "/runs/{id}/repeat", tag = "runs", request_body = RepeatRun,
-    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header, description = "The same key gives the same run")),
+    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = Run, description = "The new run"),
-        (status = 409, description = "The run has not ended, or its variables have been removed since")))]
-async fn repeat(
+        (status = 201, body = Run, description = "The new run."),
+        (status = 409, description = "The run has not finished, or its variables have been purged.")))]
+async fn repeat_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -224,17 +224,17 @@ async fn repeat(
     Ok(response)
 }
 
-/// A list without pages.
+/// An unpaginated list.
 #[derive(Debug, Serialize, utoipa::ToSchema)]
 pub(super) struct Items<T> {
-    /// All of them.
+    /// All items.
     pub(super) items: Vec<T>,
 }
 
-/// The steps of a run, in order.
+/// List a run's steps in order.
 #[utoipa::path(get, path = "/runs/{id}/steps", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 200, body = Items<Step>, description = "All steps")))]
-async fn steps(
+    responses((status = 200, body = Items<Step>)))]
+async fn list_run_steps(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -247,18 +247,18 @@ async fn steps(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ReadLog {
-    /// The step.
+    /// The position of the step in the run.
     position: i16,
-    /// Bytes that are known already.
+    /// Byte offset to start reading from.
     offset: Option<i64>,
-    /// Bytes at most.
+    /// Maximum number of bytes to return.
     limit: Option<i64>,
 }
 
-/// A step's log from an offset on: only what is new.
+/// Read a step's log from a byte offset.
 #[utoipa::path(get, path = "/runs/{id}/logs", tag = "runs", params(("id" = Uuid, Path), ReadLog),
-    responses((status = 200, body = LogPage, description = "A piece of the log")))]
-async fn logs(
+    responses((status = 200, body = LogPage, description = "A chunk of the log.")))]
+async fn get_run_log(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -268,10 +268,10 @@ async fn logs(
     Ok(Json(runs::logs::read(&deps, &ctx, id, query.position, offset, query.limit).await?))
 }
 
-/// What a run has produced: artifacts, and the logs of its steps.
+/// List a run's artifacts and step logs.
 #[utoipa::path(get, path = "/runs/{id}/artifacts", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 200, body = Items<ArtifactView>, description = "All artifacts")))]
-async fn artifacts(
+    responses((status = 200, body = Items<ArtifactView>)))]
+async fn list_run_artifacts(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
@@ -279,14 +279,14 @@ async fn artifacts(
     Ok(Json(Items { items: runs::downloads::list(&deps, &ctx, id).await? }))
 }
 
-/// Download an artifact: redirects to a signed URL of the object store. A log that still grows is answered as it is.
+/// Download a run artifact. Redirects to a presigned URL; a log that is still being written is returned directly.
 #[utoipa::path(get, path = "/runs/{id}/artifacts/{kind}", tag = "runs",
-    params(("id" = Uuid, Path), ("kind" = String, Path, description = "As listed, such as `plan_text` or `log-5`")),
+    params(("id" = Uuid, Path), ("kind" = String, Path, description = "Artifact name, such as `plan_text` or `log-5`.")),
     responses(
-        (status = 200, body = String, content_type = "text/plain", description = "The log as far as it goes"),
-        (status = 307, description = "Where the bytes are"),
-        (status = 409, description = "The log still grows, and is too long for one answer")))]
-async fn download(
+        (status = 200, body = String, content_type = "text/plain", description = "The log so far."),
+        (status = 307, description = "Redirect to a presigned download URL."),
+        (status = 409, description = "The log is still being written and is too large for one response.")))]
+async fn download_run_artifact(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, kind)): Path<(RunId, String)>,
@@ -302,11 +302,11 @@ async fn download(
     })
 }
 
-/// What a run's apply made and the newest state does not have, with the commands that import it: what to look at after a
-/// lost apply.
+/// List resources that an apply created but that are missing from the latest state. Includes the commands to import
+/// them. Use this to recover from an interrupted apply.
 #[utoipa::path(get, path = "/runs/{id}/unrecorded-resources", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 200, body = UnrecordedResources, description = "Resources that exist, or may, and are not in the state")))]
-async fn unrecorded(
+    responses((status = 200, body = UnrecordedResources, description = "Resources that may exist but are not in the state.")))]
+async fn list_unrecorded_resources(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,

@@ -23,9 +23,9 @@ use crate::problem::Problem;
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(get, update, delete))
-        .routes(routes!(list_of_workspace, create))
+        .routes(routes!(list_schedules))
+        .routes(routes!(get_schedule, update_schedule, delete_schedule))
+        .routes(routes!(list_workspace_schedules, create_schedule))
 }
 
 /// Which page.
@@ -33,9 +33,9 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListSchedules {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
@@ -51,10 +51,10 @@ impl ListSchedules {
     }
 }
 
-/// The schedules of all workspaces, newest first.
+/// List the schedules of all workspaces, newest first.
 #[utoipa::path(get, path = "/schedules", tag = "schedules", params(ListSchedules),
-    responses((status = 200, body = Page<Schedule>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<Schedule>)))]
+async fn list_schedules(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListSchedules>,
@@ -62,11 +62,10 @@ async fn list(
     query.answer(&deps, &ctx, None).await
 }
 
-/// The schedules of a workspace, newest first.
+/// List a workspace's schedules, newest first.
 #[utoipa::path(get, path = "/workspaces/{id}/schedules", tag = "schedules",
-    params(("id" = Uuid, Path), ListSchedules),
-    responses((status = 200, body = Page<Schedule>, description = "One page")))]
-async fn list_of_workspace(
+    params(("id" = Uuid, Path), ListSchedules), responses((status = 200, body = Page<Schedule>)))]
+async fn list_workspace_schedules(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -75,15 +74,14 @@ async fn list_of_workspace(
     query.answer(&deps, &ctx, Some(id)).await
 }
 
-/// Makes a schedule. For whoever may start such a run by hand.
+/// Create a schedule. Requires permission to start the same run manually.
 #[utoipa::path(post, path = "/workspaces/{id}/schedules", tag = "schedules", request_body = NewSchedule,
-    params(("id" = Uuid, Path),
-        ("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = Schedule, description = "It was made"),
-        (status = 409, description = "The workspace has one with this name, or too many"),
+        (status = 201, body = Schedule),
+        (status = 409, description = "The name is in use, or the workspace has too many schedules."),
     ))]
-async fn create(
+async fn create_schedule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -96,10 +94,10 @@ async fn create(
     .await
 }
 
-/// One schedule, with its next three times and what became of the last one.
+/// Get a schedule. Includes its next three run times and its last result. The `ETag` header contains its version.
 #[utoipa::path(get, path = "/schedules/{id}", tag = "schedules", params(("id" = Uuid, Path)),
-    responses((status = 200, body = Schedule, description = "The schedule, with its version as ETag")))]
-async fn get(
+    responses((status = 200, body = Schedule)))]
+async fn get_schedule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<ScheduleId>,
@@ -107,15 +105,10 @@ async fn get(
     answer(&service::get(&deps, &ctx, id).await?)
 }
 
-/// Edits a schedule; what is absent stays. `enabled` pauses it and lets it go on.
+/// Update a schedule. Omitted fields are unchanged. Set `enabled` to pause or resume it.
 #[utoipa::path(patch, path = "/schedules/{id}", tag = "schedules", request_body = ScheduleChange,
-    params(("id" = Uuid, Path), ("If-Match" = String, Header, description = "The ETag that was edited, or *")),
-    responses(
-        (status = 200, body = Schedule, description = "As it is now"),
-        (status = 412, description = "It was edited meanwhile"),
-        (status = 428, description = "If-Match is missing"),
-    ))]
-async fn update(
+    params(("id" = Uuid, Path), ("If-Match" = String, Header)), responses((status = 200, body = Schedule)))]
+async fn update_schedule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<ScheduleId>,
@@ -125,10 +118,10 @@ async fn update(
     answer(&service::update(&deps, &ctx, id, seen.version, change).await?)
 }
 
-/// Removes a schedule. A run that it has started goes on.
+/// Delete a schedule. Runs that it has already started continue.
 #[utoipa::path(delete, path = "/schedules/{id}", tag = "schedules", params(("id" = Uuid, Path)),
-    responses((status = 204, description = "It is gone")))]
-async fn delete(
+    responses((status = 204)))]
+async fn delete_schedule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<ScheduleId>,

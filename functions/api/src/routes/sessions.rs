@@ -17,24 +17,23 @@ use crate::caller::Own;
 use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(end))
+    OpenApiRouter::new().routes(routes!(list_sessions)).routes(routes!(revoke_session))
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct ListQuery {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// The caller's live sessions, newest first.
-#[utoipa::path(get, path = "/sessions", tag = "auth", params(ListQuery), responses(
-    (status = 200, body = Page<SessionView>),
-))]
-async fn list(
+/// List the caller's active sessions, newest first.
+#[utoipa::path(get, path = "/sessions", tag = "auth", params(ListQuery),
+    responses((status = 200, body = Page<SessionView>)))]
+async fn list_sessions(
     State(deps): State<Deps>,
     Own(bearer): Own,
     Query(query): Query<ListQuery>,
@@ -43,11 +42,9 @@ async fn list(
     Ok(Json(sessions::own::list(&deps, &bearer, page).await?))
 }
 
-/// Ends one of the caller's sessions, with its tokens.
-#[utoipa::path(delete, path = "/sessions/{id}", tag = "auth", params(("id" = Uuid, Path)), responses(
-    (status = 204, description = "Ended."),
-))]
-async fn end(
+/// Revoke one of the caller's sessions and its tokens.
+#[utoipa::path(delete, path = "/sessions/{id}", tag = "auth", params(("id" = Uuid, Path)), responses((status = 204)))]
+async fn revoke_session(
     State(deps): State<Deps>,
     Own(bearer): Own,
     Path(id): Path<SessionId>,

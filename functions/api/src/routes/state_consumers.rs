@@ -15,29 +15,29 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list, share))
+    OpenApiRouter::new().routes(routes!(list_state_consumers, set_state_consumers))
 }
 
-/// Whose runs may read the outputs; at most 200, so there are no pages.
+/// The workspaces that can read this workspace's outputs. At most 200; not paginated.
 #[derive(Debug, Serialize, utoipa::ToSchema)]
 struct StateConsumers {
-    /// By name.
+    /// Sorted by name.
     items: Vec<StateConsumer>,
 }
 
-/// The whole list, as it shall be.
+/// The complete new list of state consumers.
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ShareState {
-    /// Workspaces of the same unit; none ends all sharing.
+    /// Workspaces in the same business unit. An empty list disables sharing.
     #[schema(value_type = Vec<Uuid>)]
     workspace_ids: Vec<WorkspaceId>,
 }
 
-/// The workspaces whose runs may read this one's outputs.
+/// List the workspaces that can read this workspace's outputs.
 #[utoipa::path(get, path = "/workspaces/{id}/state-consumers", tag = "state", params(("id" = Uuid, Path)),
-    responses((status = 200, body = StateConsumers, description = "All of them")))]
-async fn list(
+    responses((status = 200, body = StateConsumers)))]
+async fn list_state_consumers(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -45,15 +45,15 @@ async fn list(
     Ok(Json(StateConsumers { items: service::list_consumers(&deps, &ctx, id).await? }))
 }
 
-/// Lets the runs of these workspaces, and of no others, read this one's outputs with `terraform_remote_state`. They never
-/// see its resources.
+/// Set the workspaces that can read this workspace's outputs. Replaces the current list. Their runs can read the
+/// outputs with `terraform_remote_state`, but not the resources.
 #[utoipa::path(put, path = "/workspaces/{id}/state-consumers", tag = "state", request_body = ShareState,
     params(("id" = Uuid, Path)),
     responses(
-        (status = 200, body = StateConsumers, description = "As it is now"),
-        (status = 422, description = "One is not a workspace of the unit, or is this one"),
+        (status = 200, body = StateConsumers),
+        (status = 422, description = "A listed workspace is outside the business unit or is this workspace."),
     ))]
-async fn share(
+async fn set_state_consumers(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,

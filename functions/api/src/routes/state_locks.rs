@@ -16,13 +16,15 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(get, release)).routes(routes!(accept_next_lineage))
+    OpenApiRouter::new()
+        .routes(routes!(get_state_lock, force_unlock_state))
+        .routes(routes!(accept_next_lineage))
 }
 
-/// Who holds the lock, and for how long.
+/// Get a workspace's state lock. Shows the holder and how long the lock has been held.
 #[utoipa::path(get, path = "/workspaces/{id}/state-lock", tag = "state", params(("id" = Uuid, Path)),
-    responses((status = 200, body = LockView, description = "The lock")))]
-async fn get(
+    responses((status = 200, body = LockView)))]
+async fn get_state_lock(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -30,11 +32,11 @@ async fn get(
     Ok(Json(service::get_lock(&deps, &ctx, id).await?))
 }
 
-/// Take the lock from its holder. Refused while the holder's executor may still act.
+/// Force-unlock a workspace's state. Rejected while the lock holder's executor may still be running.
 #[utoipa::path(delete, path = "/workspaces/{id}/state-lock", tag = "state", params(("id" = Uuid, Path)),
-    responses((status = 204, description = "The lock is free"),
-              (status = 409, body = Problem, description = "The holder may still act")))]
-async fn release(
+    responses((status = 204, description = "The state is unlocked."),
+              (status = 409, body = Problem, description = "The lock holder may still be running.")))]
+async fn force_unlock_state(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -43,9 +45,9 @@ async fn release(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Let the next write bring another lineage, once.
+/// Allow the next state write to change the lineage. Applies to one write only.
 #[utoipa::path(post, path = "/workspaces/{id}/accept-next-lineage", tag = "state", params(("id" = Uuid, Path)),
-    responses((status = 204, description = "The next write may bring another lineage")))]
+    responses((status = 204)))]
 async fn accept_next_lineage(
     State(deps): State<Deps>,
     Caller(ctx): Caller,

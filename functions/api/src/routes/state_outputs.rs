@@ -16,7 +16,7 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(of_version)).routes(routes!(of_workspace))
+    OpenApiRouter::new().routes(routes!(get_state_version_outputs)).routes(routes!(get_workspace_outputs))
 }
 
 /// What to show.
@@ -24,7 +24,7 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct Shown {
-    /// Also show the values of sensitive outputs. Needs the permission to read states, and is audited.
+    /// Include the values of sensitive outputs. Requires permission to read state, and is audited.
     #[serde(default)]
     sensitive: bool,
 }
@@ -32,13 +32,13 @@ struct Shown {
 /// The outputs of a state.
 #[derive(Debug, Serialize, utoipa::ToSchema)]
 struct OutputsView {
-    /// The version; absent if there is no state yet.
+    /// The state version ID, if the workspace has a state.
     state_version_id: Option<StateVersionId>,
-    /// Its serial.
+    /// The state serial.
     serial: Option<i64>,
-    /// At most 1,000, in the order of the state.
+    /// At most 1,000 outputs, in the order they appear in the state.
     items: Vec<StateOutput>,
-    /// Whether there are more.
+    /// Whether outputs were omitted because of the limit.
     truncated: bool,
 }
 
@@ -56,11 +56,11 @@ fn unkept<T>(body: T) -> Unkept<T> {
     ([(header::CACHE_CONTROL, "no-store")], Json(body))
 }
 
-/// The outputs of a version; the values of sensitive ones are withheld.
+/// Get a state version's outputs. Sensitive values are omitted by default.
 #[utoipa::path(get, path = "/state-versions/{id}/outputs", tag = "state", params(("id" = Uuid, Path), Shown),
-    responses((status = 200, body = OutputsView, description = "The outputs"),
-              (status = 409, body = Problem, description = "The state is encrypted, or no state")))]
-async fn of_version(
+    responses((status = 200, body = OutputsView),
+              (status = 409, body = Problem, description = "The state is encrypted or cannot be parsed.")))]
+async fn get_state_version_outputs(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<StateVersionId>,
@@ -70,11 +70,11 @@ async fn of_version(
     Ok(unkept(OutputsView::of(&version, outputs)))
 }
 
-/// The outputs of a workspace's newest state; the values of sensitive ones are withheld.
+/// Get the outputs of a workspace's latest state. Sensitive values are omitted by default.
 #[utoipa::path(get, path = "/workspaces/{id}/outputs", tag = "state", params(("id" = Uuid, Path), Shown),
-    responses((status = 200, body = OutputsView, description = "The outputs; none if there is no state yet"),
-              (status = 409, body = Problem, description = "The state is encrypted, or no state")))]
-async fn of_workspace(
+    responses((status = 200, body = OutputsView, description = "The outputs; empty if there is no state yet."),
+              (status = 409, body = Problem, description = "The state is encrypted or cannot be parsed.")))]
+async fn get_workspace_outputs(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,

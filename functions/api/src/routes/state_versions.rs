@@ -21,14 +21,14 @@ use crate::problem::Problem;
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(get))
-        .routes(routes!(download))
-        .routes(routes!(diff))
-        .routes(routes!(rollback))
-        .routes(routes!(list_quarantined))
-        .routes(routes!(promote))
-        .routes(routes!(discard))
+        .routes(routes!(list_state_versions))
+        .routes(routes!(get_state_version))
+        .routes(routes!(download_state_version))
+        .routes(routes!(diff_state_versions))
+        .routes(routes!(roll_back_state))
+        .routes(routes!(list_quarantined_states))
+        .routes(routes!(promote_quarantined_state))
+        .routes(routes!(discard_quarantined_state))
 }
 
 /// A page.
@@ -36,16 +36,16 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListPage {
-    /// Rows at most.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// From an earlier page.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// Accepted versions, newest first.
+/// List a workspace's state versions, newest first. Quarantined states are not included.
 #[utoipa::path(get, path = "/workspaces/{id}/state-versions", tag = "state", params(("id" = Uuid, Path), ListPage),
-    responses((status = 200, body = Page<StateVersionView>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<StateVersionView>)))]
+async fn list_state_versions(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -55,10 +55,10 @@ async fn list(
     Ok(Json(service::list_versions(&deps, &ctx, id, page).await?))
 }
 
-/// One version.
+/// Get a state version's metadata.
 #[utoipa::path(get, path = "/state-versions/{id}", tag = "state", params(("id" = Uuid, Path)),
-    responses((status = 200, body = StateVersionView, description = "The version")))]
-async fn get(
+    responses((status = 200, body = StateVersionView)))]
+async fn get_state_version(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<StateVersionId>,
@@ -66,10 +66,10 @@ async fn get(
     Ok(Json(service::get_version(&deps, &ctx, id).await?))
 }
 
-/// The body of a version; a large one by a redirect to a signed URL. Audited.
+/// Download a state version. Large states redirect to a presigned URL. Every download is audited.
 #[utoipa::path(get, path = "/state-versions/{id}/download", tag = "state", params(("id" = Uuid, Path)),
-    responses((status = 200, description = "The state"), (status = 307, description = "Where the bytes are")))]
-async fn download(
+    responses((status = 200, description = "The state file."), (status = 307, description = "Redirect to a presigned download URL.")))]
+async fn download_state_version(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<StateVersionId>,
@@ -90,26 +90,26 @@ async fn download(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct Against {
-    /// Another version; the one before if it is not given.
+    /// The state version to compare with. Defaults to the previous version.
     against: Option<StateVersionId>,
 }
 
-/// What changed between two versions.
+/// The differences between two state versions.
 #[derive(Debug, Serialize, utoipa::ToSchema)]
 struct DiffView {
-    /// The older version; absent for the first one.
+    /// The older version, unless `to` is the first version.
     from: Option<StateVersionId>,
     /// The newer version.
     to: StateVersionId,
-    /// What changed.
+    /// The differences.
     #[serde(flatten)]
     diff: StateDiff,
 }
 
-/// Resources and outputs that differ between two versions, by address.
+/// Compare two state versions. Lists the resources and outputs that differ, by address.
 #[utoipa::path(get, path = "/state-versions/{id}/diff", tag = "state", params(("id" = Uuid, Path), Against),
-    responses((status = 200, body = DiffView, description = "The difference")))]
-async fn diff(
+    responses((status = 200, body = DiffView)))]
+async fn diff_state_versions(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<StateVersionId>,
@@ -119,12 +119,12 @@ async fn diff(
     Ok(Json(DiffView { from, to: id, diff }))
 }
 
-/// Make an old body the newest version, with a serial of its own.
+/// Roll back to a state version. Stores its content as the latest version, with a new serial.
 #[utoipa::path(post, path = "/state-versions/{id}/rollback", tag = "state", params(("id" = Uuid, Path)),
-    responses((status = 201, body = StateVersionView, description = "The new version"),
-              (status = 409, body = Problem, description = "Current already, or changed meanwhile"),
-              (status = 423, body = Problem, description = "The state is locked")))]
-async fn rollback(
+    responses((status = 201, body = StateVersionView, description = "The new version."),
+              (status = 409, body = Problem, description = "The version is already current, or the state changed concurrently."),
+              (status = 423, body = Problem, description = "The state is locked.")))]
+async fn roll_back_state(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<StateVersionId>,
@@ -134,11 +134,10 @@ async fn rollback(
     Ok((StatusCode::CREATED, [(header::LOCATION, location)], Json(version)).into_response())
 }
 
-/// State bodies that came with a lost lock, newest first.
+/// List quarantined states, newest first. A state is quarantined when its writer no longer holds the lock.
 #[utoipa::path(get, path = "/workspaces/{id}/quarantined-states", tag = "state",
-    params(("id" = Uuid, Path), ListPage),
-    responses((status = 200, body = Page<QuarantinedStateView>, description = "One page")))]
-async fn list_quarantined(
+    params(("id" = Uuid, Path), ListPage), responses((status = 200, body = Page<QuarantinedStateView>)))]
+async fn list_quarantined_states(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -148,12 +147,12 @@ async fn list_quarantined(
     Ok(Json(service::list_quarantined(&deps, &ctx, id, page).await?))
 }
 
-/// Make a quarantined body the newest version.
+/// Promote a quarantined state to the latest version.
 #[utoipa::path(post, path = "/quarantined-states/{id}/promote", tag = "state", params(("id" = Uuid, Path)),
-    responses((status = 200, body = StateVersionView, description = "The new version"),
-              (status = 409, body = Problem, description = "Decided already, or changed meanwhile"),
-              (status = 423, body = Problem, description = "The state is locked")))]
-async fn promote(
+    responses((status = 200, body = StateVersionView, description = "The new version."),
+              (status = 409, body = Problem, description = "Already promoted or discarded, or the state changed concurrently."),
+              (status = 423, body = Problem, description = "The state is locked.")))]
+async fn promote_quarantined_state(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<QuarantinedStateId>,
@@ -161,11 +160,11 @@ async fn promote(
     Ok(Json(service::promote(&deps, &ctx, id).await?))
 }
 
-/// Decide against a quarantined body; it stays in the object store.
+/// Discard a quarantined state. Its content is kept in the object store.
 #[utoipa::path(post, path = "/quarantined-states/{id}/discard", tag = "state", params(("id" = Uuid, Path)),
-    responses((status = 200, body = QuarantinedStateView, description = "The decision"),
-              (status = 409, body = Problem, description = "Decided already")))]
-async fn discard(
+    responses((status = 200, body = QuarantinedStateView),
+              (status = 409, body = Problem, description = "Already promoted or discarded.")))]
+async fn discard_quarantined_state(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<QuarantinedStateId>,

@@ -19,7 +19,7 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(get)).routes(routes!(replay))
+    OpenApiRouter::new().routes(routes!(list_tasks)).routes(routes!(get_task)).routes(routes!(replay_task))
 }
 
 /// Which tasks.
@@ -27,22 +27,22 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListTasks {
-    /// In one status.
+    /// Filter by status.
     status: Option<TaskStatus>,
-    /// Of one kind.
+    /// Filter by task kind.
     kind: Option<TaskKind>,
-    /// About one row: a run, a workspace.
+    /// Filter by the ID of the task's subject, such as a run or workspace.
     subject_id: Option<Uuid>,
-    /// Rows at most.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// From an earlier page.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// Queued, running and finished tasks, newest first.
+/// List queued, running and finished tasks, newest first.
 #[utoipa::path(get, path = "/tasks", tag = "tasks", params(ListTasks),
-    responses((status = 200, body = Page<TaskView>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<TaskView>)))]
+async fn list_tasks(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListTasks>,
@@ -52,10 +52,10 @@ async fn list(
     Ok(Json(operators::list(&deps, &ctx, &filter, page).await?))
 }
 
-/// One task, with its result once it is done.
+/// Get a task. Includes the result once the task has finished.
 #[utoipa::path(get, path = "/tasks/{id}", tag = "tasks", params(("id" = Uuid, Path)),
-    responses((status = 200, body = TaskView, description = "The task")))]
-async fn get(
+    responses((status = 200, body = TaskView)))]
+async fn get_task(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<TaskId>,
@@ -63,11 +63,11 @@ async fn get(
     Ok(Json(operators::get(&deps, &ctx, id).await?))
 }
 
-/// Try a dead letter once more: a new task, linked to the old one.
+/// Replay a dead-lettered task. Creates a new task linked to the original.
 #[utoipa::path(post, path = "/tasks/{id}/replay", tag = "tasks",
-    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header, description = "The same key gives the same task")),
-    responses((status = 202, body = TaskView, description = "The new task")))]
-async fn replay(
+    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 202, body = TaskView, description = "The new task.")))]
+async fn replay_task(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<TaskId>,

@@ -20,31 +20,31 @@ use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(get, update, delete))
-        .routes(routes!(disable))
-        .routes(routes!(enable))
-        .routes(routes!(set_password))
-        .routes(routes!(invite, revoke_invite))
-        .routes(routes!(end_sessions))
+        .routes(routes!(list_users, create_user))
+        .routes(routes!(get_user, update_user, delete_user))
+        .routes(routes!(disable_user))
+        .routes(routes!(enable_user))
+        .routes(routes!(set_user_password))
+        .routes(routes!(invite_user, revoke_invite))
+        .routes(routes!(revoke_user_sessions))
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct ListQuery {
-    /// The one with this e-mail.
+    /// Filter by email address.
     email: Option<String>,
-    /// Members of one unit.
+    /// Filter by business unit membership.
     #[param(value_type = Option<Uuid>)]
     business_unit_id: Option<BusinessUnitId>,
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// A password that somebody else will have to change.
+/// A temporary password that the user must change at the next sign-in.
 #[derive(Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct OneTimePassword {
@@ -53,11 +53,10 @@ struct OneTimePassword {
     password: Password,
 }
 
-/// People, newest first: everybody for a superadmin, otherwise members of the units where the caller is admin.
-#[utoipa::path(get, path = "/users", tag = "users", params(ListQuery), responses(
-    (status = 200, body = Page<UserView>),
-))]
-async fn list(
+/// List users, newest first. Superadmins see all users; admins see the members of the business units they manage.
+#[utoipa::path(get, path = "/users", tag = "users", params(ListQuery),
+    responses((status = 200, body = Page<UserView>)))]
+async fn list_users(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListQuery>,
@@ -67,15 +66,15 @@ async fn list(
     Ok(Json(users::service::list(&deps, &ctx, &filter, page).await?))
 }
 
-/// Makes somebody: with a password that they must change when they sign in, or without one, to be invited. A unit's admin
-/// names at least one of their own units.
+/// Create a user. Set a temporary password, or omit it and invite the user afterwards. A business unit admin must add
+/// the user to at least one business unit that they manage.
 #[utoipa::path(post, path = "/users", tag = "users", request_body = NewUser,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+    params(("Idempotency-Key" = Option<String>, Header)),
     responses(
         (status = 201, body = UserView),
-        (status = 409, description = "The e-mail is taken, a unit is archived, or the first request with the key is under way."),
+        (status = 409, description = "The email address is in use, a business unit is archived, or a request with the same key is in progress."),
     ))]
-async fn create(
+async fn create_user(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<NewUser>,
@@ -88,11 +87,10 @@ async fn create(
     .await
 }
 
-/// One person.
-#[utoipa::path(get, path = "/users/{id}", tag = "users", params(("id" = Uuid, Path)), responses(
-    (status = 200, body = UserView),
-))]
-async fn get(
+/// Get a user.
+#[utoipa::path(get, path = "/users/{id}", tag = "users", params(("id" = Uuid, Path)),
+    responses((status = 200, body = UserView)))]
+async fn get_user(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<UserId>,
@@ -100,13 +98,13 @@ async fn get(
     Ok(Json(users::service::get(&deps, &ctx, id).await?))
 }
 
-/// Changes a person's name, power and memberships, all or nothing.
+/// Update a user's name, superadmin status and memberships atomically.
 #[utoipa::path(patch, path = "/users/{id}", tag = "users", params(("id" = Uuid, Path)), request_body = UserChange,
     responses(
         (status = 200, body = UserView),
-        (status = 409, description = "The last superadmin would go, or a unit is archived."),
+        (status = 409, description = "No superadmin would remain, or a business unit is archived."),
     ))]
-async fn update(
+async fn update_user(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<UserId>,
@@ -115,12 +113,12 @@ async fn update(
     Ok(Json(users::changes::update(&deps, &ctx, id, change).await?))
 }
 
-/// Removes a person. What they did keeps their id; their sessions end at once.
+/// Delete a user. Their sessions end immediately; records of their actions keep the user ID.
 #[utoipa::path(delete, path = "/users/{id}", tag = "users", params(("id" = Uuid, Path)), responses(
-    (status = 204, description = "Gone."),
-    (status = 409, description = "The last superadmin would go."),
+    (status = 204),
+    (status = 409, description = "No superadmin would remain."),
 ))]
-async fn delete(
+async fn delete_user(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<UserId>,
@@ -129,12 +127,12 @@ async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Keeps a person out. Their sessions and tokens end at once.
+/// Disable a user. Their sessions and tokens are revoked immediately.
 #[utoipa::path(post, path = "/users/{id}/disable", tag = "users", params(("id" = Uuid, Path)), responses(
     (status = 200, body = UserView),
-    (status = 409, description = "The last superadmin would go."),
+    (status = 409, description = "No superadmin would remain."),
 ))]
-async fn disable(
+async fn disable_user(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<UserId>,
@@ -142,11 +140,10 @@ async fn disable(
     Ok(Json(users::changes::disable(&deps, &ctx, id).await?))
 }
 
-/// Lets a disabled person in again.
-#[utoipa::path(post, path = "/users/{id}/enable", tag = "users", params(("id" = Uuid, Path)), responses(
-    (status = 200, body = UserView),
-))]
-async fn enable(
+/// Enable a disabled user.
+#[utoipa::path(post, path = "/users/{id}/enable", tag = "users", params(("id" = Uuid, Path)),
+    responses((status = 200, body = UserView)))]
+async fn enable_user(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<UserId>,
@@ -154,10 +151,10 @@ async fn enable(
     Ok(Json(users::changes::enable(&deps, &ctx, id).await?))
 }
 
-/// Gives a person a password that they must change when they sign in. Their sessions end at once.
+/// Set a temporary password for a user. Ends their sessions; they must change it at the next sign-in.
 #[utoipa::path(put, path = "/users/{id}/password", tag = "users", params(("id" = Uuid, Path)),
-    request_body = OneTimePassword, responses((status = 204, description = "Set.")))]
-async fn set_password(
+    request_body = OneTimePassword, responses((status = 204)))]
+async fn set_user_password(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<UserId>,
@@ -167,13 +164,13 @@ async fn set_password(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// A one-time token with which the person sets a password of their own. It takes the place of an older one, and is shown
-/// only here.
+/// Create a one-time invitation token for a user to set a password. Replaces any earlier invitation. The token is
+/// returned only once.
 #[utoipa::path(post, path = "/users/{id}/invite", tag = "users", params(("id" = Uuid, Path)), responses(
     (status = 200, body = Invite),
     (status = 409, description = "The account is disabled."),
 ))]
-async fn invite(
+async fn invite_user(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<UserId>,
@@ -181,10 +178,9 @@ async fn invite(
     Ok(Json(users::credentials::invite(&deps, &ctx, id).await?))
 }
 
-/// Voids a person's invitation. That there is none is no error.
-#[utoipa::path(delete, path = "/users/{id}/invite", tag = "users", params(("id" = Uuid, Path)), responses(
-    (status = 204, description = "Void."),
-))]
+/// Revoke a user's invitation. Succeeds even if there is none.
+#[utoipa::path(delete, path = "/users/{id}/invite", tag = "users", params(("id" = Uuid, Path)),
+    responses((status = 204)))]
 async fn revoke_invite(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
@@ -194,11 +190,10 @@ async fn revoke_invite(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Ends every session of a person.
-#[utoipa::path(delete, path = "/users/{id}/sessions", tag = "users", params(("id" = Uuid, Path)), responses(
-    (status = 204, description = "Ended."),
-))]
-async fn end_sessions(
+/// Revoke all of a user's sessions.
+#[utoipa::path(delete, path = "/users/{id}/sessions", tag = "users", params(("id" = Uuid, Path)),
+    responses((status = 204)))]
+async fn revoke_user_sessions(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<UserId>,

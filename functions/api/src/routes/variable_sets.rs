@@ -24,18 +24,22 @@ use crate::problem::Problem;
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(get, update, delete))
-        .routes(routes!(list_variables, create_variable))
-        .routes(routes!(get_variable, update_variable, delete_variable))
-        .routes(routes!(attachments))
-        .routes(routes!(attach, detach))
+        .routes(routes!(list_variable_sets, create_variable_set))
+        .routes(routes!(get_variable_set, update_variable_set, delete_variable_set))
+        .routes(routes!(list_variable_set_variables, create_variable_set_variable))
+        .routes(routes!(
+            get_variable_set_variable,
+            update_variable_set_variable,
+            delete_variable_set_variable
+        ))
+        .routes(routes!(list_variable_set_workspaces))
+        .routes(routes!(attach_variable_set, detach_variable_set))
 }
 
-/// Variable sets, newest first.
+/// List variable sets, newest first.
 #[utoipa::path(get, path = "/variable-sets", tag = "variable-sets", params(Part),
-    responses((status = 200, body = Page<VariableSet>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<VariableSet>)))]
+async fn list_variable_sets(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(part): Query<Part>,
@@ -43,14 +47,14 @@ async fn list(
     Ok(Json(sets::list(&deps, &ctx, part.request(&deps)).await?))
 }
 
-/// Makes a variable set. For admins.
+/// Create a variable set. Admins only.
 #[utoipa::path(post, path = "/variable-sets", tag = "variable-sets", request_body = NewVariableSet,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+    params(("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = VariableSet, description = "It was made"),
-        (status = 409, description = "The unit has one with this name"),
+        (status = 201, body = VariableSet),
+        (status = 409, description = "A variable set with this name already exists."),
     ))]
-async fn create(
+async fn create_variable_set(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<NewVariableSet>,
@@ -62,14 +66,11 @@ async fn create(
     .await
 }
 
-/// One variable set.
+/// Get a variable set.
 #[utoipa::path(get, path = "/variable-sets/{id}", tag = "variable-sets",
-    params(("id" = Uuid, Path), ("If-None-Match" = Option<String>, Header, description = "An ETag from before")),
-    responses(
-        (status = 200, body = VariableSet, description = "The set"),
-        (status = 304, description = "It is as the caller knows it"),
-    ))]
-async fn get(
+    params(("id" = Uuid, Path), ("If-None-Match" = Option<String>, Header)),
+    responses((status = 200, body = VariableSet)))]
+async fn get_variable_set(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<VariableSetId>,
@@ -79,16 +80,14 @@ async fn get(
     etag::respond(&headers, &set, Some(set.version))
 }
 
-/// Edits a variable set; what is absent stays. For admins.
+/// Update a variable set. Omitted fields are unchanged. Admins only.
 #[utoipa::path(patch, path = "/variable-sets/{id}", tag = "variable-sets", request_body = VariableSetChange,
-    params(("id" = Uuid, Path), ("If-Match" = String, Header, description = "The ETag that was edited, or *")),
+    params(("id" = Uuid, Path), ("If-Match" = String, Header)),
     responses(
-        (status = 200, body = VariableSet, description = "As it is now"),
-        (status = 409, description = "The unit has another with this name"),
-        (status = 412, description = "It was edited meanwhile"),
-        (status = 428, description = "If-Match is missing"),
+        (status = 200, body = VariableSet),
+        (status = 409, description = "A variable set with this name already exists."),
     ))]
-async fn update(
+async fn update_variable_set(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<VariableSetId>,
@@ -99,10 +98,10 @@ async fn update(
     etag::respond(&HeaderMap::new(), &set, Some(set.version))
 }
 
-/// Removes a variable set with its variables. For admins.
+/// Delete a variable set and its variables. Admins only.
 #[utoipa::path(delete, path = "/variable-sets/{id}", tag = "variable-sets", params(("id" = Uuid, Path)),
-    responses((status = 204, description = "It is gone")))]
-async fn delete(
+    responses((status = 204)))]
+async fn delete_variable_set(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<VariableSetId>,
@@ -111,10 +110,10 @@ async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The variables of a set, newest first.
+/// List the variables in a variable set, newest first.
 #[utoipa::path(get, path = "/variable-sets/{id}/variables", tag = "variable-sets", params(("id" = Uuid, Path), Part),
-    responses((status = 200, body = Page<Variable>, description = "One page")))]
-async fn list_variables(
+    responses((status = 200, body = Page<Variable>)))]
+async fn list_variable_set_variables(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<VariableSetId>,
@@ -123,15 +122,14 @@ async fn list_variables(
     Ok(Json(service::list(&deps, &ctx, Owner::Set(id), part.request(&deps)).await?))
 }
 
-/// Makes a variable of a set. For admins. A repetition under the same key is not told the value again.
+/// Create a variable in a variable set. An idempotent replay omits the value. Admins only.
 #[utoipa::path(post, path = "/variable-sets/{id}/variables", tag = "variable-sets", request_body = NewVariable,
-    params(("id" = Uuid, Path),
-        ("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = Variable, description = "It was made"),
-        (status = 409, description = "The set has a variable with this key and category"),
+        (status = 201, body = Variable),
+        (status = 409, description = "A variable with this key and category already exists."),
     ))]
-async fn create_variable(
+async fn create_variable_set_variable(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<VariableSetId>,
@@ -140,15 +138,11 @@ async fn create_variable(
     create_for(&deps, &ctx, once, Owner::Set(id), &format!("variable-sets/{id}/variables")).await
 }
 
-/// One variable of a set.
+/// Get a variable in a variable set.
 #[utoipa::path(get, path = "/variable-sets/{id}/variables/{variable_id}", tag = "variable-sets",
-    params(("id" = Uuid, Path), ("variable_id" = Uuid, Path),
-        ("If-None-Match" = Option<String>, Header, description = "An ETag from before")),
-    responses(
-        (status = 200, body = Variable, description = "The variable"),
-        (status = 304, description = "It is as the caller knows it"),
-    ))]
-async fn get_variable(
+    params(("id" = Uuid, Path), ("variable_id" = Uuid, Path), ("If-None-Match" = Option<String>, Header)),
+    responses((status = 200, body = Variable)))]
+async fn get_variable_set_variable(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, variable_id)): Path<(VariableSetId, VariableId)>,
@@ -157,17 +151,12 @@ async fn get_variable(
     answer(&headers, &service::get(&deps, &ctx, Owner::Set(id), variable_id).await?)
 }
 
-/// Edits a variable of a set; what is absent stays. For admins. A secret stays one unless it gets a new value.
+/// Update a variable in a variable set. Omitted fields are unchanged. A secret variable stays secret unless a new value
+/// is supplied. Admins only.
 #[utoipa::path(patch, path = "/variable-sets/{id}/variables/{variable_id}", tag = "variable-sets",
-    request_body = VariableChange,
-    params(("id" = Uuid, Path), ("variable_id" = Uuid, Path),
-        ("If-Match" = String, Header, description = "The ETag that was edited, or *")),
-    responses(
-        (status = 200, body = Variable, description = "As it is now"),
-        (status = 412, description = "It was edited meanwhile"),
-        (status = 428, description = "If-Match is missing"),
-    ))]
-async fn update_variable(
+    request_body = VariableChange, params(("id" = Uuid, Path), ("variable_id" = Uuid, Path),
+        ("If-Match" = String, Header)), responses((status = 200, body = Variable)))]
+async fn update_variable_set_variable(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, variable_id)): Path<(VariableSetId, VariableId)>,
@@ -178,11 +167,10 @@ async fn update_variable(
     answer(&HeaderMap::new(), &after)
 }
 
-/// Removes a variable of a set. For admins.
+/// Delete a variable from a variable set. Admins only.
 #[utoipa::path(delete, path = "/variable-sets/{id}/variables/{variable_id}", tag = "variable-sets",
-    params(("id" = Uuid, Path), ("variable_id" = Uuid, Path)),
-    responses((status = 204, description = "It is gone")))]
-async fn delete_variable(
+    params(("id" = Uuid, Path), ("variable_id" = Uuid, Path)), responses((status = 204)))]
+async fn delete_variable_set_variable(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, variable_id)): Path<(VariableSetId, VariableId)>,
@@ -191,10 +179,10 @@ async fn delete_variable(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The workspaces that a set is attached to by name.
+/// List the workspaces that a variable set is explicitly attached to.
 #[utoipa::path(get, path = "/variable-sets/{id}/workspaces", tag = "variable-sets", params(("id" = Uuid, Path), Part),
-    responses((status = 200, body = Page<Attachment>, description = "One page")))]
-async fn attachments(
+    responses((status = 200, body = Page<Attachment>)))]
+async fn list_variable_set_workspaces(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<VariableSetId>,
@@ -203,11 +191,10 @@ async fn attachments(
     Ok(Json(sets::attachments(&deps, &ctx, id, part.request(&deps)).await?))
 }
 
-/// Attaches a set to a workspace of the same unit; again changes nothing. For admins.
+/// Attach a variable set to a workspace in the same business unit. Idempotent. Admins only.
 #[utoipa::path(put, path = "/variable-sets/{id}/workspaces/{workspace_id}", tag = "variable-sets",
-    params(("id" = Uuid, Path), ("workspace_id" = Uuid, Path)),
-    responses((status = 204, description = "It is attached")))]
-async fn attach(
+    params(("id" = Uuid, Path), ("workspace_id" = Uuid, Path)), responses((status = 204)))]
+async fn attach_variable_set(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, workspace_id)): Path<(VariableSetId, WorkspaceId)>,
@@ -216,11 +203,10 @@ async fn attach(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Detaches a set from a workspace. For admins.
+/// Detach a variable set from a workspace. Admins only.
 #[utoipa::path(delete, path = "/variable-sets/{id}/workspaces/{workspace_id}", tag = "variable-sets",
-    params(("id" = Uuid, Path), ("workspace_id" = Uuid, Path)),
-    responses((status = 204, description = "It is not attached any more")))]
-async fn detach(
+    params(("id" = Uuid, Path), ("workspace_id" = Uuid, Path)), responses((status = 204)))]
+async fn detach_variable_set(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, workspace_id)): Path<(VariableSetId, WorkspaceId)>,

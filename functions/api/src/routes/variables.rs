@@ -25,12 +25,12 @@ use crate::problem::Problem;
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(get, update, delete))
-        .routes(routes!(list_of_workspace, create_in_workspace))
-        .routes(routes!(effective_of_workspace))
-        .routes(routes!(get_of_workspace, update_in_workspace, delete_from_workspace))
-        .routes(routes!(of_run))
+        .routes(routes!(list_variables, create_variable))
+        .routes(routes!(get_variable, update_variable, delete_variable))
+        .routes(routes!(list_workspace_variables, create_workspace_variable))
+        .routes(routes!(list_effective_variables))
+        .routes(routes!(get_workspace_variable, update_workspace_variable, delete_workspace_variable))
+        .routes(routes!(list_run_variables))
 }
 
 /// Which part of a list.
@@ -38,9 +38,9 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(super) struct Part {
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
@@ -71,10 +71,10 @@ pub(super) fn answer(headers: &HeaderMap, variable: &Variable) -> Result<Respons
     etag::respond(headers, variable, Some(variable.version))
 }
 
-/// The variables of the business unit, newest first. Every workspace of the unit gets them.
+/// List business unit variables, newest first. They apply to every workspace in the business unit.
 #[utoipa::path(get, path = "/variables", tag = "variables", params(Part),
-    responses((status = 200, body = Page<Variable>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<Variable>)))]
+async fn list_variables(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(part): Query<Part>,
@@ -82,14 +82,14 @@ async fn list(
     Ok(Json(service::list(&deps, &ctx, Owner::Unit, part.request(&deps)).await?))
 }
 
-/// Makes a variable of the business unit. For admins. A repetition under the same key is not told the value again.
+/// Create a business unit variable. An idempotent replay omits the value. Admins only.
 #[utoipa::path(post, path = "/variables", tag = "variables", request_body = NewVariable,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+    params(("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = Variable, description = "It was made"),
-        (status = 409, description = "The unit has a variable with this key and category"),
+        (status = 201, body = Variable),
+        (status = 409, description = "A variable with this key and category already exists."),
     ))]
-async fn create(
+async fn create_variable(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<NewVariable>,
@@ -97,14 +97,11 @@ async fn create(
     create_for(&deps, &ctx, once, Owner::Unit, "variables").await
 }
 
-/// One variable of the business unit.
+/// Get a business unit variable.
 #[utoipa::path(get, path = "/variables/{id}", tag = "variables",
-    params(("id" = Uuid, Path), ("If-None-Match" = Option<String>, Header, description = "An ETag from before")),
-    responses(
-        (status = 200, body = Variable, description = "The variable"),
-        (status = 304, description = "It is as the caller knows it"),
-    ))]
-async fn get(
+    params(("id" = Uuid, Path), ("If-None-Match" = Option<String>, Header)),
+    responses((status = 200, body = Variable)))]
+async fn get_variable(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<VariableId>,
@@ -113,15 +110,11 @@ async fn get(
     answer(&headers, &service::get(&deps, &ctx, Owner::Unit, id).await?)
 }
 
-/// Edits a variable of the business unit; what is absent stays. For admins. A secret stays one unless it gets a new value.
+/// Update a business unit variable. Omitted fields are unchanged. A secret variable stays secret unless a new value is
+/// supplied. Admins only.
 #[utoipa::path(patch, path = "/variables/{id}", tag = "variables", request_body = VariableChange,
-    params(("id" = Uuid, Path), ("If-Match" = String, Header, description = "The ETag that was edited, or *")),
-    responses(
-        (status = 200, body = Variable, description = "As it is now"),
-        (status = 412, description = "It was edited meanwhile"),
-        (status = 428, description = "If-Match is missing"),
-    ))]
-async fn update(
+    params(("id" = Uuid, Path), ("If-Match" = String, Header)), responses((status = 200, body = Variable)))]
+async fn update_variable(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<VariableId>,
@@ -132,10 +125,10 @@ async fn update(
     answer(&HeaderMap::new(), &after)
 }
 
-/// Removes a variable of the business unit. For admins.
+/// Delete a business unit variable. Admins only.
 #[utoipa::path(delete, path = "/variables/{id}", tag = "variables", params(("id" = Uuid, Path)),
-    responses((status = 204, description = "It is gone")))]
-async fn delete(
+    responses((status = 204)))]
+async fn delete_variable(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<VariableId>,
@@ -144,10 +137,10 @@ async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The variables of a workspace, newest first; not those that it gets from elsewhere.
+/// List a workspace's own variables, newest first. Inherited variables are not included.
 #[utoipa::path(get, path = "/workspaces/{id}/variables", tag = "variables", params(("id" = Uuid, Path), Part),
-    responses((status = 200, body = Page<Variable>, description = "One page")))]
-async fn list_of_workspace(
+    responses((status = 200, body = Page<Variable>)))]
+async fn list_workspace_variables(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -156,15 +149,14 @@ async fn list_of_workspace(
     Ok(Json(service::list(&deps, &ctx, Owner::Workspace(id), part.request(&deps)).await?))
 }
 
-/// Makes a variable of a workspace. A repetition under the same key is not told the value again.
+/// Create a workspace variable. An idempotent replay omits the value.
 #[utoipa::path(post, path = "/workspaces/{id}/variables", tag = "variables", request_body = NewVariable,
-    params(("id" = Uuid, Path),
-        ("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = Variable, description = "It was made"),
-        (status = 409, description = "The workspace has a variable with this key and category"),
+        (status = 201, body = Variable),
+        (status = 409, description = "A variable with this key and category already exists."),
     ))]
-async fn create_in_workspace(
+async fn create_workspace_variable(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -173,11 +165,11 @@ async fn create_in_workspace(
     create_for(&deps, &ctx, once, Owner::Workspace(id), &format!("workspaces/{id}/variables")).await
 }
 
-/// What the next run of a workspace would get: every variable with where it comes from and what it wins over. Unit, then
-/// variable sets by rising priority (ties by name), then workspace, then run: the last wins.
+/// List a workspace's effective variables, with each variable's source and the values it overrides. Precedence, lowest
+/// first: business unit, variable sets by ascending priority (ties by name), workspace, run.
 #[utoipa::path(get, path = "/workspaces/{id}/variables/effective", tag = "variables", params(("id" = Uuid, Path)),
-    responses((status = 200, body = EffectiveVariables, description = "All of them, by key")))]
-async fn effective_of_workspace(
+    responses((status = 200, body = EffectiveVariables, description = "The variables, sorted by key.")))]
+async fn list_effective_variables(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -185,15 +177,11 @@ async fn effective_of_workspace(
     Ok(Json(effective::of_workspace(&deps, &ctx, id).await?))
 }
 
-/// One variable of a workspace.
+/// Get a workspace variable.
 #[utoipa::path(get, path = "/workspaces/{id}/variables/{variable_id}", tag = "variables",
-    params(("id" = Uuid, Path), ("variable_id" = Uuid, Path),
-        ("If-None-Match" = Option<String>, Header, description = "An ETag from before")),
-    responses(
-        (status = 200, body = Variable, description = "The variable"),
-        (status = 304, description = "It is as the caller knows it"),
-    ))]
-async fn get_of_workspace(
+    params(("id" = Uuid, Path), ("variable_id" = Uuid, Path), ("If-None-Match" = Option<String>, Header)),
+    responses((status = 200, body = Variable)))]
+async fn get_workspace_variable(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, variable_id)): Path<(WorkspaceId, VariableId)>,
@@ -202,17 +190,11 @@ async fn get_of_workspace(
     answer(&headers, &service::get(&deps, &ctx, Owner::Workspace(id), variable_id).await?)
 }
 
-/// Edits a variable of a workspace; what is absent stays. A secret stays one unless it gets a new value.
+/// Update a workspace variable. Omitted fields are unchanged. A secret stays secret unless a new value is supplied.
 #[utoipa::path(patch, path = "/workspaces/{id}/variables/{variable_id}", tag = "variables",
-    request_body = VariableChange,
-    params(("id" = Uuid, Path), ("variable_id" = Uuid, Path),
-        ("If-Match" = String, Header, description = "The ETag that was edited, or *")),
-    responses(
-        (status = 200, body = Variable, description = "As it is now"),
-        (status = 412, description = "It was edited meanwhile"),
-        (status = 428, description = "If-Match is missing"),
-    ))]
-async fn update_in_workspace(
+    request_body = VariableChange, params(("id" = Uuid, Path), ("variable_id" = Uuid, Path),
+        ("If-Match" = String, Header)), responses((status = 200, body = Variable)))]
+async fn update_workspace_variable(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, variable_id)): Path<(WorkspaceId, VariableId)>,
@@ -224,11 +206,10 @@ async fn update_in_workspace(
     answer(&HeaderMap::new(), &after)
 }
 
-/// Removes a variable of a workspace.
+/// Delete a workspace variable.
 #[utoipa::path(delete, path = "/workspaces/{id}/variables/{variable_id}", tag = "variables",
-    params(("id" = Uuid, Path), ("variable_id" = Uuid, Path)),
-    responses((status = 204, description = "It is gone")))]
-async fn delete_from_workspace(
+    params(("id" = Uuid, Path), ("variable_id" = Uuid, Path)), responses((status = 204)))]
+async fn delete_workspace_variable(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, variable_id)): Path<(WorkspaceId, VariableId)>,
@@ -237,10 +218,11 @@ async fn delete_from_workspace(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// What terraform gets in a run, with where each value comes from. Pinned when the run first begins; before that, its own.
+/// List a run's variables and their sources. Values are pinned when the run starts; until then, only the run's own
+/// variables are listed.
 #[utoipa::path(get, path = "/runs/{id}/variables", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 200, body = EffectiveVariables, description = "All of them, by key")))]
-async fn of_run(
+    responses((status = 200, body = EffectiveVariables, description = "The variables, sorted by key.")))]
+async fn list_run_variables(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,

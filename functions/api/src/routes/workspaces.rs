@@ -28,14 +28,14 @@ use crate::problem::Problem;
 /// This feature's routes.
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(discover))
-        .routes(routes!(import))
-        .routes(routes!(get, update, delete))
-        .routes(routes!(branches))
-        .routes(routes!(unblock))
-        .routes(routes!(lock))
-        .routes(routes!(unlock))
+        .routes(routes!(list_workspaces, create_workspace))
+        .routes(routes!(discover_workspaces))
+        .routes(routes!(import_workspaces))
+        .routes(routes!(get_workspace, update_workspace, delete_workspace))
+        .routes(routes!(list_workspace_branches))
+        .routes(routes!(unblock_workspace))
+        .routes(routes!(lock_workspace))
+        .routes(routes!(unlock_workspace))
 }
 
 /// Which workspaces.
@@ -43,26 +43,26 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListWorkspaces {
-    /// Exactly this environment.
+    /// Filter by environment (exact match).
     environment: Option<String>,
-    /// Exactly this region.
+    /// Filter by region (exact match).
     region: Option<String>,
-    /// Exactly this account.
+    /// Filter by AWS account ID (exact match).
     aws_account_id: Option<String>,
-    /// The name contains this.
+    /// Filter by a substring of the name.
     q: Option<String>,
-    /// Has this tag: `key:value`.
+    /// Filter by tag, as `key:value`.
     tag: Option<String>,
-    /// Rows per page.
+    /// Maximum number of items per page.
     limit: Option<i64>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// Workspaces, newest first.
+/// List workspaces, newest first.
 #[utoipa::path(get, path = "/workspaces", tag = "workspaces", params(ListWorkspaces),
-    responses((status = 200, body = Page<Workspace>, description = "One page")))]
-async fn list(
+    responses((status = 200, body = Page<Workspace>)))]
+async fn list_workspaces(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListWorkspaces>,
@@ -78,14 +78,14 @@ async fn list(
     Ok(Json(workspaces::service::list(&deps, &ctx, &filter, page).await?))
 }
 
-/// Makes a workspace.
+/// Create a workspace.
 #[utoipa::path(post, path = "/workspaces", tag = "workspaces", request_body = NewWorkspace,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
+    params(("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = Workspace, description = "It was made"),
-        (status = 409, description = "One with the same account, region, environment, repository and directory exists"),
+        (status = 201, body = Workspace),
+        (status = 409, description = "A workspace with the same account, region, environment, repository and directory exists."),
     ))]
-async fn create(
+async fn create_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<NewWorkspace>,
@@ -97,14 +97,11 @@ async fn create(
     .await
 }
 
-/// One workspace, with its version as `ETag`.
+/// Get a workspace. The `ETag` header contains its version.
 #[utoipa::path(get, path = "/workspaces/{id}", tag = "workspaces",
-    params(("id" = Uuid, Path), ("If-None-Match" = Option<String>, Header, description = "An ETag from before")),
-    responses(
-        (status = 200, body = Workspace, description = "The workspace"),
-        (status = 304, description = "It is as the caller knows it"),
-    ))]
-async fn get(
+    params(("id" = Uuid, Path), ("If-None-Match" = Option<String>, Header)),
+    responses((status = 200, body = Workspace)))]
+async fn get_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -114,16 +111,14 @@ async fn get(
     answer(&headers, &workspace)
 }
 
-/// Edits a workspace; what is absent stays.
+/// Update a workspace. Omitted fields are unchanged.
 #[utoipa::path(put, path = "/workspaces/{id}", tag = "workspaces", request_body = WorkspaceChange,
-    params(("id" = Uuid, Path), ("If-Match" = String, Header, description = "The ETag that was edited, or *")),
+    params(("id" = Uuid, Path), ("If-Match" = String, Header)),
     responses(
-        (status = 200, body = Workspace, description = "As it is now"),
-        (status = 409, description = "Another workspace has this place, or a run is under way in this one"),
-        (status = 412, description = "It was edited meanwhile"),
-        (status = 428, description = "If-Match is missing"),
+        (status = 200, body = Workspace),
+        (status = 409, description = "The change would duplicate another workspace, or a run is in progress."),
     ))]
-async fn update(
+async fn update_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -139,18 +134,18 @@ async fn update(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct DeleteWorkspace {
-    /// Also if its state names resources. They stay, without an owner.
+    /// Delete the workspace even if its state contains resources. The resources become unmanaged.
     #[serde(default)]
     force: bool,
 }
 
-/// Deletes a workspace with its runs and state history. Destroys no resources.
+/// Delete a workspace with its runs and state history. Does not destroy any resources.
 #[utoipa::path(delete, path = "/workspaces/{id}", tag = "workspaces", params(("id" = Uuid, Path), DeleteWorkspace),
     responses(
-        (status = 204, description = "It is gone"),
-        (status = 409, description = "A run is under way, the state is locked, or it names resources"),
+        (status = 204),
+        (status = 409, description = "A run is in progress, or the state is locked or contains resources."),
     ))]
-async fn delete(
+async fn delete_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -160,10 +155,10 @@ async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Where a short task's result will be.
+/// A reference to a queued task.
 #[derive(Debug, Serialize, utoipa::ToSchema)]
 pub(super) struct TaskAccepted {
-    /// Ask for it under `/api/v1/tasks/{task_id}`.
+    /// Poll `/api/v1/tasks/{task_id}` for the result.
     task_id: TaskId,
 }
 
@@ -177,11 +172,11 @@ impl TaskAccepted {
     }
 }
 
-/// Looks into a repository for directories that could become workspaces.
+/// Scan a repository for directories that can be imported as workspaces.
 #[utoipa::path(post, path = "/workspaces/discover", tag = "workspaces", request_body = DiscoverRequest,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
-    responses((status = 202, body = TaskAccepted, description = "A task looks; its result has the candidates")))]
-async fn discover(
+    params(("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 202, body = TaskAccepted, description = "A task is queued. Its result lists the candidates.")))]
+async fn discover_workspaces(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<DiscoverRequest>,
@@ -195,11 +190,11 @@ async fn discover(
     Ok(response)
 }
 
-/// Makes workspaces of a repository's directories.
+/// Import a repository's directories as workspaces.
 #[utoipa::path(post, path = "/workspaces/import", tag = "workspaces", request_body = ImportRequest,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Makes a repetition answer what the first did.")),
-    responses((status = 202, body = TaskAccepted, description = "A task imports; its result says what became of each")))]
-async fn import(
+    params(("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 202, body = TaskAccepted, description = "A task is queued. Its result covers each directory.")))]
+async fn import_workspaces(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     once: Once<ImportRequest>,
@@ -213,11 +208,11 @@ async fn import(
     Ok(response)
 }
 
-/// Lists the branches of a workspace's repository.
+/// List the branches of a workspace's repository.
 #[utoipa::path(post, path = "/workspaces/{id}/branches", tag = "workspaces",
-    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header, description = "The same key gives the same task")),
-    responses((status = 202, body = TaskAccepted, description = "A task asks the repository; its result has the branches")))]
-async fn branches(
+    params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 202, body = TaskAccepted, description = "A task is queued. Its result lists the branches.")))]
+async fn list_workspace_branches(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -233,22 +228,22 @@ async fn branches(
     Ok(response)
 }
 
-/// Why a workspace may go on.
+/// Request to unblock a workspace.
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Unblock {
-    /// What was looked at and decided; recorded.
+    /// What was checked and decided. Recorded in the audit log.
     note: String,
 }
 
-/// Lets a blocked workspace take runs again. For admins, after they have looked at what a lost apply left behind.
+/// Unblock a workspace so that it accepts runs again. First review what the interrupted apply changed. Admins only.
 #[utoipa::path(post, path = "/workspaces/{id}/unblock", tag = "workspaces", request_body = Unblock,
     params(("id" = Uuid, Path)),
     responses(
-        (status = 200, body = Workspace, description = "As it is now"),
-        (status = 409, description = "It is not blocked, or a quarantined state waits for a decision"),
+        (status = 200, body = Workspace),
+        (status = 409, description = "The workspace is not blocked, or a quarantined state must be promoted or discarded first."),
     ))]
-async fn unblock(
+async fn unblock_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -265,22 +260,22 @@ async fn unblock(
     answer(&HeaderMap::new(), &workspaces::service::get(&deps, &ctx, id).await?)
 }
 
-/// Why a workspace is locked.
+/// Request to lock a workspace.
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Lock {
-    /// For everybody who meets the lock; 1 to 1,000 characters.
+    /// The reason shown to users who encounter the lock. 1 to 1,000 characters.
     reason: String,
 }
 
-/// Keeps runs that could change the workspace away, until it is unlocked. What plans already stops at its approval, and
-/// what applies already is not disturbed; runs that only plan go on. Other people's Terraform cannot take the state's lock.
+/// Lock a workspace against changes. Runs that are already planning stop at approval; running applies and plan-only
+/// runs continue. Other users cannot acquire the state lock with Terraform.
 #[utoipa::path(post, path = "/workspaces/{id}/lock", tag = "workspaces", request_body = Lock, params(("id" = Uuid, Path)),
     responses(
-        (status = 200, body = Workspace, description = "As it is now; also if the caller held the lock already"),
-        (status = 409, description = "Somebody else holds the lock"),
+        (status = 200, body = Workspace, description = "The workspace, also if the caller already held the lock."),
+        (status = 409, description = "Another user holds the lock."),
     ))]
-async fn lock(
+async fn lock_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
@@ -290,13 +285,13 @@ async fn lock(
     answer(&HeaderMap::new(), &workspace)
 }
 
-/// Lets runs go on. For the holder of the lock, and for admins.
+/// Unlock a workspace. Allowed for the lock holder and admins.
 #[utoipa::path(post, path = "/workspaces/{id}/unlock", tag = "workspaces", params(("id" = Uuid, Path)),
     responses(
-        (status = 200, body = Workspace, description = "As it is now"),
-        (status = 409, description = "It is not locked, or by somebody else"),
+        (status = 200, body = Workspace),
+        (status = 409, description = "The workspace is not locked, or another user holds the lock."),
     ))]
-async fn unlock(
+async fn unlock_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,

@@ -30,15 +30,15 @@ pub(super) async fn send(deps: &Deps, id: Uuid, letter: &Letter) -> Result<(), N
     let hello = own_name.map_or_else(ClientId::default, ClientId::Domain);
     match tokio::time::timeout(SESSION_TIMEOUT, deliver(letter, &addresses, &hello, &mail)).await {
         Ok(ended) => ended,
-        Err(_) => Err(NotSent::Later(format!("{} does not answer in time", letter.host))),
+        Err(_) => Err(NotSent::Later(format!("the connection to {} timed out", letter.host))),
     }
 }
 
 fn compose(id: Uuid, letter: &Letter, own_name: &str) -> Result<Message, NotSent> {
     let mailbox = |address: &str| {
-        address
-            .parse::<Mailbox>()
-            .map_err(|_| NotSent::Refused("one of the addresses that are set is none: set them again".into()))
+        address.parse::<Mailbox>().map_err(|_| {
+            NotSent::Refused("a configured email address is invalid; update the SMTP settings".into())
+        })
     };
     // Nobody's assistant answers to it.
     let automatic =
@@ -52,7 +52,7 @@ fn compose(id: Uuid, letter: &Letter, own_name: &str) -> Result<Message, NotSent
         mail = mail.to(mailbox(address)?);
     }
     mail.singlepart(SinglePart::plain(letter.text.clone()))
-        .map_err(|_| NotSent::Refused("the message cannot be made into a mail".into()))
+        .map_err(|_| NotSent::Refused("failed to build the email message".into()))
 }
 
 async fn deliver(
@@ -65,30 +65,30 @@ async fn deliver(
     let at_once = (letter.encryption == Encryption::Tls).then(|| tls(letter)).transpose()?;
     let mut session = AsyncSmtpConnection::connect_tokio1(addresses, Some(TIMEOUT), hello, at_once, None)
         .await
-        .map_err(|error| said(host, "callers", &error))?;
+        .map_err(|error| said(host, "the connection", &error))?;
     if session.can_starttls() {
         let encrypted = session.starttls(tls(letter)?, hello).await;
-        encrypted.map_err(|error| said(host, "encryption", &error))?;
+        encrypted.map_err(|error| said(host, "STARTTLS", &error))?;
     }
     if !session.is_encrypted() && (letter.encryption != Encryption::IfOffered || letter.login.is_some()) {
         return Err(NotSent::Refused(format!(
-            "{host} offers no encryption (STARTTLS): without it only port 25 is used, and never with a password"
+            "{host} does not support STARTTLS; unencrypted SMTP is allowed only on port 25 without a password"
         )));
     }
     if let Some((user, password)) = &letter.login {
         let credentials = Credentials::new(user.clone(), password.expose().to_owned());
         let known = session.auth(&[Mechanism::Plain, Mechanism::Login], &credentials).await;
-        known.map_err(|error| said(host, "the user name or password", &error))?;
+        known.map_err(|error| said(host, "the username or password", &error))?;
     }
     let taken = session.send(mail.envelope(), &mail.formatted()).await;
-    taken.map_err(|error| said(host, "the mail", &error))?;
+    taken.map_err(|error| said(host, "the message", &error))?;
     // The host has the mail: how the two part changes nothing.
     session.abort().await;
     Ok(())
 }
 
 fn tls(letter: &Letter) -> Result<TlsParameters, NotSent> {
-    let unread = |_| NotSent::Refused("the certificates of smtp.authorities cannot be read".into());
+    let unread = |_| NotSent::Refused("cannot parse the certificates in smtp.authorities".into());
     let mut tls = TlsParameters::builder(letter.host.clone());
     if let Some(pem) = &letter.authorities {
         tls = tls.add_root_certificate(Certificate::from_pem(pem.as_bytes()).map_err(unread)?);
@@ -100,11 +100,11 @@ fn tls(letter: &Letter) -> Result<TlsParameters, NotSent> {
 fn said(host: &str, what: &str, error: &Error) -> NotSent {
     let code = error.status().map(|code| format!(" ({code})")).unwrap_or_default();
     if error.is_permanent() {
-        NotSent::Refused(format!("{host} refuses {what}{code}"))
+        NotSent::Refused(format!("{host} rejected {what}{code}"))
     } else if error.is_transient() {
-        NotSent::Later(format!("{host} does not take {what} now{code}"))
+        NotSent::Later(format!("{host} temporarily rejected {what}{code}"))
     } else if error.is_client() {
-        NotSent::Refused(format!("{host} does not offer what {what} needs"))
+        NotSent::Refused(format!("{host} lacks an SMTP feature required for {what}"))
     } else if is_distrust(error) {
         distrusted(host).into()
     } else {

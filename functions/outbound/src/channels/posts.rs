@@ -31,12 +31,12 @@ pub(super) async fn slack(deps: &Deps, token: &SecretText, body: &Value) -> Resu
     let url = below(&deps.endpoints.slack, &["chat.postMessage"])?;
     let answer = ask(deps, Question::json(&url, body).bearer(token)).await?;
     let said: SlackAnswer = serde_json::from_slice(&answer.body)
-        .map_err(|_| NotSent::Later("what Slack answers cannot be read".into()))?;
-    let error = said.error.as_deref().and_then(word).unwrap_or("without a reason");
+        .map_err(|_| NotSent::Later("cannot parse the response from Slack".into()))?;
+    let error = said.error.as_deref().and_then(word).unwrap_or("no reason given");
     match said.ok {
         true => Ok(()),
-        false if SLACK_AWAY.contains(&error) => Err(NotSent::Later(format!("Slack does not work: {error}"))),
-        false => Err(NotSent::Refused(format!("Slack refuses the message: {error}"))),
+        false if SLACK_AWAY.contains(&error) => Err(NotSent::Later(format!("Slack is unavailable: {error}"))),
+        false => Err(NotSent::Refused(format!("Slack rejected the message: {error}"))),
     }
 }
 
@@ -67,7 +67,7 @@ pub(super) async fn webhook(
 }
 
 fn parsed(url: &SecretText) -> Result<Url, NotSent> {
-    Url::parse(url).map_err(|_| NotSent::Refused("what is set is no address: set it again".into()))
+    Url::parse(url).map_err(|_| NotSent::Refused("the configured webhook URL is invalid; update it".into()))
 }
 
 async fn ask(deps: &Deps, question: Question<'_>) -> Result<Answer, NotSent> {
@@ -78,5 +78,5 @@ async fn ask(deps: &Deps, question: Question<'_>) -> Result<Answer, NotSent> {
     if answer.status.is_success() {
         return Ok(answer);
     }
-    Err(NotSent::Refused(format!("{host} refuses the message ({})", answer.status)))
+    Err(NotSent::Refused(format!("{host} rejected the message ({})", answer.status)))
 }

@@ -38,13 +38,14 @@ macro_rules! integrations {
             pub(super) struct View;
             described_view!(View, $view, Integration::$integration);
 
-            /// What the unit has set, secrets masked, with its version as `ETag`. Operators read, admins write.
+            /// Get an integration's settings. Secrets are masked. The `ETag` header contains the version. Operators and
+            /// admins.
             #[utoipa::path(get, path = $path, tag = "integrations",
-                params(("If-None-Match" = Option<String>, Header, description = "An ETag from before")),
+                operation_id = concat!("get_", stringify!($module), "_integration"),
+                params(("If-None-Match" = Option<String>, Header)),
                 responses(
-                    (status = 200, body = View, description = "As it is"),
-                    (status = 304, description = "It is as the caller knows it"),
-                    (status = 400, description = "No unit is named"),
+                    (status = 200, body = View),
+                    (status = 400, description = "The request must select a single business unit."),
                 ))]
             pub(super) async fn get(
                 State(deps): State<Deps>,
@@ -54,14 +55,11 @@ macro_rules! integrations {
                 show(&deps, &ctx, Integration::$integration, &headers).await
             }
 
-            /// Sets fields; those that are absent stay, those that are null go back to their default. Admins only.
-            #[utoipa::path(put, path = $path, tag = "integrations", request_body = Change,
-                params(("If-Match" = String, Header, description = "The ETag that was edited, or *")),
-                responses(
-                    (status = 200, body = View, description = "As it is now"),
-                    (status = 412, description = "It was changed meanwhile"),
-                    (status = 428, description = "If-Match is missing"),
-                ))]
+            /// Update an integration's settings. Omitted fields are unchanged; `null` restores the default. Admins
+            /// only.
+            #[utoipa::path(put, path = $path, tag = "integrations",
+                operation_id = concat!("update_", stringify!($module), "_integration"), request_body = Change,
+                params(("If-Match" = String, Header)), responses((status = 200, body = View)))]
             pub(super) async fn update(
                 State(deps): State<Deps>,
                 Caller(ctx): Caller,
@@ -71,14 +69,13 @@ macro_rules! integrations {
                 edit(&deps, &ctx, Integration::$integration, seen, &change.0).await
             }
 
-            /// Sets everything back to its default and takes every secret away. Admins only.
+            /// Reset an integration to its defaults and delete its secrets. Admins only.
             #[utoipa::path(delete, path = $path, tag = "integrations",
-                params(("If-Match" = String, Header, description = "The ETag that was seen, or *")),
+                operation_id = concat!("reset_", stringify!($module), "_integration"),
+                params(("If-Match" = String, Header)),
                 responses(
-                    (status = 204, description = "The defaults hold"),
-                    (status = 400, description = "No unit is named"),
-                    (status = 412, description = "It was changed meanwhile"),
-                    (status = 428, description = "If-Match is missing"),
+                    (status = 204),
+                    (status = 400, description = "The request must select a single business unit."),
                 ))]
             pub(super) async fn delete(
                 State(deps): State<Deps>,
@@ -89,10 +86,12 @@ macro_rules! integrations {
                 Ok(StatusCode::NO_CONTENT)
             }
 
-            /// Who changed what, when, and from what to what; of secrets only that they were changed. Operators read.
-            #[utoipa::path(get, path = $history, tag = "integrations", params(HistoryQuery), responses(
+            /// List the changes to an integration's settings. Secret values are omitted. Operators and admins.
+            #[utoipa::path(get, path = $history, tag = "integrations",
+                operation_id = concat!("list_", stringify!($module), "_integration_history"),
+                params(HistoryQuery), responses(
                 (status = 200, body = Page<HistoryEntry>),
-                (status = 400, description = "No unit is named"),
+                (status = 400, description = "The request must select a single business unit."),
             ))]
             pub(super) async fn history(
                 State(deps): State<Deps>,

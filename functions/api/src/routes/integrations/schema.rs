@@ -74,8 +74,8 @@ pub(super) fn view(integration: &Integration) -> RefOr<Schema> {
             .description(Some(description))
     };
     object
-        .property("updated_by", texts(KnownFormat::Uuid, "Who changed one of them last."))
-        .property("updated_at", texts(KnownFormat::DateTime, "When."))
+        .property("updated_by", texts(KnownFormat::Uuid, "The user who last changed these settings."))
+        .property("updated_at", texts(KnownFormat::DateTime, "Time of the last change."))
         .into()
 }
 

@@ -21,9 +21,9 @@ macro_rules! tests {
         $(
             $(#[$doc])*
             #[utoipa::path(post, path = $path, tag = "integrations",
-                params(("Idempotency-Key" = Option<String>, Header, description = "The same key gives the same task")),
+                params(("Idempotency-Key" = Option<String>, Header)),
                 responses((status = 202, body = TaskAccepted,
-                    description = "A task does it; its result says whether it works, and why not")))]
+                    description = "The test is queued as a task.")))]
             async fn $name(
                 State(deps): State<Deps>,
                 Caller(ctx): Caller,
@@ -40,16 +40,16 @@ macro_rules! tests {
 }
 
 tests! {
-    /// Asks Slack who the unit's bot is, and sends a test message to its channel if one is set. Admins only.
-    slack = SLACK, SlackTest, "/integrations/slack/test";
-    /// Asks Infracost whether it takes the unit's API key. Admins only.
-    infracost = INFRACOST, InfracostTest, "/integrations/infracost/test";
-    /// Sends a test message to the unit's channel in Teams. Admins only.
-    teams = TEAMS, ChannelTest, "/integrations/teams/test";
-    /// Sends a test message by mail. Admins only.
-    smtp = SMTP, ChannelTest, "/integrations/smtp/test";
-    /// Posts a test event to the unit's webhook. Admins only.
-    notification = NOTIFICATION, ChannelTest, "/integrations/notification/test";
+    /// Test the Slack integration. Verifies the bot token and, if a channel is set, sends a test message. Admins only.
+    test_slack_integration = SLACK, SlackTest, "/integrations/slack/test";
+    /// Test the Infracost API key. Admins only.
+    test_infracost_integration = INFRACOST, InfracostTest, "/integrations/infracost/test";
+    /// Send a test message to the Microsoft Teams channel. Admins only.
+    test_teams_integration = TEAMS, ChannelTest, "/integrations/teams/test";
+    /// Send a test email. Admins only.
+    test_smtp_integration = SMTP, ChannelTest, "/integrations/smtp/test";
+    /// Send a test event to the notification webhook. Admins only.
+    test_notification_integration = NOTIFICATION, ChannelTest, "/integrations/notification/test";
 }
 
 async fn request(
