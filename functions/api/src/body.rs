@@ -9,6 +9,8 @@ use axum::http::{HeaderMap, StatusCode, header};
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use plumbline_core::Deps;
+use plumbline_core::platform::page::PageRequest;
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use serde_json::error::Category;
@@ -201,5 +203,22 @@ impl<T: DeserializeOwned> FromRequestParts<Deps> for Query<T> {
                 Err(invalid_field("query", reason))
             }
         }
+    }
+}
+
+/// The query of a list that has no filters.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct PageQuery {
+    /// Maximum number of items per page.
+    limit: Option<i64>,
+    /// The `next_cursor` value from the previous page.
+    cursor: Option<uuid::Uuid>,
+}
+
+impl PageQuery {
+    pub(crate) fn page(&self, deps: &Deps) -> PageRequest {
+        PageRequest::new(self.limit, self.cursor, &deps.limits)
     }
 }

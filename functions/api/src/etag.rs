@@ -81,7 +81,7 @@ impl IfMatch {
     /// Refuses unless the thing still has the version.
     pub fn check(self, current: i32) -> Result<(), Problem> {
         match self.version {
-            Some(version) if version != current => Err(changed().with("current_etag", of_version(current))),
+            Some(version) if version != current => Err(changed_to(current)),
             _ => Ok(()),
         }
     }
@@ -95,4 +95,9 @@ pub fn changed() -> Problem {
         "The resource was modified concurrently",
         "Fetch the resource again, review the changes, and retry with the new ETag.",
     )
+}
+
+/// Like [`changed`], and reports the current version's tag.
+pub(crate) fn changed_to(version: i32) -> Problem {
+    changed().with("current_etag", of_version(version))
 }

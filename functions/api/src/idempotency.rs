@@ -2,14 +2,11 @@
 //!
 //! ```ignore
 //! async fn create(State(deps): State<Deps>, Caller(ctx): Caller, once: Once<NewRun>) -> Result<Response, Problem> {
-//!     let response = once
-//!         .answer(&deps, &ctx, async |tx, new| {
-//!             let run = runs::service::create(&deps, tx, &ctx, new).await?;
-//!             Ok(Created::at(format!("/api/v1/runs/{}", run.id), RunView::from(run)))
-//!         })
-//!         .await?;
-//!     deps.waker.wake(Duration::ZERO).await; // after the commit; a replay wakes once too often, which costs nothing
-//!     Ok(response)
+//!     once.answer_and_wake(&deps, &ctx, async |tx, new| {
+//!         let run = runs::service::create(&deps, tx, &ctx, new).await?;
+//!         Ok(Created::at(format!("/api/v1/runs/{}", run.id), RunView::from(run)))
+//!     })
+//!     .await
 //! }
 //! ```
 //!
@@ -167,6 +164,17 @@ impl<T> Once<T> {
             })
             .await?;
         Ok(respond(answer, replayed))
+    }
+
+    /// Like [`Self::answer`], for work that enqueues a task: wakes the worker after the commit.
+    pub async fn answer_and_wake<U, F>(self, deps: &Deps, ctx: &Ctx, work: F) -> Result<Response, Problem>
+    where
+        U: Serialize,
+        F: AsyncFnOnce(&Tx<'_>, T) -> Result<Created<U>, Problem>,
+    {
+        let response = self.answer(deps, ctx, work).await?;
+        deps.waker.wake(std::time::Duration::ZERO).await;
+        Ok(response)
     }
 }
 

@@ -257,3 +257,9 @@ impl From<plumbline_core::platform::ports::BlobError> for Problem {
         }
     }
 }
+
+/// Errors are written as clauses; a detail is a sentence.
+fn sentence(clause: &str) -> String {
+    let mut letters = clause.chars();
+    letters.next().map_or_else(String::new, |first| format!("{}{}.", first.to_uppercase(), letters.as_str()))
+}

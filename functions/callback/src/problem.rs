@@ -41,20 +41,11 @@ pub(crate) fn of_executor(error: ExecutorError) -> Problem {
             sentence,
         )
         .retry_after(LAUNCH_RECORDED_IN_SECONDS),
-        ExecutorError::LeaseLost => lease_lost(),
+        ExecutorError::LeaseLost => RunError::LeaseLost.into(),
         ExecutorError::Run(error) => error.into(),
         ExecutorError::Instance(error) => error.into(),
         ExecutorError::Db(error) => error.into(),
         ExecutorError::Key(error) => Problem::internal(&error),
         ExecutorError::Launcher(error) => Problem::internal(&error),
     }
-}
-
-/// What went wrong with a report.
-pub(crate) fn of_run(error: RunError) -> Problem {
-    error.into()
-}
-
-fn lease_lost() -> Problem {
-    RunError::LeaseLost.into()
 }

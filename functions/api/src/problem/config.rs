@@ -12,9 +12,7 @@ impl From<ConfigError> for Problem {
             ConfigError::Access(error) => error.into(),
             ConfigError::NotFound => Self::not_found("setting"),
             ConfigError::Invalid { field, reason } => invalid_field(&field, &reason),
-            ConfigError::VersionMismatch { actual } => {
-                etag::changed().with("current_etag", etag::of_version(actual))
-            }
+            ConfigError::VersionMismatch { actual } => etag::changed_to(actual),
             ConfigError::Db(error) => error.into(),
             ConfigError::Seal(_) => Self::internal(&error),
         }

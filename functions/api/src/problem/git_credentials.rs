@@ -16,9 +16,7 @@ impl From<GitCredentialError> for Problem {
             GitCredentialError::Duplicate(_) => {
                 conflict("git-credential-exists", "The Git credential already exists")
             }
-            GitCredentialError::VersionMismatch { actual } => {
-                etag::changed().with("current_etag", etag::of_version(actual))
-            }
+            GitCredentialError::VersionMismatch { actual } => etag::changed_to(actual),
             GitCredentialError::InUse { workspaces } => {
                 conflict("git-credential-in-use", "The Git credential is in use")
                     .with("workspaces", workspaces)

@@ -12,59 +12,46 @@ use plumbline_core::platform::idempotency::IdempotencyError;
 use plumbline_core::platform::ports::SignerError;
 use plumbline_core::platform::rekeys::RekeyError;
 
-use super::Problem;
+use super::{Problem, sentence};
 use crate::body::invalid_field;
 
 impl From<SessionError> for Problem {
     fn from(error: SessionError) -> Self {
-        let detail = error.to_string();
+        let detail = sentence(&error.to_string());
         let unauthenticated = |slug, title, detail| Self::new(StatusCode::UNAUTHORIZED, slug, title, detail);
         match error {
-            SessionError::WrongCredentials => {
-                unauthenticated("wrong-credentials", "Sign-in failed", sentence(&detail))
+            SessionError::WrongCredentials => unauthenticated("wrong-credentials", "Sign-in failed", detail),
+            SessionError::PasswordsOff => {
+                Self::new(StatusCode::FORBIDDEN, "passwords-off", "Password sign-in is disabled", detail)
             }
-            SessionError::PasswordsOff => Self::new(
-                StatusCode::FORBIDDEN,
-                "passwords-off",
-                "Password sign-in is disabled",
-                sentence(&detail),
-            ),
-            SessionError::Throttled { retry_after_seconds } => Self::new(
-                StatusCode::TOO_MANY_REQUESTS,
-                "too-many-attempts",
-                "Too many attempts",
-                sentence(&detail),
-            )
-            .retry_after(retry_after_seconds),
-            SessionError::Unauthenticated(_) => {
-                unauthenticated("unauthenticated", "Not signed in", sentence(&detail))
+            SessionError::Throttled { retry_after_seconds } => {
+                Self::new(StatusCode::TOO_MANY_REQUESTS, "too-many-attempts", "Too many attempts", detail)
+                    .retry_after(retry_after_seconds)
             }
+            SessionError::Unauthenticated(_) => unauthenticated("unauthenticated", "Not signed in", detail),
             SessionError::RefreshRaced => {
-                unauthenticated("refresh-raced", "The refresh token was used concurrently", sentence(&detail))
+                unauthenticated("refresh-raced", "The refresh token was used concurrently", detail)
             }
             SessionError::RefreshReused => {
-                unauthenticated("refresh-reused", "The refresh token was reused", sentence(&detail))
+                unauthenticated("refresh-reused", "The refresh token was reused", detail)
             }
             SessionError::UnitNotFound => Self::not_found("business unit"),
             SessionError::NotFound => Self::not_found("session"),
-            SessionError::UnitArchived => Self::new(
-                StatusCode::FORBIDDEN,
-                "unit-archived",
-                "The business unit is archived",
-                sentence(&detail),
-            ),
+            SessionError::UnitArchived => {
+                Self::new(StatusCode::FORBIDDEN, "unit-archived", "The business unit is archived", detail)
+            }
             SessionError::PasswordChangeRequired => Self::new(
                 StatusCode::FORBIDDEN,
                 "password-change-required",
                 "The password must be changed",
-                sentence(&detail),
+                detail,
             ),
             SessionError::NotAMember
             | SessionError::AllForbidden
             | SessionError::NoMemberships
             | SessionError::KeyForbidden
             | SessionError::KeyUnitArchived => {
-                Self::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", sentence(&detail))
+                Self::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", detail)
             }
             SessionError::OverlapTooLong { minutes_max } => invalid_field(
                 "overlap_minutes",
@@ -243,10 +230,4 @@ impl From<IdempotencyError> for Problem {
             IdempotencyError::Db(error) => error.into(),
         }
     }
-}
-
-/// Errors are written as clauses; a detail is a sentence.
-fn sentence(clause: &str) -> String {
-    let mut letters = clause.chars();
-    letters.next().map_or_else(String::new, |first| format!("{}{}.", first.to_uppercase(), letters.as_str()))
 }

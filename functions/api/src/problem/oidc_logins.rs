@@ -3,7 +3,7 @@
 use axum::http::StatusCode;
 use plumbline_core::identity::oidc_logins::{OidcError, Refusal};
 
-use super::Problem;
+use super::{Problem, sentence};
 
 /// A provider that is away is back in a moment, or somebody is working on it.
 const AWAY_SECONDS: u64 = 10;
@@ -70,10 +70,4 @@ fn of_refusal(refusal: Refusal, detail: String) -> Problem {
         _ => detail,
     };
     Problem::new(status, slug, title, detail)
-}
-
-/// Errors are written as clauses; a detail is a sentence.
-fn sentence(clause: &str) -> String {
-    let mut letters = clause.chars();
-    letters.next().map_or_else(String::new, |first| format!("{}{}.", first.to_uppercase(), letters.as_str()))
 }

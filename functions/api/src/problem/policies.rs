@@ -15,9 +15,7 @@ impl From<PolicyError> for Problem {
             PolicyError::Exists => {
                 Self::new(StatusCode::CONFLICT, "policy-exists", "The policy already exists", sentence)
             }
-            PolicyError::VersionMismatch { actual } => {
-                etag::changed().with("current_etag", etag::of_version(actual))
-            }
+            PolicyError::VersionMismatch { actual } => etag::changed_to(actual),
             PolicyError::Access(error) => error.into(),
             PolicyError::Db(error) => error.into(),
         }

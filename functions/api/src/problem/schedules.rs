@@ -15,9 +15,7 @@ impl From<ScheduleError> for Problem {
             ScheduleError::Invalid(error) => error.into(),
             ScheduleError::Exists => conflict("schedule-exists", "The schedule already exists", sentence),
             ScheduleError::TooMany(_) => conflict("too-many-schedules", "Too many schedules", sentence),
-            ScheduleError::VersionMismatch { actual } => {
-                etag::changed().with("current_etag", etag::of_version(actual))
-            }
+            ScheduleError::VersionMismatch { actual } => etag::changed_to(actual),
             ScheduleError::Access(error) => error.into(),
             ScheduleError::Db(error) => error.into(),
         }

@@ -40,7 +40,7 @@ impl From<StateError> for Problem {
                     .with("max_bytes", max_bytes as u64)
             }
             StateError::Refused(_) => conflict("state-refused", "The state was rejected"),
-            StateError::NotAdopted(_) => conflict("adoption-refused", "The state import was rejected"),
+            StateError::NotAdopted(_) => conflict("adoption-refused", "The state was not adopted"),
             StateError::Quarantined { id, .. } => conflict("state-quarantined", "The state was quarantined")
                 .with("quarantined_state_id", id.to_string()),
             StateError::AlreadyResolved(_) | StateError::AlreadyCurrent => {

@@ -19,9 +19,7 @@ impl From<VariableError> for Problem {
             VariableError::SetExists => {
                 conflict("variable-set-exists", "The variable set already exists", sentence)
             }
-            VariableError::VersionMismatch { actual } => {
-                etag::changed().with("current_etag", etag::of_version(actual))
-            }
+            VariableError::VersionMismatch { actual } => etag::changed_to(actual),
             VariableError::Access(error) => error.into(),
             VariableError::Db(error) => error.into(),
             VariableError::Unreadable { .. } | VariableError::Lost(_) => {

@@ -33,9 +33,7 @@ impl From<WorkspaceError> for Problem {
                 "fields",
                 ["aws_account_id", "region", "environment", "repo_url", "tf_working_dir"].as_slice(),
             ),
-            WorkspaceError::VersionMismatch { actual } => {
-                etag::changed().with("current_etag", etag::of_version(actual))
-            }
+            WorkspaceError::VersionMismatch { actual } => etag::changed_to(actual),
             WorkspaceError::RunActive { run_id } => {
                 conflict("run-active", "A run is in progress", sentence).with("run_id", run_id.to_string())
             }

@@ -7,13 +7,11 @@ use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::ApiKeyId;
 use plumbline_core::identity::api_keys::{self, ApiKeyView, MintedKey, NewApiKey, Rotation};
-use plumbline_core::platform::page::{Page, PageRequest};
-use serde::Deserialize;
+use plumbline_core::platform::page::Page;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
-use crate::body::{Body, Path, Query};
+use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::problem::Problem;
 
@@ -25,28 +23,17 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
         .routes(routes!(rotate_api_key))
 }
 
-#[derive(Deserialize, utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-#[serde(deny_unknown_fields)]
-struct ListQuery {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
 /// List API keys. Returns the business unit's keys, newest first, including revoked and expired keys.
-#[utoipa::path(get, path = "/api-keys", tag = "api-keys", params(ListQuery), responses(
+#[utoipa::path(get, path = "/api-keys", tag = "api-keys", params(PageQuery), responses(
     (status = 200, body = Page<ApiKeyView>),
     (status = 400, description = "The request must select a single business unit."),
 ))]
 async fn list_api_keys(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(query): Query<ListQuery>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<ApiKeyView>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(api_keys::service::list(&deps, &ctx, page).await?))
+    Ok(Json(api_keys::service::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Create an API key that acts as the caller. The token is returned only once; a retry creates another key.

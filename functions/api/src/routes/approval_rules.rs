@@ -8,13 +8,11 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::approval_rules::{self, ApprovalRule, NewApprovalRule};
 use plumbline_core::delivery::runs::approvals::{self, Approvals};
 use plumbline_core::formats::ids::{ApprovalRuleId, RunId};
-use plumbline_core::platform::page::{Page, PageRequest};
-use serde::Deserialize;
+use plumbline_core::platform::page::Page;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
-use crate::body::{Path, Query};
+use crate::body::{PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
@@ -27,27 +25,15 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
         .routes(routes!(get_run_approvals))
 }
 
-/// Which page.
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct ListApprovalRules {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
 /// List approval rules, newest first. If there are none, one approval from an authorized user is enough.
-#[utoipa::path(get, path = "/approval-rules", tag = "approvals", params(ListApprovalRules),
+#[utoipa::path(get, path = "/approval-rules", tag = "approvals", params(PageQuery),
     responses((status = 200, body = Page<ApprovalRule>)))]
 async fn list_approval_rules(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(query): Query<ListApprovalRules>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<ApprovalRule>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(approval_rules::service::list(&deps, &ctx, page).await?))
+    Ok(Json(approval_rules::service::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Create an approval rule. It takes effect immediately, including for plans already awaiting approval.

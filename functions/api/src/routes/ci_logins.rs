@@ -7,13 +7,11 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::TrustRuleId;
 use plumbline_core::identity::ci_logins::{self, CiKey, CiLogin, NewTrustRule, TrustRuleView};
-use plumbline_core::platform::page::{Page, PageRequest};
-use serde::Deserialize;
+use plumbline_core::platform::page::Page;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
-use crate::body::{Body, Path, Query};
+use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::{Caller, Client};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
@@ -42,28 +40,17 @@ async fn exchange_ci_token(
     Ok(Json(ci_logins::service::login(&deps, &wish, &origin).await?))
 }
 
-#[derive(Deserialize, utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-#[serde(deny_unknown_fields)]
-struct ListQuery {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
 /// List the business unit's CI trust rules, newest first.
-#[utoipa::path(get, path = "/ci-trust-rules", tag = "ci-trust-rules", params(ListQuery), responses(
+#[utoipa::path(get, path = "/ci-trust-rules", tag = "ci-trust-rules", params(PageQuery), responses(
     (status = 200, body = Page<TrustRuleView>),
     (status = 400, description = "The request must select a single business unit."),
 ))]
 async fn list_trust_rules(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(query): Query<ListQuery>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<TrustRuleView>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(ci_logins::service::list(&deps, &ctx, page).await?))
+    Ok(Json(ci_logins::service::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Create a CI trust rule. It defines which OIDC tokens are accepted and what access they grant.
@@ -78,14 +65,11 @@ async fn create_trust_rule(
     Caller(ctx): Caller,
     once: Once<NewTrustRule>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, new| {
-            let made = ci_logins::service::create(tx, &deps, &ctx, &new).await?;
-            Ok(Created::at(format!("/api/v1/ci-trust-rules/{}", made.id), made))
-        })
-        .await?;
-    deps.waker.wake(std::time::Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, new| {
+        let made = ci_logins::service::create(tx, &deps, &ctx, &new).await?;
+        Ok(Created::at(format!("/api/v1/ci-trust-rules/{}", made.id), made))
+    })
+    .await
 }
 
 /// Get a CI trust rule.

@@ -8,13 +8,12 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::platform::config::{self, HistoryEntry, SettingView};
-use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::platform::page::Page;
 use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
-use crate::body::{Body, Path, Query};
+use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::etag::{self, IfMatch};
 use crate::problem::Problem;
@@ -33,23 +32,6 @@ struct NewValue {
     /// A boolean, number or string, depending on the setting's type.
     #[schema(value_type = plumbline_core::platform::config::Value)]
     value: serde_json::Value,
-}
-
-/// A part of a history.
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-pub(super) struct HistoryQuery {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
-impl HistoryQuery {
-    pub(super) fn page(&self, deps: &Deps) -> PageRequest {
-        PageRequest::new(self.limit, self.cursor, &deps.limits)
-    }
 }
 
 /// List runtime settings with their current and allowed values. Admins only.
@@ -106,12 +88,12 @@ async fn reset_setting(
 
 /// List the changes to a runtime setting. Secret values are omitted. Superadmins only.
 #[utoipa::path(get, path = "/runtime-config/{key}/history", tag = "config",
-    params(("key" = String, Path), HistoryQuery), responses((status = 200, body = Page<HistoryEntry>)))]
+    params(("key" = String, Path), PageQuery), responses((status = 200, body = Page<HistoryEntry>)))]
 async fn list_setting_history(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(key): Path<String>,
-    Query(query): Query<HistoryQuery>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<HistoryEntry>>, Problem> {
     Ok(Json(config::service::tunable_history(&deps, &ctx, &key, query.page(&deps)).await?))
 }

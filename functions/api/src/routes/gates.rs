@@ -9,14 +9,12 @@ use plumbline_core::delivery::gates::waivers::{self, NewWaiver};
 use plumbline_core::delivery::gates::{GateReport, Waiver};
 use plumbline_core::delivery::runs;
 use plumbline_core::formats::ids::{GateWaiverId, RunId};
-use plumbline_core::platform::page::{Page, PageRequest};
-use serde::Deserialize;
+use plumbline_core::platform::page::Page;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
 use super::runs::Items;
-use crate::body::{Path, Query};
+use crate::body::{PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
@@ -40,27 +38,15 @@ async fn list_run_findings(
     Ok(Json(Items { items: runs::gates::findings(&deps, &ctx, id).await? }))
 }
 
-/// Which page.
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct ListWaivers {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
 /// List active gate waivers, newest first.
-#[utoipa::path(get, path = "/gate-waivers", tag = "gates", params(ListWaivers),
+#[utoipa::path(get, path = "/gate-waivers", tag = "gates", params(PageQuery),
     responses((status = 200, body = Page<Waiver>)))]
 async fn list_waivers(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(query): Query<ListWaivers>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<Waiver>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(waivers::list(&deps, &ctx, page).await?))
+    Ok(Json(waivers::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Create a gate waiver. It exempts scan or policy findings for a number of days, starting with the next plan.

@@ -1,24 +1,21 @@
 //! Git credentials: what lets Git into the repositories of a unit. Secrets go in and never come out.
 
-use std::time::Duration;
-
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::GitCredentialId;
-use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::platform::page::Page;
 use plumbline_core::targets::git_credentials::{
     self, GitCredential, GitCredentialChange, GitCredentialUsage, NewGitCredential, TestGitCredential,
 };
 use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
 use super::workspaces::TaskAccepted;
-use crate::body::{Body, Path, Query};
+use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once};
@@ -33,27 +30,15 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
         .routes(routes!(test_git_credential))
 }
 
-/// Which page.
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct ListGitCredentials {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
 /// List Git credentials, newest first. Secrets are never returned.
-#[utoipa::path(get, path = "/git-credentials", tag = "git-credentials", params(ListGitCredentials),
+#[utoipa::path(get, path = "/git-credentials", tag = "git-credentials", params(PageQuery),
     responses((status = 200, body = Page<GitCredential>)))]
 async fn list_git_credentials(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(query): Query<ListGitCredentials>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<GitCredential>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(git_credentials::service::list(&deps, &ctx, page).await?))
+    Ok(Json(git_credentials::service::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Create a Git credential. Each repository uses the credential with the longest matching `path_prefix`.
@@ -154,14 +139,11 @@ async fn test_git_credential(
     Path(id): Path<GitCredentialId>,
     once: Once<TestGitCredential>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, request| {
-            let asked = git_credentials::service::request_test(tx, &deps, &ctx, id, request).await?;
-            Ok(TaskAccepted::later(asked))
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, request| {
+        let asked = git_credentials::service::request_test(tx, &deps, &ctx, id, request).await?;
+        Ok(TaskAccepted::later(asked))
+    })
+    .await
 }
 
 fn answer(headers: &HeaderMap, credential: &GitCredential) -> Result<Response, Problem> {

@@ -72,14 +72,11 @@ async fn create_instance(
     Caller(ctx): Caller,
     once: Once<NewInstance>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, new| {
-            let made = service::create(tx, &deps, &ctx, new).await?;
-            Ok(Created::later(format!("/api/v1/instances/{}", made.id), made))
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, new| {
+        let made = service::create(tx, &deps, &ctx, new).await?;
+        Ok(Created::later(format!("/api/v1/instances/{}", made.id), made))
+    })
+    .await
 }
 
 /// Get a service instance and its event history.
@@ -148,14 +145,11 @@ async fn retry_instance(
     Path(id): Path<InstanceId>,
     OnceByPath(once): OnceByPath,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, ()| {
-            let instance = service::retry(tx, &deps, &ctx, id).await?;
-            Ok(Created::later(format!("/api/v1/instances/{}", instance.id), instance))
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, ()| {
+        let instance = service::retry(tx, &deps, &ctx, id).await?;
+        Ok(Created::later(format!("/api/v1/instances/{}", instance.id), instance))
+    })
+    .await
 }
 
 /// Get the fleet status. Summarizes all business units' instances by service, with rollout progress and problems.

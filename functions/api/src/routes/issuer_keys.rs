@@ -6,15 +6,14 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use plumbline_core::Deps;
-use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::platform::page::Page;
 use plumbline_core::targets::issuer_keys::service::{self, JWKS_PATH};
 use plumbline_core::targets::issuer_keys::{IssuerKeyView, RotateIssuerKey, RotatedIssuerKey};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
-use crate::body::Query;
+use crate::body::{PageQuery, Query};
 use crate::caller::Caller;
 use crate::etag;
 use crate::idempotency::{Created, Once};
@@ -48,26 +47,15 @@ fn document(headers: &HeaderMap, body: &impl Serialize, cached: &'static str) ->
     Ok(([(header::CACHE_CONTROL, HeaderValue::from_static(cached))], response).into_response())
 }
 
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct ListKeys {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
 /// List the OIDC issuer's signing keys, newest first. Private keys are never returned. Superadmins only.
-#[utoipa::path(get, path = "/auth/issuer-keys", tag = "admin", params(ListKeys),
+#[utoipa::path(get, path = "/auth/issuer-keys", tag = "admin", params(PageQuery),
     responses((status = 200, body = Page<IssuerKeyView>)))]
 async fn list_issuer_keys(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(query): Query<ListKeys>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<IssuerKeyView>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(service::list(&deps, &ctx, page).await?))
+    Ok(Json(service::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Rotate the OIDC issuer's signing key. The previous key stays published until its tokens expire, unless it is

@@ -5,13 +5,11 @@ use axum::extract::State;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::identity::sessions::jwt_secrets::{self, JwtSecretView, RotateJwtSecret};
-use plumbline_core::platform::page::{Page, PageRequest};
-use serde::Deserialize;
+use plumbline_core::platform::page::Page;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
-use crate::body::Query;
+use crate::body::{PageQuery, Query};
 use crate::caller::Caller;
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
@@ -20,26 +18,15 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new().routes(routes!(list_jwt_secrets, rotate_jwt_secret))
 }
 
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct ListSecrets {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
 /// List access token signing secrets, newest first. Secret values are never returned. Superadmins only.
-#[utoipa::path(get, path = "/auth/jwt-secrets", tag = "admin", params(ListSecrets),
+#[utoipa::path(get, path = "/auth/jwt-secrets", tag = "admin", params(PageQuery),
     responses((status = 200, body = Page<JwtSecretView>)))]
 async fn list_jwt_secrets(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(query): Query<ListSecrets>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<JwtSecretView>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(jwt_secrets::list(&deps, &ctx, page).await?))
+    Ok(Json(jwt_secrets::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Rotate the access token signing secret. Tokens signed with the previous secret are accepted for an overlap period,

@@ -12,14 +12,12 @@ use plumbline_core::delivery::policies::{
     VerifyPolicy, service, trials,
 };
 use plumbline_core::formats::ids::PolicyId;
-use plumbline_core::platform::page::{Page, PageRequest};
-use serde::Deserialize;
+use plumbline_core::platform::page::Page;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
 use super::workspaces::TaskAccepted;
-use crate::body::{Body, Path, Query};
+use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once, OnceByPath};
@@ -37,27 +35,15 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
         .routes(routes!(restore_policy_version))
 }
 
-/// Which page.
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct ListPolicies {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
 /// List policies, newest first. The Rego source is omitted.
-#[utoipa::path(get, path = "/policies", tag = "policies", params(ListPolicies),
+#[utoipa::path(get, path = "/policies", tag = "policies", params(PageQuery),
     responses((status = 200, body = Page<Policy>)))]
 async fn list_policies(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(query): Query<ListPolicies>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<Policy>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(service::list(&deps, &ctx, page).await?))
+    Ok(Json(service::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Create a policy. A background task validates it; runs evaluate the policy once `check` is `passed`.
@@ -72,14 +58,11 @@ async fn create_policy(
     Caller(ctx): Caller,
     once: Once<NewPolicy>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, new| {
-            let made = service::create(tx, &deps, &ctx, new).await?;
-            Ok(Created::at(format!("/api/v1/policies/{}", made.policy.id), made))
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, new| {
+        let made = service::create(tx, &deps, &ctx, new).await?;
+        Ok(Created::at(format!("/api/v1/policies/{}", made.policy.id), made))
+    })
+    .await
 }
 
 /// Get the latest version of a policy. The `ETag` header contains the version.
@@ -160,14 +143,11 @@ async fn restore_policy_version(
     Path((id, version)): Path<(PolicyId, i32)>,
     OnceByPath(once): OnceByPath,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, ()| {
-            let restored = service::restore(tx, &deps, &ctx, id, version).await?;
-            Ok(Created::at(format!("/api/v1/policies/{id}"), restored))
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, ()| {
+        let restored = service::restore(tx, &deps, &ctx, id, version).await?;
+        Ok(Created::at(format!("/api/v1/policies/{id}"), restored))
+    })
+    .await
 }
 
 /// Evaluate policies against a run's plan or a supplied plan (dry run).
@@ -179,13 +159,10 @@ async fn test_policies(
     Caller(ctx): Caller,
     once: Once<TestPolicies>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, request| {
-            Ok(TaskAccepted::later(trials::request_test(tx, &deps, &ctx, request).await?))
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, request| {
+        Ok(TaskAccepted::later(trials::request_test(tx, &deps, &ctx, request).await?))
+    })
+    .await
 }
 
 /// Run a policy's unit tests. The policy does not have to be saved.
@@ -197,13 +174,10 @@ async fn verify_policy(
     Caller(ctx): Caller,
     once: Once<VerifyPolicy>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, request| {
-            Ok(TaskAccepted::later(trials::request_verification(tx, &deps, &ctx, request).await?))
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, request| {
+        Ok(TaskAccepted::later(trials::request_verification(tx, &deps, &ctx, request).await?))
+    })
+    .await
 }
 
 fn answer(policy: &PolicyWithSource) -> Result<Response, Problem> {

@@ -5,28 +5,17 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use plumbline_core::Deps;
 use plumbline_core::identity::presence::{self, PresenceView};
-use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::platform::page::Page;
 use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
-use crate::body::{Body, Query};
+use crate::body::{Body, PageQuery, Query};
 use crate::caller::Caller;
 use crate::problem::Problem;
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new().routes(routes!(list_presence, report_presence))
-}
-
-#[derive(Deserialize, utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-#[serde(deny_unknown_fields)]
-struct ListQuery {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
 }
 
 /// The business unit that the caller is viewing.
@@ -39,15 +28,14 @@ struct Ping {
 }
 
 /// List users active in the last minute in the caller's business units. Superadmins see all users.
-#[utoipa::path(get, path = "/presence", tag = "presence", params(ListQuery),
+#[utoipa::path(get, path = "/presence", tag = "presence", params(PageQuery),
     responses((status = 200, body = Page<PresenceView>)))]
 async fn list_presence(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(query): Query<ListQuery>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<PresenceView>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(presence::service::list(&deps, &ctx, page).await?))
+    Ok(Json(presence::service::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Report that the caller is active. Send this request every 30 seconds.

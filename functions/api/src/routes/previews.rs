@@ -1,7 +1,5 @@
 //! What a catalog would do to every live instance.
 
-use std::time::Duration;
-
 use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
@@ -32,14 +30,11 @@ async fn create_catalog_preview(
     Caller(ctx): Caller,
     once: Once<NewCatalog>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, new| {
-            let made = service::create(tx, &deps, &ctx, &new).await?;
-            Ok(Created::later(format!("/api/v1/catalog/previews/{}", made.id), made))
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, new| {
+        let made = service::create(tx, &deps, &ctx, &new).await?;
+        Ok(Created::later(format!("/api/v1/catalog/previews/{}", made.id), made))
+    })
+    .await
 }
 
 /// Get a catalog preview. Instances with the same kind of changes are grouped together.

@@ -33,12 +33,9 @@ async fn promote_workspace(
     Path(id): Path<WorkspaceId>,
     once: Once<NewPromotion>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, new| {
-            let promotion = promotions::service::promote(tx, &deps, &ctx, id, new).await?;
-            Ok(Created::at(format!("/api/v1/runs/{}", promotion.run_id), promotion))
-        })
-        .await?;
-    deps.waker.wake(std::time::Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, new| {
+        let promotion = promotions::service::promote(tx, &deps, &ctx, id, new).await?;
+        Ok(Created::at(format!("/api/v1/runs/{}", promotion.run_id), promotion))
+    })
+    .await
 }

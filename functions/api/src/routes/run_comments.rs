@@ -7,13 +7,12 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::comments::{self, RunComment};
 use plumbline_core::formats::ids::{RunCommentId, RunId};
-use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::platform::page::Page;
 use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
-use crate::body::{Path, Query};
+use crate::body::{PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
@@ -25,28 +24,16 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
         .routes(routes!(delete_run_comment))
 }
 
-/// Which page.
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct ListRunComments {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
 /// List a run's comments, newest first. Includes approval and rejection comments.
-#[utoipa::path(get, path = "/runs/{id}/comments", tag = "runs", params(("id" = Uuid, Path), ListRunComments),
+#[utoipa::path(get, path = "/runs/{id}/comments", tag = "runs", params(("id" = Uuid, Path), PageQuery),
     responses((status = 200, body = Page<RunComment>)))]
 async fn list_run_comments(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
-    Query(query): Query<ListRunComments>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<RunComment>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(comments::list(&deps, &ctx, id, page).await?))
+    Ok(Json(comments::list(&deps, &ctx, id, query.page(&deps)).await?))
 }
 
 /// Request to comment on a run.

@@ -82,26 +82,23 @@ async fn create_run(
     Caller(ctx): Caller,
     once: Once<CreateRun>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, request| {
-            let new = NewRun {
-                workspace_id: request.workspace_id,
-                command: request.command,
-                branch: request.branch,
-                message: request.message,
-                variables: request.variables,
-                auto_approve_if_no_changes: request.auto_approve_if_no_changes,
-                auto_approve_skip_apply: request.auto_approve_skip_apply,
-                allow_destroy: request.allow_destroy,
-                break_glass: request.break_glass,
-                options: request.options,
-            };
-            let run = runs::service::trigger(tx, &deps, &ctx, &new).await?;
-            Ok(Created::at(format!("/api/v1/runs/{}", run.id), run))
-        })
-        .await?;
-    deps.waker.wake(std::time::Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, request| {
+        let new = NewRun {
+            workspace_id: request.workspace_id,
+            command: request.command,
+            branch: request.branch,
+            message: request.message,
+            variables: request.variables,
+            auto_approve_if_no_changes: request.auto_approve_if_no_changes,
+            auto_approve_skip_apply: request.auto_approve_skip_apply,
+            allow_destroy: request.allow_destroy,
+            break_glass: request.break_glass,
+            options: request.options,
+        };
+        let run = runs::service::trigger(tx, &deps, &ctx, &new).await?;
+        Ok(Created::at(format!("/api/v1/runs/{}", run.id), run))
+    })
+    .await
 }
 
 /// Which runs.
@@ -183,14 +180,11 @@ async fn promote_run(
     Path(id): Path<RunId>,
     once: Once<PromoteRun>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, PromoteRun {}| {
-            let run = runs::service::promote(tx, &deps, &ctx, id).await?;
-            Ok(Created::at(format!("/api/v1/runs/{}", run.id), run))
-        })
-        .await?;
-    deps.waker.wake(std::time::Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, PromoteRun {}| {
+        let run = runs::service::promote(tx, &deps, &ctx, id).await?;
+        Ok(Created::at(format!("/api/v1/runs/{}", run.id), run))
+    })
+    .await
 }
 
 /// Request to repeat a run.
@@ -214,14 +208,11 @@ async fn repeat_run(
     Path(id): Path<RunId>,
     once: Once<RepeatRun>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, request| {
-            let run = runs::service::repeat(tx, &deps, &ctx, id, request.at_same_commit).await?;
-            Ok(Created::at(format!("/api/v1/runs/{}", run.id), run))
-        })
-        .await?;
-    deps.waker.wake(std::time::Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, request| {
+        let run = runs::service::repeat(tx, &deps, &ctx, id, request.at_same_commit).await?;
+        Ok(Created::at(format!("/api/v1/runs/{}", run.id), run))
+    })
+    .await
 }
 
 /// An unpaginated list.

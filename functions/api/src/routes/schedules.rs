@@ -7,14 +7,11 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::delivery::schedules::{NewSchedule, Schedule, ScheduleChange, service};
 use plumbline_core::formats::ids::{ScheduleId, WorkspaceId};
-use plumbline_core::platform::access::Ctx;
-use plumbline_core::platform::page::{Page, PageRequest};
-use serde::Deserialize;
+use plumbline_core::platform::page::Page;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
-use crate::body::{Body, Path, Query};
+use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once};
@@ -28,50 +25,27 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
         .routes(routes!(list_workspace_schedules, create_schedule))
 }
 
-/// Which page.
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct ListSchedules {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
-impl ListSchedules {
-    async fn answer(
-        &self,
-        deps: &Deps,
-        ctx: &Ctx,
-        workspace: Option<WorkspaceId>,
-    ) -> Result<Json<Page<Schedule>>, Problem> {
-        let page = PageRequest::new(self.limit, self.cursor, &deps.limits);
-        Ok(Json(service::list(deps, ctx, workspace, page).await?))
-    }
-}
-
 /// List the schedules of all workspaces, newest first.
-#[utoipa::path(get, path = "/schedules", tag = "schedules", params(ListSchedules),
+#[utoipa::path(get, path = "/schedules", tag = "schedules", params(PageQuery),
     responses((status = 200, body = Page<Schedule>)))]
 async fn list_schedules(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(query): Query<ListSchedules>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<Schedule>>, Problem> {
-    query.answer(&deps, &ctx, None).await
+    Ok(Json(service::list(&deps, &ctx, None, query.page(&deps)).await?))
 }
 
 /// List a workspace's schedules, newest first.
 #[utoipa::path(get, path = "/workspaces/{id}/schedules", tag = "schedules",
-    params(("id" = Uuid, Path), ListSchedules), responses((status = 200, body = Page<Schedule>)))]
+    params(("id" = Uuid, Path), PageQuery), responses((status = 200, body = Page<Schedule>)))]
 async fn list_workspace_schedules(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
-    Query(query): Query<ListSchedules>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<Schedule>>, Problem> {
-    query.answer(&deps, &ctx, Some(id)).await
+    Ok(Json(service::list(&deps, &ctx, Some(id), query.page(&deps)).await?))
 }
 
 /// Create a schedule. Requires permission to start the same run manually.

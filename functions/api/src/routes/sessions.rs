@@ -6,13 +6,11 @@ use axum::http::StatusCode;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::SessionId;
 use plumbline_core::identity::sessions::{self, SessionView};
-use plumbline_core::platform::page::{Page, PageRequest};
-use serde::Deserialize;
+use plumbline_core::platform::page::Page;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
-use crate::body::{Path, Query};
+use crate::body::{PageQuery, Path, Query};
 use crate::caller::Own;
 use crate::problem::Problem;
 
@@ -20,26 +18,15 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new().routes(routes!(list_sessions)).routes(routes!(revoke_session))
 }
 
-#[derive(Deserialize, utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-#[serde(deny_unknown_fields)]
-struct ListQuery {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
 /// List the caller's active sessions, newest first.
-#[utoipa::path(get, path = "/sessions", tag = "auth", params(ListQuery),
+#[utoipa::path(get, path = "/sessions", tag = "auth", params(PageQuery),
     responses((status = 200, body = Page<SessionView>)))]
 async fn list_sessions(
     State(deps): State<Deps>,
     Own(bearer): Own,
-    Query(query): Query<ListQuery>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<SessionView>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(sessions::own::list(&deps, &bearer, page).await?))
+    Ok(Json(sessions::own::list(&deps, &bearer, query.page(&deps)).await?))
 }
 
 /// Revoke one of the caller's sessions and its tokens.

@@ -6,15 +6,14 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::{QuarantinedStateId, StateVersionId, WorkspaceId};
-use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::platform::page::Page;
 use plumbline_core::state_backend::tfstates::service::{self, StateBody};
 use plumbline_core::state_backend::tfstates::{QuarantinedStateView, StateDiff, StateVersionView};
 use serde::{Deserialize, Serialize};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
-use crate::body::{Path, Query};
+use crate::body::{PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::problem::Problem;
 
@@ -31,28 +30,16 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
         .routes(routes!(discard_quarantined_state))
 }
 
-/// A page.
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct ListPage {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
 /// List a workspace's state versions, newest first. Quarantined states are not included.
-#[utoipa::path(get, path = "/workspaces/{id}/state-versions", tag = "state", params(("id" = Uuid, Path), ListPage),
+#[utoipa::path(get, path = "/workspaces/{id}/state-versions", tag = "state", params(("id" = Uuid, Path), PageQuery),
     responses((status = 200, body = Page<StateVersionView>)))]
 async fn list_state_versions(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
-    Query(query): Query<ListPage>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<StateVersionView>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(service::list_versions(&deps, &ctx, id, page).await?))
+    Ok(Json(service::list_versions(&deps, &ctx, id, query.page(&deps)).await?))
 }
 
 /// Get a state version's metadata.
@@ -136,15 +123,14 @@ async fn roll_back_state(
 
 /// List quarantined states, newest first. A state is quarantined when its writer no longer holds the lock.
 #[utoipa::path(get, path = "/workspaces/{id}/quarantined-states", tag = "state",
-    params(("id" = Uuid, Path), ListPage), responses((status = 200, body = Page<QuarantinedStateView>)))]
+    params(("id" = Uuid, Path), PageQuery), responses((status = 200, body = Page<QuarantinedStateView>)))]
 async fn list_quarantined_states(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
-    Query(query): Query<ListPage>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<QuarantinedStateView>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(service::list_quarantined(&deps, &ctx, id, page).await?))
+    Ok(Json(service::list_quarantined(&deps, &ctx, id, query.page(&deps)).await?))
 }
 
 /// Promote a quarantined state to the latest version.

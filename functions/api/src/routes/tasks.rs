@@ -73,12 +73,9 @@ async fn replay_task(
     Path(id): Path<TaskId>,
     OnceByPath(once): OnceByPath,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, ()| {
-            let task = operators::replay(tx, &deps, &ctx, id).await?;
-            Ok(Created::later(format!("/api/v1/tasks/{}", task.id), task))
-        })
-        .await?;
-    deps.waker.wake(std::time::Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, ()| {
+        let task = operators::replay(tx, &deps, &ctx, id).await?;
+        Ok(Created::later(format!("/api/v1/tasks/{}", task.id), task))
+    })
+    .await
 }

@@ -14,8 +14,8 @@ use plumbline_core::targets::variables::{
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::variables::{Part, answer, create_for};
-use crate::body::{Body, Path, Query};
+use super::variables::{answer, create_for};
+use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once};
@@ -37,14 +37,14 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
 }
 
 /// List variable sets, newest first.
-#[utoipa::path(get, path = "/variable-sets", tag = "variable-sets", params(Part),
+#[utoipa::path(get, path = "/variable-sets", tag = "variable-sets", params(PageQuery),
     responses((status = 200, body = Page<VariableSet>)))]
 async fn list_variable_sets(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(part): Query<Part>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<VariableSet>>, Problem> {
-    Ok(Json(sets::list(&deps, &ctx, part.request(&deps)).await?))
+    Ok(Json(sets::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Create a variable set. Admins only.
@@ -111,15 +111,15 @@ async fn delete_variable_set(
 }
 
 /// List the variables in a variable set, newest first.
-#[utoipa::path(get, path = "/variable-sets/{id}/variables", tag = "variable-sets", params(("id" = Uuid, Path), Part),
+#[utoipa::path(get, path = "/variable-sets/{id}/variables", tag = "variable-sets", params(("id" = Uuid, Path), PageQuery),
     responses((status = 200, body = Page<Variable>)))]
 async fn list_variable_set_variables(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<VariableSetId>,
-    Query(part): Query<Part>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<Variable>>, Problem> {
-    Ok(Json(service::list(&deps, &ctx, Owner::Set(id), part.request(&deps)).await?))
+    Ok(Json(service::list(&deps, &ctx, Owner::Set(id), query.page(&deps)).await?))
 }
 
 /// Create a variable in a variable set. An idempotent replay omits the value. Admins only.
@@ -180,15 +180,15 @@ async fn delete_variable_set_variable(
 }
 
 /// List the workspaces that a variable set is explicitly attached to.
-#[utoipa::path(get, path = "/variable-sets/{id}/workspaces", tag = "variable-sets", params(("id" = Uuid, Path), Part),
+#[utoipa::path(get, path = "/variable-sets/{id}/workspaces", tag = "variable-sets", params(("id" = Uuid, Path), PageQuery),
     responses((status = 200, body = Page<Attachment>)))]
 async fn list_variable_set_workspaces(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<VariableSetId>,
-    Query(part): Query<Part>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<Attachment>>, Problem> {
-    Ok(Json(sets::attachments(&deps, &ctx, id, part.request(&deps)).await?))
+    Ok(Json(sets::attachments(&deps, &ctx, id, query.page(&deps)).await?))
 }
 
 /// Attach a variable set to a workspace in the same business unit. Idempotent. Admins only.

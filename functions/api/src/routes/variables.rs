@@ -7,16 +7,14 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::{RunId, VariableId, WorkspaceId};
 use plumbline_core::platform::access::Ctx;
-use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::platform::page::Page;
 use plumbline_core::targets::variables::{
     EffectiveVariables, NewVariable, Owner, Variable, VariableChange, effective, service,
 };
-use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
-use uuid::Uuid;
 
-use crate::body::{Body, Path, Query};
+use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once};
@@ -31,23 +29,6 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
         .routes(routes!(list_effective_variables))
         .routes(routes!(get_workspace_variable, update_workspace_variable, delete_workspace_variable))
         .routes(routes!(list_run_variables))
-}
-
-/// Which part of a list.
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-pub(super) struct Part {
-    /// Maximum number of items per page.
-    limit: Option<i64>,
-    /// The `next_cursor` value from the previous page.
-    cursor: Option<Uuid>,
-}
-
-impl Part {
-    pub(super) fn request(&self, deps: &Deps) -> PageRequest {
-        PageRequest::new(self.limit, self.cursor, &deps.limits)
-    }
 }
 
 /// Makes a variable of an owner; `place` is where it will be.
@@ -72,14 +53,14 @@ pub(super) fn answer(headers: &HeaderMap, variable: &Variable) -> Result<Respons
 }
 
 /// List business unit variables, newest first. They apply to every workspace in the business unit.
-#[utoipa::path(get, path = "/variables", tag = "variables", params(Part),
+#[utoipa::path(get, path = "/variables", tag = "variables", params(PageQuery),
     responses((status = 200, body = Page<Variable>)))]
 async fn list_variables(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(part): Query<Part>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<Variable>>, Problem> {
-    Ok(Json(service::list(&deps, &ctx, Owner::Unit, part.request(&deps)).await?))
+    Ok(Json(service::list(&deps, &ctx, Owner::Unit, query.page(&deps)).await?))
 }
 
 /// Create a business unit variable. An idempotent replay omits the value. Admins only.
@@ -138,15 +119,15 @@ async fn delete_variable(
 }
 
 /// List a workspace's own variables, newest first. Inherited variables are not included.
-#[utoipa::path(get, path = "/workspaces/{id}/variables", tag = "variables", params(("id" = Uuid, Path), Part),
+#[utoipa::path(get, path = "/workspaces/{id}/variables", tag = "variables", params(("id" = Uuid, Path), PageQuery),
     responses((status = 200, body = Page<Variable>)))]
 async fn list_workspace_variables(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
-    Query(part): Query<Part>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<Variable>>, Problem> {
-    Ok(Json(service::list(&deps, &ctx, Owner::Workspace(id), part.request(&deps)).await?))
+    Ok(Json(service::list(&deps, &ctx, Owner::Workspace(id), query.page(&deps)).await?))
 }
 
 /// Create a workspace variable. An idempotent replay omits the value.

@@ -163,12 +163,8 @@ pub(super) struct TaskAccepted {
 }
 
 impl TaskAccepted {
-    pub(super) fn location(task_id: TaskId) -> String {
-        format!("/api/v1/tasks/{task_id}")
-    }
-
     pub(super) fn later(task_id: TaskId) -> Created<Self> {
-        Created::later(Self::location(task_id), Self { task_id })
+        Created::later(format!("/api/v1/tasks/{task_id}"), Self { task_id })
     }
 }
 
@@ -181,13 +177,10 @@ async fn discover_workspaces(
     Caller(ctx): Caller,
     once: Once<DiscoverRequest>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, request| {
-            Ok(TaskAccepted::later(discovery::service::request_discovery(tx, &deps, &ctx, request).await?))
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, request| {
+        Ok(TaskAccepted::later(discovery::service::request_discovery(tx, &deps, &ctx, request).await?))
+    })
+    .await
 }
 
 /// Import a repository's directories as workspaces.
@@ -199,13 +192,10 @@ async fn import_workspaces(
     Caller(ctx): Caller,
     once: Once<ImportRequest>,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, request| {
-            Ok(TaskAccepted::later(discovery::service::request_import(tx, &deps, &ctx, request).await?))
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, request| {
+        Ok(TaskAccepted::later(discovery::service::request_import(tx, &deps, &ctx, request).await?))
+    })
+    .await
 }
 
 /// List the branches of a workspace's repository.
@@ -218,14 +208,10 @@ async fn list_workspace_branches(
     Path(id): Path<WorkspaceId>,
     OnceByPath(once): OnceByPath,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(&deps, &ctx, async |tx, ()| {
-            let task_id = workspaces::service::request_branches(tx, &deps, &ctx, id).await?;
-            Ok(Created::later(TaskAccepted::location(task_id), TaskAccepted { task_id }))
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(&deps, &ctx, async |tx, ()| {
+        Ok(TaskAccepted::later(workspaces::service::request_branches(tx, &deps, &ctx, id).await?))
+    })
+    .await
 }
 
 /// Request to unblock a workspace.

@@ -10,14 +10,13 @@ use plumbline_core::delivery::runs::artifacts;
 use plumbline_core::formats::protocol::{ArtifactKind, UploadAnswer, UploadBegin};
 
 use crate::caller::Attempt;
-use crate::problem::of_run;
 
 pub(crate) async fn begin(
     State(deps): State<Deps>,
     Attempt(caller): Attempt,
     Body(upload): Body<UploadBegin>,
 ) -> Result<Json<UploadAnswer>, Problem> {
-    let request = artifacts::begin(&deps, &caller, &upload).await.map_err(of_run)?;
+    let request = artifacts::begin(&deps, &caller, &upload).await?;
     Ok(Json(UploadAnswer { request }))
 }
 
@@ -26,7 +25,7 @@ pub(crate) async fn commit(
     Attempt(caller): Attempt,
     Path(kind): Path<ArtifactKind>,
 ) -> Result<StatusCode, Problem> {
-    artifacts::commit(&deps, &caller, kind).await.map_err(of_run)?;
+    artifacts::commit(&deps, &caller, kind).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -35,6 +34,6 @@ pub(crate) async fn read(
     Attempt(caller): Attempt,
     Path(kind): Path<ArtifactKind>,
 ) -> Result<Json<UploadAnswer>, Problem> {
-    let request = artifacts::for_apply(&deps, &caller, kind).await.map_err(of_run)?;
+    let request = artifacts::for_apply(&deps, &caller, kind).await?;
     Ok(Json(UploadAnswer { request }))
 }

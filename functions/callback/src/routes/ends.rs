@@ -11,14 +11,13 @@ use plumbline_core::formats::protocol::{
 };
 
 use crate::caller::Attempt;
-use crate::problem::of_run;
 
 pub(crate) async fn plan_blocked(
     State(deps): State<Deps>,
     Attempt(caller): Attempt,
     Body(blocked): Body<PlanBlocked>,
 ) -> Result<StatusCode, Problem> {
-    gates::blocked(&deps, &caller, &blocked).await.map_err(of_run)?;
+    gates::blocked(&deps, &caller, &blocked).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -27,7 +26,7 @@ pub(crate) async fn plan_complete(
     Attempt(caller): Attempt,
     Body(done): Body<PlanDone>,
 ) -> Result<StatusCode, Problem> {
-    reports::plan_done(&deps, &caller, &done).await.map_err(of_run)?;
+    reports::plan_done(&deps, &caller, &done).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -36,7 +35,7 @@ pub(crate) async fn apply_begin(
     Attempt(caller): Attempt,
     Body(begun): Body<ApplyBegun>,
 ) -> Result<StatusCode, Problem> {
-    reports::begin_apply(&deps, &caller, &begun).await.map_err(of_run)?;
+    reports::begin_apply(&deps, &caller, &begun).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -45,7 +44,7 @@ pub(crate) async fn apply_touched(
     Attempt(caller): Attempt,
     Body(report): Body<TouchedReport>,
 ) -> Result<StatusCode, Problem> {
-    touched::report(&deps, &caller, &report).await.map_err(of_run)?;
+    touched::report(&deps, &caller, &report).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -54,7 +53,7 @@ pub(crate) async fn apply_complete(
     Attempt(caller): Attempt,
     Body(done): Body<ApplyDone>,
 ) -> Result<StatusCode, Problem> {
-    reports::apply_done(&deps, &caller, &done).await.map_err(of_run)?;
+    reports::apply_done(&deps, &caller, &done).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -63,6 +62,6 @@ pub(crate) async fn fail(
     Attempt(caller): Attempt,
     Body(failed): Body<AttemptFailed>,
 ) -> Result<StatusCode, Problem> {
-    reports::attempt_failed(&deps, &caller, &failed).await.map_err(of_run)?;
+    reports::attempt_failed(&deps, &caller, &failed).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -11,7 +11,6 @@ use plumbline_core::formats::protocol::{LogAnswer, StepReport};
 use serde::Deserialize;
 
 use crate::caller::Attempt;
-use crate::problem::of_run;
 
 /// Where a chunk begins.
 #[derive(Debug, Deserialize)]
@@ -26,7 +25,7 @@ pub(crate) async fn report(
     Path(position): Path<i16>,
     Body(report): Body<StepReport>,
 ) -> Result<StatusCode, Problem> {
-    steps::report(&deps, &caller, position, &report).await.map_err(of_run)?;
+    steps::report(&deps, &caller, position, &report).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -38,6 +37,6 @@ pub(crate) async fn append_log(
     Raw(chunk): Raw,
 ) -> Result<Json<LogAnswer>, Problem> {
     let offset = i64::try_from(at.offset).unwrap_or(i64::MAX / 2);
-    let next = logs::append(&deps, &caller, position, offset, &chunk).await.map_err(of_run)?;
+    let next = logs::append(&deps, &caller, position, offset, &chunk).await?;
     Ok(Json(LogAnswer { next_offset: u64::try_from(next).unwrap_or(0) }))
 }

@@ -16,8 +16,7 @@ use serde_json::{Map, Value};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::config::HistoryQuery;
-use crate::body::{Body, Query};
+use crate::body::{Body, PageQuery, Query};
 use crate::caller::Caller;
 use crate::etag::{self, IfMatch};
 use crate::problem::Problem;
@@ -89,14 +88,14 @@ macro_rules! integrations {
             /// List the changes to an integration's settings. Secret values are omitted. Operators and admins.
             #[utoipa::path(get, path = $history, tag = "integrations",
                 operation_id = concat!("list_", stringify!($module), "_integration_history"),
-                params(HistoryQuery), responses(
+                params(PageQuery), responses(
                 (status = 200, body = Page<HistoryEntry>),
                 (status = 400, description = "The request must select a single business unit."),
             ))]
             pub(super) async fn history(
                 State(deps): State<Deps>,
                 Caller(ctx): Caller,
-                Query(query): Query<HistoryQuery>,
+                Query(query): Query<PageQuery>,
             ) -> Result<Json<Page<HistoryEntry>>, Problem> {
                 let page = query.page(&deps);
                 let found = config::service::integration_history(&deps, &ctx, Integration::$integration, page);

@@ -1,7 +1,5 @@
 //! Trying what a unit has set up: short tasks.
 
-use std::time::Duration;
-
 use axum::extract::State;
 use axum::response::Response;
 use plumbline_core::Deps;
@@ -59,11 +57,8 @@ async fn request(
     integration: &Integration,
     kind: TaskKind,
 ) -> Result<Response, Problem> {
-    let response = once
-        .answer(deps, ctx, async |tx, ()| {
-            Ok(TaskAccepted::later(config::service::request_test(tx, deps, ctx, integration, kind).await?))
-        })
-        .await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(response)
+    once.answer_and_wake(deps, ctx, async |tx, ()| {
+        Ok(TaskAccepted::later(config::service::request_test(tx, deps, ctx, integration, kind).await?))
+    })
+    .await
 }
