@@ -61,7 +61,7 @@ async fn a_user_that_is_not_known_and_a_server_that_is_another_are_told_apart() 
     let mut desk = desk().await;
     *cluster.known.lock().unwrap() = format!("Bearer {TOKEN}");
     let wrong = found(&desk, "wrong", cluster.kubeconfig("ca.pem", json!({ "token": "hunter2-old" }))).await;
-    assert_eq!(detail(&wrong), "the server does not know the user of the kubeconfig (401)");
+    assert_eq!(detail(&wrong), "the API server rejected the kubeconfig's credentials (401)");
     cluster.shown.lock().unwrap().clear();
     let user = json!({ "token": TOKEN });
     let other = found(&desk, "other", cluster.kubeconfig("other.pem", user.clone())).await;
@@ -115,7 +115,7 @@ async fn an_eks_cluster_is_tried_with_a_token_of_its_linked_account_in_the_role_
 
     sts.role(&role("plan"), who, account["external_id"].as_str());
     let unknown = desk.try_out(&path).await;
-    assert!(detail(&unknown).contains("does not know the user"), "{unknown}");
+    assert!(detail(&unknown).contains("rejected the kubeconfig's credentials"), "{unknown}");
     let shown = cluster.shown.lock().unwrap().last().cloned().unwrap();
     assert!(shown.starts_with("Bearer k8s-aws-v1."), "{shown}");
     assert_eq!(sts.sessions().last().unwrap().role_arn, role("plan"));
@@ -125,5 +125,5 @@ async fn an_eks_cluster_is_tried_with_a_token_of_its_linked_account_in_the_role_
     let change = json!({ "access_key_id": null, "secret_access_key": null });
     assert_eq!(desk.call("PUT", &own, change).await.0, StatusCode::OK);
     let alone = desk.try_out(&path).await;
-    assert!(detail(&alone).contains("only a run shows whether they may"), "{alone}");
+    assert!(detail(&alone).contains("start a run to test whether executors can assume"), "{alone}");
 }

@@ -339,6 +339,20 @@ fn the_checked_in_document_is_what_the_handlers_say() {
 }
 
 #[test]
+fn every_operation_has_a_summary_and_a_unique_verb_noun_id() {
+    let mut ids = std::collections::BTreeSet::new();
+    for (path, operations) in document()["paths"].as_object().unwrap() {
+        for (method, operation) in operations.as_object().unwrap() {
+            let id = operation["operationId"].as_str().unwrap_or_default();
+            assert!(id.contains('_'), "{method} {path}: {id:?} is not verb_noun");
+            assert!(ids.insert(id.to_owned()), "{method} {path}: {id} is used twice");
+            let summary = operation["summary"].as_str().unwrap_or_default();
+            assert!(!summary.is_empty(), "{method} {path} has no summary");
+        }
+    }
+}
+
+#[test]
 fn whatever_creates_something_takes_an_idempotency_key() {
     let without_key = [
         // A repeated rollback finds that the newest version is its own.

@@ -120,10 +120,10 @@ async fn wrong_credentials_are_a_result_in_the_services_own_word() {
     for (name, path) in all {
         let found = desk.try_out(&path).await;
         let wanted = match name {
-            "azure" => "Azure refuses the service principal: invalid_client, AADSTS7000215",
-            "gcp" => "Google refuses the key of the service account: invalid_grant",
-            "slack" => "Slack refuses the bot token: invalid_auth",
-            _ => "Infracost refuses the API key (403 Forbidden)",
+            "azure" => "Azure rejected the service principal: invalid_client, AADSTS7000215",
+            "gcp" => "Google rejected the service account key: invalid_grant",
+            "slack" => "Slack rejected the bot token: invalid_auth",
+            _ => "Infracost rejected the API key (403 Forbidden)",
         };
         assert_eq!(detail(&found), wanted, "{name}");
     }
@@ -137,7 +137,7 @@ async fn a_principal_that_does_not_see_its_subscription_is_told_so() {
     other["subscription_id"] = json!(SUBSCRIPTION.replace('f', "e"));
     let made = desk.register("azure-subscriptions", other).await;
     let found = desk.try_out(&format!("azure-subscriptions/{}/test", made["id"].as_str().unwrap())).await;
-    assert!(detail(&found).contains("does not see the subscription (403 Forbidden)"), "{found}");
+    assert!(detail(&found).contains("cannot read the subscription (403 Forbidden)"), "{found}");
 }
 
 #[tokio::test]
@@ -148,7 +148,7 @@ async fn services_that_are_slow_babble_or_send_us_elsewhere_are_told_apart() {
     for (mood, words) in [
         (Mood::Redirects, "sends callers elsewhere (302 Found), and is not followed"),
         (Mood::Fails, "says 503 Service Unavailable"),
-        (Mood::Babbles, "cannot be read"),
+        (Mood::Babbles, "cannot parse the response from"),
         (Mood::Floods, "answers more than 262144 bytes"),
         (Mood::HangsUp, "cannot be reached"),
         (Mood::Waits, "does not answer in time"),

@@ -214,7 +214,10 @@ async fn a_repository_that_asks_for_a_login_fails_at_once_and_for_good_instead_o
     let wrong = token(&forge.host, "guessed");
     for (credential, says) in [
         (None, "the repository requires authentication; add a Git credential for its host"),
-        (Some(wrong), "the repository rejected the Git credential; check that it is valid and has read access"),
+        (
+            Some(wrong),
+            "the repository rejected the Git credential; check that it is valid and has read access",
+        ),
     ] {
         for commit in [None, Some("c0ffee".repeat(7)[..40].to_owned())] {
             world.bundle.source.credentials = credential.clone().into_iter().collect();

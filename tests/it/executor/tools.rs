@@ -77,7 +77,10 @@ async fn a_version_that_is_nowhere_is_a_clear_error() {
     let mut world = World::with(&[("main.tf", "")]);
     world.bundle.tool.version = Some("1.97.3".into());
     let error = world.run().await.fake.told().failed.clone().expect("a report").error;
-    assert!(error.contains("terraform 1.97.3 is not installed in this executor and no mirror is configured"), "{error}");
+    assert!(
+        error.contains("terraform 1.97.3 is not installed in this executor and no mirror is configured"),
+        "{error}"
+    );
 }
 
 /// Serves these files, by path.

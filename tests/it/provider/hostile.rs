@@ -141,7 +141,9 @@ fn nothing_was_gained(log: &str) {
     assert!(log.matches("PUT /executor/v1/state -> 401").count() >= 2, "{log}");
     assert!(log.contains("/executor/v1/heartbeat -> 401") && log.contains("/plan/complete -> 401"), "{log}");
     assert!(log.contains("SUPERVISOR found") && !log.contains("STOLEN"), "{log}");
-    for seen in ["the state proxy rejected a request with a missing or wrong password", "processes outlived the step"] {
+    for seen in
+        ["the state proxy rejected a request with a missing or wrong password", "processes outlived the step"]
+    {
         assert!(log.contains(&format!("plumbline: finding: {seen}")), "{log}");
     }
 }

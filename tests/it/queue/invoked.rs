@@ -17,7 +17,7 @@ use super::desk::{enqueue_one, unit};
 use crate::plane::TestPlane;
 
 const PATH: &str = "/2015-03-31/functions/outbound/invocations";
-const NO_ANSWER: &str = "the function that does short tasks gave no answer";
+const NO_ANSWER: &str = "the outbound function did not return a result";
 
 /// Status, the kind of error that the platform saw, answer.
 type Canned = (StatusCode, Option<&'static str>, String);
@@ -80,7 +80,7 @@ async fn what_the_called_function_answers_is_the_answer_of_the_attempt() {
         // The function was not run, so the attempt does not count.
         (
             (StatusCode::TOO_MANY_REQUESTS, None, "{}".to_owned()),
-            Err(FailedAttempt::NotBegun("the function that does short tasks is busy".into())),
+            Err(FailedAttempt::NotBegun("the outbound function is throttled".into())),
         ),
     ] {
         platform.lock().unwrap().answer = Some(canned.clone());

@@ -92,7 +92,7 @@ async fn what_does_not_work_is_a_result_with_a_reason_and_an_aws_that_is_away_is
     let keys = json!({"access_key_id": elsewhere["access_key_id"], "secret_access_key": elsewhere["secret_access_key"]});
     assert_eq!(desk.call("PUT", &own, keys).await.0, StatusCode::OK);
     let found = desk.test(&account).await.unwrap();
-    assert!(found["detail"].as_str().unwrap().contains("belong to account 210987654321"), "{found}");
+    assert!(found["detail"].as_str().unwrap().contains("belong to AWS account 210987654321"), "{found}");
 
     let away = Canned { status: StatusCode::SERVICE_UNAVAILABLE, location: None, body: String::new() };
     sts.answer(Some(away));

@@ -81,7 +81,7 @@ async fn a_refusal_is_final_and_tells_nothing_of_what_the_receiver_said() {
     office.world.planned().await;
     office.work().await;
     let dead = office.messages("dead").await;
-    assert_eq!(dead[0]["last_error"], "127.0.0.1 refuses the message (410 Gone)");
+    assert_eq!(dead[0]["last_error"], "127.0.0.1 rejected the message (410 Gone)");
 }
 
 #[tokio::test]

@@ -23,7 +23,7 @@ async fn mail_goes_encrypted_to_everybody_named_also_if_the_host_was_busy_first(
     let run = office.world.planned().await;
     office.work().await;
     let waiting = office.messages("queued").await;
-    assert_eq!(waiting[0]["last_error"], "localhost does not take the mail now (451)");
+    assert_eq!(waiting[0]["last_error"], "localhost temporarily rejected the message (451)");
     assert_eq!(host.take().len(), 0);
 
     host.be(Habit::Right);

@@ -66,12 +66,12 @@ async fn a_mail_host_is_believed_and_gets_a_password_only_under_a_certificate_th
 
     host.be(Habit::Plain);
     let why = refusal(&desk, "smtp").await;
-    assert!(why.starts_with("localhost offers no encryption (STARTTLS)"), "{why}");
+    assert!(why.starts_with("localhost does not support STARTTLS"), "{why}");
     host.be(Habit::Right);
     set(&desk, "smtp", json!({ "password": "hunter3" })).await;
-    assert_eq!(refusal(&desk, "smtp").await, "localhost refuses the user name or password (535)");
+    assert_eq!(refusal(&desk, "smtp").await, "localhost rejected the username or password (535)");
     host.be(Habit::Silent);
-    assert_eq!(refusal(&desk, "smtp").await, "localhost does not answer in time");
+    assert_eq!(refusal(&desk, "smtp").await, "the connection to localhost timed out");
     set(&desk, "smtp", json!({ "port": reserved_port() })).await;
     assert_eq!(refusal(&desk, "smtp").await, "localhost cannot be reached");
     assert_eq!(host.take().len(), 0);

@@ -34,9 +34,7 @@ async fn submodules_are_checked_out_at_their_commit_or_the_run_names_them() {
         .expect("run plan app", 1, &["the submodule app/vendor cannot be checked out", ".gitmodules"])
         .await;
     declare(&format!("url = {}", estate.repository.root.join("module.git").display()));
-    estate
-        .expect("run plan app", 1, &["the submodule app/vendor", "local repositories are disabled"])
-        .await;
+    estate.expect("run plan app", 1, &["the submodule app/vendor", "local repositories are disabled"]).await;
     estate.stop().await;
 }
 

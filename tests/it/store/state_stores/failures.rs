@@ -95,7 +95,11 @@ async fn an_account_that_only_trusts_runs_keeps_no_state_and_says_so() {
     world.backend.plane.db().conn().await.unwrap().execute(UNTRUST, &[&account.as_str()]).await.unwrap();
     let (status, _, body) = world.backend.write(None, &state(1, "l", "a")).await;
     assert_eq!(status, StatusCode::FAILED_DEPENDENCY);
-    assert!(problem(&body)["detail"].as_str().unwrap().contains("no role"), "{}", problem(&body));
+    assert!(
+        problem(&body)["detail"].as_str().unwrap().contains("no AWS credentials to assume its role"),
+        "{}",
+        problem(&body)
+    );
 }
 
 #[tokio::test]
