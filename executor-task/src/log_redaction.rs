@@ -264,6 +264,23 @@ mod tests {
         String::from_utf8(out).unwrap()
     }
 
+    proptest::proptest! {
+        #![proptest_config(proptest::test_runner::Config {
+            rng_seed: proptest::test_runner::RngSeed::Fixed(1),
+            failure_persistence: None,
+            ..Default::default()
+        })]
+
+        #[test]
+        fn chunking_does_not_change_the_result(values in ["[ab\"ü]{4,7}"; 2], around in ["[ab \n]{0,9}"; 3], size in 1..9_usize) {
+            let secrets = Secrets::new(values.iter().map(String::as_str));
+            let text = [&around[0], &values[0], &around[1], &values[1], &around[2]].map(String::as_str).concat();
+            let shown = in_chunks(&secrets, text.as_bytes(), size);
+            assert_eq!(shown.as_bytes(), secrets.redact(text.as_bytes()));
+            assert!(values.iter().all(|value| !shown.contains(value)), "{shown}");
+        }
+    }
+
     #[test]
     fn a_secret_is_taken_out_at_every_chunk_size() {
         let secrets = Secrets::new(["hunter2-hunter2", "hunt"]);

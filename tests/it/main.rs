@@ -40,6 +40,7 @@ mod executor;
 mod executors;
 mod faults;
 mod instances;
+mod properties;
 mod provider;
 mod queue;
 mod reconcile;
