@@ -3,6 +3,7 @@
 pub mod configurations;
 pub mod costs;
 pub mod digest;
+pub mod gates;
 pub mod ids;
 pub mod plans;
 pub mod protocol;

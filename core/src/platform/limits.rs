@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::delivery::gates::GateMode;
+use crate::formats::gates::GateMode;
 
 /// The product's limits. `Limits::default()` is what the design names.
 #[derive(Clone, Debug)]

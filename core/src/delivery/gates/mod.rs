@@ -6,7 +6,6 @@
 
 #[cfg(feature = "store")]
 mod error;
-mod model;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
@@ -15,10 +14,10 @@ mod tests;
 #[cfg(feature = "store")]
 pub mod waivers;
 
-#[cfg(feature = "store")]
-pub use error::GateError;
-pub use model::{
+pub use crate::formats::gates::{
     Finding, FindingCounts, GateKind, GateMode, GateModes, GateReport, GateResult, Severity, Verdict, Waived,
     Waiver,
 };
+#[cfg(feature = "store")]
+pub use error::GateError;
 pub use rules::{FINDINGS_MAX, Refused, conclude, missing, refused, refused_now, waive};

@@ -2,7 +2,7 @@
 
 use super::decimal::Decimal;
 use super::model::{CostReport, ResourceCost};
-use crate::delivery::gates::{Finding, Severity};
+use crate::formats::gates::{Finding, Severity};
 use crate::formats::protocol::CostSettings;
 
 /// What the budget gate finds in a report. Whatever cannot be shown to be within the budget is not; `enforce` says whether

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{Catalogue, CostError, CostReport, ResourceCost, estimate, findings, infracost};
-use crate::delivery::gates::{Finding, Severity};
+use crate::formats::gates::{Finding, Severity};
 use crate::formats::protocol::CostSettings;
 
 const PLAN: &[u8] = include_bytes!("recorded/plan.json");

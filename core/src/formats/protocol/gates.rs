@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Source;
-use crate::delivery::gates::{GateKind, GateModes, GateResult, Severity};
 use crate::formats::digest::Sha256Digest;
+use crate::formats::gates::{GateKind, GateModes, GateResult, Severity};
 use crate::formats::ids::GateWaiverId;
 
 /// How the gates of one plan are to be asked.

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Presigned;
-use crate::delivery::gates::GateResult;
 use crate::formats::digest::Sha256Digest;
+use crate::formats::gates::GateResult;
 use crate::formats::ids::StateUploadId;
 use crate::formats::plans::{PlanSummary, RiskClass};
 

@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use super::model::{Code, Ended, OUTPUT_BYTES_MAX, Scanner};
-use crate::delivery::gates::{Finding, Severity, Waived};
+use crate::formats::gates::{Finding, Severity, Waived};
 
 /// Checkov.
 pub const CHECKOV: Scanner = Scanner {

@@ -1,6 +1,6 @@
 //! Scanners as plain data.
 
-use crate::delivery::gates::Finding;
+use crate::formats::gates::Finding;
 
 /// Largest output of a scanner that is worth reading, in bytes. Whoever has more has not looked.
 pub const OUTPUT_BYTES_MAX: usize = 64 << 20;

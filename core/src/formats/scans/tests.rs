@@ -2,7 +2,7 @@
 //! with real code today is in `tests/it/executor/scans.rs`.
 
 use super::{CHECKOV, Ended};
-use crate::delivery::gates::{Finding, Severity};
+use crate::formats::gates::{Finding, Severity};
 
 const FINDINGS: &[u8] = include_bytes!("recorded/findings.json");
 const NONE: &[u8] = include_bytes!("recorded/none.json");
