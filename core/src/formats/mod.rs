@@ -8,5 +8,6 @@ pub mod ids;
 pub mod plans;
 pub mod protocol;
 pub mod releases;
+pub mod runs;
 pub mod scans;
 pub mod text;

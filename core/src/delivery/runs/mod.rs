@@ -5,9 +5,7 @@
 //! that was shown, and applying checks it. A begun apply is never tried again. Anything unreadable is *not* "no
 //! changes".
 
-pub mod lifecycle;
 mod model;
-mod options;
 pub mod pipeline;
 mod rules;
 
@@ -77,14 +75,13 @@ pub mod variables;
 mod waiting;
 
 pub use crate::formats::plans::{PlanSummary, summarise};
+pub use crate::formats::runs::{RunOptions, RunStatus, lifecycle};
 pub use crate::targets::variables::RunVariable;
 #[cfg(feature = "store")]
 pub use error::RunError;
-pub use lifecycle::RunStatus;
 pub use model::{
     ArtifactName, ArtifactView, BreakGlass, EndReason, LogPage, NewRun, Run, RunFilter, Step, StepPhase,
     Waiting,
 };
-pub use options::RunOptions;
 pub use pipeline::steps_of;
 pub use rules::{ApprovalFacts, approval_digest, has_changes};

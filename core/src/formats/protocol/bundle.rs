@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{AwsCredentials, ClusterAccess, GateSettings, IdentityProof, TokenFile};
-use crate::delivery::runs::RunOptions;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{ExecutorId, RunId, StateVersionId, TaskId, WorkspaceId};
+use crate::formats::runs::RunOptions;
 use crate::targets::git_credentials::GitSecret;
 use crate::targets::workspaces::WorkspaceKind;
 

@@ -1,6 +1,6 @@
 use serde_json::{Value, json};
 
-use crate::delivery::runs::{PlanSummary, summarise};
+use crate::formats::plans::{PlanSummary, summarise};
 use crate::formats::releases::{
     Action, Conflicts, History, LiveRelease, Manifest, ReleaseName, ReleasePlan, WantedRelease,
     plan_uninstall, plan_upgrade,

@@ -38,7 +38,7 @@ pub struct RunOptions {
 
 impl RunOptions {
     /// The first field that cannot be, and why.
-    pub(super) fn check(&self, command: RunCommand) -> Result<(), (&'static str, &'static str)> {
+    pub(crate) fn check(&self, command: RunCommand) -> Result<(), (&'static str, &'static str)> {
         let invalid = |field, reason| Err((field, reason));
         for (field, addresses) in [("options.targets", &self.targets), ("options.replace", &self.replace)] {
             if addresses.len() > ADDRESSES_MAX {
