@@ -3,11 +3,14 @@
 pub mod configurations;
 pub mod costs;
 pub mod digest;
+pub mod fields;
 pub mod gates;
 pub mod ids;
 pub mod plans;
 pub mod protocol;
 pub mod releases;
+pub mod repositories;
 pub mod runs;
 pub mod scans;
 pub mod text;
+pub mod workspaces;

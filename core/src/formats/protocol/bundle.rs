@@ -8,8 +8,8 @@ use super::{AwsCredentials, ClusterAccess, GateSettings, IdentityProof, TokenFil
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{ExecutorId, RunId, StateVersionId, TaskId, WorkspaceId};
 use crate::formats::runs::RunOptions;
+use crate::formats::workspaces::WorkspaceKind;
 use crate::targets::git_credentials::GitSecret;
-use crate::targets::workspaces::WorkspaceKind;
 
 /// `POST /executor/v1/trade`. Unknown fields are let through: an executor of a later protocol is to hear that it is one.
 #[derive(Clone, Serialize, Deserialize)]

@@ -6,7 +6,7 @@ use url::Url;
 use super::rules::{
     check_chart_name, check_namespace, check_release_name, check_version, parse_timeout, resolve,
 };
-use crate::targets::workspaces::InvalidField;
+use crate::formats::fields::InvalidField;
 
 /// Value files of one release at most.
 const VALUE_FILES_MAX: usize = 50;

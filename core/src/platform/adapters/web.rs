@@ -15,8 +15,8 @@ use reqwest::header::{CONTENT_TYPE, HeaderName, HeaderValue, RETRY_AFTER};
 use reqwest::{ClientBuilder, Method, StatusCode};
 use url::Url;
 
+use crate::formats::repositories::may_reach;
 use crate::platform::secrets::SecretText;
-use crate::targets::workspaces::may_reach;
 
 pub use tls::Trust;
 

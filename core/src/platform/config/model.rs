@@ -2,9 +2,9 @@
 
 use serde::Serialize;
 
+use crate::formats::repositories::LocalRepos;
 use crate::platform::limits::Limits;
 use crate::platform::secrets::SecretText;
-use crate::targets::workspaces::LocalRepos;
 
 /// One thing that can be set.
 #[derive(Debug)]

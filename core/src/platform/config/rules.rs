@@ -6,11 +6,11 @@ use url::{Host, Url};
 use super::model::{Given, Kind, Nearby, SecretShape, Setting, TextShape, Value};
 use super::views::Changed;
 use crate::delivery::promotions::Chain;
+use crate::formats::repositories::{LocalRepos, RepoUrl, check_branch, check_working_dir};
 use crate::formats::text::is_line;
 use crate::identity::oidc_logins::RoleMapping;
 use crate::platform::business_units::check_slug;
 use crate::platform::secrets::SecretText;
-use crate::targets::workspaces::{LocalRepos, RepoUrl, check_branch, check_working_dir};
 
 /// Longest text, in characters.
 const TEXT_CHARS_MAX: usize = 255;

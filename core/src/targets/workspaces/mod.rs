@@ -6,11 +6,8 @@
 //! until a person has resolved it, and a locked one none until its holder or an admin unlocks it. Settings are validated where they are made ([`Settings::validate`]); only a
 //! validated value can be stored.
 
-mod addresses;
 mod inputs;
 mod model;
-mod refs;
-mod repo_url;
 mod rules;
 
 #[cfg(feature = "store")]
@@ -40,17 +37,17 @@ pub mod tasks;
 #[cfg(test)]
 mod tests;
 
-pub use addresses::may_reach;
+pub use crate::formats::fields::InvalidField;
+pub use crate::formats::repositories::{
+    LocalRepos, RepoUrl, Transport, check_branch, check_working_dir, may_reach,
+};
+pub use crate::formats::workspaces::{WorkspaceKind, check_environment};
 #[cfg(feature = "store")]
 pub use error::WorkspaceError;
 pub(crate) use inputs::{check_terraform_workspace, check_var_files};
 pub(crate) use model::present;
 pub use model::{
     Blocked, DriftStatus, Locked, NewWorkspace, PathStatus, StateWrites, Tool, Workspace, WorkspaceChange,
-    WorkspaceFilter, WorkspaceKind,
+    WorkspaceFilter,
 };
-pub use refs::check_branch;
-pub use repo_url::{RepoUrl, Transport};
-pub use rules::{
-    InvalidField, Links, LocalRepos, Settings, TagFilter, check_environment, check_version, check_working_dir,
-};
+pub use rules::{Links, Settings, TagFilter, check_version};

@@ -5,20 +5,10 @@ use std::collections::BTreeMap;
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::TagFilter;
+use super::{TagFilter, WorkspaceKind};
 use crate::formats::ids::{BusinessUnitId, ClusterId, RunId, UserId, WorkspaceId};
 use crate::formats::text::words;
 use crate::targets::state_stores::StateBackend;
-
-words! {
-    /// What lies in the workspace's directory.
-    WorkspaceKind {
-        /// Terraform or OpenTofu code.
-        Terraform => "terraform",
-        /// A Helm chart.
-        Helm => "helm",
-    }
-}
 
 words! {
     /// Which program plans and applies.

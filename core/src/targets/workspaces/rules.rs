@@ -2,46 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use super::model::{NewWorkspace, StateWrites, Tool, WorkspaceKind};
-use super::{RepoUrl, check_branch, inputs};
+use super::model::{NewWorkspace, StateWrites, Tool};
+use super::{
+    InvalidField, LocalRepos, RepoUrl, WorkspaceKind, check_branch, check_environment, check_working_dir,
+    inputs,
+};
 use crate::formats::ids::ClusterId;
 use crate::targets::state_stores::StateBackend;
 
 /// The word for "in no account" and "in no region".
 const GLOBAL: &str = "global";
 const NAME_CHARS_MAX: usize = 255;
-const ENVIRONMENT_CHARS_MAX: usize = 63;
 const REGION_CHARS_MAX: usize = 32;
-const WORKING_DIR_BYTES_MAX: usize = 512;
 const TAGS_MAX: usize = 50;
 const TAG_KEY_CHARS_MAX: usize = 63;
 const TAG_VALUE_CHARS_MAX: usize = 255;
-
-/// Whether repositories may be paths on this machine.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LocalRepos {
-    /// Below the root that the process was given.
-    Allowed,
-    /// Nowhere.
-    Refused,
-}
-
-/// A value that cannot be.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{field}: {reason}")]
-pub struct InvalidField {
-    /// The field's name on the wire.
-    pub field: &'static str,
-    /// What is wrong with it.
-    pub reason: String,
-}
-
-impl InvalidField {
-    /// The named field is wrong.
-    pub fn new(field: &'static str, reason: impl Into<String>) -> Self {
-        Self { field, reason: reason.into() }
-    }
-}
 
 /// Settings that passed every rule. Cannot be made otherwise.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -207,43 +182,11 @@ impl TagFilter {
     }
 }
 
-/// A directory of a repository in its one spelling: relative, `/` between parts, `.` for the root.
-pub fn check_working_dir(path: &str) -> Result<String, &'static str> {
-    if path.len() > WORKING_DIR_BYTES_MAX {
-        return Err("must have at most 512 bytes");
-    }
-    if path.starts_with('/') {
-        return Err("must be relative to the root of the repository");
-    }
-    if path.contains('\\') || path.chars().any(char::is_control) {
-        return Err("must not contain backslashes or control characters");
-    }
-    let parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty() && *part != ".").collect();
-    if parts.contains(&"..") {
-        return Err("must not contain ..");
-    }
-    if parts.first().is_some_and(|first| first.starts_with('-')) {
-        return Err("must not begin with a dash");
-    }
-    if parts.iter().any(|part| part.eq_ignore_ascii_case(".git")) {
-        return Err("must not lie in .git");
-    }
-    Ok(if parts.is_empty() { ".".into() } else { parts.join("/") })
-}
-
 fn check_name(name: &str) -> Result<(), &'static str> {
     let ok = name.len() <= NAME_CHARS_MAX
         && name.starts_with(|c: char| c.is_ascii_alphanumeric())
         && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_./-".contains(&b));
     if ok { Ok(()) } else { Err("must be 1 to 255 letters, digits and _ . / -, a letter or digit first") }
-}
-
-/// Refuses what cannot be an environment.
-pub fn check_environment(environment: &str) -> Result<(), &'static str> {
-    let ok = environment.len() <= ENVIRONMENT_CHARS_MAX
-        && environment.starts_with(|c: char| c.is_ascii_alphanumeric())
-        && environment.bytes().all(|b| b.is_ascii_alphanumeric() || b"_-".contains(&b));
-    if ok { Ok(()) } else { Err("must be 1 to 63 letters, digits and _ -, a letter or digit first") }
 }
 
 fn check_account(account: &str) -> Result<(), &'static str> {

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use super::GitError;
-use crate::targets::workspaces::may_reach;
+use crate::formats::repositories::may_reach;
 
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(10);
 

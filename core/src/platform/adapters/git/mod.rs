@@ -14,9 +14,9 @@ use self::addresses::resolve;
 use self::command::{Command, Scratch};
 pub(crate) use self::snapshot::{EntryKind, Snapshot};
 use crate::Deps;
+use crate::formats::repositories::{RepoUrl, Transport};
 use crate::platform::limits::Limits;
 use crate::platform::secrets::SecretText;
-use crate::targets::workspaces::{RepoUrl, Transport};
 
 /// What lets Git into one repository.
 #[derive(Clone, Debug)]

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::command::{Command, Scratch};
 use super::{Git, GitError, GitLogin, text};
-use crate::targets::workspaces::RepoUrl;
+use crate::formats::repositories::RepoUrl;
 
 /// Largest file that is read.
 const FILE_BYTES_MAX: u64 = 4 << 20;

@@ -3,12 +3,19 @@
 
 use url::{Host, Url};
 
-use super::LocalRepos;
-
 /// Longest address, in bytes.
 const URL_BYTES_MAX: usize = 2048;
 /// Another spelling of a path on this machine; it is stored as the plain path.
 const LOCAL_PREFIX: &str = "local://";
+
+/// Whether repositories may be paths on this machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LocalRepos {
+    /// Below the root that the process was given.
+    Allowed,
+    /// Nowhere.
+    Refused,
+}
 
 /// How Git reaches a repository.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,0 +1,11 @@
+//! Validation of repository URLs, host addresses, refs and working directories.
+
+mod addresses;
+mod directories;
+mod refs;
+mod repo_url;
+
+pub use addresses::may_reach;
+pub use directories::check_working_dir;
+pub use refs::check_branch;
+pub use repo_url::{LocalRepos, RepoUrl, Transport};
