@@ -1,10 +1,12 @@
 //! Identifiers, file formats and the executor protocol. Pure: no database, clock or I/O.
 
+pub mod catalog;
 pub mod configurations;
 pub mod costs;
 pub mod digest;
 pub mod fields;
 pub mod gates;
+pub mod git_secrets;
 pub mod ids;
 pub mod plans;
 pub mod protocol;
@@ -12,5 +14,6 @@ pub mod releases;
 pub mod repositories;
 pub mod runs;
 pub mod scans;
+pub mod shapes;
 pub mod text;
 pub mod workspaces;

@@ -12,6 +12,7 @@ use super::{
 use crate::Deps;
 use crate::delivery::approval_rules;
 use crate::delivery::notifications::{self, News};
+use crate::formats::catalog::Module;
 use crate::formats::ids::{InstanceId, RunId};
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::{ArtifactKind, RunCommand};
@@ -19,7 +20,6 @@ use crate::platform::access::Actor;
 use crate::platform::audit::Action;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::tasks::{self, ClaimedTask, TaskKind};
-use crate::provisioning::catalog::Module;
 use crate::targets::workspaces::Workspace;
 
 pub(super) const SOURCE: &str = "instance";

@@ -4,10 +4,10 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::Run;
+use crate::formats::catalog::Module;
 use crate::formats::ids::{InstanceId, RunId, TaskId};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::tasks::ClaimedTask;
-use crate::provisioning::catalog::Module;
 
 const INSERT: &str = "
     INSERT INTO ordered_runs (run_id, business_unit_id, instance_id, position, task_id, attempt, module)

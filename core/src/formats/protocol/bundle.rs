@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{AwsCredentials, ClusterAccess, GateSettings, IdentityProof, TokenFile};
 use crate::formats::digest::Sha256Digest;
+use crate::formats::git_secrets::GitSecret;
 use crate::formats::ids::{ExecutorId, RunId, StateVersionId, TaskId, WorkspaceId};
 use crate::formats::runs::RunOptions;
 use crate::formats::workspaces::WorkspaceKind;
-use crate::targets::git_credentials::GitSecret;
 
 /// `POST /executor/v1/trade`. Unknown fields are let through: an executor of a later protocol is to hear that it is one.
 #[derive(Clone, Serialize, Deserialize)]

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{Bundle, ChartLogin, ClusterAccess, LeaseTerms};
+use crate::formats::catalog::ChartTarget;
 use crate::formats::ids::{ExecutorId, InstanceId, TaskId};
 use crate::formats::releases::ReleaseName;
-use crate::provisioning::catalog::ChartTarget;
-use crate::provisioning::previews::Shape;
+use crate::formats::shapes::Shape;
 
 /// What is done to an instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

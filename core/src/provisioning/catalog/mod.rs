@@ -16,12 +16,12 @@ pub(crate) mod store;
 #[cfg(test)]
 mod tests;
 
+pub use crate::formats::catalog::{ChartTarget, Module};
 #[cfg(feature = "store")]
 pub use error::CatalogError;
 pub use inputs::{Inputs, merge};
 pub use model::{
-    Catalog, CatalogChange, CatalogFile, CatalogVersion, Chart, ChartTarget, HealthCheck, Lifetime, Module,
-    NewCatalog, OutputSource, Rollout, RolloutState, Service, ServiceChange, ServiceView, Size, Target,
+    Catalog, CatalogChange, CatalogFile, CatalogVersion, Chart, HealthCheck, Lifetime, NewCatalog,
+    OutputSource, Rollout, RolloutState, Service, ServiceChange, ServiceView, Size, Target,
 };
-pub(crate) use rules::differences;
 pub use rules::{compare, parse, placed, targets};

@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::inputs::merge;
-use super::model::{CatalogFile, Chart, ChartTarget, Module, Service, ServiceChange, Size, Target};
+use super::model::{CatalogFile, Chart, Service, ServiceChange, Size, Target};
+use super::{ChartTarget, Module};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::releases::{ChartSource, chart_source, check_namespace, parse_timeout};
+use crate::formats::shapes::differences;
 use crate::formats::text::{is_line, parse_seconds};
 use crate::platform::audit::canonical_json;
 use crate::targets::variables::check_key;
@@ -241,25 +243,4 @@ pub fn compare(before: &BTreeMap<String, Service>, after: &BTreeMap<String, Serv
             }
         })
         .collect()
-}
-
-/// Adds the places below `place` at which two values differ. Lists of one length are compared element by element.
-pub(crate) fn differences(old: &Value, new: &Value, place: &str, found: &mut Vec<String>) {
-    match (old, new) {
-        (Value::Object(old), Value::Object(new)) => {
-            let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
-            for name in names {
-                let place = if place.is_empty() { name.clone() } else { format!("{place}.{name}") };
-                let null = &Value::Null;
-                differences(old.get(name).unwrap_or(null), new.get(name).unwrap_or(null), &place, found);
-            }
-        }
-        (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {
-            for (index, (old, new)) in old.iter().zip(new).enumerate() {
-                differences(old, new, &format!("{place}[{index}]"), found);
-            }
-        }
-        _ if old != new => found.push(place.to_owned()),
-        _ => {}
-    }
 }

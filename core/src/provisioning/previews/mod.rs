@@ -4,7 +4,6 @@
 //! the rollout makes no change of a shape that no such preview has shown. What was never previewed is held to nothing.
 
 mod model;
-mod rules;
 #[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
@@ -12,5 +11,5 @@ mod store;
 #[cfg(test)]
 mod tests;
 
+pub use crate::formats::shapes::Shape;
 pub use model::{Preview, PreviewGroup};
-pub use rules::Shape;

@@ -14,8 +14,8 @@ use serde::Deserialize;
 use serde_json::json;
 use url::Url;
 
+use super::AppKey;
 use super::app_keys::{self, Layout};
-use super::model::AppKey;
 use crate::targets::workspaces::may_reach;
 
 /// What goes beside an installation token.

@@ -28,11 +28,12 @@ mod tests;
 #[cfg(feature = "store")]
 pub mod uses;
 
+pub use crate::formats::git_secrets::{AppKey, GitSecret};
 #[cfg(feature = "store")]
 pub use error::GitCredentialError;
 pub use model::{
-    AppKey, GitCredential, GitCredentialChange, GitCredentialKind, GitCredentialUsage, GitSecret,
-    MaskedSecret, NewGitCredential, TestGitCredential, TestOutcome, TestResult, UsingWorkspace,
+    GitCredential, GitCredentialChange, GitCredentialKind, GitCredentialUsage, MaskedSecret,
+    NewGitCredential, TestGitCredential, TestOutcome, TestResult, UsingWorkspace,
 };
 pub use places::{Place, best, covers};
 pub use rules::Settings;

@@ -2,11 +2,9 @@
 
 use url::{Host, Url};
 
-use super::model::{
-    AppKey, GitCredential, GitCredentialChange, GitCredentialKind, GitSecret, NewGitCredential,
-};
+use super::model::{GitCredential, GitCredentialChange, GitCredentialKind, NewGitCredential};
 use super::places::{own_port, with_port};
-use super::{app_keys, ssh_keys};
+use super::{AppKey, GitSecret, app_keys, ssh_keys};
 use crate::platform::secrets::SecretText;
 use crate::targets::workspaces::{InvalidField, Transport};
 

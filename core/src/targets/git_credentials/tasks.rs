@@ -4,9 +4,9 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::app_tokens::{self, AppTokenError};
-use super::model::{GitSecret, TestOutcome, TestResult};
+use super::model::{TestOutcome, TestResult};
 use super::uses::{self, Opened, UsedBy};
-use super::{GitCredentialError, places};
+use super::{GitCredentialError, GitSecret, places};
 use crate::Deps;
 use crate::formats::ids::GitCredentialId;
 use crate::platform::adapters::{Git, GitError, GitLogin};

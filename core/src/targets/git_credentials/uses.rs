@@ -2,10 +2,10 @@
 
 use serde_json::json;
 
-use super::model::{GitCredential, GitCredentialKind, GitSecret};
+use super::model::{GitCredential, GitCredentialKind};
 use super::places::{self, Place};
 use super::store::{self, Stored};
-use super::{GitCredentialError, service};
+use super::{GitCredentialError, GitSecret, service};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, GitCredentialId, RunId, TaskId, WorkspaceId};
 use crate::formats::protocol::{GitCredential as HandedOut, RunPhase};

@@ -1,10 +1,11 @@
 //! When two upgrades are alike.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::formats::digest::Sha256Digest;
-use crate::provisioning::catalog::differences;
 
 /// Lines of a shape that are spelled out.
 const LINES_MAX: usize = 200;
@@ -70,5 +71,26 @@ fn lines_of(resource: &Value) -> Vec<String> {
         vec![what]
     } else {
         places.iter().map(|place| format!("{what}: {place}")).collect()
+    }
+}
+
+/// Adds the places below `place` at which two values differ. Lists of one length are compared element by element.
+pub(crate) fn differences(old: &Value, new: &Value, place: &str, found: &mut Vec<String>) {
+    match (old, new) {
+        (Value::Object(old), Value::Object(new)) => {
+            let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
+            for name in names {
+                let place = if place.is_empty() { name.clone() } else { format!("{place}.{name}") };
+                let null = &Value::Null;
+                differences(old.get(name).unwrap_or(null), new.get(name).unwrap_or(null), &place, found);
+            }
+        }
+        (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {
+            for (index, (old, new)) in old.iter().zip(new).enumerate() {
+                differences(old, new, &format!("{place}[{index}]"), found);
+            }
+        }
+        _ if old != new => found.push(place.to_owned()),
+        _ => {}
     }
 }
