@@ -8,6 +8,7 @@ pub mod fields;
 pub mod gates;
 pub mod git_secrets;
 pub mod ids;
+pub mod notifications;
 pub mod plans;
 pub mod protocol;
 pub mod releases;

@@ -18,5 +18,6 @@ pub mod tasks;
 #[cfg(test)]
 mod tests;
 
-pub use model::{Channel, Encryption, Errand, Event, News, Notice, PlannedCounts, RunFacts, WorkspaceFacts};
+pub use crate::formats::notifications::{Channel, Event};
+pub use model::{Encryption, Errand, News, Notice, PlannedCounts, RunFacts, WorkspaceFacts};
 pub use rules::{encryption_at, wait_after};

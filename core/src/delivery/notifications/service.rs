@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use super::model::{Channel, Errand, Event, News, Notice, PlannedCounts, RunFacts};
-use super::{rules, store};
+use super::model::{Errand, News, Notice, PlannedCounts, RunFacts};
+use super::{Channel, Event, rules, store};
 use crate::delivery::runs::Run;
 use crate::formats::ids::IdSource;
 use crate::platform::config;

@@ -16,7 +16,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 
+pub use crate::formats::workspaces::Chain;
 #[cfg(feature = "store")]
 pub use error::PromotionError;
 pub use model::{NewPromotion, Promotion};
-pub use rules::Chain;

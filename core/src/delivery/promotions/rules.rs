@@ -3,49 +3,8 @@
 use super::NewPromotion;
 use crate::formats::ids::WorkspaceId;
 use crate::targets::workspaces::{
-    InvalidField, NewWorkspace, Workspace, WorkspaceKind, check_environment, check_terraform_workspace,
-    check_var_files,
+    InvalidField, NewWorkspace, Workspace, WorkspaceKind, check_terraform_workspace, check_var_files,
 };
-
-/// Environments in the order in which changes pass them.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Chain(Vec<String>);
-
-/// What comes after an environment.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Next {
-    /// This one.
-    Environment(String),
-    /// Nothing: it is the last.
-    End,
-    /// The environment is not in the chain.
-    Unknown,
-}
-
-impl Chain {
-    /// Reads environments, separated by commas: two at least, each once.
-    pub fn parse(text: &str) -> Option<Self> {
-        let names: Vec<String> = text.split(',').map(|name| name.trim().to_owned()).collect();
-        let is_repeated = |at: usize| names[..at].contains(&names[at]);
-        let fits = names.len() >= 2
-            && names.iter().all(|name| check_environment(name).is_ok())
-            && !(0..names.len()).any(is_repeated);
-        fits.then_some(Self(names))
-    }
-
-    pub(super) fn after(&self, environment: &str) -> Next {
-        match self.0.iter().position(|name| name == environment) {
-            None => Next::Unknown,
-            Some(at) => self.0.get(at + 1).map_or(Next::End, |next| Next::Environment(next.clone())),
-        }
-    }
-}
-
-impl std::fmt::Display for Chain {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.0.join(", "))
-    }
-}
 
 /// The workspaces of the next environment that have the same code as the source.
 pub(super) struct Candidates<'a> {

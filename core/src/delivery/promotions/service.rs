@@ -2,12 +2,13 @@
 
 use serde_json::json;
 
-use super::rules::{self, Ambiguous, Candidates, Next};
+use super::rules::{self, Ambiguous, Candidates};
 use super::{Chain, NewPromotion, Promotion, PromotionError, store};
 use crate::Deps;
 use crate::delivery::runs::{self, NewRun, Run, RunOptions};
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
+use crate::formats::workspaces::Next;
 use crate::platform::access::{AccessError, Ctx, Permission};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;

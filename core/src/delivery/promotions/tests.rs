@@ -1,8 +1,9 @@
 //! The pure rules, as tables.
 
-use super::rules::{Ambiguous, Candidates, Next, check_cluster, check_found, choose, copy_of, shared};
+use super::rules::{Ambiguous, Candidates, check_cluster, check_found, choose, copy_of, shared};
 use super::{Chain, NewPromotion};
 use crate::formats::ids::{ClusterId, WorkspaceId};
+use crate::formats::workspaces::Next;
 use crate::targets::workspaces::{Workspace, WorkspaceKind};
 
 fn workspace(number: u128, environment: &str, account: &str, region: &str) -> Workspace {

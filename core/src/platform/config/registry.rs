@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use super::model::{Fallback, Kind, Level, SecretShape, Setting, TextShape, TimeUnit};
-use crate::delivery::notifications::Event;
+use crate::formats::notifications::Event;
 use crate::platform::limits::Limits;
 
 /// How a gate takes what it finds.

@@ -5,9 +5,9 @@ use url::{Host, Url};
 
 use super::model::{Given, Kind, Nearby, SecretShape, Setting, TextShape, Value};
 use super::views::Changed;
-use crate::delivery::promotions::Chain;
 use crate::formats::repositories::{LocalRepos, RepoUrl, check_branch, check_working_dir};
 use crate::formats::text::is_line;
+use crate::formats::workspaces::Chain;
 use crate::identity::oidc_logins::RoleMapping;
 use crate::platform::business_units::check_slug;
 use crate::platform::secrets::SecretText;
