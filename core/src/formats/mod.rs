@@ -18,3 +18,6 @@ pub mod scans;
 pub mod shapes;
 pub mod text;
 pub mod workspaces;
+
+#[cfg(feature = "store")]
+pub mod public_key;

@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 
 use super::SignerError;
-use crate::targets::issuer_keys::RsaPublicKey;
+use crate::formats::public_key::RsaPublicKey;
 
 /// Signs with one RSA key, as RS256 says (PKCS #1 v1.5, SHA-256). Where a KMS does it the key cannot be stolen from a
 /// process that signs.

@@ -10,8 +10,6 @@ mod rules;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
-mod public_key;
-#[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
 mod signing;
@@ -23,10 +21,10 @@ mod tests;
 pub mod tokens;
 
 #[cfg(feature = "store")]
+pub use crate::formats::public_key::{RsaKeyError, RsaPublicKey};
+#[cfg(feature = "store")]
 pub use error::IssuerError;
 pub use model::{Discovery, IssuerKeyStatus, IssuerKeyView, Jwk, Jwks, RotateIssuerKey, RotatedIssuerKey};
-#[cfg(feature = "store")]
-pub use public_key::{RsaKeyError, RsaPublicKey};
 pub use rules::{IssuerOff, TOKEN_AGE_MAX, check_audience, issuer, subject};
 #[cfg(feature = "store")]
 pub use signing::LocalTokenSigner;

@@ -32,7 +32,7 @@ impl RsaPublicKey {
     }
 
     /// Of a key of ours.
-    pub(super) fn of(key: &impl PublicKeyParts) -> Self {
+    pub(crate) fn of(key: &impl PublicKeyParts) -> Self {
         Self {
             modulus: URL_SAFE_NO_PAD.encode(key.n_bytes()),
             exponent: URL_SAFE_NO_PAD.encode(key.e_bytes()),
