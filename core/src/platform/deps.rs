@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::formats::ids::IdSource;
+use crate::formats::repositories::LocalRepos;
 use crate::orchestration::executors::TaskIdentity;
 use crate::platform::config::Overrides;
 use crate::platform::db::Db;
@@ -47,6 +48,13 @@ pub struct Deps {
     pub sts_endpoint: Option<Arc<str>>,
     /// Where other services answer whose credentials are tried.
     pub endpoints: Arc<Endpoints>,
+}
+
+impl Deps {
+    /// Whether this process may use repositories on its own disk.
+    pub(crate) fn local_repos(&self) -> LocalRepos {
+        if self.local_repos_root.is_some() { LocalRepos::Allowed } else { LocalRepos::Refused }
+    }
 }
 
 /// Addresses of services, without a slash at their ends. The default is where everybody finds them.

@@ -9,8 +9,8 @@ use super::{Channel, Encryption, Errand, encryption_at, store};
 use crate::Deps;
 use crate::platform::config::{self, Setting, Values, registry as keys};
 use crate::platform::secrets::{SealError, SecretText};
+use crate::platform::tasks::service::database;
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
-use crate::targets::workspaces::tasks::database;
 
 /// A message that is ready to go, and what lets it in where it goes.
 pub struct Delivery {

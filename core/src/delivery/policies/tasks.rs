@@ -10,8 +10,8 @@ use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, PolicyId};
 use crate::platform::access::{Ctx, Scope};
 use crate::platform::db::{DbError, Tx};
+use crate::platform::tasks::service::database;
 use crate::platform::tasks::{self, ClaimedTask, FailedAttempt, NewTask, TaskError, TaskKind};
-use crate::targets::workspaces::tasks::database;
 
 #[derive(Serialize, Deserialize)]
 struct CheckPayload {

@@ -8,7 +8,6 @@
 
 mod claims;
 mod error;
-mod mapping;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
@@ -21,7 +20,7 @@ mod tests;
 #[cfg(feature = "store")]
 pub mod trade;
 
+pub use crate::platform::config::{Granted, MappingError, RoleMapping};
 pub use claims::{ClaimsError, Identity};
 pub use error::{OidcError, Refusal};
-pub use mapping::{Granted, MappingError, RoleMapping};
 pub use rules::{CLI_PORT_MIN, COOKIE_AGE, Cli, CliError, is_over};

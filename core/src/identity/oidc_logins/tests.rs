@@ -5,9 +5,9 @@ use std::time::Duration;
 use chrono::{DateTime, TimeDelta};
 use serde_json::{Map, Value, json};
 
-use super::mapping::{MappingError, RoleMapping};
 use super::rules::{CodeFacts, CodeVerdict, is_over, judge_code};
 use super::{ClaimsError, Identity};
+use super::{MappingError, RoleMapping};
 use crate::formats::digest::Sha256Digest;
 use crate::platform::access::Role;
 

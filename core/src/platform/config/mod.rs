@@ -13,6 +13,7 @@ mod overrides;
 pub mod registry;
 #[cfg(feature = "store")]
 mod retention;
+mod role_mapping;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
@@ -28,8 +29,9 @@ mod views;
 
 pub use error::ConfigError;
 pub use integrations::{INTEGRATIONS, Integration};
-pub use model::{Fallback, Kind, Level, SecretShape, Setting, TextShape, TimeUnit, Value};
+pub use model::{Fallback, Kind, Level, Retention, SecretShape, Setting, TextShape, TimeUnit, Value};
 pub use overrides::{OverrideError, Overrides};
+pub use role_mapping::{Granted, MappingError, RoleMapping};
 #[cfg(feature = "store")]
 pub use values::{ShownValues, Values};
 pub use views::{

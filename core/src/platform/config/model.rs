@@ -229,3 +229,12 @@ pub(super) struct Change {
     pub setting: &'static Setting,
     pub to: Option<Given>,
 }
+
+/// How long the history of a state is kept.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Retention {
+    /// So many of the newest versions stay, however old they are.
+    pub newest: i64,
+    /// And whatever is younger than this, in days; 0 keeps everything.
+    pub days: i64,
+}

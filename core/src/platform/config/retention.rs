@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
-use super::registry;
 use super::service::platform;
+use super::{Retention, registry};
 use crate::platform::db::{DbError, Query};
 use crate::platform::limits::Limits;
-use crate::state_backend::tfstates::Retention;
 
 /// How long the history of a state is kept.
 pub async fn state_retention(query: &impl Query, limits: &Limits) -> Result<Retention, DbError> {

@@ -3,12 +3,12 @@
 use serde_json::{Value as Json, json};
 use url::{Host, Url};
 
+use super::RoleMapping;
 use super::model::{Given, Kind, Nearby, SecretShape, Setting, TextShape, Value};
 use super::views::Changed;
 use crate::formats::repositories::{LocalRepos, RepoUrl, check_branch, check_working_dir};
 use crate::formats::text::is_line;
 use crate::formats::workspaces::Chain;
-use crate::identity::oidc_logins::RoleMapping;
 use crate::platform::business_units::check_slug;
 use crate::platform::secrets::SecretText;
 

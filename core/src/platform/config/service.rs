@@ -19,7 +19,6 @@ use crate::platform::limits::Limits;
 use crate::platform::page::{Page, PageRequest};
 use crate::platform::secrets::{Domain, Place};
 use crate::platform::tasks::{self, NewTask, TaskKind};
-use crate::targets::workspaces::service::local_repos;
 
 /// The platform's values of some settings, for whoever acts by them. One round trip.
 pub async fn platform(query: &impl Query, settings: &[&'static Setting]) -> Result<Values, DbError> {
@@ -328,7 +327,7 @@ fn version_of(rows: &Rows) -> i32 {
 }
 
 fn read(deps: &Deps, setting: &'static Setting, field: &str, value: &Json) -> Result<Given, ConfigError> {
-    let nearby = Nearby { repositories: local_repos(deps), plain_hooks: deps.allow_private_addresses };
+    let nearby = Nearby { repositories: deps.local_repos(), plain_hooks: deps.allow_private_addresses };
     rules::read(setting, value, nearby)
         .map_err(|reason| ConfigError::Invalid { field: field.to_owned(), reason })
 }

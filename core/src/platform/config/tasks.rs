@@ -4,8 +4,8 @@ use super::model::Setting;
 use super::{registry, service};
 use crate::Deps;
 use crate::platform::secrets::{SealError, SecretText};
+use crate::platform::tasks::service::database;
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
-use crate::targets::workspaces::tasks::database;
 
 /// The unit's token of its Slack bot. What is not there, or cannot be opened, is the test's answer: a sentence.
 pub async fn open_slack_token(

@@ -219,3 +219,9 @@ pub(crate) async fn cancel_subjects(tx: &Tx<'_>, subjects: &[uuid::Uuid]) -> Res
 fn held(still: bool) -> Result<(), TaskError> {
     if still { Ok(()) } else { Err(TaskError::LeaseLost) }
 }
+
+/// A task's error is shown to whoever asked: the cause goes to the log alone.
+pub(crate) fn database(error: DbError) -> FailedAttempt {
+    tracing::warn!(error = %error, "a short task could not use the database");
+    FailedAttempt::Retry("the database could not be used".into())
+}

@@ -17,8 +17,8 @@ use crate::formats::releases::ReleaseName;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::Action;
 use crate::platform::db::DbError;
+use crate::platform::tasks::service::database;
 use crate::platform::tasks::{FailedAttempt, NewTask, TaskKind};
-use crate::targets::workspaces::tasks::database;
 
 /// Instances that one look moves; the others come with the next.
 const BATCH: i64 = 500;

@@ -22,6 +22,7 @@ pub mod service;
 #[cfg(feature = "store")]
 mod store;
 
+pub use crate::platform::config::Retention;
 pub use adoption::{
     Adoption, AdoptionAnswer, AdoptionEffect, AdoptionRefusal, ExistingState, judge_adoption,
 };
@@ -30,7 +31,7 @@ pub use contents::{Addresses, Says, StateDiff, StateOutput, StateOutputs, Unread
 #[cfg(feature = "store")]
 pub use error::StateError;
 pub use model::{
-    BadLock, LockInfo, LockView, LockWaiter, QuarantinedStateView, Retention, StateConsumer, StateHead,
+    BadLock, LockInfo, LockView, LockWaiter, QuarantinedStateView, StateConsumer, StateHead,
     StateVersionView, StateWrites,
 };
 pub use rules::{

@@ -59,15 +59,6 @@ pub struct StateConsumer {
     pub name: String,
 }
 
-/// How long the history of a state is kept.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Retention {
-    /// So many of the newest versions stay, however old they are.
-    pub newest: i64,
-    /// And whatever is younger than this, in days; 0 keeps everything.
-    pub days: i64,
-}
-
 /// A LockInfo as a client sent it: kept and answered byte for byte, because clients put their own fields in it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LockInfo {

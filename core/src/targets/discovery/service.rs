@@ -15,7 +15,6 @@ use crate::platform::db::Tx;
 use crate::platform::secrets::{Domain, Place, SealError, SecretText};
 use crate::platform::tasks::{self, NewTask, TaskKind};
 use crate::targets::state_stores::StateBackend;
-use crate::targets::workspaces::service::local_repos;
 use crate::targets::workspaces::{
     InvalidField, NewWorkspace, RepoUrl, Settings, StateWrites, Tool, WorkspaceError, WorkspaceKind,
     check_branch,
@@ -145,7 +144,7 @@ async fn enqueue(
 ) -> Result<TaskId, WorkspaceError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     let unit = ctx.unit()?;
-    let repository = RepoUrl::parse(&asked.repo_url, local_repos(deps))
+    let repository = RepoUrl::parse(&asked.repo_url, deps.local_repos())
         .map_err(|reason| InvalidField::new("repo_url", reason))?;
     if let Some(reference) = &asked.reference {
         check_branch(reference).map_err(|reason| InvalidField::new("ref", reason))?;
@@ -236,7 +235,7 @@ fn check_entries(entries: &[ImportEntry], repo_url: &str, deps: &Deps) -> Result
         return Err(InvalidField::new("entries", "must be 1 to 1,000, or absent for everything"));
     }
     for (at, entry) in entries.iter().enumerate() {
-        Settings::validate(settings_for(entry.clone(), repo_url, "main"), local_repos(deps)).map_err(
+        Settings::validate(settings_for(entry.clone(), repo_url, "main"), deps.local_repos()).map_err(
             |wrong| match wrong.field {
                 "repo_url" => wrong,
                 "tf_working_dir" => InvalidField::new("entries", format!("{at}.path: {}", wrong.reason)),

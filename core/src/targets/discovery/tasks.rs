@@ -14,11 +14,11 @@ use super::{
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::adapters::{EntryKind, Git, GitError, Snapshot};
+use crate::platform::tasks::service::database;
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 use crate::targets::git_credentials;
 use crate::targets::workspaces::imports::{self, BATCH_MAX, Batch, Existing, ImportError};
-use crate::targets::workspaces::service::local_repos;
-use crate::targets::workspaces::tasks::{database, git};
+use crate::targets::workspaces::tasks::git;
 use crate::targets::workspaces::{RepoUrl, Settings};
 
 /// Discovers the candidates of a repository: a [`Discovered`].
@@ -37,7 +37,7 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
     let (mut valid, mut candidates, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
     for candidate in found.candidates {
         let new = settings_for(candidate.clone().into(), &payload.repo_url, &found.reference);
-        let reason = match Settings::validate(new, local_repos(deps)) {
+        let reason = match Settings::validate(new, deps.local_repos()) {
             _ if candidate.already_imported => format!("already imported as {}", candidate.name),
             Ok(settings) => {
                 let id = derived_id(deps, task, &payload.repo_url, &Existing::from(&settings));
@@ -145,7 +145,7 @@ async fn read_repository(
     task: &ClaimedTask,
     payload: &Payload,
 ) -> Result<(String, String, Tree), FailedAttempt> {
-    let repository = RepoUrl::parse(&payload.repo_url, local_repos(deps))
+    let repository = RepoUrl::parse(&payload.repo_url, deps.local_repos())
         .map_err(|reason| FailedAttempt::Permanent(format!("repo_url: {reason}")))?;
     let sent = payload
         .open_login(deps, task.subject_id)

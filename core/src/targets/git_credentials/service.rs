@@ -19,7 +19,6 @@ use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
 use crate::platform::secrets::{Domain, Place as Seat};
 use crate::platform::tasks::{self, NewTask, TaskKind};
-use crate::targets::workspaces::service::local_repos;
 use crate::targets::workspaces::{self, InvalidField, LocalRepos, RepoUrl};
 
 /// Workspaces that are looked at to say who uses a credential.
@@ -150,7 +149,7 @@ pub async fn request_test(
     let wrong = |reason: &str| InvalidField::new("repo_url", reason);
     let url = request.repo_url.or(credential.test_repo_url.clone());
     let url = url.ok_or_else(|| wrong("is needed: no repository was tested before"))?;
-    let repository = RepoUrl::parse(&url, local_repos(deps)).map_err(wrong)?;
+    let repository = RepoUrl::parse(&url, deps.local_repos()).map_err(wrong)?;
     let place = Place::of(&repository).ok_or_else(|| wrong("needs no credential"))?;
     let kind = credential.kind;
     if !places::covers(kind.transport(), &credential.host, &credential.path_prefix, &place) {

@@ -10,10 +10,9 @@ use super::{GitCredentialError, GitSecret, places};
 use crate::Deps;
 use crate::formats::ids::GitCredentialId;
 use crate::platform::adapters::{Git, GitError, GitLogin};
+use crate::platform::tasks::service::database;
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 use crate::targets::workspaces::RepoUrl;
-use crate::targets::workspaces::service::local_repos;
-use crate::targets::workspaces::tasks::database;
 
 #[derive(Deserialize)]
 struct Payload {
@@ -51,7 +50,7 @@ pub(crate) async fn login(
 pub async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let payload: Payload = serde_json::from_value(task.payload.clone())
         .map_err(|_| FailedAttempt::Permanent("the task's payload cannot be read".into()))?;
-    let repository = RepoUrl::parse(&payload.repo_url, local_repos(deps))
+    let repository = RepoUrl::parse(&payload.repo_url, deps.local_repos())
         .map_err(|reason| FailedAttempt::Permanent(format!("repo_url: {reason}")))?;
     let (unit, id) = (task.business_unit_id, GitCredentialId(task.subject_id));
     let found = deps

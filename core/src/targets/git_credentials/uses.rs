@@ -98,8 +98,7 @@ pub async fn find_for_run(
     repo_url: &str,
 ) -> Result<Vec<Opened>, GitCredentialError> {
     // An address that is no address any more has no credential; whoever clones says what is wrong with it.
-    let Ok(repository) = RepoUrl::parse(repo_url, crate::targets::workspaces::service::local_repos(deps))
-    else {
+    let Ok(repository) = RepoUrl::parse(repo_url, deps.local_repos()) else {
         return Ok(Vec::new());
     };
     if repository.transport() != Transport::Http {

@@ -3,9 +3,7 @@
 use serde_json::{Value, json};
 
 use super::store;
-use super::{
-    LocalRepos, NewWorkspace, Settings, Workspace, WorkspaceChange, WorkspaceError, WorkspaceFilter,
-};
+use super::{NewWorkspace, Settings, Workspace, WorkspaceChange, WorkspaceError, WorkspaceFilter};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, RunId, TaskId, WorkspaceId};
 use crate::platform::access::{AccessError, Ctx, Permission, Scope};
@@ -40,7 +38,7 @@ pub async fn insert(
     unit: BusinessUnitId,
     new: NewWorkspace,
 ) -> Result<Workspace, WorkspaceError> {
-    let settings = Settings::validate(new, local_repos(deps))?;
+    let settings = Settings::validate(new, deps.local_repos())?;
     let id: WorkspaceId = deps.ids.mint();
     store::insert(tx, id, unit, ctx.actor.user_id(), None, &settings).await?;
     store::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)
@@ -80,7 +78,7 @@ pub async fn update(
     change: WorkspaceChange,
 ) -> Result<Workspace, WorkspaceError> {
     ctx.require(Permission::AdministerWorkspaces)?;
-    let local = local_repos(deps);
+    let local = deps.local_repos();
     deps.db
         .transaction(async |tx| {
             let before = lock_version(tx, ctx.scope, id, version).await?;
@@ -192,11 +190,6 @@ pub async fn counterparts(
     environment: &str,
 ) -> Result<Vec<Workspace>, DbError> {
     store::counterparts(query, of, environment).await
-}
-
-/// Whether this process may use repositories on its own disk.
-pub(crate) fn local_repos(deps: &Deps) -> LocalRepos {
-    if deps.local_repos_root.is_some() { LocalRepos::Allowed } else { LocalRepos::Refused }
 }
 
 /// What identifies a workspace to people, for the audit log.

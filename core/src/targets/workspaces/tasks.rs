@@ -6,7 +6,7 @@ use super::{RepoUrl, service};
 use crate::Deps;
 use crate::platform::access::Scope;
 use crate::platform::adapters::{Git, GitError};
-use crate::platform::db::DbError;
+pub(crate) use crate::platform::tasks::service::database;
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 use crate::targets::git_credentials;
 
@@ -22,7 +22,7 @@ pub async fn branches(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAt
             .map_err(database)?
             .ok_or_else(|| FailedAttempt::Permanent("the workspace is gone".into()))?
     };
-    let repository = RepoUrl::parse(&workspace.repo_url, service::local_repos(deps))
+    let repository = RepoUrl::parse(&workspace.repo_url, deps.local_repos())
         .map_err(|reason| FailedAttempt::Permanent(format!("repo_url: {reason}")))?;
     let login = git_credentials::tasks::login(deps, task, &repository).await?;
     let found = Git::new(deps).list_branches(&repository, login.as_ref()).await.map_err(git)?;
@@ -36,10 +36,4 @@ pub(crate) fn git(error: GitError) -> FailedAttempt {
         GitError::Refused(why) | GitError::HostKey(why) => FailedAttempt::Permanent(why),
         GitError::Unavailable(why) => FailedAttempt::Retry(why),
     }
-}
-
-/// A task's error is shown to whoever asked: the cause goes to the log alone.
-pub(crate) fn database(error: DbError) -> FailedAttempt {
-    tracing::warn!(error = %error, "a short task could not use the database");
-    FailedAttempt::Retry("the database could not be used".into())
 }
