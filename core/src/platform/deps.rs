@@ -10,7 +10,7 @@ use crate::platform::db::Db;
 use crate::platform::limits::Limits;
 use crate::platform::ports::{BlobStore, CheckpointSigner, NamedSigner, Waker};
 use crate::platform::secrets::Keyring;
-use crate::targets::state_stores::OpenStores;
+use crate::platform::state_places::OpenStores;
 
 /// The outside world as one value. Cheap to clone.
 #[derive(Clone, Debug)]

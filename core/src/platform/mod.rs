@@ -10,6 +10,7 @@ pub mod metrics;
 pub mod page;
 pub mod rekeys;
 pub mod secrets;
+pub mod state_places;
 pub mod tasks;
 
 #[cfg(feature = "store")]

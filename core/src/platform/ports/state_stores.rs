@@ -6,7 +6,7 @@ use std::time::Instant;
 use async_trait::async_trait;
 
 use super::BlobStore;
-use crate::targets::state_stores::{StateAccess, StatePlace};
+use crate::platform::state_places::{StateAccess, StatePlace};
 
 /// A place that was opened.
 #[derive(Clone, Debug)]

@@ -5,7 +5,6 @@
 //! account and of no other, and an account of another unit is not found. A place that cannot be used is an error with a
 //! reason: never "no state", and never the platform's store instead.
 
-mod model;
 mod rules;
 #[cfg(test)]
 mod tests;
@@ -15,15 +14,13 @@ mod described;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
-mod open;
-#[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
 mod store;
 
 #[cfg(feature = "store")]
-pub use error::StateStoreError;
-pub use model::{StateAccess, StateBackend, StatePlace, StoreAccount};
+pub use crate::platform::state_places::OpenStores;
+pub use crate::platform::state_places::{StateAccess, StateBackend, StatePlace, StoreAccount};
 #[cfg(feature = "store")]
-pub use open::OpenStores;
+pub use error::StateStoreError;
 pub use rules::{Chosen, Offer, Offers, choose};

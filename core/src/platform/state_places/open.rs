@@ -47,12 +47,12 @@ impl OpenStores {
         Self { opener: Some(opener), open: Mutex::default() }
     }
 
-    pub(super) fn opener(&self) -> Option<&dyn StateStores> {
+    pub(crate) fn opener(&self) -> Option<&dyn StateStores> {
         self.opener.as_deref()
     }
 
     /// An open place, unless its account was edited since or its credentials are about to end.
-    pub(super) fn find(&self, id: StateStoreId, version: i32, at: Instant) -> Option<Arc<dyn BlobStore>> {
+    pub(crate) fn find(&self, id: StateStoreId, version: i32, at: Instant) -> Option<Arc<dyn BlobStore>> {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         open.uses += 1;
         let used = open.uses;
@@ -62,14 +62,14 @@ impl OpenStores {
     }
 
     /// The row of an open place.
-    pub(super) fn id_of(&self, account: StoreAccount, place: &StatePlace) -> Option<StateStoreId> {
+    pub(crate) fn id_of(&self, account: StoreAccount, place: &StatePlace) -> Option<StateStoreId> {
         let open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let mut entries = open.by_id.iter();
         entries.find(|(_, entry)| entry.account == account && entry.place == *place).map(|(id, _)| *id)
     }
 
     /// Keeps a place open, in the stead of the one that was not used for longest if there are too many.
-    pub(super) fn keep(
+    pub(crate) fn keep(
         &self,
         id: StateStoreId,
         (account, account_version): (StoreAccount, i32),
