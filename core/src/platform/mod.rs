@@ -23,3 +23,5 @@ pub mod deps;
 pub mod ports;
 #[cfg(feature = "store")]
 pub mod rate_limits;
+#[cfg(feature = "git-client")]
+pub mod ssh;

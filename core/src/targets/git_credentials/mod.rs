@@ -16,8 +16,6 @@ mod places;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
-#[cfg(feature = "git-client")]
-pub mod ssh;
 mod ssh_keys;
 #[cfg(feature = "store")]
 mod store;
@@ -29,6 +27,8 @@ mod tests;
 pub mod uses;
 
 pub use crate::formats::git_secrets::{AppKey, GitSecret};
+#[cfg(feature = "git-client")]
+pub use crate::platform::ssh;
 #[cfg(feature = "store")]
 pub use error::GitCredentialError;
 pub use model::{

@@ -15,7 +15,7 @@ use tokio::io::{AsyncRead, AsyncReadExt as _};
 use super::GitError;
 use crate::platform::limits::Limits;
 use crate::platform::secrets::SecretText;
-use crate::targets::git_credentials::ssh;
+use crate::platform::ssh;
 
 /// Error output that is kept, in bytes.
 const ERROR_BYTES_MAX: u64 = 16 << 10;
