@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::formats::ids::IdSource;
 use crate::formats::repositories::LocalRepos;
-use crate::orchestration::executors::TaskIdentity;
+use crate::platform::attempts::TaskIdentity;
 use crate::platform::config::Overrides;
 use crate::platform::db::Db;
 use crate::platform::limits::Limits;

@@ -16,6 +16,8 @@ pub mod tasks;
 #[cfg(feature = "store")]
 pub mod adapters;
 #[cfg(feature = "store")]
+pub mod attempts;
+#[cfg(feature = "store")]
 pub mod db;
 #[cfg(feature = "store")]
 pub mod deps;

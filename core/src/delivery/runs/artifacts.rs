@@ -5,7 +5,7 @@ use crate::Deps;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{ArtifactId, BlobId, RunId};
 use crate::formats::protocol::{ArtifactKind, Presigned, RunPhase, UploadBegin};
-use crate::orchestration::executors::ExecutorCaller;
+use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::{DbError, Param, Query};
 use crate::platform::ports::{self, UploadTerms};
 

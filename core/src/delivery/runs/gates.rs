@@ -14,8 +14,8 @@ use crate::delivery::gates::{self, GateKind, GateMode, GateModes, GateReport, Ga
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::RunId;
 use crate::formats::protocol::{ArtifactKind, GateSettings, PlanBlocked, RunCommand, RunPhase};
-use crate::orchestration::executors::ExecutorCaller;
 use crate::platform::access::{Actor, Ctx, Permission};
+use crate::platform::attempts::ExecutorCaller;
 use crate::platform::audit::Action;
 use crate::platform::db::{Query, Tx};
 use crate::platform::tasks::{self, FinishedOutcome};

@@ -5,8 +5,8 @@ use serde_json::json;
 use super::{LogPage, RunError, reading, store};
 use crate::Deps;
 use crate::formats::ids::{BlobId, RunId};
-use crate::orchestration::executors::ExecutorCaller;
 use crate::platform::access::{Ctx, Permission};
+use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::db::{DbError, Query};
 
 /// Longest text of one answer, in bytes.
@@ -52,7 +52,7 @@ pub async fn append(
     }
     let length = conn.query_opt(LENGTH, &[&caller.run_id, &position, &phase]).await?;
     let length: i64 = length.ok_or(RunError::NotFound("step of this phase"))?.get(0);
-    if !crate::orchestration::executors::service::still_holds(&conn, caller).await? {
+    if !attempts::still_holds(&conn, caller).await? {
         return Err(RunError::LeaseLost);
     }
     if end <= length { Ok(length) } else { Err(RunError::LogGap { expected: length }) }

@@ -20,9 +20,9 @@ use crate::formats::protocol::{
     ApplyBegun, ApplyDone, ArtifactKind, AttemptFailed, FailureKind, PlanDone, RunCommand, RunPhase,
     StepStatus,
 };
-use crate::orchestration::executors::ExecutorCaller;
-use crate::orchestration::{dispatch, executors};
+use crate::orchestration::dispatch;
 use crate::platform::access::{Actor, Scope};
+use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::audit::{self, Action};
 use crate::platform::db::{DbError, Param, Query, Tx};
 use crate::platform::tasks::{self, FailedAttempt, FinishedOutcome, TaskKind};
@@ -246,7 +246,7 @@ pub async fn begin_apply(deps: &Deps, caller: &ExecutorCaller, begun: &ApplyBegu
         return Err(error);
     }
     // Whoever is to be stopped must not begin: the sweep would end it in the middle.
-    if executors::service::is_to_stop(&tx, caller.executor_id).await?
+    if attempts::is_to_stop(&tx, caller.executor_id).await?
         || tx.execute(BEGIN_APPLY, &[&caller.run_id]).await? == 0
     {
         return Err(RunError::LeaseLost);
@@ -333,7 +333,7 @@ pub async fn attempt_failed(
         }
         end_failed(&tx, deps, &run, failed, &error).await?;
     }
-    executors::service::request_stop(&tx, caller.executor_id, "its attempt has ended").await?;
+    attempts::request_stop(&tx, caller.executor_id, "its attempt has ended").await?;
     tx.commit().await?;
     deps.waker.wake(Duration::ZERO).await;
     Ok(())

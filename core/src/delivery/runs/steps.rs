@@ -4,7 +4,7 @@ use super::reports::require_lease;
 use super::{RunError, pipeline, rules, store};
 use crate::Deps;
 use crate::formats::protocol::{StepReport, StepStatus};
-use crate::orchestration::executors::{self, ExecutorCaller};
+use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::db::Query;
 use crate::targets::workspaces::{Tool, check_version};
 
@@ -69,7 +69,7 @@ async fn set_step(
     if query.query_opt(STEP_EXISTS, &[&caller.run_id, &position, &phase]).await?.is_none() {
         return Err(RunError::NotFound("step of this phase"));
     }
-    if !executors::service::still_holds(query, caller).await? {
+    if !attempts::still_holds(query, caller).await? {
         return Err(RunError::LeaseLost);
     }
     Err(RunError::Step { position, reason: "a step only goes forward" })

@@ -9,8 +9,8 @@ use super::{RunError, reading, store};
 use crate::Deps;
 use crate::formats::ids::RunId;
 use crate::formats::protocol::{RunPhase, TouchedReport, TouchedResource};
-use crate::orchestration::executors::ExecutorCaller;
 use crate::platform::access::{Ctx, Permission};
+use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::Query;
 use crate::state_backend::tfstates;
 

@@ -3,8 +3,6 @@
 //! A ticket stands in launch parameters, which others can read. The proof cannot be read anywhere: only the task itself
 //! has the credentials that sign it. A refused caller changes nothing; the right task can trade afterwards.
 
-use std::sync::Arc;
-
 use serde_json::json;
 
 use super::store::{self, Launched};
@@ -15,16 +13,7 @@ use crate::formats::digest::Sha256Digest;
 use crate::formats::protocol::TradeRequest;
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action, Entry};
-use crate::platform::ports::{CallerArn, CallerIdentity, IdentityError};
-
-/// How tasks of ECS are told apart.
-#[derive(Clone, Debug)]
-pub struct TaskIdentity {
-    /// Asks the cloud.
-    pub callers: Arc<dyn CallerIdentity>,
-    /// Name of the role that executors have. Nothing but an ECS task may assume it.
-    pub role: Arc<str>,
-}
+use crate::platform::ports::{CallerArn, IdentityError};
 
 /// Why a caller gets no bundle.
 enum Unproven {

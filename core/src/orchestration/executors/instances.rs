@@ -5,31 +5,15 @@ use super::store::{self, Ticket};
 use super::{ExecutorError, readers};
 use crate::Deps;
 use crate::delivery::runs;
-use crate::formats::ids::{BusinessUnitId, ExecutorId, InstanceId};
+use crate::formats::ids::BusinessUnitId;
 use crate::formats::protocol::{ChartLogin, InstanceBundle, InstanceOrder, LeaseTerms, Operation, VERSION};
+pub use crate::platform::attempts::InstanceCaller;
 use crate::platform::business_units;
 use crate::platform::db::Tx;
-use crate::platform::tasks::{self, ClaimedTask, Lease, TaskKind};
+use crate::platform::tasks::{self, ClaimedTask};
 use crate::provisioning::instances::{self, InstanceError};
 use crate::targets::cloud_accounts::instance_access;
 use crate::targets::git_credentials::uses::{self, UsedBy};
-
-/// The executor behind a token, if it works on an instance.
-#[derive(Clone, Debug)]
-pub struct InstanceCaller {
-    /// The attempt.
-    pub executor_id: ExecutorId,
-    /// The tenant.
-    pub business_unit_id: BusinessUnitId,
-    /// Its right to write about the task.
-    pub lease: Lease,
-    /// The task's kind.
-    pub kind: TaskKind,
-    /// What it does.
-    pub operation: Operation,
-    /// To which instance.
-    pub instance_id: InstanceId,
-}
 
 /// The executor behind a bearer token.
 pub async fn authenticate(deps: &Deps, token: &str) -> Result<InstanceCaller, ExecutorError> {

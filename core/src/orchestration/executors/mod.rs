@@ -27,10 +27,6 @@ mod store;
 pub mod trade;
 
 #[cfg(feature = "store")]
+pub use crate::platform::attempts::{ExecutorCaller, InstanceCaller, TaskIdentity};
+#[cfg(feature = "store")]
 pub use error::ExecutorError;
-#[cfg(feature = "store")]
-pub use identity::TaskIdentity;
-#[cfg(feature = "store")]
-pub use instances::InstanceCaller;
-#[cfg(feature = "store")]
-pub use service::ExecutorCaller;

@@ -6,24 +6,12 @@
 use super::service::hash;
 use super::{ExecutorError, service, store};
 use crate::Deps;
-use crate::formats::ids::{BusinessUnitId, ExecutorId, RunId, WorkspaceId};
+use crate::formats::ids::ExecutorId;
+pub use crate::platform::attempts::RunReader;
 use crate::platform::db::{DbError, Query};
 
 /// What every run password begins with.
 pub const RUN_PASSWORD_PREFIX: &str = "plw_";
-
-/// An attempt of a run that reads.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RunReader {
-    /// The attempt.
-    pub executor_id: ExecutorId,
-    /// Its unit.
-    pub business_unit_id: BusinessUnitId,
-    /// Its run.
-    pub run_id: RunId,
-    /// The run's workspace.
-    pub workspace_id: WorkspaceId,
-}
 
 /// The password that a trade hands out; the same for the same nonce.
 pub(super) fn password(

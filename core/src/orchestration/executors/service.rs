@@ -7,10 +7,10 @@ use super::ExecutorError;
 use super::store::{self, InsertExecutor};
 use crate::Deps;
 use crate::delivery::runs;
-use crate::formats::ids::{BusinessUnitId, ExecutorId, RunId, TaskId, WorkspaceId};
-use crate::formats::protocol::{CancelMode, HeartbeatAnswer, RunPhase};
+use crate::formats::ids::{ExecutorId, RunId, TaskId};
+use crate::formats::protocol::{CancelMode, HeartbeatAnswer};
 use crate::orchestration::dispatch;
-use crate::platform::access::Actor;
+pub use crate::platform::attempts::{ExecutorCaller, is_to_stop, request_stop, still_holds};
 use crate::platform::db;
 use crate::platform::db::Tx;
 use crate::platform::ports::{LaunchError, LaunchRequest};
@@ -18,34 +18,10 @@ use crate::platform::secrets::Domain;
 use crate::platform::tasks::{self, Backoff, ClaimedTask, FailedAttempt, Lease, TaskError, TaskKind};
 use crate::state_backend::tfstates;
 
-/// The executor behind a token.
-#[derive(Clone, Debug)]
-pub struct ExecutorCaller {
-    /// The attempt.
-    pub executor_id: ExecutorId,
-    /// The tenant.
-    pub business_unit_id: BusinessUnitId,
-    /// Its right to write about the task.
-    pub lease: Lease,
-    /// The run.
-    pub run_id: RunId,
-    /// Its workspace.
-    pub workspace_id: WorkspaceId,
-    /// What it does.
-    pub phase: RunPhase,
-    /// Whether the lease is still its own. State writes go by lock, not by lease, so they come even without.
-    pub lease_held: bool,
-}
-
 impl ExecutorCaller {
     /// Refuses an executor that lost its lease.
     pub fn require_lease(&self) -> Result<(), ExecutorError> {
         if self.lease_held { Ok(()) } else { Err(ExecutorError::LeaseLost) }
-    }
-
-    /// Who is recorded.
-    pub fn actor(&self) -> Actor {
-        Actor::System
     }
 }
 
@@ -158,16 +134,6 @@ pub async fn mark_stopped(tx: &Tx<'_>, id: ExecutorId, reason: &str) -> Result<b
     Ok(stopped)
 }
 
-/// Asks the sweep to stop an executor.
-pub async fn request_stop(tx: &Tx<'_>, id: ExecutorId, reason: &str) -> Result<(), db::DbError> {
-    store::request_stop(tx, id, reason).await
-}
-
-/// Whether somebody has asked this executor to stop.
-pub async fn is_to_stop(query: &impl db::Query, id: ExecutorId) -> Result<bool, db::DbError> {
-    store::is_to_stop(query, id).await
-}
-
 /// The executor of an attempt, if one was prepared.
 pub async fn find_of_attempt(
     query: &impl db::Query,
@@ -175,11 +141,6 @@ pub async fn find_of_attempt(
     lease_token: i64,
 ) -> Result<Option<ExecutorId>, db::DbError> {
     store::find_of_attempt(query, task, lease_token).await
-}
-
-/// Whether an executor still holds its lease, asked afresh.
-pub async fn still_holds(query: &impl db::Query, caller: &ExecutorCaller) -> Result<bool, db::DbError> {
-    store::holds(query, caller.lease.task_id, caller.lease.token).await
 }
 
 /// A secret that follows from the installation's executor key and the given parts.

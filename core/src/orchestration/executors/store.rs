@@ -75,12 +75,6 @@ pub(super) async fn void_untraded(query: &impl Query, id: ExecutorId) -> Result<
     Ok(query.execute(VOID_UNTRADED, &[&id]).await? == 1)
 }
 
-const IS_TO_STOP: &str = "SELECT stop_requested_at IS NOT NULL FROM executors WHERE id = $1";
-
-pub(super) async fn is_to_stop(query: &impl Query, id: ExecutorId) -> Result<bool, DbError> {
-    Ok(query.query_opt(IS_TO_STOP, &[&id]).await?.is_some_and(|row| row.get(0)))
-}
-
 const OF_ATTEMPT: &str = "SELECT id FROM executors WHERE task_id = $1 AND lease_token = $2";
 
 pub(super) async fn find_of_attempt(
@@ -274,19 +268,4 @@ const SEEN: &str = "UPDATE executors SET last_seen_at = plumbline_now() WHERE id
 pub(super) async fn seen(query: &impl Query, id: ExecutorId) -> Result<(), DbError> {
     query.execute(SEEN, &[&id]).await?;
     Ok(())
-}
-
-const REQUEST_STOP: &str = "
-    UPDATE executors SET stop_requested_at = coalesce(stop_requested_at, plumbline_now()), stop_reason = $2
-    WHERE id = $1 AND status <> 'stopped'";
-
-pub(super) async fn request_stop(query: &impl Query, id: ExecutorId, reason: &str) -> Result<(), DbError> {
-    query.execute(REQUEST_STOP, &[&id, &reason]).await?;
-    Ok(())
-}
-
-const HOLDS: &str = "SELECT 1 FROM tasks WHERE id = $1 AND lease_token = $2 AND status = 'running'";
-
-pub(super) async fn holds(query: &impl Query, task: TaskId, lease_token: i64) -> Result<bool, DbError> {
-    Ok(query.query_opt(HOLDS, &[&task, &lease_token]).await?.is_some())
 }

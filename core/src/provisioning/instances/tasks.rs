@@ -13,9 +13,8 @@ use crate::Deps;
 use crate::formats::ids::{ClusterId, InstanceId};
 use crate::formats::protocol::{AttemptFailed, InstanceDone, InstanceOrder, Operation, OutputKey};
 use crate::formats::releases::ReleaseName;
-use crate::orchestration::executors;
-use crate::orchestration::executors::InstanceCaller;
 use crate::platform::access::Scope;
+use crate::platform::attempts::{self, InstanceCaller};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::tasks::{self, ClaimedTask, TaskError, TaskKind};
 use crate::provisioning::catalog::{self, Target, merge, placed};
@@ -170,7 +169,7 @@ async fn report(
         lock(&tx, caller.kind, caller.instance_id).await?.ok_or(InstanceError::NotFound("instance"))?;
     let task = tasks::service::lock_held(&tx, caller.lease).await.map_err(lost)?;
     ending::end(&tx, deps, &task, &found.instance, ended(&found)).await?;
-    executors::service::request_stop(&tx, caller.executor_id, "its attempt has ended").await?;
+    attempts::request_stop(&tx, caller.executor_id, "its attempt has ended").await?;
     tx.commit().await?;
     deps.waker.wake(Duration::ZERO).await;
     Ok(())
