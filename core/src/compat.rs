@@ -10,7 +10,7 @@ pub use crate::orchestration::executors;
 #[cfg(feature = "store")]
 pub use crate::orchestration::{dispatch, sweeps};
 pub use crate::platform::{
-    access, audit, business_units, config, idempotency, limits, metrics, page, rekeys, secrets, tasks,
+    access, audit, business_units, config, idempotency, limits, metrics, page, rekeys, secrets,
 };
 #[cfg(feature = "store")]
 pub use crate::platform::{adapters, db, deps, ports, rate_limits};
@@ -19,3 +19,13 @@ pub use crate::state_backend::{resources, tfstates};
 pub use crate::targets::{
     cloud_accounts, discovery, git_credentials, issuer_keys, state_stores, variables, workspaces,
 };
+
+pub mod tasks {
+    pub use crate::platform::tasks::*;
+
+    #[cfg(feature = "store")]
+    pub mod sweeps {
+        pub use crate::orchestration::leases::judge_silent;
+        pub use crate::platform::tasks::sweeps::*;
+    }
+}

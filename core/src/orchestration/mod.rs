@@ -5,4 +5,6 @@ pub mod executors;
 #[cfg(feature = "store")]
 pub mod dispatch;
 #[cfg(feature = "store")]
+pub mod leases;
+#[cfg(feature = "store")]
 pub mod sweeps;

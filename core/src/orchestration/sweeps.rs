@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use crate::Deps;
 use crate::delivery::{runs, schedules};
 use crate::identity::{api_keys, oidc_logins, presence, sessions};
-use crate::orchestration::executors;
+use crate::orchestration::{executors, leases};
 use crate::platform::ports::Launcher;
 use crate::platform::{audit, idempotency, rate_limits, rekeys, tasks};
 use crate::provisioning::instances;
@@ -32,7 +32,7 @@ pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
     vec![
         run("executors.adopt", executors::liveness::adopt_unrecorded(deps, launcher)).await,
         run("executors.fates", executors::liveness::refresh_fates(deps, launcher)).await,
-        run("tasks.leases", tasks::sweeps::judge_silent(deps)).await,
+        run("tasks.leases", leases::judge_silent(deps)).await,
         run("executors.stop", executors::liveness::stop_unwanted(deps, launcher)).await,
         // Before waiting ones are started: those of archived units are not.
         run("runs.archived", runs::sweeps::end_archived(deps)).await,

@@ -37,3 +37,5 @@ pub use rules::{
 };
 #[cfg(feature = "store")]
 pub use store::TaskFilter;
+#[cfg(feature = "store")]
+pub(crate) use store::claimed_from_row;

@@ -312,7 +312,7 @@ fn kind_from_row(row: &Row) -> Result<TaskKind, DbError> {
     TaskKind::parse(word).ok_or_else(|| DbError::Row(format!("unknown task kind {word}")))
 }
 
-pub(super) fn claimed_from_row(row: &Row) -> Result<ClaimedTask, DbError> {
+pub(crate) fn claimed_from_row(row: &Row) -> Result<ClaimedTask, DbError> {
     let waited: Option<f64> = row.get("waited_seconds");
     Ok(ClaimedTask {
         lease: Lease { task_id: row.get("id"), token: row.get("lease_token") },

@@ -1,0 +1,179 @@
+//! The sweep that ends or retries attempts whose lease expired or whose executor stopped. Safe at any parallelism.
+
+mod store;
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use self::store::{Judged, Suspect};
+use super::{dispatch, executors};
+use crate::Deps;
+use crate::delivery::runs;
+use crate::formats::ids::TaskId;
+use crate::platform::access::Actor;
+use crate::platform::audit::{self, Action, Entry};
+use crate::platform::db::Tx;
+use crate::platform::metrics::{self, Mishap};
+use crate::platform::tasks::{
+    FailedAttempt, FinishedOutcome, LeasePhase, TaskError, Verdict, backoff, on_silence, service,
+};
+
+const BATCH: i64 = 200;
+
+/// Looks at every attempt that fell silent, overran its wall clock, or lost its executor, and does what
+/// [`on_silence`] says. After an outage no lease expires for a whole lease period.
+pub async fn judge_silent(deps: &Deps) -> Result<usize, TaskError> {
+    let limits = &deps.limits;
+    let pause = limits.lease.max(limits.sweep_period.mul_f64(1.5));
+    let in_grace = store::tick(&deps.db.conn().await?, pause, limits.lease).await?;
+    let mut after = TaskId(uuid::Uuid::nil());
+    let mut acted = 0;
+    loop {
+        let suspects = store::suspects(&deps.db.conn().await?, after, in_grace, BATCH).await?;
+        let Some(last) = suspects.last() else { break };
+        after = last.lease.task_id;
+        for suspect in &suspects {
+            match judge(deps, suspect, in_grace).await {
+                Ok(verdict) => acted += usize::from(verdict != Verdict::Leave),
+                Err(TaskError::Db(error)) if error.is_transient() => return Err(error.into()),
+                // One broken task must not keep the others waiting.
+                Err(error) => {
+                    tracing::error!(task.id = %suspect.lease.task_id, %error, "a silent task could not be judged");
+                }
+            }
+        }
+    }
+    if acted > 0 {
+        deps.waker.wake(Duration::ZERO).await;
+    }
+    Ok(acted)
+}
+
+async fn judge(deps: &Deps, suspect: &Suspect, in_grace: bool) -> Result<Verdict, TaskError> {
+    let Some(kind) = suspect.kind else { return Ok(Verdict::Leave) };
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    // The task's own rows are locked before the task, as everywhere else.
+    dispatch::lock_subject(&tx, kind, suspect.subject_id).await?;
+    let Some(judged) = store::lock_silent(&tx, suspect.lease, in_grace).await? else {
+        return Ok(Verdict::Leave);
+    };
+    let verdict = on_silence(&judged.silent);
+    match verdict {
+        Verdict::Leave => return Ok(verdict),
+        Verdict::GiveBack | Verdict::GiveUp => {
+            if !end_unstarted(&tx, deps, &judged, verdict == Verdict::GiveUp).await? {
+                return Ok(Verdict::Leave);
+            }
+        }
+        Verdict::StopFirst => {
+            request_stop(&tx, &judged, "it is to stop before its task is tried again").await?
+        }
+        Verdict::Fail => fail(&tx, deps, &judged).await?,
+        Verdict::MarkUnresponsive => store::mark_unresponsive(&tx, judged.task.lease).await?,
+        Verdict::Lost => lose(&tx, deps, &judged).await?,
+    }
+    // The other verdicts are given again at each tick, until one of these takes the lease away.
+    if matches!(verdict, Verdict::GiveBack | Verdict::GiveUp | Verdict::Fail | Verdict::Lost) {
+        metrics::service::count(&tx, &judged.task, Mishap::LeaseExpired).await?;
+    }
+    tx.commit().await?;
+    tracing::warn!(
+        task.id = %judged.task.lease.task_id, task.kind = kind.as_str(), task.attempt = judged.task.attempts,
+        ?verdict, "an attempt fell silent"
+    );
+    Ok(verdict)
+}
+
+/// The attempt provably never began: it is given back, or was one too many. `false` if its ticket is being traded right
+/// now.
+async fn end_unstarted(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    judged: &Judged,
+    is_hopeless: bool,
+) -> Result<bool, TaskError> {
+    if !void(tx, judged).await? {
+        return Ok(false);
+    }
+    let (why, launches) = ("its executor never reported for work", judged.silent.unstarted);
+    if judged.cancelled {
+        // Queued again it would only be refused at its trade, for ever.
+        end_cancelled(tx, deps, judged, why).await?;
+    } else if is_hopeless {
+        let why = format!(
+            "none of {launches} launched executors reported for work: look at their image, and at their way to the \
+             callback address"
+        );
+        dispatch::fail_attempt(tx, deps, &judged.task, &FailedAttempt::Permanent(why)).await?;
+    } else {
+        let launches = i32::try_from(launches).unwrap_or(i32::MAX);
+        let wait = backoff(launches, deps.limits.backoff_base, deps.limits.backoff_max, rand::random());
+        service::give_back(tx, judged.task.lease, wait, why).await?;
+    }
+    Ok(true)
+}
+
+/// Makes sure that an attempt which has not begun cannot begin any more. `false` if it is beginning right now.
+async fn void(tx: &Tx<'_>, judged: &Judged) -> Result<bool, TaskError> {
+    let Some(executor) = judged.executor else { return Ok(true) };
+    if !executors::liveness::void_ticket(tx, executor).await? {
+        return Ok(false);
+    }
+    executors::service::request_stop(tx, executor, "it never traded its ticket").await?;
+    Ok(true)
+}
+
+async fn request_stop(tx: &Tx<'_>, judged: &Judged, reason: &str) -> Result<(), TaskError> {
+    if let Some(executor) = judged.executor {
+        executors::service::request_stop(tx, executor, reason).await?;
+    }
+    Ok(())
+}
+
+async fn fail(tx: &Tx<'_>, deps: &Deps, judged: &Judged) -> Result<(), TaskError> {
+    let why = silence(judged);
+    if judged.cancelled {
+        return end_cancelled(tx, deps, judged, why).await;
+    }
+    dispatch::fail_attempt(tx, deps, &judged.task, &FailedAttempt::Retry(why.into())).await
+}
+
+/// Somebody asked for the attempt's end, and nothing was changed under it.
+async fn end_cancelled(tx: &Tx<'_>, deps: &Deps, judged: &Judged, why: &str) -> Result<(), TaskError> {
+    service::finish(tx, judged.task.lease, FinishedOutcome::Cancelled, Some(why), None).await?;
+    dispatch::dead_lettered(tx, deps.ids, &judged.task, why).await?;
+    Ok(())
+}
+
+/// A begun apply that will not answer any more.
+async fn lose(tx: &Tx<'_>, deps: &Deps, judged: &Judged) -> Result<(), TaskError> {
+    let why = silence(judged);
+    service::finish(tx, judged.task.lease, FinishedOutcome::Dead, Some(why), None).await?;
+    metrics::service::count(tx, &judged.task, Mishap::DeadLettered).await?;
+    request_stop(tx, judged, why).await?;
+    dispatch::dead_lettered(tx, deps.ids, &judged.task, why).await?;
+    let (unit, run_id) =
+        (judged.task.business_unit_id, runs::tasks::run_of(judged.task.kind, judged.task.subject_id));
+    let entry = Entry {
+        business_unit_id: Some(unit),
+        actor: Actor::System,
+        action: Action::ExecutorLost,
+        resource_type: "executor",
+        resource_id: judged.executor.map(|id| id.to_string()).unwrap_or_default(),
+        workspace_id: runs::service::find_workspace_of_task(tx, unit, run_id).await?,
+        run_id,
+        details: json!({ "task_id": judged.task.lease.task_id, "reason": why }),
+    };
+    audit::service::record(tx, &entry).await?;
+    Ok(())
+}
+
+fn silence(judged: &Judged) -> &'static str {
+    match (judged.silent.wall_clock_passed, judged.silent.phase) {
+        (true, _) => "the attempt took longer than its wall-clock limit",
+        (false, LeasePhase::Unresponsive) => "the executor stopped while it did not answer",
+        (false, _) => "the attempt ended without a report",
+    }
+}
