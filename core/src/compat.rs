@@ -9,9 +9,7 @@ pub use crate::identity::{api_keys, ci_logins, oidc_logins, presence, sessions, 
 pub use crate::orchestration::executors;
 #[cfg(feature = "store")]
 pub use crate::orchestration::{dispatch, sweeps};
-pub use crate::platform::{
-    access, audit, business_units, config, idempotency, limits, metrics, page, rekeys, secrets,
-};
+pub use crate::platform::{access, audit, config, idempotency, limits, metrics, page, rekeys, secrets};
 #[cfg(feature = "store")]
 pub use crate::platform::{adapters, db, deps, ports, rate_limits};
 pub use crate::provisioning::{catalog, instances, previews};
@@ -27,5 +25,15 @@ pub mod tasks {
     pub mod sweeps {
         pub use crate::orchestration::leases::judge_silent;
         pub use crate::platform::tasks::sweeps::*;
+    }
+}
+
+pub mod business_units {
+    pub use crate::platform::business_units::*;
+
+    #[cfg(feature = "store")]
+    pub mod service {
+        pub use crate::orchestration::archiving::set_archived;
+        pub use crate::platform::business_units::service::*;
     }
 }

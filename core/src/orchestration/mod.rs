@@ -3,6 +3,8 @@
 pub mod executors;
 
 #[cfg(feature = "store")]
+pub mod archiving;
+#[cfg(feature = "store")]
 pub mod dispatch;
 #[cfg(feature = "store")]
 pub mod leases;

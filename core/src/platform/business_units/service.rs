@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::model::{BusinessUnitChange, BusinessUnitView, NewBusinessUnit};
 use super::store::Sight;
+pub(crate) use super::store::lock as find_locked;
 use super::{BusinessUnitError, rules, store};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, IdSource};
@@ -11,7 +12,6 @@ use crate::platform::access::{AccessError, Actor, Credential, Ctx, Permission, S
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::page::{Page, PageRequest};
-use crate::state_backend::tfstates;
 
 /// The name of the unique constraint on slugs.
 const SLUG_CONSTRAINT: &str = "business_units_slug";
@@ -53,32 +53,17 @@ pub async fn rename(
         .await
 }
 
-/// Takes a unit out of use, or puts it back. Repeating it changes nothing. What was under way there ends by the next
-/// sweep.
-pub async fn set_archived(
-    deps: &Deps,
+/// Archives or restores a unit that the caller has locked, and audits the change.
+pub(crate) async fn record_archived(
+    tx: &Tx<'_>,
     ctx: &Ctx,
     id: BusinessUnitId,
     archived: bool,
-) -> Result<BusinessUnitView, BusinessUnitError> {
-    ctx.require(Permission::AdministerPlatform)?;
-    deps.db
-        .transaction(async |tx| {
-            let before = store::lock(tx, id).await?.ok_or(BusinessUnitError::NotFound)?;
-            if before.archived_at.is_some() == archived {
-                return Ok(before);
-            }
-            // Cut off in the middle of an apply of their own, somebody would be left with a state on their disk.
-            let locks = tfstates::service::count_locks_of_people(tx, id).await?;
-            if archived && locks > 0 {
-                return Err(BusinessUnitError::InUse { locks });
-            }
-            let after = store::set_archived(tx, id, archived).await?;
-            let action = if archived { Action::BusinessUnitArchive } else { Action::BusinessUnitUnarchive };
-            audit::service::record(tx, &entry(ctx, action, &after)).await?;
-            Ok(after)
-        })
-        .await
+) -> Result<BusinessUnitView, DbError> {
+    let after = store::set_archived(tx, id, archived).await?;
+    let action = if archived { Action::BusinessUnitArchive } else { Action::BusinessUnitUnarchive };
+    audit::service::record(tx, &entry(ctx, action, &after)).await?;
+    Ok(after)
 }
 
 /// One of the units that the caller sees: their own, or any for a superadmin. The request's scope does not matter.

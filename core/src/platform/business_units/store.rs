@@ -33,7 +33,7 @@ pub(super) async fn insert(
 const LOCK: &str = "
     SELECT id, slug, name, archived_at, created_at, updated_at FROM business_units WHERE id = $1 FOR NO KEY UPDATE";
 
-pub(super) async fn lock(tx: &Tx<'_>, id: BusinessUnitId) -> Result<Option<BusinessUnitView>, DbError> {
+pub(crate) async fn lock(tx: &Tx<'_>, id: BusinessUnitId) -> Result<Option<BusinessUnitView>, DbError> {
     Ok(tx.query_opt(LOCK, &[&id]).await?.as_ref().map(unit))
 }
 
