@@ -9,7 +9,7 @@ pub use crate::identity::{api_keys, ci_logins, oidc_logins, presence, sessions, 
 pub use crate::orchestration::executors;
 #[cfg(feature = "store")]
 pub use crate::orchestration::{dispatch, sweeps};
-pub use crate::platform::{access, audit, config, idempotency, limits, metrics, page, rekeys, secrets};
+pub use crate::platform::{access, audit, config, idempotency, limits, page, rekeys, secrets};
 #[cfg(feature = "store")]
 pub use crate::platform::{adapters, db, deps, ports, rate_limits};
 pub use crate::provisioning::{catalog, instances, previews};
@@ -35,5 +35,16 @@ pub mod business_units {
     pub mod service {
         pub use crate::orchestration::archiving::set_archived;
         pub use crate::platform::business_units::service::*;
+    }
+}
+
+pub mod metrics {
+    pub use crate::orchestration::scrapes::Metrics;
+    pub use crate::platform::metrics::*;
+
+    #[cfg(feature = "store")]
+    pub mod service {
+        pub use crate::orchestration::scrapes::service::scrape;
+        pub use crate::platform::metrics::service::*;
     }
 }

@@ -1,6 +1,7 @@
 //! Use cases that span the other domains: task dispatch, executors and periodic sweeps.
 
 pub mod executors;
+pub mod scrapes;
 
 #[cfg(feature = "store")]
 pub mod archiving;

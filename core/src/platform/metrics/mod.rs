@@ -9,4 +9,4 @@ pub mod service;
 #[cfg(feature = "store")]
 mod store;
 
-pub use model::{Metrics, Mishap, QueueDepth, TaskCounts};
+pub use model::{Mishap, QueueDepth, TaskCounts};

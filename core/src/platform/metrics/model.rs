@@ -1,7 +1,5 @@
 //! Metrics as plain data.
 
-use crate::provisioning::instances::Fleet;
-
 /// What is counted of a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mishap {
@@ -11,19 +9,6 @@ pub enum Mishap {
     DeadLettered,
     /// The sweep took the lease from an attempt that fell silent.
     LeaseExpired,
-}
-
-/// Everything that one scrape shows.
-#[derive(Clone, Debug)]
-pub struct Metrics {
-    /// For every kind, also if nothing has happened to it: a series that begins at 1 shows no increase.
-    pub counts: Vec<TaskCounts>,
-    /// For every kind and unit with live tasks.
-    pub depths: Vec<QueueDepth>,
-    /// Services, and what a person should look at.
-    pub fleet: Fleet,
-    /// Since leases were last swept, in seconds; `None` before the first sweep.
-    pub sweep_age_seconds: Option<i64>,
 }
 
 /// What has gone wrong with one kind of task since the installation began.

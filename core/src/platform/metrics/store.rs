@@ -26,7 +26,7 @@ const COUNTS: &str = "
     FROM unnest($1::text[]) AS kinds (kind) LEFT JOIN task_counters USING (kind)
     GROUP BY kind ORDER BY kind";
 
-pub(super) async fn counts(query: &impl Query) -> Result<Vec<TaskCounts>, DbError> {
+pub(crate) async fn counts(query: &impl Query) -> Result<Vec<TaskCounts>, DbError> {
     let kinds: Vec<&str> = TaskKind::ALL.iter().map(|kind| kind.as_str()).collect();
     let counts = |row: &Row| TaskCounts {
         kind: row.get("kind"),
@@ -46,7 +46,7 @@ const DEPTHS: &str = "
     FROM tasks t JOIN business_units u ON u.id = t.business_unit_id, clock
     GROUP BY t.kind, u.slug ORDER BY t.kind, u.slug";
 
-pub(super) async fn depths(query: &impl Query) -> Result<Vec<QueueDepth>, DbError> {
+pub(crate) async fn depths(query: &impl Query) -> Result<Vec<QueueDepth>, DbError> {
     let depth = |row: &Row| QueueDepth {
         kind: row.get("kind"),
         business_unit: row.get("slug"),
@@ -60,6 +60,6 @@ pub(super) async fn depths(query: &impl Query) -> Result<Vec<QueueDepth>, DbErro
 const SWEEP_AGE: &str =
     "SELECT extract(epoch FROM plumbline_now() - last_ok_at)::bigint FROM sweep_ticks WHERE name = 'leases'";
 
-pub(super) async fn sweep_age_seconds(query: &impl Query) -> Result<Option<i64>, DbError> {
+pub(crate) async fn sweep_age_seconds(query: &impl Query) -> Result<Option<i64>, DbError> {
     Ok(query.query_opt(SWEEP_AGE, &[]).await?.and_then(|row| row.get(0)))
 }
