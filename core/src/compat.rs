@@ -14,9 +14,7 @@ pub use crate::platform::{access, audit, config, idempotency, limits, page, reke
 pub use crate::platform::{adapters, db, deps, ports, rate_limits};
 pub use crate::provisioning::{catalog, instances, previews};
 pub use crate::state_backend::{resources, tfstates};
-pub use crate::targets::{
-    cloud_accounts, discovery, git_credentials, issuer_keys, state_stores, variables, workspaces,
-};
+pub use crate::targets::{cloud_accounts, discovery, git_credentials, issuer_keys, state_stores, variables};
 
 pub mod tasks {
     pub use crate::platform::tasks::*;
@@ -47,4 +45,10 @@ pub mod metrics {
         pub use crate::orchestration::scrapes::service::scrape;
         pub use crate::platform::metrics::service::*;
     }
+}
+
+pub mod workspaces {
+    #[cfg(feature = "store")]
+    pub use crate::delivery::workspace_locks as locks;
+    pub use crate::targets::workspaces::*;
 }

@@ -7,3 +7,6 @@ pub mod policies;
 pub mod promotions;
 pub mod runs;
 pub mod schedules;
+
+#[cfg(feature = "store")]
+pub mod workspace_locks;

@@ -25,10 +25,6 @@ pub mod imports;
 #[cfg(feature = "store")]
 mod imports_store;
 #[cfg(feature = "store")]
-pub mod locks;
-#[cfg(feature = "store")]
-mod locks_store;
-#[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
 mod store;

@@ -253,7 +253,7 @@ fn changed_fields(before: &Workspace, after: &Workspace) -> Vec<String> {
         .collect()
 }
 
-pub(super) fn entry(ctx: &Ctx, action: Action, workspace: &Workspace, details: Value) -> Entry {
+pub(crate) fn entry(ctx: &Ctx, action: Action, workspace: &Workspace, details: Value) -> Entry {
     Entry {
         business_unit_id: Some(workspace.business_unit_id),
         actor: ctx.actor.clone(),

@@ -4,11 +4,10 @@
 //! beginning an apply and ending a run take, too. What plans already goes on until its approval; what applies already is
 //! not disturbed; runs that only plan go on.
 
+mod store;
+
 use serde_json::json;
 
-use super::service::entry;
-use super::{InvalidField, Workspace, WorkspaceError};
-use super::{locks_store, store};
 use crate::Deps;
 use crate::delivery::runs;
 use crate::formats::ids::WorkspaceId;
@@ -16,6 +15,8 @@ use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
 use crate::platform::db::Tx;
+use crate::targets::workspaces::service::{self, entry};
+use crate::targets::workspaces::{InvalidField, Workspace, WorkspaceError};
 
 /// Longest reason in characters.
 const REASON_CHARS_MAX: usize = 1000;
@@ -34,20 +35,20 @@ pub async fn lock(
     if length == 0 || length > REASON_CHARS_MAX {
         return Err(InvalidField::new("reason", "must have 1 to 1,000 characters").into());
     }
-    let before = store::lock(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
+    let before = service::lock(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
     business_units::service::require_in_use::<WorkspaceError>(tx, ctx, before.business_unit_id).await?;
     match &before.locked {
         Some(locked) if locked.by != by => return Err(WorkspaceError::Locked(locked.clone())),
         Some(locked) if locked.reason == reason => return Ok(before),
         Some(_) | None => {}
     }
-    locks_store::set_locked(tx, id, by, &ctx.actor.name(), reason).await?;
+    store::set_locked(tx, id, by, &ctx.actor.name(), reason).await?;
     if before.locked.is_none()
         && let Some(run) = before.active_run_id
     {
         runs::locks::put_back(tx, run).await?;
     }
-    let after = store::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
+    let after = service::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
     let details = json!({ "reason": reason, "active_run_id": after.active_run_id });
     audit::service::record(tx, &entry(ctx, Action::WorkspaceLock, &after, details)).await?;
     Ok(after)
@@ -63,16 +64,16 @@ pub async fn unlock(
 ) -> Result<Workspace, WorkspaceError> {
     ctx.require(Permission::ApplyRuns)?;
     let by = ctx.person()?;
-    let before = store::lock(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
+    let before = service::lock(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
     business_units::service::require_in_use::<WorkspaceError>(tx, ctx, before.business_unit_id).await?;
     let locked = before.locked.ok_or(WorkspaceError::NotLocked)?;
     let forced = locked.by != by;
     if forced && ctx.require(Permission::AdministerState).is_err() {
         return Err(WorkspaceError::Locked(locked));
     }
-    locks_store::set_unlocked(tx, id).await?;
+    store::set_unlocked(tx, id).await?;
     runs::locks::resume(tx, deps, id, before.active_run_id).await?;
-    let after = store::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
+    let after = service::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
     let details = json!({ "forced": forced, "held_by": locked.by, "reason": locked.reason });
     audit::service::record(tx, &entry(ctx, Action::WorkspaceUnlock, &after, details)).await?;
     Ok(after)
