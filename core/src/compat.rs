@@ -14,7 +14,7 @@ pub use crate::platform::{access, audit, config, idempotency, limits, page, reke
 pub use crate::platform::{adapters, db, deps, ports, rate_limits};
 pub use crate::provisioning::{catalog, instances, previews};
 pub use crate::state_backend::{resources, tfstates};
-pub use crate::targets::{cloud_accounts, discovery, git_credentials, issuer_keys, state_stores, variables};
+pub use crate::targets::{cloud_accounts, discovery, git_credentials, state_stores, variables};
 
 pub mod tasks {
     pub use crate::platform::tasks::*;
@@ -51,4 +51,10 @@ pub mod workspaces {
     #[cfg(feature = "store")]
     pub use crate::delivery::workspace_locks as locks;
     pub use crate::targets::workspaces::*;
+}
+
+pub mod issuer_keys {
+    #[cfg(feature = "store")]
+    pub use crate::delivery::identity_tokens as tokens;
+    pub use crate::targets::issuer_keys::*;
 }

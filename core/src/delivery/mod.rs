@@ -9,4 +9,6 @@ pub mod runs;
 pub mod schedules;
 
 #[cfg(feature = "store")]
+pub mod identity_tokens;
+#[cfg(feature = "store")]
 pub mod workspace_locks;

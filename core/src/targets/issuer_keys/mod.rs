@@ -12,19 +12,19 @@ mod error;
 #[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
-mod signing;
+pub(crate) mod signing;
 #[cfg(feature = "store")]
 mod store;
 #[cfg(test)]
 mod tests;
-#[cfg(feature = "store")]
-pub mod tokens;
 
 #[cfg(feature = "store")]
 pub use crate::formats::public_key::{RsaKeyError, RsaPublicKey};
 #[cfg(feature = "store")]
 pub use error::IssuerError;
 pub use model::{Discovery, IssuerKeyStatus, IssuerKeyView, Jwk, Jwks, RotateIssuerKey, RotatedIssuerKey};
+#[cfg(feature = "store")]
+pub(crate) use rules::phase_word;
 pub use rules::{IssuerOff, TOKEN_AGE_MAX, check_audience, issuer, subject};
 #[cfg(feature = "store")]
 pub use signing::LocalTokenSigner;

@@ -54,7 +54,7 @@ pub fn subject(unit: BusinessUnitId, workspace: WorkspaceId, phase: RunPhase) ->
 }
 
 /// The phase in a token.
-pub(super) fn phase_word(phase: RunPhase) -> &'static str {
+pub(crate) fn phase_word(phase: RunPhase) -> &'static str {
     match phase {
         RunPhase::Plan => "plan",
         RunPhase::Apply => "apply",

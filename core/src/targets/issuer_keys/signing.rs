@@ -28,7 +28,7 @@ const KEY_BITS: usize = 2048;
 
 /// The key that signs. Makes what is missing: the first key, and the next one, which is to be published long before it
 /// signs.
-pub(super) async fn signing_key(deps: &Deps) -> Result<StoredKey, IssuerError> {
+pub(crate) async fn signing_key(deps: &Deps) -> Result<StoredKey, IssuerError> {
     let (signing, has_next) = {
         let conn = deps.db.conn().await?;
         (store::find_signing(&conn).await?, store::has_next(&conn).await?)
@@ -112,7 +112,7 @@ struct Header {
 }
 
 /// A signed token with these claims.
-pub(super) async fn sign(
+pub(crate) async fn sign(
     deps: &Deps,
     key: &StoredKey,
     claims: &impl Serialize,

@@ -27,7 +27,7 @@ pub(super) async fn published(query: &impl Query) -> Result<Vec<Jwk>, DbError> {
 }
 
 /// The key that signs, as it is stored.
-pub(super) struct StoredKey {
+pub(crate) struct StoredKey {
     pub id: IssuerKeyId,
     pub private_sealed: Option<String>,
     pub kms_key: Option<String>,

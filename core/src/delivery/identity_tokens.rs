@@ -5,8 +5,6 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::rules::{TOKEN_AGE_MAX, phase_word, subject};
-use super::{IssuerError, service, signing};
 use crate::Deps;
 use crate::delivery::runs;
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
@@ -19,6 +17,7 @@ use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::tasks::{self, LiveLease};
 use crate::targets::cloud_accounts::credentials;
 use crate::targets::cloud_accounts::trusting::{Trusting, trusting};
+use crate::targets::issuer_keys::{IssuerError, TOKEN_AGE_MAX, phase_word, service, signing, subject};
 use crate::targets::workspaces::{self, Workspace};
 
 /// What a token says. Whoever trusts it may rely on `sub`; names are for people.
@@ -51,7 +50,9 @@ pub async fn issue(
     wanted: TokenFor,
 ) -> Result<IdentityToken, IssuerError> {
     let issuer = service::issuer(deps)?;
-    caller.require_lease().map_err(|_| IssuerError::LeaseNotLive)?;
+    if !caller.lease_held {
+        return Err(IssuerError::LeaseNotLive);
+    }
     let (claims, workspace, account) = {
         let conn = deps.db.conn().await?;
         let workspace = find_workspace(&conn, caller).await?;
