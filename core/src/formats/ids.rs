@@ -40,13 +40,6 @@ macro_rules! ids {
         }
 
         #[cfg(feature = "store")]
-        impl crate::platform::db::Param for $name {
-            fn pg_type(&self) -> tokio_postgres::types::Type {
-                tokio_postgres::types::Type::UUID
-            }
-        }
-
-        #[cfg(feature = "store")]
         impl tokio_postgres::types::ToSql for $name {
             fn to_sql(
                 &self,

@@ -59,8 +59,11 @@ fixed! {
     DateTime<Utc> => TIMESTAMPTZ, TIMESTAMPTZ_ARRAY;
 }
 
-macro_rules! optional_ids {
+macro_rules! ids {
     ($($id:ident)*) => {$(
+        impl Param for crate::formats::ids::$id {
+            fn pg_type(&self) -> Type { Type::UUID }
+        }
         impl Param for Option<crate::formats::ids::$id> {
             fn pg_type(&self) -> Type { Type::UUID }
         }
@@ -70,8 +73,9 @@ macro_rules! optional_ids {
     )*};
 }
 
-optional_ids! {
+ids! {
     BusinessUnitId UserId WorkspaceId RunId TaskId ExecutorId StateVersionId QuarantinedStateId StateUploadId BlobId
     ArtifactId SessionId ApiKeyId TrustRuleId JwtSecretId IssuerKeyId GitCredentialId AwsAccountId AzureSubscriptionId
     GcpProjectId StateStoreId ScheduleId ClusterId InstanceId VariableId VariableSetId
+    RunCommentId ResourceId GateWaiverId ApprovalRuleId PreviewId PolicyId
 }
