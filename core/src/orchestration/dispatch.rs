@@ -32,11 +32,7 @@ pub async fn dead_lettered(
 ) -> Result<(), DbError> {
     match task.kind {
         TaskKind::RunPlan | TaskKind::RunApply => {
-            match runs::tasks::dead_lettered(tx, ids, task, error).await {
-                Ok(()) => Ok(()),
-                Err(RunError::Db(error)) => Err(error),
-                Err(other) => Err(DbError::Row(other.to_string())),
-            }
+            runs::tasks::dead_lettered(tx, ids, task, error).await.map_err(RunError::into_db)
         }
         TaskKind::InstanceProvision
         | TaskKind::InstanceUpgrade

@@ -147,6 +147,13 @@ impl From<GateError> for RunError {
     }
 }
 
+impl RunError {
+    /// Turns any failure into an internal error, for work that no caller can correct.
+    pub(crate) fn into_db(self) -> DbError {
+        if let Self::Db(error) = self { error } else { DbError::Row(self.to_string()) }
+    }
+}
+
 impl From<TaskError> for RunError {
     fn from(error: TaskError) -> Self {
         match error {

@@ -20,12 +20,11 @@ use crate::formats::protocol::{
     ApplyBegun, ApplyDone, ArtifactKind, AttemptFailed, FailureKind, PlanDone, RunCommand, RunPhase,
     StepStatus,
 };
-use crate::orchestration::dispatch;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::audit::{self, Action};
 use crate::platform::db::{DbError, Param, Query, Tx};
-use crate::platform::tasks::{self, FailedAttempt, FinishedOutcome, TaskKind};
+use crate::platform::tasks::{self, Backoff, FailedAttempt, FinishedOutcome, TaskKind};
 use crate::targets::workspaces;
 use crate::targets::workspaces::{DriftStatus, Locked};
 
@@ -325,7 +324,12 @@ pub async fn attempt_failed(
     let stopped_by_platform = failed.kind == FailureKind::Cancelled && !run.run.cancel_requested;
     if (failed.kind == FailureKind::Transient || stopped_by_platform) && !begun {
         let held = tasks::service::lock_held(&tx, caller.lease).await?;
-        dispatch::fail_attempt(&tx, deps, &held, &FailedAttempt::Retry(error)).await?;
+        let failure = FailedAttempt::Retry(error);
+        let next = tasks::service::fail(&tx, held.lease, &failure, rand::random(), &deps.limits).await?;
+        if next == Backoff::DeadLettered {
+            let ended = super::tasks::dead_lettered(&tx, deps.ids, &held, failure.why()).await;
+            ended.map_err(RunError::into_db)?;
+        }
     } else {
         tasks::service::finish(&tx, caller.lease, FinishedOutcome::Done, Some(&error), None).await?;
         if begun {

@@ -10,11 +10,10 @@ use super::{Instance, InstanceError, InstanceStatus, rules};
 use crate::Deps;
 use crate::formats::ids::{IdSource, InstanceId};
 use crate::formats::protocol::Operation;
-use crate::orchestration::dispatch;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::Action;
 use crate::platform::db::{DbError, Tx};
-use crate::platform::tasks::{self, ClaimedTask, FailedAttempt, FinishedOutcome, TaskKind};
+use crate::platform::tasks::{self, Backoff, ClaimedTask, FailedAttempt, FinishedOutcome, TaskKind};
 use crate::provisioning::catalog;
 use crate::provisioning::previews::{self, Shape};
 
@@ -67,7 +66,11 @@ pub(super) async fn end(
                     .await?;
                 store::set_error(tx, instance.id, Some(failure.why())).await?;
             }
-            dispatch::fail_attempt(tx, deps, task, &failure).await.map_err(lost)
+            let next = tasks::service::fail(tx, task.lease, &failure, rand::random(), &deps.limits).await;
+            if next.map_err(lost)? == Backoff::DeadLettered {
+                dead_lettered(tx, deps.ids, task, failure.why()).await?;
+            }
+            Ok(())
         }
         Ended::Previewed(shape) => {
             conclude_preview(tx, task, Ok(&shape)).await?;
