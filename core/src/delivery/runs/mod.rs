@@ -10,69 +10,15 @@ pub mod pipeline;
 mod rules;
 
 #[cfg(feature = "store")]
-pub mod approvals;
-#[cfg(feature = "store")]
-pub mod artifacts;
-#[cfg(feature = "store")]
-pub mod chart_logins;
-#[cfg(feature = "store")]
-pub mod comments;
-#[cfg(feature = "store")]
-mod comments_store;
-#[cfg(feature = "store")]
-pub mod downloads;
-#[cfg(feature = "store")]
-mod drift;
-#[cfg(feature = "store")]
-mod ending;
-#[cfg(feature = "store")]
 mod error;
-#[cfg(feature = "store")]
-pub mod gates;
-#[cfg(feature = "store")]
-mod insertion;
-#[cfg(feature = "store")]
-pub mod locks;
-#[cfg(feature = "store")]
-pub mod logs;
-#[cfg(feature = "store")]
-pub(crate) mod ordered;
-#[cfg(feature = "store")]
-mod ordered_store;
-#[cfg(feature = "store")]
-pub mod plans;
-#[cfg(feature = "store")]
-mod reading;
-#[cfg(feature = "store")]
-pub mod reports;
-#[cfg(feature = "store")]
-pub mod retention;
-#[cfg(feature = "store")]
-mod revisions;
-#[cfg(feature = "store")]
-pub mod scheduled;
 #[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
-pub mod steps;
-#[cfg(feature = "store")]
-mod steps_store;
-#[cfg(feature = "store")]
 mod store;
-#[cfg(feature = "store")]
-pub mod sweeps;
-#[cfg(feature = "store")]
-mod sweeps_store;
 #[cfg(feature = "store")]
 pub mod tasks;
 #[cfg(test)]
 mod tests;
-#[cfg(feature = "store")]
-pub mod touched;
-#[cfg(feature = "store")]
-pub mod variables;
-#[cfg(feature = "store")]
-mod waiting;
 
 pub use crate::formats::plans::{PlanSummary, summarise};
 pub use crate::formats::runs::{RunOptions, RunStatus, lifecycle};
@@ -85,3 +31,10 @@ pub use model::{
 };
 pub use pipeline::steps_of;
 pub use rules::{ApprovalFacts, approval_digest, has_changes};
+#[cfg(feature = "store")]
+pub(crate) use service::ordered;
+#[cfg(feature = "store")]
+pub use service::{
+    approvals, artifacts, chart_logins, comments, downloads, gates, locks, logs, plans, reports, retention,
+    scheduled, steps, sweeps, touched, variables,
+};

@@ -3,7 +3,7 @@
 
 use serde_json::json;
 
-use super::ending::{self, Ending};
+use super::service::ending::{self, Ending};
 use super::store::{self, StoredRun};
 use super::{RunError, RunOptions, RunStatus, StepPhase, gates, ordered, pipeline, rules, variables};
 use crate::Deps;

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{RunError, reading, store};
+use super::reading;
 use crate::Deps;
+use crate::delivery::runs::{RunError, store};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::{RunPhase, TouchedReport, TouchedResource};
 use crate::platform::access::{Ctx, Permission};
@@ -19,7 +20,7 @@ const KEPT_MAX: i64 = 10_000;
 /// Resources in an answer.
 const SHOWN_MAX: usize = 1_000;
 
-const REPORT: &str = include_str!("sql/report_touched.sql");
+const REPORT: &str = include_str!("../sql/report_touched.sql");
 
 /// Keeps what an apply has begun or done to its resources; the newest word about an address counts. Taken without the
 /// lease, too: an apply that was given up goes on changing things, and then it matters most.

@@ -1,5 +1,12 @@
 //! SQL of runs and their steps.
 
+pub(super) mod comments;
+pub(super) mod insertion;
+pub(super) mod ordered;
+pub(super) mod steps;
+pub(super) mod sweeps;
+pub(super) mod waiting;
+
 use chrono::{DateTime, Utc};
 use serde_json::Value;
 

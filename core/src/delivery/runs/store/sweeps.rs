@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::RunStatus;
+use crate::delivery::runs::RunStatus;
 use crate::formats::ids::{RunId, WorkspaceId};
 use crate::platform::db::{DbError, Query};
 
@@ -11,7 +11,7 @@ const EXPIRED: &str = "
     WHERE status = 'awaiting_approval' AND plan_expires_at <= (SELECT plumbline_now())
     ORDER BY plan_expires_at LIMIT $1";
 
-pub(super) async fn expired_plans(
+pub(crate) async fn expired_plans(
     query: &impl Query,
     limit: i64,
 ) -> Result<Vec<(RunId, WorkspaceId)>, DbError> {
@@ -28,7 +28,7 @@ const REMOVE_VALUES: &str = "
         ORDER BY completed_at LIMIT $2 FOR NO KEY UPDATE SKIP LOCKED))";
 
 /// Removes the values of variables of runs that ended that long ago; returns of how many.
-pub(super) async fn remove_values(query: &impl Query, age: Duration, limit: i64) -> Result<u64, DbError> {
+pub(crate) async fn remove_values(query: &impl Query, age: Duration, limit: i64) -> Result<u64, DbError> {
     query.execute(REMOVE_VALUES, &[&age.as_secs_f64(), &limit]).await
 }
 
@@ -40,7 +40,7 @@ const OF_ARCHIVED_UNITS: &str = "
     ORDER BY r.id LIMIT $2";
 
 /// Runs of archived units that can still be stopped without leaving something half-made.
-pub(super) async fn of_archived_units(
+pub(crate) async fn of_archived_units(
     query: &impl Query,
     limit: i64,
 ) -> Result<Vec<(RunId, WorkspaceId)>, DbError> {

@@ -1,7 +1,7 @@
 //! Named outputs of runs: uploaded by executors straight to the object store. People download them: `downloads`.
 
-use super::{RunError, store};
 use crate::Deps;
+use crate::delivery::runs::{RunError, store};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{ArtifactId, BlobId, RunId};
 use crate::formats::protocol::{ArtifactKind, Presigned, RunPhase, UploadBegin};
@@ -42,7 +42,7 @@ fn content_type(kind: ArtifactKind) -> &'static str {
     }
 }
 
-const BEGIN: &str = include_str!("sql/begin_artifact.sql");
+const BEGIN: &str = include_str!("../sql/begin_artifact.sql");
 const OF_ATTEMPT: &str = "
     SELECT b.id, b.key, b.size_bytes, b.sha256, b.content_type
     FROM artifacts a JOIN blobs b ON b.id = a.blob_id

@@ -2,9 +2,10 @@
 
 use chrono::{DateTime, Utc};
 
-use super::store::{self, StoredRun};
-use super::{Run, RunError, RunVariable, ordered};
+use super::ordered;
 use crate::Deps;
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{Run, RunError, RunVariable};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::Variable;
 use crate::platform::access::{Ctx, Permission};
@@ -33,7 +34,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<EffectiveVariable
 
 /// The Terraform variables and the environment variables of an attempt. The first attempt merges and pins them; every later
 /// one, including the apply, gets the same.
-pub(super) async fn for_attempt(
+pub(in crate::delivery::runs) async fn for_attempt(
     tx: &Tx<'_>,
     deps: &Deps,
     run: &StoredRun,

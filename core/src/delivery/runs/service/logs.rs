@@ -2,8 +2,9 @@
 
 use serde_json::json;
 
-use super::{LogPage, RunError, reading, store};
+use super::reading;
 use crate::Deps;
+use crate::delivery::runs::{LogPage, RunError, store};
 use crate::formats::ids::{BlobId, RunId};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::attempts::{self, ExecutorCaller};
@@ -14,7 +15,7 @@ const PAGE_BYTES_MAX: i64 = 256 << 10;
 /// What a log may have beyond its limit: the note about what was cut, and the last chunk.
 const SLACK_BYTES: i64 = 1 << 20;
 
-const APPEND: &str = include_str!("sql/append_log.sql");
+const APPEND: &str = include_str!("../sql/append_log.sql");
 const LENGTH: &str = "SELECT log_bytes FROM run_steps WHERE run_id = $1 AND position = $2 AND phase = $3";
 
 /// Appends a chunk and returns where the next one begins. A repeated chunk is accepted once; a gap is refused.
@@ -36,7 +37,7 @@ pub async fn append(
     if end > limit {
         return Err(RunError::Step { position, reason: "the log is too long" });
     }
-    let phase = super::tasks::step_phase(caller.phase).as_str();
+    let phase = crate::delivery::runs::tasks::step_phase(caller.phase).as_str();
     let conn = deps.db.conn().await?;
     if bytes.is_empty() {
         return Ok(offset);
@@ -152,7 +153,7 @@ const TO_COMPACT: &str = "
 const NEXT_CHUNKS: &str = "
     SELECT bytes FROM log_chunks
     WHERE run_id = $1 AND position = $2 AND attempt = $3 AND offset_bytes >= $4 ORDER BY offset_bytes LIMIT 16";
-const MOVED: &str = include_str!("sql/log_moved.sql");
+const MOVED: &str = include_str!("../sql/log_moved.sql");
 
 /// Moves logs of ended runs into the object store and drops their chunks. Returns how many were moved.
 pub async fn compact(deps: &Deps, batch: i64) -> Result<usize, RunError> {

@@ -2,9 +2,10 @@
 
 use serde_json::json;
 
-use super::store::{self, StoredRun};
-use super::{EndReason, RunError, RunStatus, ordered, steps_store, waiting};
+use super::ordered;
 use crate::delivery::notifications::{self, News};
+use crate::delivery::runs::store::{self, StoredRun, waiting};
+use crate::delivery::runs::{EndReason, RunError, RunStatus};
 use crate::formats::ids::{BusinessUnitId, IdSource, RunId, WorkspaceId};
 use crate::formats::protocol::{RunCommand, StepStatus};
 use crate::platform::access::{Actor, Scope, TraceParent};
@@ -15,22 +16,22 @@ use crate::state_backend::resources;
 use crate::targets::workspaces;
 
 /// How a run is to end.
-pub(super) struct Ending<'a> {
+pub(crate) struct Ending<'a> {
     /// A terminal status; `planned` for a plan-only run goes another way.
-    pub(super) to: RunStatus,
+    pub(crate) to: RunStatus,
     /// One word for programs.
-    pub(super) reason: Option<EndReason>,
+    pub(crate) reason: Option<EndReason>,
     /// One sentence for people.
-    pub(super) error: Option<&'a str>,
+    pub(crate) error: Option<&'a str>,
     /// Who made it end.
-    pub(super) actor: Actor,
+    pub(crate) actor: Actor,
     /// What goes into the audit log.
-    pub(super) action: Action,
+    pub(crate) action: Action,
 }
 
 /// Ends a run, frees its workspace and starts the next waiting run. The caller has locked workspace and run, in this
 /// order, and says what it read.
-pub(super) async fn end(
+pub(crate) async fn end(
     tx: &Tx<'_>,
     ids: IdSource,
     run: &StoredRun,
@@ -45,7 +46,7 @@ pub(super) async fn end(
         RunStatus::Cancelled => StepStatus::Skipped,
         _ => StepStatus::Failed,
     };
-    steps_store::close_steps(tx, id, left_open).await?;
+    store::steps::close_steps(tx, id, left_open).await?;
     release_workspace(tx, ids, run.run.workspace_id, id).await?;
     ordered::tell_orderer(tx, &run.run).await?;
     let failed_to_look = run.run.command == RunCommand::Drift && ending.to == RunStatus::Failed;
@@ -67,7 +68,12 @@ pub(super) async fn end(
 }
 
 /// An audit entry about a run.
-pub(super) fn entry(run: &super::Run, actor: Actor, action: Action, details: serde_json::Value) -> Entry {
+pub(crate) fn entry(
+    run: &crate::delivery::runs::Run,
+    actor: Actor,
+    action: Action,
+    details: serde_json::Value,
+) -> Entry {
     Entry {
         business_unit_id: Some(run.business_unit_id),
         actor,
@@ -81,7 +87,7 @@ pub(super) fn entry(run: &super::Run, actor: Actor, action: Action, details: ser
 }
 
 /// Frees the workspace if this run holds it, and gives it to the next waiting run.
-pub(super) async fn release_workspace(
+pub(crate) async fn release_workspace(
     tx: &Tx<'_>,
     ids: IdSource,
     workspace_id: WorkspaceId,
@@ -102,7 +108,7 @@ pub(super) async fn release_workspace(
 
 /// Gives a free workspace to the run that has waited longest. The caller has locked the workspace and knows that it
 /// is free. Returns the run that was started.
-pub(super) async fn start_next_waiting(
+pub(crate) async fn start_next_waiting(
     tx: &Tx<'_>,
     ids: IdSource,
     workspace_id: WorkspaceId,
@@ -115,7 +121,7 @@ pub(super) async fn start_next_waiting(
 }
 
 /// Queues a phase of a run.
-pub(super) async fn enqueue(
+pub(crate) async fn enqueue(
     tx: &Tx<'_>,
     ids: IdSource,
     kind: TaskKind,

@@ -1,9 +1,10 @@
 //! What a look for drift says of its workspace.
 
-use super::store::StoredRun;
-use super::{RunError, approvals, reports, rules};
+use super::{approvals, reports};
 use crate::Deps;
 use crate::delivery::notifications::{self, News};
+use crate::delivery::runs::store::StoredRun;
+use crate::delivery::runs::{RunError, rules};
 use crate::platform::access::Scope;
 use crate::platform::db::{Query, Tx};
 use crate::targets::workspaces::{self, DriftStatus, Workspace};

@@ -6,8 +6,9 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{Run, RunError, artifacts, reading, store};
+use super::{artifacts, reading};
 use crate::Deps;
+use crate::delivery::runs::{Run, RunError, store};
 use crate::formats::ids::RunId;
 use crate::formats::plans::{
     BookUnreadable, INDEX_BYTES_MAX, PlanAction, PlanChange, PlanGraph, PlanIndex, PlanRisk, PlanSummary,

@@ -6,11 +6,12 @@ use serde_json::json;
 
 use super::ending::{self, Ending};
 use super::reports::{close_phase, lock};
-use super::store::{self, StoredRun};
-use super::{EndReason, RunError, RunStatus, artifacts, reading};
+use super::{artifacts, reading};
 use crate::Deps;
 use crate::delivery::gates::service::Facts;
 use crate::delivery::gates::{self, GateKind, GateMode, GateModes, GateReport, GateResult, Refused, Verdict};
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{EndReason, RunError, RunStatus};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::RunId;
 use crate::formats::protocol::{ArtifactKind, GateSettings, PlanBlocked, RunCommand, RunPhase};
@@ -26,7 +27,7 @@ const PIN_MODES: &str =
     "UPDATE runs SET gate_modes = $2, gate_results = '[]', gates_sha256 = NULL WHERE id = $1";
 
 /// What the attempt of a plan is told; it will be judged by these modes.
-pub(super) async fn for_attempt(
+pub(in crate::delivery::runs) async fn for_attempt(
     tx: &Tx<'_>,
     deps: &Deps,
     run: &StoredRun,

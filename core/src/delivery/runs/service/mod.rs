@@ -1,16 +1,35 @@
 //! Use cases of people: trigger, look, cancel, promote.
 
+pub mod approvals;
+pub mod artifacts;
+pub mod chart_logins;
+pub mod comments;
+pub mod downloads;
+mod drift;
+pub(super) mod ending;
+pub mod gates;
+pub mod locks;
+pub mod logs;
+pub(crate) mod ordered;
+pub mod plans;
+mod reading;
+pub mod reports;
+pub mod retention;
+mod revisions;
+pub mod scheduled;
+pub mod steps;
+pub mod sweeps;
+pub mod touched;
+pub mod variables;
+
 use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::ending::{self, Ending};
-use super::insertion::{self, InsertRun};
-use super::store::{self, StoredRun};
-use super::{
-    EndReason, NewRun, Run, RunError, RunFilter, RunStatus, Step, approvals, revisions, rules, steps_store,
-    variables, waiting,
-};
+use self::ending::Ending;
+use super::store::insertion::{self, InsertRun};
+use super::store::{self, StoredRun, waiting};
+use super::{EndReason, NewRun, Run, RunError, RunFilter, RunStatus, Step, rules};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
@@ -113,20 +132,20 @@ async fn as_asked(tx: &Tx<'_>, deps: &Deps, from: &StoredRun) -> Result<NewRun, 
 }
 
 /// Where a run comes from.
-pub(super) struct Origin<'a> {
-    pub(super) source: &'a str,
-    pub(super) from: Option<RunId>,
-    pub(super) commit: Option<&'a str>,
+struct Origin<'a> {
+    source: &'a str,
+    from: Option<RunId>,
+    commit: Option<&'a str>,
 }
 
 /// Who asks for a run.
-pub(super) struct Asker {
+struct Asker {
     /// The run's id.
-    pub(super) run_id: RunId,
-    pub(super) actor: Actor,
-    pub(super) traceparent: Option<TraceParent>,
+    run_id: RunId,
+    actor: Actor,
+    traceparent: Option<TraceParent>,
     /// What the audit log says beyond the run.
-    pub(super) details: Value,
+    details: Value,
 }
 
 async fn create(
@@ -151,7 +170,7 @@ async fn create(
 }
 
 /// Asks for a run of a workspace that the caller has locked, in a unit that is in use.
-pub(super) async fn create_in(
+async fn create_in(
     tx: &Tx<'_>,
     deps: &Deps,
     workspace: &Workspace,
@@ -235,7 +254,7 @@ fn validate(new: &NewRun) -> Result<(), RunError> {
 }
 
 /// An emergency has a reason that others can read later.
-pub(super) fn check_break_glass(reason: Option<&str>) -> Result<(), RunError> {
+fn check_break_glass(reason: Option<&str>) -> Result<(), RunError> {
     match reason {
         Some(reason) if reason.trim().is_empty() => {
             Err(RunError::Invalid { field: "break_glass".into(), reason: "say why".into() })
@@ -245,7 +264,7 @@ pub(super) fn check_break_glass(reason: Option<&str>) -> Result<(), RunError> {
 }
 
 /// Refuses a person's words that are too long to be kept.
-pub(super) fn check_words(field: &str, words: Option<&str>) -> Result<(), RunError> {
+fn check_words(field: &str, words: Option<&str>) -> Result<(), RunError> {
     rules::fits_history(words)
         .map_err(|reason| RunError::Invalid { field: field.into(), reason: reason.into() })
 }
@@ -316,7 +335,7 @@ pub async fn steps(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<Step>, RunEr
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    Ok(steps_store::steps(&conn, id).await?)
+    Ok(store::steps::steps(&conn, id).await?)
 }
 
 /// Stops a run. Before its apply has begun it is over at once; a begun apply is asked to stop and ends as failed,
@@ -342,7 +361,7 @@ pub async fn cancel(deps: &Deps, ctx: &Ctx, id: RunId, reason: Option<&str>) -> 
 }
 
 /// Stops a run that has not ended. The caller has locked workspace and run, in this order, and says what it read.
-pub(super) async fn cancel_in(
+async fn cancel_in(
     tx: &Tx<'_>,
     deps: &Deps,
     run: &StoredRun,
@@ -367,7 +386,7 @@ pub(super) async fn cancel_in(
 
 /// Finishes tasks that were cancelled while somebody held them. An executor learns of it at its next call, which is refused;
 /// the sweep stops it in any case.
-pub(super) async fn finish_cancelled(tx: &Tx<'_>, held: Vec<Lease>) -> Result<(), RunError> {
+async fn finish_cancelled(tx: &Tx<'_>, held: Vec<Lease>) -> Result<(), RunError> {
     for lease in held {
         match tasks::service::finish(tx, lease, FinishedOutcome::Cancelled, None, None).await {
             Ok(()) | Err(TaskError::LeaseLost) => {}

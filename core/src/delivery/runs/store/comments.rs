@@ -1,7 +1,7 @@
 //! SQL of comments on runs.
 
-use super::Run;
-use super::comments::{Decision, RunComment};
+use crate::delivery::runs::Run;
+use crate::delivery::runs::service::comments::{Decision, RunComment};
 use crate::formats::ids::{RunCommentId, RunId};
 use crate::platform::access::Actor;
 use crate::platform::db::{DbError, Param, Query, Row, Tx};
@@ -34,7 +34,7 @@ const LIST: &str = concat!(
 );
 
 /// The caller knows that the run is of its scope.
-pub(super) async fn list(
+pub(crate) async fn list(
     query: &impl Query,
     run: RunId,
     page: PageRequest,
@@ -48,7 +48,7 @@ const INSERT: &str = concat!(
     columns!()
 );
 
-pub(super) async fn insert(
+pub(crate) async fn insert(
     tx: &Tx<'_>,
     id: RunCommentId,
     run: &Run,
@@ -65,13 +65,13 @@ pub(super) async fn insert(
 const LOCK: &str =
     concat!("SELECT ", columns!(), " FROM run_comments WHERE id = $1 AND run_id = $2 FOR UPDATE");
 
-pub(super) async fn lock(tx: &Tx<'_>, run: RunId, id: RunCommentId) -> Result<Option<RunComment>, DbError> {
+pub(crate) async fn lock(tx: &Tx<'_>, run: RunId, id: RunCommentId) -> Result<Option<RunComment>, DbError> {
     tx.query_opt(LOCK, &[&id, &run]).await?.as_ref().map(comment).transpose()
 }
 
 const DELETE: &str = "DELETE FROM run_comments WHERE id = $1";
 
-pub(super) async fn delete(tx: &Tx<'_>, id: RunCommentId) -> Result<(), DbError> {
+pub(crate) async fn delete(tx: &Tx<'_>, id: RunCommentId) -> Result<(), DbError> {
     tx.execute(DELETE, &[&id]).await?;
     Ok(())
 }

@@ -1,7 +1,9 @@
 //! What a person's lock of a workspace does to its runs, in the transaction that locks or unlocks.
 
-use super::{RunError, RunStatus, approvals, reports, service, store, waiting};
+use super::{approvals, reports};
 use crate::Deps;
+use crate::delivery::runs::store::{self, waiting};
+use crate::delivery::runs::{RunError, RunStatus};
 use crate::formats::ids::{RunId, WorkspaceId};
 use crate::platform::db::Tx;
 use crate::platform::tasks;
@@ -14,7 +16,7 @@ pub async fn put_back(tx: &Tx<'_>, id: RunId) -> Result<(), RunError> {
         return Ok(());
     }
     // Its executor has not traded its ticket, or the run would be running.
-    service::finish_cancelled(tx, tasks::service::cancel_subject(tx, id.0).await?).await?;
+    super::finish_cancelled(tx, tasks::service::cancel_subject(tx, id.0).await?).await?;
     waiting::wait_again(tx, id).await?;
     workspaces::service::set_active_run(tx, run.run.workspace_id, None).await?;
     Ok(())
@@ -28,7 +30,7 @@ pub async fn resume(
     workspace_id: WorkspaceId,
     active: Option<RunId>,
 ) -> Result<(), RunError> {
-    let Some(active) = active else { return service::start_waiting(tx, deps, workspace_id).await };
+    let Some(active) = active else { return super::start_waiting(tx, deps, workspace_id).await };
     let Some(run) = store::lock(tx, None, active).await? else { return Ok(()) };
     let is_due =
         run.run.status == RunStatus::AwaitingApproval && !run.plan_expired && !run.run.cancel_requested;

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::Run;
+use crate::delivery::runs::Run;
 use crate::formats::catalog::Module;
 use crate::formats::ids::{InstanceId, RunId, TaskId};
 use crate::platform::db::{DbError, Query, Tx};
@@ -13,7 +13,7 @@ const INSERT: &str = "
     INSERT INTO ordered_runs (run_id, business_unit_id, instance_id, position, task_id, attempt, module)
     SELECT $1, $2, $3, coalesce(max(position), 0) + 1, $4, $5, $6 FROM ordered_runs WHERE instance_id = $3";
 
-pub(super) async fn insert(
+pub(crate) async fn insert(
     tx: &Tx<'_>,
     run: &Run,
     task: &ClaimedTask,
@@ -47,7 +47,7 @@ const NEWEST: &str = "
     SELECT run_id, task_id, attempt, EXISTS (SELECT 1 FROM tasks t WHERE t.id = task_id)
     FROM ordered_runs WHERE instance_id = $1 ORDER BY position DESC LIMIT 1";
 
-pub(super) async fn newest(
+pub(crate) async fn newest(
     query: &impl Query,
     instance: InstanceId,
 ) -> Result<Option<(RunId, Orderer)>, DbError> {
@@ -73,7 +73,7 @@ const ORDER: &str =
     "SELECT instance_id, coalesce(module -> 'values', '{}') FROM ordered_runs WHERE run_id = $1";
 
 /// The instance that a run is for, and its variables.
-pub(super) async fn get(query: &impl Query, run: RunId) -> Result<(Uuid, Value), DbError> {
+pub(crate) async fn get(query: &impl Query, run: RunId) -> Result<(Uuid, Value), DbError> {
     let row = query.query_one(ORDER, &[&run]).await?;
     Ok((row.get(0), row.get(1)))
 }
@@ -89,6 +89,6 @@ pub(crate) async fn adopt(tx: &Tx<'_>, run: RunId, attempt: i32) -> Result<(), D
 const ANNOUNCE: &str = "UPDATE ordered_runs SET is_announced = true WHERE run_id = $1 AND NOT is_announced";
 
 /// `false` if it was before.
-pub(super) async fn mark_announced(tx: &Tx<'_>, run: RunId) -> Result<bool, DbError> {
+pub(crate) async fn mark_announced(tx: &Tx<'_>, run: RunId) -> Result<bool, DbError> {
     Ok(tx.execute(ANNOUNCE, &[&run]).await? == 1)
 }

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::{Run, ending};
+use super::ending;
+use crate::delivery::runs::Run;
 use crate::platform::access::Ctx;
 use crate::platform::audit::{self, Action};
 use crate::platform::db::{DbError, Query};

@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use super::ending::{self, Ending};
-use super::{EndReason, RunError, RunStatus, logs, service, store, sweeps_store, waiting};
+use super::logs;
 use crate::Deps;
+use crate::delivery::runs::store::{self, waiting};
+use crate::delivery::runs::{EndReason, RunError, RunStatus};
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::Action;
 use crate::platform::config;
@@ -34,7 +36,7 @@ pub async fn start_waiting(deps: &Deps) -> Result<usize, RunError> {
 
 /// Cancels runs whose plan nobody approved in time.
 pub async fn expire_plans(deps: &Deps) -> Result<usize, RunError> {
-    let due = sweeps_store::expired_plans(&deps.db.conn().await?, BATCH).await?;
+    let due = store::sweeps::expired_plans(&deps.db.conn().await?, BATCH).await?;
     let mut expired = 0;
     for (id, workspace) in due {
         let mut conn = deps.db.conn().await?;
@@ -62,7 +64,7 @@ pub async fn expire_plans(deps: &Deps) -> Result<usize, RunError> {
 
 /// Cancels what waits, plans or awaits approval in archived units. A begun apply is finished.
 pub async fn end_archived(deps: &Deps) -> Result<usize, RunError> {
-    let found = sweeps_store::of_archived_units(&deps.db.conn().await?, BATCH).await?;
+    let found = store::sweeps::of_archived_units(&deps.db.conn().await?, BATCH).await?;
     let mut ended = 0;
     for (id, workspace) in found {
         let mut conn = deps.db.conn().await?;
@@ -75,7 +77,7 @@ pub async fn end_archived(deps: &Deps) -> Result<usize, RunError> {
             continue;
         };
         let why = Some("the business unit was archived");
-        service::cancel_in(&tx, deps, &run, Actor::System, EndReason::UnitArchived, why).await?;
+        super::cancel_in(&tx, deps, &run, Actor::System, EndReason::UnitArchived, why).await?;
         tx.commit().await?;
         ended += 1;
     }
@@ -88,7 +90,7 @@ pub async fn forget_values(deps: &Deps) -> Result<usize, RunError> {
     let age = config::service::run_secret_age(&conn, &deps.limits).await?;
     let mut forgotten = 0;
     for _ in 0..FORGET_BATCHES_MAX {
-        let batch = sweeps_store::remove_values(&conn, age, BATCH).await?;
+        let batch = store::sweeps::remove_values(&conn, age, BATCH).await?;
         forgotten += usize::try_from(batch).unwrap_or(usize::MAX);
         if batch == 0 {
             break;

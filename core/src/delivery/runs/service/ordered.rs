@@ -4,14 +4,12 @@
 use serde_json::{Value, json};
 
 use super::approvals::approve_as;
-pub(crate) use super::ordered_store::{Orderer, adopt, last_applied};
-use super::service::{Asker, Origin, cancel_in, create_in};
-use super::{
-    EndReason, NewRun, Run, RunError, RunOptions, RunVariable, artifacts, ending, ordered_store, store,
-};
+use super::{Asker, Origin, artifacts, cancel_in, create_in, ending};
 use crate::Deps;
 use crate::delivery::approval_rules;
 use crate::delivery::notifications::{self, News};
+pub(crate) use crate::delivery::runs::store::ordered::{Orderer, adopt, last_applied};
+use crate::delivery::runs::{EndReason, NewRun, Run, RunError, RunOptions, RunVariable, store};
 use crate::formats::catalog::Module;
 use crate::formats::ids::{InstanceId, RunId};
 use crate::formats::plans::RiskClass;
@@ -64,7 +62,7 @@ pub(crate) async fn trigger(
     let run =
         create_in(tx, deps, workspace, asker, &new, &Origin { source: SOURCE, from: None, commit: None })
             .await?;
-    ordered_store::insert(tx, &run, task, &order.module).await?;
+    store::ordered::insert(tx, &run, task, &order.module).await?;
     Ok(run.id)
 }
 
@@ -73,7 +71,7 @@ pub(crate) async fn newest(
     query: &impl Query,
     instance: InstanceId,
 ) -> Result<Option<(Run, Orderer)>, DbError> {
-    let Some((id, orderer)) = ordered_store::newest(query, instance).await? else { return Ok(None) };
+    let Some((id, orderer)) = store::ordered::newest(query, instance).await? else { return Ok(None) };
     Ok(store::find(query, None, id).await?.map(|found| (found.run, orderer)))
 }
 
@@ -101,7 +99,7 @@ pub(crate) async fn needs_people(
 
 /// Tells people that the plan waits for them. `false` if they were told before.
 pub(crate) async fn announce(tx: &Tx<'_>, deps: &Deps, run: &Run) -> Result<bool, RunError> {
-    let is_news = ordered_store::mark_announced(tx, run.id).await?;
+    let is_news = store::ordered::mark_announced(tx, run.id).await?;
     if is_news {
         notifications::service::announce(tx, deps.ids, run, News::AwaitingApproval).await?;
     }
@@ -126,14 +124,14 @@ pub(crate) async fn withdraw(tx: &Tx<'_>, deps: &Deps, id: RunId, why: &str) -> 
 }
 
 /// Whether an instance's task has ordered it.
-pub(super) fn is_ordered(run: &Run) -> bool {
+pub(crate) fn is_ordered(run: &Run) -> bool {
     run.trigger_source == SOURCE
 }
 
 /// A run has its plan, or has ended: whoever ordered it goes on.
 pub(super) async fn tell_orderer(tx: &Tx<'_>, run: &Run) -> Result<(), DbError> {
     if is_ordered(run) {
-        tasks::service::hasten(tx, ordered_store::get(tx, run.id).await?.0).await?;
+        tasks::service::hasten(tx, store::ordered::get(tx, run.id).await?.0).await?;
     }
     Ok(())
 }
@@ -143,7 +141,7 @@ pub(super) async fn variables(query: &impl Query, run: &Run) -> Result<Vec<RunVa
     if !is_ordered(run) {
         return Ok(Vec::new());
     }
-    let (_, given) = ordered_store::get(query, run.id).await?;
+    let (_, given) = store::ordered::get(query, run.id).await?;
     Ok(given.as_object().into_iter().flatten().map(|(key, value)| variable(key, value)).collect())
 }
 

@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
-use super::service::{Asker, Origin, create_in};
-use super::{NewRun, RunError, RunOptions, store};
+use super::{Asker, Origin, create_in};
 use crate::Deps;
+use crate::delivery::runs::{NewRun, RunError, RunOptions, store};
 use crate::formats::ids::{BusinessUnitId, RunId, ScheduleId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;

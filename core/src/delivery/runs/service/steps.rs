@@ -1,8 +1,8 @@
 //! What executors report of single steps. Refused once the lease is lost; steps only go forward.
 
 use super::reports::require_lease;
-use super::{RunError, pipeline, rules, store};
 use crate::Deps;
+use crate::delivery::runs::{RunError, pipeline, rules, store};
 use crate::formats::protocol::{StepReport, StepStatus};
 use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::db::Query;
@@ -39,7 +39,7 @@ pub async fn report(
     Ok(())
 }
 
-const SET_STEP: &str = include_str!("sql/set_step.sql");
+const SET_STEP: &str = include_str!("../sql/set_step.sql");
 const STEP_EXISTS: &str = "SELECT 1 FROM run_steps WHERE run_id = $1 AND position = $2 AND phase = $3";
 
 async fn set_step(
@@ -48,7 +48,7 @@ async fn set_step(
     position: i16,
     report: &StepReport,
 ) -> Result<(), RunError> {
-    let phase = super::tasks::step_phase(caller.phase).as_str();
+    let phase = crate::delivery::runs::tasks::step_phase(caller.phase).as_str();
     let written = query
         .execute(
             SET_STEP,

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 
-use super::RunError;
 use crate::Deps;
+use crate::delivery::runs::RunError;
 use crate::formats::ids::RunId;
 use crate::formats::protocol::ArtifactKind;
 use crate::platform::config;
@@ -20,7 +20,7 @@ const FOR_APPLY_ONLY: [ArtifactKind; 2] = [ArtifactKind::PlanFile, ArtifactKind:
 const BATCH: i64 = 500;
 const DELETES_AT_ONCE: usize = 8;
 
-const EXPIRED: &str = include_str!("sql/expired_objects.sql");
+const EXPIRED: &str = include_str!("../sql/expired_objects.sql");
 const DELETE_ROWS: &str = "
     WITH artifact AS (DELETE FROM artifacts WHERE blob_id = ANY ($1)),
     step AS (

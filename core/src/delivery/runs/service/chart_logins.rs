@@ -1,10 +1,10 @@
 //! What lets the plan of a chart into the repositories that the chart comes from: the unit's Git credentials for their
 //! hosts. Recorded like every other use of them.
 
-use super::RunError;
 use super::reports::require_lease;
-use super::tasks::unopened;
 use crate::Deps;
+use crate::delivery::runs::RunError;
+use crate::delivery::runs::tasks::unopened;
 use crate::formats::protocol::{ChartLogin, RunPhase};
 use crate::platform::access::Scope;
 use crate::platform::attempts::ExecutorCaller;

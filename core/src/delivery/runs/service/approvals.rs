@@ -7,13 +7,13 @@ use serde_json::json;
 
 use super::comments::{self, Decision};
 use super::ending::{self, Ending};
-use super::service::{check_break_glass, check_words};
-use super::store::{self, StoredRun};
-use super::{EndReason, Run, RunError, RunStatus, gates, steps_store};
+use super::{check_break_glass, check_words, gates};
 use crate::Deps;
 use crate::delivery::approval_rules;
 use crate::delivery::approval_rules::service::Approved;
 use crate::delivery::approval_rules::{RuleState, Vote};
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{EndReason, Run, RunError, RunStatus};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::RunId;
 use crate::formats::plans::RiskClass;
@@ -79,7 +79,7 @@ pub async fn approve(deps: &Deps, ctx: &Ctx, id: RunId, approval: &Approval) -> 
     if run.run.break_glass.is_none() && !is_enough(&tx, ctx, &run, &workspace, actual, comment).await? {
         tx.commit().await?;
         drop(conn);
-        return super::service::get(deps, ctx, id).await;
+        return super::get(deps, ctx, id).await;
     }
     ending::enqueue(&tx, deps.ids, TaskKind::RunApply, run.run.business_unit_id, id, ctx.traceparent.clone())
         .await?;
@@ -92,7 +92,7 @@ pub async fn approve(deps: &Deps, ctx: &Ctx, id: RunId, approval: &Approval) -> 
     // Given back before the next one is taken: a function has one connection.
     drop(conn);
     deps.waker.wake(Duration::ZERO).await;
-    super::service::get(deps, ctx, id).await
+    super::get(deps, ctx, id).await
 }
 
 /// Keeps the approval for the rules about this plan. Returns whether they want nobody else.
@@ -189,7 +189,7 @@ pub async fn reject(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) ->
     // Given back before the next one is taken: a function has one connection.
     drop(conn);
     deps.waker.wake(Duration::ZERO).await;
-    super::service::get(deps, ctx, id).await
+    super::get(deps, ctx, id).await
 }
 
 /// Stores the approval and its audit entry; the run is `applying` afterwards.
@@ -204,7 +204,7 @@ pub(super) async fn approve_as(
     if !store::approve(tx, run.run.id, actor.user_id(), comment, digest).await? {
         return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Applying });
     }
-    steps_store::set_approval_step(tx, run.run.id, StepStatus::Succeeded).await?;
+    store::steps::set_approval_step(tx, run.run.id, StepStatus::Succeeded).await?;
     let details = json!({"digest": digest, "comment": comment, "summary": run.run.plan_summary});
     audit::service::record(tx, &ending::entry(&run.run, actor, action, details)).await?;
     Ok(())

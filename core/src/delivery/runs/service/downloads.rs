@@ -5,8 +5,9 @@
 
 use serde_json::json;
 
-use super::{ArtifactName, ArtifactView, RunError, artifacts, ending, reading, store};
+use super::{artifacts, ending, reading};
 use crate::Deps;
+use crate::delivery::runs::{ArtifactName, ArtifactView, RunError, store};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, RunId};
 use crate::formats::protocol::{ArtifactKind, Presigned};
@@ -44,7 +45,7 @@ fn needed_to_read(kind: ArtifactKind) -> Option<Permission> {
     }
 }
 
-const LIST: &str = include_str!("sql/list_artifacts.sql");
+const LIST: &str = include_str!("../sql/list_artifacts.sql");
 
 /// What a run has produced: artifacts by kind, then the steps' logs in order.
 pub async fn list(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<ArtifactView>, RunError> {
@@ -101,7 +102,7 @@ pub async fn find_redacted_plan(
     Ok(artifacts::find(query, id, ArtifactKind::PlanJsonRedacted).await?.map(|plan| plan.key))
 }
 
-const LOG: &str = include_str!("sql/whole_log.sql");
+const LOG: &str = include_str!("../sql/whole_log.sql");
 
 async fn log(deps: &Deps, ctx: &Ctx, id: RunId, position: i16) -> Result<Download, RunError> {
     ctx.require(Permission::ReadLogs)?;

@@ -10,14 +10,14 @@ const NEXT_WAITING: &str = "
 const STOP_WAITING: &str = "UPDATE runs SET waiting = false WHERE id = $1 AND waiting";
 
 /// What is needed to start a run that has waited.
-pub(super) struct NextWaiting {
-    pub(super) id: RunId,
-    pub(super) unit: BusinessUnitId,
-    pub(super) traceparent: Option<TraceParent>,
+pub(crate) struct NextWaiting {
+    pub(crate) id: RunId,
+    pub(crate) unit: BusinessUnitId,
+    pub(crate) traceparent: Option<TraceParent>,
 }
 
 /// The run that has waited longest for a workspace, locked. The caller holds the workspace's row.
-pub(super) async fn lock_next_waiting(
+pub(crate) async fn lock_next_waiting(
     query: &impl Query,
     workspace: WorkspaceId,
 ) -> Result<Option<NextWaiting>, DbError> {
@@ -29,21 +29,21 @@ pub(super) async fn lock_next_waiting(
     }))
 }
 
-pub(super) async fn stop_waiting(query: &impl Query, id: RunId) -> Result<bool, DbError> {
+pub(crate) async fn stop_waiting(query: &impl Query, id: RunId) -> Result<bool, DbError> {
     Ok(query.execute(STOP_WAITING, &[&id]).await? == 1)
 }
 
 const WAIT_AGAIN: &str = "UPDATE runs SET waiting = true WHERE id = $1 AND status = 'pending'";
 
 /// A run that has not begun waits once more, at the place that its age gives it.
-pub(super) async fn wait_again(query: &impl Query, id: RunId) -> Result<(), DbError> {
+pub(crate) async fn wait_again(query: &impl Query, id: RunId) -> Result<(), DbError> {
     query.execute(WAIT_AGAIN, &[&id]).await?;
     Ok(())
 }
 
 const COUNT_WAITING: &str = "SELECT count(*) FROM runs WHERE workspace_id = $1 AND waiting";
 
-pub(super) async fn count_waiting(query: &impl Query, workspace: WorkspaceId) -> Result<i64, DbError> {
+pub(crate) async fn count_waiting(query: &impl Query, workspace: WorkspaceId) -> Result<i64, DbError> {
     Ok(query.query_one(COUNT_WAITING, &[&workspace]).await?.get(0))
 }
 
@@ -53,7 +53,7 @@ const WORKSPACES_WITH_WAITING: &str = "
     LIMIT $1";
 
 /// Free workspaces that runs wait for: only after a crash between two transactions is there any.
-pub(super) async fn free_workspaces_with_waiting(
+pub(crate) async fn free_workspaces_with_waiting(
     query: &impl Query,
     limit: i64,
 ) -> Result<Vec<WorkspaceId>, DbError> {

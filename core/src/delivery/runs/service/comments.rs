@@ -4,9 +4,10 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::store::StoredRun;
-use super::{Run, RunError, comments_store, ending, store};
+use super::ending;
 use crate::Deps;
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{Run, RunError};
 use crate::formats::ids::{IdSource, RunCommentId, RunId, UserId};
 use crate::formats::text::words;
 use crate::platform::access::{Ctx, Permission};
@@ -55,7 +56,7 @@ pub async fn list(
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    let rows = comments_store::list(&conn, id, page).await?;
+    let rows = store::comments::list(&conn, id, page).await?;
     Ok(Page::from_rows(rows, page.limit, |comment| comment.id.0))
 }
 
@@ -73,7 +74,7 @@ pub async fn create(
         let reason = "must have 1 to 5,000 characters".into();
         return Err(RunError::Invalid { field: "text".into(), reason });
     }
-    let made = comments_store::insert(tx, deps.ids.mint(), &run, &ctx.actor, text, None).await?;
+    let made = store::comments::insert(tx, deps.ids.mint(), &run, &ctx.actor, text, None).await?;
     record(tx, ctx, &run, &made, Action::RunComment).await?;
     Ok(made)
 }
@@ -84,7 +85,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: RunId, comment: RunCommentId) ->
     deps.db
         .transaction(async |tx| {
             let run = find(tx, ctx, id).await?;
-            let found = comments_store::lock(tx, id, comment).await?.ok_or(RunError::NotFound("comment"))?;
+            let found = store::comments::lock(tx, id, comment).await?.ok_or(RunError::NotFound("comment"))?;
             let is_own = found.user_id.is_some() && found.user_id == ctx.actor.user_id();
             if !is_own {
                 ctx.require(Permission::AdministerWorkspaces)?;
@@ -92,7 +93,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: RunId, comment: RunCommentId) ->
             if found.decision.is_some() {
                 return Err(RunError::CommentStays);
             }
-            comments_store::delete(tx, comment).await?;
+            store::comments::delete(tx, comment).await?;
             record(tx, ctx, &run, &found, Action::RunCommentDelete).await
         })
         .await
@@ -108,7 +109,7 @@ pub(super) async fn keep(
     text: Option<&str>,
 ) -> Result<(), DbError> {
     if let Some(text) = text.filter(|text| !text.trim().is_empty()) {
-        comments_store::insert(tx, ids.mint(), &run.run, &ctx.actor, text, Some(decision)).await?;
+        store::comments::insert(tx, ids.mint(), &run.run, &ctx.actor, text, Some(decision)).await?;
     }
     Ok(())
 }

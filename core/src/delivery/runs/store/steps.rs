@@ -2,8 +2,8 @@
 
 use chrono::{DateTime, Utc};
 
-use super::store::word;
-use super::{Step, StepPhase};
+use super::word;
+use crate::delivery::runs::{Step, StepPhase};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::StepStatus;
 use crate::platform::db::{DbError, Query, Row};
@@ -12,7 +12,7 @@ const STEPS: &str = "
     SELECT position, phase, name, attempt, status, summary, log_bytes, log_truncated, started_at, completed_at
     FROM run_steps WHERE run_id = $1 ORDER BY position";
 
-pub(super) async fn steps(query: &impl Query, id: RunId) -> Result<Vec<Step>, DbError> {
+pub(crate) async fn steps(query: &impl Query, id: RunId) -> Result<Vec<Step>, DbError> {
     query.query(STEPS, &[&id]).await?.iter().map(step).collect()
 }
 
@@ -40,7 +40,7 @@ const CLOSE_STEPS: &str = "
     WHERE run_id = $1 AND status IN ('pending', 'running')";
 
 /// Closes what an ended run leaves open: running steps get the given status, pending ones are skipped.
-pub(super) async fn close_steps(
+pub(crate) async fn close_steps(
     query: &impl Query,
     id: RunId,
     running_become: StepStatus,
@@ -56,7 +56,7 @@ const SET_APPROVAL_STEP: &str = "
     WHERE run_id = $1 AND phase = 'approval'";
 
 /// The step that a person does.
-pub(super) async fn set_approval_step(
+pub(crate) async fn set_approval_step(
     query: &impl Query,
     id: RunId,
     status: StepStatus,

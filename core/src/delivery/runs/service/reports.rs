@@ -9,10 +9,11 @@ use serde_json::json;
 
 use super::approvals::{approve_as, check_not_stale};
 use super::ending::{self, Ending};
-use super::store::{self, StoredRun};
-use super::{EndReason, Run, RunError, RunStatus, artifacts, drift, gates, ordered, rules, steps_store};
+use super::{artifacts, drift, gates, ordered};
 use crate::Deps;
 use crate::delivery::notifications::{self, News};
+use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::runs::{EndReason, Run, RunError, RunStatus, rules};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::RunId;
 use crate::formats::plans::RiskClass;
@@ -101,7 +102,7 @@ pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) ->
     audit::service::record(&tx, &ending::entry(&planned.run, Actor::System, Action::RunPlanned, details))
         .await?;
     if to == RunStatus::AwaitingApproval {
-        steps_store::set_approval_step(&tx, caller.run_id, StepStatus::Running).await?;
+        store::steps::set_approval_step(&tx, caller.run_id, StepStatus::Running).await?;
         // Under a lock it waits; the unlock asks again.
         if locked.is_none() {
             auto_approve(&tx, deps, &planned).await?;
@@ -175,7 +176,11 @@ const CLOSE_PHASE: &str = "
     WHERE run_id = $1 AND phase = $2 AND status IN ('pending', 'running')";
 
 pub(super) async fn close_phase(tx: &Tx<'_>, caller: &ExecutorCaller) -> Result<(), RunError> {
-    tx.execute(CLOSE_PHASE, &[&caller.run_id, &super::tasks::step_phase(caller.phase).as_str()]).await?;
+    tx.execute(
+        CLOSE_PHASE,
+        &[&caller.run_id, &crate::delivery::runs::tasks::step_phase(caller.phase).as_str()],
+    )
+    .await?;
     Ok(())
 }
 
@@ -327,7 +332,8 @@ pub async fn attempt_failed(
         let failure = FailedAttempt::Retry(error);
         let next = tasks::service::fail(&tx, held.lease, &failure, rand::random(), &deps.limits).await?;
         if next == Backoff::DeadLettered {
-            let ended = super::tasks::dead_lettered(&tx, deps.ids, &held, failure.why()).await;
+            let ended =
+                crate::delivery::runs::tasks::dead_lettered(&tx, deps.ids, &held, failure.why()).await;
             ended.map_err(RunError::into_db)?;
         }
     } else {
@@ -358,7 +364,7 @@ async fn block_unless_whole(
     } else {
         "Terraform was ended before it was done, or its last state did not arrive: compare the log with the state"
     };
-    super::tasks::block(tx, run, reason).await
+    crate::delivery::runs::tasks::block(tx, run, reason).await
 }
 
 async fn end_failed(

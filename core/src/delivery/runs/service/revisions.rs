@@ -1,7 +1,7 @@
 //! The branch and commit that a new run checks out.
 
-use super::service::Origin;
-use super::{NewRun, ordered};
+use super::{Origin, ordered};
+use crate::delivery::runs::NewRun;
 use crate::formats::protocol::RunCommand;
 use crate::platform::db::{DbError, Query};
 use crate::targets::workspaces::Workspace;
