@@ -1,6 +1,7 @@
 //! The rules of the tree: layers, names, documents.
 
 mod documents;
+mod domains;
 mod images;
 mod landmarks;
 mod layers;

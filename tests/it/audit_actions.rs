@@ -383,7 +383,9 @@ async fn lost() -> TestPlane {
     assert_eq!(FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);
     world.applying().await;
     world.plane.advance(world.plane.deps.limits.apply_wall_clock + Duration::from_secs(1)).await;
-    tasks::sweeps::judge_silent(&world.plane.as_function(Function::Reconciler)).await.unwrap();
+    plumbline_core::orchestration::leases::judge_silent(&world.plane.as_function(Function::Reconciler))
+        .await
+        .unwrap();
     let unblock = format!("workspaces/{}/unblock", world.workspace);
     ok(&world.plane, &world.token, "POST", &unblock, json!({ "note": "looked at it" })).await;
     world.plane

@@ -123,7 +123,7 @@ async fn an_attempt_that_was_lost_or_refused_is_found_with_its_run() {
     let world = crate::world::World::new().await;
     let (run, _executor) = world.applying().await;
     world.plane.advance(world.plane.deps.limits.apply_wall_clock + std::time::Duration::from_secs(1)).await;
-    plumbline_core::platform::tasks::sweeps::judge_silent(&world.plane.deps).await.unwrap();
+    plumbline_core::orchestration::leases::judge_silent(&world.plane.deps).await.unwrap();
     let (_, log) = world.get(&format!("audit?run_id={run}&action=executor.lost")).await;
     assert_eq!(actions(&log), ["executor.lost"], "{log}");
 }

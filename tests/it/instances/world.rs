@@ -102,7 +102,7 @@ impl World {
 
     /// The sweep of leases, once.
     pub(super) async fn reap(&self) -> usize {
-        plumbline_core::platform::tasks::sweeps::judge_silent(&self.plane.as_function(Function::Reconciler))
+        plumbline_core::orchestration::leases::judge_silent(&self.plane.as_function(Function::Reconciler))
             .await
             .unwrap()
     }

@@ -116,7 +116,7 @@ impl TestPlane {
 
     /// The lease sweep alone.
     pub(super) async fn judge(&self) {
-        plumbline_core::platform::tasks::sweeps::judge_silent(&self.as_function(Function::Reconciler))
+        plumbline_core::orchestration::leases::judge_silent(&self.as_function(Function::Reconciler))
             .await
             .unwrap();
     }

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use plumbline_core::formats::ids::{BusinessUnitId, WorkspaceId};
-use plumbline_core::orchestration::sweeps;
+use plumbline_core::orchestration::{leases, sweeps};
 use plumbline_core::platform::db::Query;
 use plumbline_core::platform::ports::ExecutorFate;
 use plumbline_core::platform::tasks::{
-    ClaimedTask, NewTask, TaskClass, TaskError, TaskKind, UNSTARTED_MAX, sweeps as leases,
+    ClaimedTask, NewTask, TaskClass, TaskError, TaskKind, UNSTARTED_MAX, sweeps as queue,
 };
 use plumbline_runtime::Function;
 use uuid::Uuid;
@@ -304,10 +304,10 @@ async fn wrong_counters_are_put_right() {
     let unit = unit(plane.db(), "unit-a").await;
     enqueue_one(plane.db(), TaskKind::RunPlan, unit).await;
     plane.claim_one(TaskClass::Executor).await;
-    assert_eq!(leases::repair_counters(&plane.as_function(Function::Reconciler)).await.unwrap(), 0);
+    assert_eq!(queue::repair_counters(&plane.as_function(Function::Reconciler)).await.unwrap(), 0);
     plane.execute("UPDATE queue_units SET running = 7; UPDATE launch_budget SET running = 0").await.unwrap();
 
-    assert_eq!(leases::repair_counters(&plane.as_function(Function::Reconciler)).await.unwrap(), 2);
+    assert_eq!(queue::repair_counters(&plane.as_function(Function::Reconciler)).await.unwrap(), 2);
 
     assert_eq!(plane.count("SELECT running::int8 FROM queue_units").await, 1);
     assert_eq!(plane.count("SELECT running::int8 FROM launch_budget").await, 1);
@@ -321,9 +321,9 @@ async fn finished_tasks_are_kept_for_their_time_only() {
     let task = plane.claim_one(TaskClass::Executor).await;
     plane.finish(task.lease).await.unwrap();
     plane.advance(plane.deps.limits.finished_task_age - SECOND).await;
-    assert_eq!(leases::forget_finished(&plane.as_function(Function::Reconciler)).await.unwrap(), 0);
+    assert_eq!(queue::forget_finished(&plane.as_function(Function::Reconciler)).await.unwrap(), 0);
     plane.advance(2 * SECOND).await;
-    assert_eq!(leases::forget_finished(&plane.as_function(Function::Reconciler)).await.unwrap(), 1);
+    assert_eq!(queue::forget_finished(&plane.as_function(Function::Reconciler)).await.unwrap(), 1);
 }
 
 #[tokio::test]

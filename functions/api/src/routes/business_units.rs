@@ -5,6 +5,7 @@ use axum::extract::State;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::BusinessUnitId;
+use plumbline_core::orchestration::archiving;
 use plumbline_core::platform::business_units::{self, BusinessUnitChange, BusinessUnitView, NewBusinessUnit};
 use plumbline_core::platform::page::{Page, PageRequest};
 use serde::Deserialize;
@@ -106,7 +107,7 @@ async fn archive_business_unit(
     Caller(ctx): Caller,
     Path(id): Path<BusinessUnitId>,
 ) -> Result<Json<BusinessUnitView>, Problem> {
-    Ok(Json(business_units::service::set_archived(&deps, &ctx, id, true).await?))
+    Ok(Json(archiving::set_archived(&deps, &ctx, id, true).await?))
 }
 
 /// Restore an archived business unit. Superadmins only.
@@ -117,5 +118,5 @@ async fn unarchive_business_unit(
     Caller(ctx): Caller,
     Path(id): Path<BusinessUnitId>,
 ) -> Result<Json<BusinessUnitView>, Problem> {
-    Ok(Json(business_units::service::set_archived(&deps, &ctx, id, false).await?))
+    Ok(Json(archiving::set_archived(&deps, &ctx, id, false).await?))
 }

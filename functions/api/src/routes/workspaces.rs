@@ -7,12 +7,12 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::delivery::runs;
+use plumbline_core::delivery::{runs, workspace_locks};
 use plumbline_core::formats::ids::{TaskId, WorkspaceId};
 use plumbline_core::platform::page::{Page, PageRequest};
 use plumbline_core::targets::discovery::{self, DiscoverRequest, ImportRequest};
 use plumbline_core::targets::workspaces::{
-    self, NewWorkspace, TagFilter, Workspace, WorkspaceChange, WorkspaceFilter, deletion, locks,
+    self, NewWorkspace, TagFilter, Workspace, WorkspaceChange, WorkspaceFilter, deletion,
 };
 use serde::{Deserialize, Serialize};
 use utoipa_axum::router::OpenApiRouter;
@@ -267,7 +267,8 @@ async fn lock_workspace(
     Path(id): Path<WorkspaceId>,
     Body(request): Body<Lock>,
 ) -> Result<Response, Problem> {
-    let workspace = deps.db.transaction(async |tx| locks::lock(tx, &ctx, id, &request.reason).await).await?;
+    let workspace =
+        deps.db.transaction(async |tx| workspace_locks::lock(tx, &ctx, id, &request.reason).await).await?;
     answer(&HeaderMap::new(), &workspace)
 }
 
@@ -282,7 +283,8 @@ async fn unlock_workspace(
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
 ) -> Result<Response, Problem> {
-    let workspace = deps.db.transaction(async |tx| locks::unlock(tx, &deps, &ctx, id).await).await?;
+    let workspace =
+        deps.db.transaction(async |tx| workspace_locks::unlock(tx, &deps, &ctx, id).await).await?;
     deps.waker.wake(Duration::ZERO).await;
     answer(&HeaderMap::new(), &workspace)
 }

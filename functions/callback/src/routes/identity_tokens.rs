@@ -5,8 +5,8 @@ use axum::extract::State;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
+use plumbline_core::delivery::identity_tokens;
 use plumbline_core::formats::protocol::{IdentityToken, IdentityTokenRequest};
-use plumbline_core::targets::issuer_keys::tokens;
 
 use crate::caller::Attempt;
 
@@ -15,5 +15,5 @@ pub(crate) async fn issue(
     Attempt(caller): Attempt,
     Body(request): Body<IdentityTokenRequest>,
 ) -> Result<Json<IdentityToken>, Problem> {
-    Ok(Json(tokens::issue(&deps, &caller, request.wanted).await?))
+    Ok(Json(identity_tokens::issue(&deps, &caller, request.wanted).await?))
 }

@@ -5,7 +5,7 @@ use plumbline_core::formats::protocol::TokenFor;
 use plumbline_core::orchestration::executors;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::ports::SignerError;
-use plumbline_core::targets::issuer_keys::{IssuerError, tokens};
+use plumbline_core::targets::issuer_keys::IssuerError;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
@@ -77,7 +77,7 @@ async fn keys_of_a_kms_sign_one_after_the_other_and_nothing_secret_is_stored() {
 async fn issue(world: &World, executor: &FakeExecutor<'_>) -> Result<(), IssuerError> {
     let deps = world.plane.as_function(Function::Callback);
     let caller = executors::service::authenticate(&deps, &executor.bundle.token).await.unwrap();
-    tokens::issue(&deps, &caller, TokenFor::Aws).await.map(drop)
+    plumbline_core::delivery::identity_tokens::issue(&deps, &caller, TokenFor::Aws).await.map(drop)
 }
 
 #[tokio::test]

@@ -8,7 +8,6 @@ use plumbline_core::Deps;
 use plumbline_core::orchestration::executors;
 use plumbline_core::orchestration::sweeps::{self, SweepReport};
 use plumbline_core::platform::db::Query as _;
-use plumbline_core::platform::tasks;
 use plumbline_runtime::Function;
 use tokio::task::JoinHandle;
 
@@ -196,7 +195,7 @@ impl World {
             return sweeps::run_all(reconciler, &self.platform).await;
         }
         let fates = executors::liveness::refresh_fates(reconciler, &self.platform).await;
-        tasks::sweeps::judge_silent(reconciler).await.unwrap();
+        plumbline_core::orchestration::leases::judge_silent(reconciler).await.unwrap();
         let outcome = fates.map_err(|error| error.to_string());
         vec![SweepReport { name: "executors.fates", outcome, elapsed: Duration::ZERO }]
     }
