@@ -11,7 +11,6 @@ use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 
 use crate::endpoint::{self, Answer, Endpoint, EndpointError};
 use crate::request::{self, BODY, SIGNED_HEADERS};
-use crate::signature::ALGORITHM;
 use crate::xml::{element, plain};
 
 /// Longest header that is sent.
@@ -51,9 +50,9 @@ impl CallerIdentity for StsCallers {
         match endpoint::send(request).await {
             Answer::Fine(text) => caller(&text)
                 .map(|arn| CallerArn(arn.to_owned()))
-                .ok_or_else(|| IdentityError::Unavailable("the answer of STS cannot be read".into())),
+                .ok_or_else(|| IdentityError::Unavailable("cannot parse the STS response".into())),
             Answer::Refused(refusal) => {
-                Err(IdentityError::Refused(format!("STS refused the proof: {}", refusal.said)))
+                Err(IdentityError::Refused(format!("STS rejected the identity proof: {}", refusal.said)))
             }
             Answer::Unavailable(why) => Err(IdentityError::Unavailable(why)),
         }
@@ -62,7 +61,7 @@ impl CallerIdentity for StsCallers {
 
 /// AWS looks only at the headers that a signature names; one that leaves out the ticket could be anybody's.
 fn check_authorization(authorization: &str) -> Result<(), IdentityError> {
-    let covers_all = authorization.strip_prefix(ALGORITHM).is_some_and(|rest| {
+    let covers_all = authorization.strip_prefix("AWS4-HMAC-SHA256").is_some_and(|rest| {
         let fields: Vec<&str> = rest.split(',').map(str::trim).collect();
         let [credential, headers, signature] = fields[..] else { return false };
         credential.starts_with("Credential=")
@@ -72,14 +71,14 @@ fn check_authorization(authorization: &str) -> Result<(), IdentityError> {
     if covers_all {
         return Ok(());
     }
-    Err(IdentityError::Refused("the proof is not a signature over the headers that must be signed".into()))
+    Err(IdentityError::Refused("the identity proof does not sign the required headers".into()))
 }
 
 fn header(value: &str) -> Result<HeaderValue, IdentityError> {
     let is_plain = !value.is_empty() && value.bytes().all(|byte| (b' '..=b'~').contains(&byte));
     let value = HeaderValue::from_str(value).ok().filter(|_| is_plain && value.len() <= HEADER_BYTES_MAX);
     let mut value =
-        value.ok_or_else(|| IdentityError::Refused("a part of the proof is not a header".into()))?;
+        value.ok_or_else(|| IdentityError::Refused("the identity proof has an invalid header".into()))?;
     value.set_sensitive(true);
     Ok(value)
 }

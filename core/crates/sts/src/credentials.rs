@@ -1,5 +1,6 @@
 //! The executor's side: the credentials that ECS gives a task for its role, and what they prove.
 
+use std::collections::BTreeMap;
 use std::ffi::CStr;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
@@ -10,9 +11,8 @@ use plumbline_core::formats::protocol::{AwsKeys, IdentityProof};
 use reqwest::Url;
 use serde::Deserialize;
 
-use crate::endpoint;
 use crate::request::{BODY, CONTENT_TYPE, TICKET};
-use crate::signature::{Signed, Signer};
+use crate::signature::{Request, signature};
 
 /// Variables that lead to credentials: who can read them can be the task.
 pub const SECRET_VARIABLES: [&CStr; 3] = [RELATIVE_URI, FULL_URI, AUTHORIZATION];
@@ -33,7 +33,7 @@ pub struct VariableError(pub &'static str);
 
 /// Why there are no credentials. Trying again helps.
 #[derive(Debug, thiserror::Error)]
-#[error("the credentials of this task's role cannot be read: {0}")]
+#[error("cannot read the task role credentials: {0}")]
 pub struct CredentialsError(String);
 
 /// Where the credentials of this task's role are.
@@ -78,7 +78,7 @@ impl TaskRole {
         }
         let answer = request.send().await.map_err(failed)?;
         if !answer.status().is_success() {
-            return Err(CredentialsError(format!("the answer was {}", answer.status())));
+            return Err(CredentialsError(format!("the endpoint returned {}", answer.status())));
         }
         let answer: Answer = answer.json().await.map_err(failed)?;
         let keys = AwsKeys {
@@ -129,19 +129,14 @@ impl Credentials {
 
     /// Proves for one ticket who we are. AWS takes it for a few minutes around `at`.
     pub fn prove(&self, ticket: &str, at: DateTime<Utc>) -> IdentityProof {
-        let date = at.format("%Y%m%dT%H%M%SZ").to_string();
-        let token = self.keys.session_token.clone().unwrap_or_default();
-        let (host, ticket) = (endpoint::host(&self.region), Sha256Digest::of(ticket.as_bytes()).to_string());
-        let headers = [
-            ("content-type", CONTENT_TYPE),
-            ("host", host.as_str()),
-            ("x-amz-date", date.as_str()),
-            ("x-amz-security-token", token.as_str()),
-            (TICKET, ticket.as_str()),
-        ];
-        let signed = Signed { method: "POST", query: "", headers: &headers, body: BODY };
-        let authorization = Signer { keys: &self.keys, region: &self.region }.authorization(&date, &signed);
-        IdentityProof { authorization, date, security_token: token }
+        let ticket = Sha256Digest::of(ticket.as_bytes()).to_string();
+        let headers = [("content-type", CONTENT_TYPE), (TICKET, &ticket)];
+        // Keys that cannot sign yield an empty proof, which the control plane rejects.
+        let signed = signature(&self.keys, &self.region, at, &headers, Request::Post(BODY));
+        let mut signed: BTreeMap<_, _> = signed.into_iter().flatten().collect();
+        let [authorization, date, security_token] = ["authorization", "x-amz-date", "x-amz-security-token"]
+            .map(|name| signed.remove(name).unwrap_or_default());
+        IdentityProof { authorization, date, security_token }
     }
 }
 
@@ -158,6 +153,24 @@ mod tests {
     fn url(variable: &str, value: &str) -> Option<String> {
         let found = role(&[(variable, value), ("AWS_REGION", "eu-central-1")]);
         found.ok().flatten().map(|role| role.url.to_string())
+    }
+
+    #[test]
+    fn a_proof_matches_a_known_signature() {
+        let keys = AwsKeys {
+            access_key_id: "ASIA0123456789ABCDEF".into(),
+            secret_access_key: "a secret/of+somebody".into(),
+            session_token: Some("token/of+a session==".into()),
+        };
+        let at = "2026-01-01T00:00:00Z".parse().unwrap();
+        let proof = Credentials { keys, region: "eu-central-1".into() }.prove("ticket", at);
+        assert_eq!(
+            proof.authorization,
+            "AWS4-HMAC-SHA256 Credential=ASIA0123456789ABCDEF/20260101/eu-central-1/sts/aws4_request, \
+             SignedHeaders=content-type;host;x-amz-date;x-amz-security-token;x-plumbline-ticket, \
+             Signature=03a08b176b6c9e9f7cb8699df14a141c79b9132200485aa10e55c8078648e726"
+        );
+        assert_eq!((&*proof.date, &*proof.security_token), ("20260101T000000Z", "token/of+a session=="));
     }
 
     #[test]

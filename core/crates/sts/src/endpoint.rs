@@ -22,7 +22,6 @@ const PASSING: [&str; 5] = [
     // It could not fetch an issuer's keys.
     "IDPCommunicationError",
 ];
-const SERVICE: &str = "sts";
 
 /// The endpoint cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -58,7 +57,7 @@ pub(crate) struct Refusal {
 /// The regional service's name, which a signature covers.
 pub(crate) fn host(region: &str) -> String {
     let domain = if region.starts_with("cn-") { "amazonaws.com.cn" } else { "amazonaws.com" };
-    format!("{SERVICE}.{region}.{domain}")
+    format!("sts.{region}.{domain}")
 }
 
 impl Endpoint {
@@ -68,10 +67,10 @@ impl Endpoint {
         let host = host(region);
         let regional = format!("https://{host}");
         let url = Url::parse(endpoint.unwrap_or(&regional))
-            .map_err(|_| EndpointError("must be an address with https://".into()))?;
+            .map_err(|_| EndpointError("must be an https:// URL".into()))?;
         let is_local = matches!(url.host_str(), Some("127.0.0.1" | "localhost" | "[::1]"));
         if url.scheme() != "https" && !(url.scheme() == "http" && is_local) {
-            return Err(EndpointError("must begin with https://".into()));
+            return Err(EndpointError("must start with https://".into()));
         }
         let mut http = reqwest::Client::builder()
             .redirect(reqwest::redirect::Policy::none())
@@ -80,13 +79,9 @@ impl Endpoint {
         if is_local {
             http = http.no_proxy();
         }
-        let http = http.build().map_err(|error| EndpointError(format!("no HTTP client: {error}")))?;
+        let http =
+            http.build().map_err(|error| EndpointError(format!("cannot create the HTTP client: {error}")))?;
         Ok(Self { http, url, host })
-    }
-
-    /// The name that a signature covers.
-    pub(crate) fn host(&self) -> &str {
-        &self.host
     }
 
     /// A call, still without its other headers and its body.
@@ -115,10 +110,10 @@ async fn read(mut answer: Response) -> Result<String, String> {
     while let Some(chunk) = answer.chunk().await.map_err(|error| error.without_url().to_string())? {
         bytes.extend_from_slice(&chunk);
         if bytes.len() > ANSWER_BYTES_MAX {
-            return Err("the answer of STS is too long".into());
+            return Err("the STS response is too large".into());
         }
     }
-    String::from_utf8(bytes).map_err(|_| "the answer of STS cannot be read".into())
+    String::from_utf8(bytes).map_err(|_| "cannot parse the STS response".into())
 }
 
 /// Only 4xx is about the request. A redirect is none: it is not followed, for STS has nowhere to send us.
@@ -132,7 +127,7 @@ fn sort(status: StatusCode, text: String) -> Answer {
     if status.is_client_error() && !is_passing {
         Answer::Refused(Refusal { said, text })
     } else {
-        Answer::Unavailable(format!("STS answered {said}"))
+        Answer::Unavailable(format!("STS returned {said}"))
     }
 }
 

@@ -2,12 +2,12 @@
 
 use chrono::{DateTime, Utc};
 use plumbline_core::formats::protocol::{AwsKeys, AwsRole};
-use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
+use reqwest::header::{CONTENT_TYPE, HeaderValue};
 use reqwest::{RequestBuilder, Url};
 
 use crate::endpoint::{self, Answer, Endpoint, EndpointError, Refusal};
 use crate::request;
-use crate::signature::{Signed, Signer};
+use crate::signature::{Request, signature};
 use crate::xml::{element, plain, unescape};
 
 const VERSION: (&str, &str) = ("Version", "2011-06-15");
@@ -18,10 +18,10 @@ const MESSAGE_CHARS_MAX: usize = 400;
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StsError {
     /// It said no, and will again.
-    #[error("AWS refused: {0}")]
+    #[error("AWS rejected the request: {0}")]
     Refused(String),
     /// Passes by itself.
-    #[error("AWS cannot be asked: {0}")]
+    #[error("AWS STS is unavailable: {0}")]
     Unavailable(String),
 }
 
@@ -115,24 +115,13 @@ impl Sts {
         form: &[(impl AsRef<str>, impl AsRef<str>)],
     ) -> Result<String, StsError> {
         let body = url_form(form);
-        let date = at.format("%Y%m%dT%H%M%SZ").to_string();
-        let mut headers = vec![
-            ("content-type", request::CONTENT_TYPE),
-            ("host", self.endpoint.host()),
-            ("x-amz-date", date.as_str()),
-        ];
-        headers.extend(keys.session_token.as_deref().map(|token| ("x-amz-security-token", token)));
-        let signer = Signer { keys, region: &self.region };
-        let signed = Signed { method: "POST", query: "", headers: &headers, body: &body };
-        let authorization = signer.authorization(&date, &signed);
-        let mut call = self
-            .endpoint
-            .post()
-            .header(CONTENT_TYPE, request::CONTENT_TYPE)
-            .header(AUTHORIZATION, secret_header(&authorization)?)
-            .header("x-amz-date", &date);
-        if let Some(token) = &keys.session_token {
-            call = call.header("x-amz-security-token", secret_header(token)?);
+        let headers = [("content-type", request::CONTENT_TYPE)];
+        let signed = signature(keys, &self.region, at, &headers, Request::Post(&body));
+        let mut call = self.endpoint.post().header(CONTENT_TYPE, request::CONTENT_TYPE);
+        for (name, value) in signed.ok_or_else(invalid_keys)? {
+            let mut value = HeaderValue::from_str(&value).map_err(|_| invalid_keys())?;
+            value.set_sensitive(true);
+            call = call.header(name, value);
         }
         answer(call.body(body)).await
     }
@@ -169,15 +158,12 @@ fn url_form(form: &[(impl AsRef<str>, impl AsRef<str>)]) -> String {
     url.query().unwrap_or_default().to_owned()
 }
 
-fn secret_header(value: &str) -> Result<HeaderValue, StsError> {
-    let mut value = HeaderValue::from_str(value)
-        .map_err(|_| StsError::Refused("the keys hold characters that no key has".into()))?;
-    value.set_sensitive(true);
-    Ok(value)
+fn invalid_keys() -> StsError {
+    StsError::Refused("the credentials contain invalid characters".into())
 }
 
 fn unreadable() -> StsError {
-    StsError::Unavailable("the answer of STS cannot be read".into())
+    StsError::Unavailable("cannot parse the STS response".into())
 }
 
 /// AWS's words: they name the role and who asked for it, and that is what people need to know.

@@ -1,10 +1,21 @@
-//! As much of XML as the answers of STS need. ARNs, keys and codes hold nothing special; sentences may.
+//! Reads elements of STS responses.
 
-/// What is in the element of this name, if there is exactly one.
+use quick_xml::Reader;
+use quick_xml::events::Event;
+
+/// The raw content of the element with this name; `None` unless there is exactly one.
 pub(crate) fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
-    let (_, rest) = xml.split_once(&format!("<{name}>"))?;
-    let (inside, after) = rest.split_once(&format!("</{name}>"))?;
-    (!after.contains(&format!("<{name}>"))).then(|| inside.trim())
+    let (mut reader, mut found) = (Reader::from_str(xml), Vec::new());
+    loop {
+        match reader.read_event().ok()? {
+            Event::Start(tag) if tag.name().as_ref() == name.as_bytes() => {
+                let span = reader.read_to_end(tag.name()).ok()?;
+                found.push(xml.get(span.start as usize..span.end as usize)?.trim());
+            }
+            Event::Eof => return found.pop().filter(|_| found.is_empty()),
+            _ => {}
+        }
+    }
 }
 
 /// The same, where it is plain text without anything escaped.
@@ -12,11 +23,9 @@ pub(crate) fn plain<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
     element(xml, name).filter(|text| !text.is_empty() && !text.contains(['<', '&']))
 }
 
-/// Text with the five characters of XML put back.
+/// Resolves entity and character references; malformed text is returned unchanged.
 pub(crate) fn unescape(text: &str) -> String {
-    let pairs =
-        [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&apos;", "'"), ("&#39;", "'"), ("&amp;", "&")];
-    pairs.iter().fold(text.to_owned(), |text, (from, to)| text.replace(from, to))
+    quick_xml::escape::unescape(text).map_or_else(|_| text.to_owned(), String::from)
 }
 
 #[cfg(test)]

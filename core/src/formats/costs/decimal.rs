@@ -3,18 +3,16 @@
 use std::fmt;
 use std::str::FromStr;
 
+use rust_decimal::{Decimal as Number, RoundingStrategy};
 use serde::{Deserialize, Serialize};
 
 const PLACES: usize = 9;
-const ONE: i128 = 1_000_000_000;
-/// A billion billions: sums of any number of them that fits into memory do not overflow.
-const UNITS_MAX: i128 = 1_000_000_000_000_000_000;
-/// Money is shown with its cents, even if there are none.
-const PLACES_SHOWN_MIN: usize = 2;
+/// Largest magnitude: small enough that sums do not overflow.
+const MAX: Decimal = Decimal::whole(1_000_000_000_000_000_000);
 
 /// A decimal number with nine places. Written as text, such as `"0.0104"`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Decimal(i128);
+pub struct Decimal(Number);
 
 /// A text is no decimal number, or too large.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -23,22 +21,22 @@ pub struct NotADecimal;
 
 impl Decimal {
     /// Nothing.
-    pub const ZERO: Self = Self(0);
+    pub const ZERO: Self = Self(Number::ZERO);
 
     /// A whole number.
     pub const fn whole(units: i64) -> Self {
-        Self(units as i128 * ONE)
+        let size = units.unsigned_abs();
+        Self(Number::from_parts(size as u32, (size >> 32) as u32, 0, units < 0, 0))
     }
 
     /// The product, rounded to nine places; `None` if it is too large.
     pub fn times(self, factor: Self) -> Option<Self> {
-        let product = self.0.checked_mul(factor.0)?;
-        let half = if product < 0 { -ONE / 2 } else { ONE / 2 };
-        Self((product.checked_add(half)?) / ONE).bounded()
+        Self::rounded(self.0.checked_mul(factor.0)?)
     }
 
-    fn bounded(self) -> Option<Self> {
-        (self.0.abs() <= UNITS_MAX * ONE).then_some(self)
+    fn rounded(number: Number) -> Option<Self> {
+        let number = number.round_dp_with_strategy(PLACES as u32, RoundingStrategy::MidpointAwayFromZero);
+        (number.abs() <= MAX.0).then_some(Self(number))
     }
 }
 
@@ -67,32 +65,23 @@ impl FromStr for Decimal {
 
     /// Takes any number of places; what is beyond the ninth is rounded.
     fn from_str(text: &str) -> Result<Self, NotADecimal> {
-        let (is_negative, digits) = match text.strip_prefix('-') {
-            Some(rest) => (true, rest),
-            None => (false, text),
-        };
-        let (whole, fraction) = digits.split_once('.').unwrap_or((digits, "0"));
+        let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
+        // The library also accepts `+1`, `.5` and `1_000`.
         let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-        if !is_number(whole) || !is_number(fraction) {
+        if !is_number(whole.strip_prefix('-').unwrap_or(whole)) || !is_number(fraction) {
             return Err(NotADecimal);
         }
-        let kept = &fraction[..fraction.len().min(PLACES)];
-        let rounds_up = fraction.as_bytes().get(PLACES).is_some_and(|digit| *digit >= b'5');
-        let whole: i128 = whole.parse().map_err(|_| NotADecimal)?;
-        let billionths: i128 = format!("{kept:0<PLACES$}").parse().map_err(|_| NotADecimal)?;
-        let size = whole.checked_mul(ONE).ok_or(NotADecimal)?.checked_add(billionths + i128::from(rounds_up));
-        let size = Self(size.ok_or(NotADecimal)?).bounded().ok_or(NotADecimal)?;
-        Ok(if is_negative { Self(-size.0) } else { size })
+        // Only the tenth place decides the rounding; the parser would round a longer fraction first.
+        let number = format!("{whole}.{fraction:.0$}", PLACES + 1).parse();
+        number.ok().and_then(Self::rounded).ok_or(NotADecimal)
     }
 }
 
 impl fmt::Display for Decimal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (whole, fraction) = (self.0.abs() / ONE, self.0.abs() % ONE);
-        let fraction = format!("{fraction:0>PLACES$}");
-        let shown = fraction.trim_end_matches('0').len().max(PLACES_SHOWN_MIN);
-        let sign = if self.0 < 0 { "-" } else { "" };
-        write!(f, "{sign}{whole}.{}", &fraction[..shown])
+        let number = self.0.normalize();
+        // Money always shows its cents.
+        write!(f, "{number:.0$}", number.scale().max(2) as usize)
     }
 }
 

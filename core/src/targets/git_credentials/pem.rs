@@ -1,35 +1,18 @@
-//! The armour of private keys: `-----BEGIN <label>-----`, base64, `-----END <label>-----`.
+//! PEM encoding of private keys.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use pem::{EncodeConfig, LineEnding, Pem};
 
-const LINE_CHARS: usize = 64;
-
-/// The label and the bytes of a text that is one armoured block and nothing else.
+/// The label and contents of a text that is a single PEM block without headers. Ignores indentation and blank lines.
 pub(super) fn open(text: &str) -> Option<(String, Vec<u8>)> {
-    let mut lines = text.trim().lines().map(str::trim);
-    let label = lines.next()?.strip_prefix("-----BEGIN ")?.strip_suffix("-----")?;
-    let end = format!("-----END {label}-----");
-    let mut body = String::new();
-    let mut is_closed = false;
-    for line in lines {
-        if is_closed {
-            return None;
-        }
-        if line == end { is_closed = true } else { body.push_str(line) }
-    }
-    let bytes = STANDARD.decode(body).ok()?;
-    (is_closed && !bytes.is_empty()).then(|| (label.to_owned(), bytes))
+    let text = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n");
+    let block = pem::parse(&text).ok()?;
+    // The parser skips any text around the first block.
+    let body = text.strip_prefix(&format!("-----BEGIN {}-----\n", block.tag()))?;
+    let body = body.strip_suffix(&format!("\n-----END {}-----", block.tag()))?;
+    (!body.contains('-')).then(|| (block.tag().to_owned(), block.into_contents()))
 }
 
-/// The block as every program reads it.
+/// The canonical PEM block.
 pub(super) fn close(label: &str, bytes: &[u8]) -> String {
-    let body = STANDARD.encode(bytes);
-    let mut text = format!("-----BEGIN {label}-----\n");
-    for at in (0..body.len()).step_by(LINE_CHARS) {
-        text.push_str(&body[at..body.len().min(at + LINE_CHARS)]);
-        text.push('\n');
-    }
-    text.push_str(&format!("-----END {label}-----\n"));
-    text
+    pem::encode_config(&Pem::new(label, bytes), EncodeConfig::new().set_line_ending(LineEnding::LF))
 }

@@ -19,8 +19,7 @@ const KINDS: [(&str, usize); 5] = [
     ("ssh-rsa", 6),
 ];
 
-const NOT_OURS: &str =
-    "must be a private key in OpenSSH's format; ssh-keygen -p -f FILE writes an older one anew";
+const NOT_OURS: &str = "must be a private key in OpenSSH's format; convert it with ssh-keygen -p -f FILE";
 const DAMAGED: &str = "is a damaged private key";
 
 /// A private key that ssh can use without asking.
@@ -41,7 +40,7 @@ pub(super) fn private_key(text: &str) -> Result<PrivateKey, &'static str> {
     let mut outer = Reader(bytes.strip_prefix(MAGIC).ok_or(NOT_OURS)?);
     let (cipher, function, options) = (outer.text()?, outer.text()?, outer.block()?);
     if cipher != b"none" || function != b"none" || !options.is_empty() {
-        return Err("is protected by a passphrase, which nobody could type; use a key without one");
+        return Err("is protected by a passphrase; use a key without one");
     }
     if outer.number()? != 1 {
         return Err(DAMAGED);
@@ -61,7 +60,7 @@ pub(super) fn private_key(text: &str) -> Result<PrivateKey, &'static str> {
 /// Checks what a host may show: a line of `known_hosts`, the key alone, or a fingerprint. `host` has its port unless
 /// that is 22.
 pub(super) fn host_key(line: &str, host: &str) -> Result<String, &'static str> {
-    const SHAPE: &str = "must be a line of known_hosts, or a fingerprint SHA256:…";
+    const SHAPE: &str = "must be a known_hosts line or a SHA256:… fingerprint";
     let words: Vec<&str> = line.split_whitespace().collect();
     let is_kind = |word: &&str| KINDS.iter().any(|(kind, _)| kind == word);
     if let [word] = words[..] {
@@ -77,7 +76,7 @@ pub(super) fn host_key(line: &str, host: &str) -> Result<String, &'static str> {
         [kind, key, ..] if is_kind(&kind) => (kind, key),
         [hosts, kind, key, ..] if is_kind(&kind) => {
             if !names(hosts, host) {
-                return Err("names another host, or is a marked line; give the lines of this host alone");
+                return Err("is for another host or has an @ marker; use only this host's entries");
             }
             (kind, key)
         }
@@ -108,11 +107,11 @@ fn check_public(blob: &[u8]) -> Result<(&'static str, usize), &'static str> {
     let kind = *KINDS
         .iter()
         .find(|(kind, _)| kind.as_bytes() == name)
-        .ok_or("is of a kind that is refused here: use ed25519, ecdsa or rsa")?;
+        .ok_or("has an unsupported key type; use ed25519, ecdsa or rsa")?;
     if kind.0 == "ssh-rsa" {
         let (_, modulus) = (reader.block()?, reader.block()?);
         if modulus.strip_prefix(&[0]).unwrap_or(modulus).len() * 8 < RSA_BITS_MIN {
-            return Err("is an RSA key of less than 2,048 bits");
+            return Err("is an RSA key shorter than 2,048 bits");
         }
     }
     Ok(kind)

@@ -13,7 +13,7 @@ use super::reading::find;
 use crate::defaults;
 use crate::failure::Failure;
 use crate::kinds::NAMESPACES;
-use crate::patches::{json as json_patches, ownership, strategic};
+use crate::patches::{json, ownership, strategic};
 use crate::rules::{self, check_shape};
 use crate::store::{Contents, Key, Store};
 use crate::target::parse_body;
@@ -62,9 +62,9 @@ pub(super) fn patch(store: &Store, request: &Request) -> Result<Response, Failur
         let mut new = Value::clone(&old);
         match content_type {
             "application/json-patch+json" => {
-                json_patches::operate(&mut new, &patch).map_err(Failure::bad_request)?;
+                json::operate(&mut new, &patch).map_err(Failure::bad_request)?;
             }
-            "application/merge-patch+json" => json_patches::merge(&mut new, &patch),
+            "application/merge-patch+json" => json_patch::merge(&mut new, &patch),
             "application/strategic-merge-patch+json" => strategic::merge(&mut new, &patch),
             other => return Err(Failure::unsupported_media(other)),
         }

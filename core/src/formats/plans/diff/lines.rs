@@ -1,5 +1,8 @@
 //! A text compared with its next version, line by line.
 
+use similar::ChangeTag;
+use similar::algorithms::{Capture, lcs};
+
 use super::cut;
 
 /// Unchanged lines around a change.
@@ -24,45 +27,26 @@ pub(super) fn diff_lines(before: &str, after: &str) -> Vec<String> {
     all.extend(changed(&old[start..old.len() - end], &new[start..new.len() - end]));
     all.extend(old[old.len() - end..].iter().map(|line| (' ', *line)));
     if all.iter().all(|(sign, _)| *sign == ' ') {
-        return vec!["… (only the ends of lines differ)".to_owned()];
+        return vec!["… (only line endings differ)".to_owned()];
     }
     around_changes(&all)
 }
 
 /// The longest common subsequence stays; all else goes or comes.
 fn changed<'a>(old: &[&'a str], new: &[&'a str]) -> Vec<(char, &'a str)> {
-    let gone = |lines: &[&'a str]| lines.iter().map(|line| ('-', *line)).collect::<Vec<_>>();
-    let come = |lines: &[&'a str]| lines.iter().map(|line| ('+', *line)).collect::<Vec<_>>();
     if old.len().saturating_mul(new.len()) > PAIRS_MAX {
-        return [gone(old), come(new)].concat();
+        return old.iter().map(|line| ('-', *line)).chain(new.iter().map(|line| ('+', *line))).collect();
     }
-    // `common[i][j]` is how many lines `old[i..]` and `new[j..]` have in common.
-    let mut common = vec![vec![0_u32; new.len() + 1]; old.len() + 1];
-    for i in (0..old.len()).rev() {
-        for j in (0..new.len()).rev() {
-            common[i][j] = if old[i] == new[j] {
-                common[i + 1][j + 1] + 1
-            } else {
-                common[i + 1][j].max(common[i][j + 1])
-            };
-        }
-    }
-    let (mut i, mut j, mut lines) = (0, 0, Vec::new());
-    while i < old.len() && j < new.len() {
-        if old[i] == new[j] {
-            lines.push((' ', old[i]));
-            (i, j) = (i + 1, j + 1);
-        } else if common[i + 1][j] >= common[i][j + 1] {
-            lines.push(('-', old[i]));
-            i += 1;
-        } else {
-            lines.push(('+', new[j]));
-            j += 1;
-        }
-    }
-    lines.extend(gone(&old[i..]));
-    lines.extend(come(&new[j..]));
-    lines
+    // No heuristics and no deadline: the result depends only on the input.
+    let mut diff = Capture::new();
+    let Ok(()) = lcs::diff_deadline_raw(&mut diff, old, 0..old.len(), new, 0..new.len(), None);
+    let changes = diff.ops().iter().flat_map(|op| op.iter_changes(old, new));
+    let lines = changes.map(|change| match change.tag() {
+        ChangeTag::Equal => (' ', change.value()),
+        ChangeTag::Delete => ('-', change.value()),
+        ChangeTag::Insert => ('+', change.value()),
+    });
+    lines.collect()
 }
 
 fn around_changes(all: &[(char, &str)]) -> Vec<String> {
