@@ -9,18 +9,22 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::aws::{self, store::StoredAwsAccount};
-use super::clusters::{Kubeconfig, store::StoredCluster};
-use super::{Cloud, CredentialsError, UsedCredential, azure, clusters, gcp};
+use super::aws::service::Aws;
+use super::azure::service::Azure;
+use super::clusters::Kubeconfig;
+use super::clusters::service::Kubernetes;
+use super::gcp::service::Gcp;
+use super::kind::{Kind, Stored};
+use super::{Cloud, CredentialsError, UsedCredential, aws, store};
 use crate::Deps;
-use crate::formats::ids::{ClusterId, ExecutorId, RunId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, ClusterId, ExecutorId, RunId, WorkspaceId};
 use crate::formats::protocol::{AwsCredentials, AwsRole, ClusterAccess, EksAccess, RunPhase, TokenFile};
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::secrets::SealError;
-use crate::targets::issuer_keys::{self, IssuerOff};
+use crate::targets::issuer_keys;
 use crate::targets::workspaces::Workspace;
 
 /// The word for "in no account".
@@ -94,10 +98,10 @@ pub async fn record_use(
             actor: Actor::System,
             action: Action::CredentialsUse,
             resource_type: match one.cloud {
-                Cloud::Aws => "aws_account",
-                Cloud::Azure => "azure_subscription",
-                Cloud::Gcp => "gcp_project",
-                Cloud::Kubernetes => "cluster",
+                Cloud::Aws => Aws::RESOURCE,
+                Cloud::Azure => Azure::RESOURCE,
+                Cloud::Gcp => Gcp::RESOURCE,
+                Cloud::Kubernetes => Kubernetes::RESOURCE,
             },
             resource_id: one.account.clone(),
             workspace_id: Some(asked.workspace.id),
@@ -117,7 +121,7 @@ async fn grant_aws(
 ) -> Result<(), CredentialsError> {
     let Some(number) = aws_number(asked.workspace) else { return Ok(()) };
     let unit = asked.workspace.business_unit_id;
-    let Some(account) = aws::store::find_by_number(query, unit, number).await? else {
+    let Some(account) = store::find_by_key(query, unit, number).await? else {
         let missing =
             "this AWS account is not registered in the business unit, so the run gets no AWS credentials";
         granted.used.push(used(asked, Cloud::Aws, number, None, Some(missing)));
@@ -134,7 +138,7 @@ async fn aws_credentials(
     query: &impl Query,
     deps: &Deps,
     asked: Asked<'_>,
-    account: &StoredAwsAccount,
+    account: &Stored<Aws>,
 ) -> Result<AwsCredentials, CredentialsError> {
     let unit = business_units::service::find_slug(query, asked.workspace.business_unit_id).await?;
     let session = AwsSession {
@@ -164,16 +168,15 @@ pub(super) struct AwsSession {
 
 pub(super) fn open_aws(
     deps: &Deps,
-    account: &StoredAwsAccount,
+    account: &Stored<Aws>,
     session: AwsSession,
 ) -> Result<AwsCredentials, CredentialsError> {
     /// The shortest session that STS takes.
     const SECONDS_MIN: i32 = 900;
-    let what = || format!("AWS account {}", account.account_id);
-    let keys = aws::service::open(deps, account).map_err(|error| unusable(what, error))?;
+    let keys = open(deps, account)?;
     let fields = &account.fields;
     if fields.oidc_audience.is_some() {
-        issuer_keys::service::issuer(deps).map_err(|off| no_issuer(what, off))?;
+        require_issuer::<Aws>(deps, &account.key)?;
     }
     let role_arn = match session.phase {
         RunPhase::Plan => fields.plan_role_arn.clone(),
@@ -182,7 +185,7 @@ pub(super) fn open_aws(
     let longest = i32::try_from(session.wall_clock.as_secs()).unwrap_or(i32::MAX).max(SECONDS_MIN);
     let role = role_arn.map(|role_arn| AwsRole {
         role_arn,
-        external_id: account.external_id.clone(),
+        external_id: account.access.external_id.clone(),
         session_name: session.name,
         duration_seconds: fields.session_duration_seconds.min(longest),
         session_policy: fields.session_policy.as_ref().map(ToString::to_string),
@@ -226,18 +229,14 @@ async fn grant_azure(
     id: &str,
     granted: &mut Granted,
 ) -> Result<(), CredentialsError> {
-    let what = || format!("Azure subscription {id}");
-    let unit = asked.workspace.business_unit_id;
-    let found = azure::store::find_by_azure_id(query, unit, id).await?;
-    let subscription = found.ok_or_else(|| gone(what))?;
-    let secret = azure::service::open(deps, &subscription).map_err(|error| unusable(what, error))?;
-    let way_in = match secret {
+    let subscription = require::<Azure>(query, asked.workspace.business_unit_id, id).await?;
+    let way_in = match open(deps, &subscription)? {
         Some(secret) => {
             granted.secrets.push(secret.expose().to_owned());
             ("ARM_CLIENT_SECRET", secret.expose().to_owned())
         }
         None => {
-            issuer_keys::service::issuer(deps).map_err(|off| no_issuer(what, off))?;
+            require_issuer::<Azure>(deps, id)?;
             granted.token_files.push(TokenFile::Azure);
             ("ARM_USE_OIDC", "true".to_owned())
         }
@@ -246,7 +245,7 @@ async fn grant_azure(
     let fields = subscription.fields;
     granted.environment.extend(
         [
-            ("ARM_SUBSCRIPTION_ID", subscription.subscription_id),
+            ("ARM_SUBSCRIPTION_ID", subscription.key),
             ("ARM_TENANT_ID", fields.tenant_id),
             ("ARM_CLIENT_ID", fields.client_id),
             way_in,
@@ -263,28 +262,22 @@ async fn grant_gcp(
     id: &str,
     granted: &mut Granted,
 ) -> Result<(), CredentialsError> {
-    let what = || format!("GCP project {id}");
-    let found = gcp::store::find_by_gcp_id(query, asked.workspace.business_unit_id, id).await?;
-    let project = found.ok_or_else(|| gone(what))?;
-    let key = gcp::service::open(deps, &project).map_err(|error| unusable(what, error))?;
-    match (key, project.fields.workload_identity_provider) {
+    let project = require::<Gcp>(query, asked.workspace.business_unit_id, id).await?;
+    match (open(deps, &project)?, project.fields.workload_identity_provider) {
         (Some(key), _) => {
             granted.secrets.push(key.private_key().to_owned());
             granted.environment.insert("GOOGLE_CREDENTIALS".into(), key.to_json());
         }
         (None, Some(workload_identity_provider)) => {
-            issuer_keys::service::issuer(deps).map_err(|off| no_issuer(what, off))?;
-            let client_email = project.client_email;
+            require_issuer::<Gcp>(deps, id)?;
+            let client_email = project.access.client_email;
             granted.token_files.push(TokenFile::Gcp { workload_identity_provider, client_email });
         }
-        (None, None) => {
-            let why = "it has neither a key nor the provider of a pool".into();
-            return Err(CredentialsError::Unusable { account: what(), why });
-        }
+        (None, None) => return Err(unusable::<Gcp>(id, "it has no key and no workload identity provider")),
     }
     granted.used.push(used(asked, Cloud::Gcp, id, None, None));
     granted.environment.extend(
-        [("GOOGLE_PROJECT", project.project_id), ("GOOGLE_REGION", project.fields.default_region)]
+        [("GOOGLE_PROJECT", project.key), ("GOOGLE_REGION", project.fields.default_region)]
             .map(|(name, value)| (name.to_owned(), value)),
     );
     Ok(())
@@ -295,15 +288,13 @@ pub(super) async fn open_cluster(
     deps: &Deps,
     scope: Scope,
     id: ClusterId,
-) -> Result<(StoredCluster, Kubeconfig), CredentialsError> {
+) -> Result<(Stored<Kubernetes>, Kubeconfig), CredentialsError> {
     let cluster =
-        clusters::store::find(query, scope, id).await?.ok_or_else(|| gone(|| format!("cluster {id}")))?;
-    let what = || format!("cluster {}", cluster.fields.name);
-    let kubeconfig = clusters::service::open(deps, &cluster).map_err(|error| unusable(what, error))?;
+        store::find(query, scope, id.0).await?.ok_or_else(|| gone::<Kubernetes>(&id.to_string()))?;
+    let kubeconfig = open::<Kubernetes>(deps, &cluster)?;
     // The row holds what the settings of its last edit allowed.
-    kubeconfig
-        .check_again(cluster.fields.allow_insecure_tls)
-        .map_err(|error| CredentialsError::Unusable { account: what(), why: error.to_string() })?;
+    let checked = kubeconfig.check_again(cluster.fields.allow_insecure_tls);
+    checked.map_err(|error| unusable::<Kubernetes>(&cluster.key, error))?;
     Ok((cluster, kubeconfig))
 }
 
@@ -318,9 +309,7 @@ async fn grant_cluster(
     let (cluster, kubeconfig) = open_cluster(query, deps, Scope::One(unit), id).await?;
     let eks = match (&cluster.fields.aws_account_id, kubeconfig.eks_cluster_name()) {
         (Some(number), Some(cluster_name)) => {
-            let account = aws::store::find_by_number(query, unit, number)
-                .await?
-                .ok_or_else(|| gone(|| format!("AWS account {number}")))?;
+            let account = require(query, unit, number).await?;
             let aws = aws_credentials(query, deps, asked, &account).await?;
             let role_arn = aws.role.as_ref().map(|role| role.role_arn.clone());
             granted.used.push(used(asked, Cloud::Aws, number, role_arn, None));
@@ -351,20 +340,31 @@ fn used(
     }
 }
 
-pub(super) fn gone(account: impl Fn() -> String) -> CredentialsError {
-    CredentialsError::Unusable { account: account(), why: "it is not registered any more".into() }
+/// The account with this key, which a foreign key references.
+pub(super) async fn require<K: Kind>(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    key: &str,
+) -> Result<Stored<K>, CredentialsError> {
+    store::find_by_key(query, unit, key).await?.ok_or_else(|| gone::<K>(key))
 }
 
-fn no_issuer(account: impl Fn() -> String, off: IssuerOff) -> CredentialsError {
-    CredentialsError::Unusable { account: account(), why: format!("it trusts tokens, and {off}") }
-}
-
-fn unusable(account: impl Fn() -> String, error: SealError) -> CredentialsError {
-    match error {
+fn open<K: Kind>(deps: &Deps, account: &Stored<K>) -> Result<K::Secret, CredentialsError> {
+    K::open(deps, account).map_err(|error| match error {
         SealError::Key(error) => error.into(),
-        SealError::Unreadable(why) => CredentialsError::Unusable {
-            account: account(),
-            why: format!("they cannot be opened, because {why}"),
-        },
-    }
+        SealError::Unreadable(why) => unusable::<K>(&account.key, format!("they cannot be decrypted: {why}")),
+    })
+}
+
+fn require_issuer<K: Kind>(deps: &Deps, key: &str) -> Result<(), CredentialsError> {
+    let issuer = issuer_keys::service::issuer(deps);
+    issuer.map(drop).map_err(|off| unusable::<K>(key, format!("the account uses OIDC, but {off}")))
+}
+
+fn gone<K: Kind>(key: &str) -> CredentialsError {
+    unusable::<K>(key, "it is no longer registered")
+}
+
+pub(super) fn unusable<K: Kind>(key: &str, why: impl ToString) -> CredentialsError {
+    CredentialsError::Unusable { account: format!("{} {key}", K::NOUN), why: why.to_string() }
 }

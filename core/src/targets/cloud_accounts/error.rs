@@ -16,19 +16,19 @@ pub enum CloudAccountError {
     #[error(transparent)]
     Invalid(#[from] InvalidField),
     /// The unit has registered it already.
-    #[error("this business unit has one with the same {field} already")]
+    #[error("an account or cluster with the same {field} is already registered in this business unit")]
     Duplicate {
         /// What is the same.
         field: &'static str,
     },
     /// The edit was made to an older version.
-    #[error("it was edited meanwhile: it is at version {actual}")]
+    #[error("the cloud account was modified concurrently (now version {actual}); reload it and retry")]
     VersionMismatch {
         /// The version now.
         actual: i32,
     },
     /// Somebody's runs depend on it.
-    #[error("it is in use")]
+    #[error("the cloud account is in use")]
     InUse(UsedBy),
     /// The caller may not.
     #[error(transparent)]

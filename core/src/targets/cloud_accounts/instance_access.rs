@@ -1,8 +1,9 @@
 //! The way into a cluster for what is installed there from the catalog. The cluster, and the account of one on EKS, belong to
 //! whoever runs the catalog, not to whoever has ordered.
 
-use super::credentials::{AwsSession, gone, open_aws, open_cluster};
-use super::{CredentialsError, aws};
+use super::CredentialsError;
+use super::aws::service::Aws;
+use super::credentials::{AwsSession, open_aws, open_cluster, require, unusable};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, ClusterId, InstanceId};
 use crate::formats::protocol::{AwsCredentials, ClusterAccess, EksAccess, RunPhase};
@@ -46,11 +47,9 @@ async fn open_account(
     number: &str,
     instance: InstanceId,
 ) -> Result<AwsCredentials, CredentialsError> {
-    let what = || format!("AWS account {number}");
-    let account = aws::store::find_by_number(query, operator, number).await?.ok_or_else(|| gone(what))?;
+    let account = require::<Aws>(query, operator, number).await?;
     if account.fields.oidc_audience.is_some() {
-        let why = "it trusts tokens of runs, and charts of the catalog are installed without a run".into();
-        return Err(CredentialsError::Unusable { account: what(), why });
+        return Err(unusable::<Aws>(number, "it uses OIDC, which catalog installations do not support"));
     }
     let unit = business_units::service::find_slug(query, operator).await?.unwrap_or_default();
     let tags = [("plumbline:unit", unit), ("plumbline:instance", instance.to_string())];

@@ -3,19 +3,16 @@
 use serde::{Deserialize, Serialize};
 
 use crate::formats::protocol::RunPhase;
+use crate::formats::text::secret_tail;
 
-/// Shortest secret of which a tail is shown, in characters: of a shorter one it would be too much.
-const TAIL_FROM_CHARS: usize = 12;
-const TAIL_CHARS: usize = 4;
-
-/// What people see of a secret.
+/// A masked secret. The API never returns the secret itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct MaskedSecret {
-    /// Whether there is one.
+    /// Whether the secret is set.
     pub configured: bool,
-    /// Its last four characters; absent where that would be too much of it.
+    /// The last four characters; null if the secret is too short to reveal them.
     pub masked_tail: Option<String>,
-    /// It is there and cannot be opened: replace it.
+    /// The secret is set but cannot be decrypted, and must be replaced.
     pub unreadable: bool,
 }
 
@@ -37,10 +34,7 @@ impl MaskedSecret {
 
     /// This one.
     pub fn of(secret: &str) -> Self {
-        let chars: Vec<char> = secret.chars().collect();
-        let tail =
-            (chars.len() >= TAIL_FROM_CHARS).then(|| chars[chars.len() - TAIL_CHARS..].iter().collect());
-        Self { configured: true, masked_tail: tail, unreadable: false }
+        Self { configured: true, masked_tail: secret_tail(secret), unreadable: false }
     }
 }
 
@@ -62,7 +56,7 @@ impl UsedBy {
     }
 }
 
-/// A cloud whose credentials a run may get.
+/// The kind of account that provides credentials to a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Cloud {
@@ -76,19 +70,19 @@ pub enum Cloud {
     Kubernetes,
 }
 
-/// Which credentials a phase of a run got, or why it got none. Never the credentials.
+/// The account whose credentials a run phase received, or why it received none. Contains no secrets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct UsedCredential {
     /// Plan or apply.
     pub phase: RunPhase,
-    /// Of which cloud.
+    /// The kind of account.
     pub cloud: Cloud,
-    /// Number, id or name of the account there.
+    /// The AWS account ID, Azure subscription ID, GCP project ID or cluster name.
     pub account: String,
-    /// The role that the phase acts in, where it assumes one.
+    /// The IAM role that the phase assumed, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub role_arn: Option<String>,
-    /// Set if the phase got no credentials: why not.
+    /// The reason, if the phase received no credentials.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing: Option<String>,
 }

@@ -20,7 +20,7 @@ pub(super) fn check_name(name: &str) -> Result<(), InvalidField> {
     if is_plain && (1..=NAME_CHARS_MAX).contains(&length) {
         return Ok(());
     }
-    refuse("name", "must have 1 to 120 characters, none of them control characters, and no space at its ends")
+    refuse("name", "must be 1 to 120 characters, without control characters or surrounding spaces")
 }
 
 /// Words for people.
@@ -34,7 +34,7 @@ pub(super) fn check_description(description: Option<&str>) -> Result<(), Invalid
     }
     refuse(
         "description",
-        "must have at most 1,000 characters, no control characters but line breaks and tabs",
+        "must be at most 1,000 characters; of the control characters, only newline and tab are allowed",
     )
 }
 
@@ -46,7 +46,7 @@ pub(super) fn check_region(field: &'static str, region: &str) -> Result<(), Inva
     let is_fine = region.len() <= REGION_CHARS_MAX
         && region.starts_with(|c: char| c.is_ascii_lowercase())
         && region.split('-').all(word);
-    if is_fine { Ok(()) } else { refuse(field, "must be lower-case words and digits with dashes between") }
+    if is_fine { Ok(()) } else { refuse(field, "must be lowercase letters and digits separated by hyphens") }
 }
 
 /// A UUID in its one spelling.
@@ -72,10 +72,7 @@ pub(super) fn check_bucket(field: &'static str, bucket: Option<&str>) -> Result<
     if bucket.is_none_or(is_fine) {
         return Ok(());
     }
-    refuse(
-        field,
-        "must have 3 to 63 lower-case letters, digits, dashes and dots, a letter or digit at both ends",
-    )
+    refuse(field, "must be a valid bucket name: 3 to 63 lowercase letters, digits, hyphens and dots")
 }
 
 /// Text of a secret that is one word: no spaces, nothing that could end a line or a variable.
@@ -88,7 +85,7 @@ pub(super) fn check_secret_word(
         return Ok(());
     }
     // Never the value: it is a secret.
-    refuse(field, format!("must have {} to {} visible ASCII characters", bytes.start(), bytes.end()))
+    refuse(field, format!("must be {} to {} visible ASCII characters", bytes.start(), bytes.end()))
 }
 
 #[cfg(test)]

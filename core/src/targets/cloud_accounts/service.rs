@@ -1,115 +1,165 @@
-//! What the use cases of all kinds share.
+//! Use cases of all kinds of accounts. Each kind's `service` module publishes them with its own types.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{CloudAccountError, MaskedSecret, UsedBy};
+use super::kind::{Kind, Stored};
+use super::{CloudAccountError, MaskedSecret, UsedBy, store};
 use crate::Deps;
-use crate::formats::ids::{BusinessUnitId, TaskId};
+use crate::formats::ids::TaskId;
 use crate::platform::access::{Ctx, Permission};
-use crate::platform::audit::{Action, Entry};
-use crate::platform::business_units;
-use crate::platform::db::{DbError, Tx};
+use crate::platform::audit::{self, Action, Entry};
+use crate::platform::business_units::service::require_in_use;
+use crate::platform::db::{Query, Tx};
 use crate::platform::secrets::SealError;
-use crate::platform::tasks::{self, NewTask, TaskKind};
+use crate::platform::tasks::{self, NewTask};
 use crate::targets::issuer_keys::{self, IssuerOff};
 use crate::targets::state_stores::{self, StoreAccount};
 use crate::targets::workspaces::InvalidField;
 
-/// A field that names what the unit has not registered, or what only another unit has: one answer for both.
+type Outcome<T> = Result<T, CloudAccountError>;
+
+pub(super) async fn create<K: Kind>(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: K::New) -> Outcome<K::View> {
+    ctx.require(Permission::AdministerCloudAccounts)?;
+    let (unit, id) = (ctx.unit()?, deps.ids.mint());
+    let account = store::insert(tx, id, unit, ctx.actor.user_id(), K::create(deps, id, new)?).await?;
+    let entry = entry(ctx, &account, K::ACTIONS.create, "name", json!(account.name));
+    let view = K::view(deps, ctx, account)?;
+    audit::service::record(tx, &entry).await?;
+    Ok(view)
+}
+
+pub(super) async fn get<K: Kind>(deps: &Deps, ctx: &Ctx, id: Uuid) -> Outcome<K::View> {
+    ctx.require(Permission::Read)?;
+    let account = load::<K>(&deps.db.conn().await?, ctx, id).await?;
+    Ok(K::view(deps, ctx, account)?)
+}
+
+pub(super) async fn list<K: Kind>(
+    deps: &Deps,
+    ctx: &Ctx,
+    before: Option<Uuid>,
+    limit: i64,
+) -> Outcome<Vec<K::View>> {
+    ctx.require(Permission::Read)?;
+    let accounts = store::list(&deps.db.conn().await?, ctx.scope, before, limit).await?;
+    accounts.into_iter().map(|account| Ok(K::view(deps, ctx, account)?)).collect()
+}
+
+pub(super) async fn update<K: Kind>(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: Uuid,
+    version: Option<i32>,
+    change: K::Change,
+) -> Outcome<K::View> {
+    ctx.require(Permission::AdministerCloudAccounts)?;
+    deps.db
+        .transaction(async |tx| {
+            let mut account = lock::<K>(tx, ctx, id).await?;
+            if version.is_some_and(|seen| seen != account.version) {
+                return Err(CloudAccountError::VersionMismatch { actual: account.version });
+            }
+            let before = json!(account.fields);
+            let secret = K::edit(deps, &mut account, change)?;
+            let after = json!(account.fields);
+            // Only names are audited: values may be long or secret.
+            let fields = before.as_object().into_iter().flatten();
+            let changed = fields.filter(|(name, value)| after[name] != **value).map(|(name, _)| &**name);
+            let entry = entry(ctx, &account, K::ACTIONS.update, "changed", changed.chain(secret).collect());
+            let view = K::view(deps, ctx, store::update(tx, account).await?)?;
+            audit::service::record(tx, &entry).await?;
+            Ok(view)
+        })
+        .await
+}
+
+pub(super) async fn delete<K: Kind>(deps: &Deps, ctx: &Ctx, id: Uuid) -> Outcome<()> {
+    ctx.require(Permission::AdministerCloudAccounts)?;
+    deps.db
+        .transaction(async |tx| {
+            // The lock blocks new references until the row is deleted.
+            let account = lock::<K>(tx, ctx, id).await?;
+            let workspaces = store::workspaces_using::<K>(tx, id).await?;
+            let mut used = UsedBy { workspaces, ..UsedBy::default() };
+            if let Some(owner) = K::store_account(id) {
+                if let StoreAccount::Aws(_) = owner {
+                    used.clusters = store::clusters_using(tx, id).await?;
+                }
+                used.states = state_stores::service::holders(tx, owner).await?;
+            }
+            if !used.is_nobody() {
+                return Err(CloudAccountError::InUse(used));
+            }
+            store::delete::<K>(tx, id).await?;
+            let entry = entry(ctx, &account, K::ACTIONS.delete, "name", json!(account.name));
+            audit::service::record(tx, &entry).await?;
+            Ok(())
+        })
+        .await
+}
+
+pub(super) async fn request_test<K: Kind>(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: Uuid) -> Outcome<TaskId> {
+    ctx.require(Permission::AdministerCloudAccounts)?;
+    let account = load::<K>(tx, ctx, id).await?;
+    require_in_use::<CloudAccountError>(tx, ctx, account.business_unit_id).await?;
+    let user = ctx.person()?;
+    // Only the requester may read the result, so each user gets a separate task.
+    let key = format!("{}:{id}:{user}", K::TEST_TASK.as_str());
+    let mut task = NewTask::new(K::TEST_TASK, account.business_unit_id, id, key);
+    task.traceparent = ctx.traceparent.clone();
+    task.requested_by = Some(user);
+    let task_id = tasks::service::enqueue(tx, deps.ids, &task).await?.task_id();
+    audit::service::record(tx, &entry(ctx, &account, K::ACTIONS.test, "task_id", json!(task_id))).await?;
+    Ok(task_id)
+}
+
+/// The same error for an unknown account and for one of another business unit.
 pub(crate) fn unregistered(field: &'static str) -> InvalidField {
     InvalidField::new(field, "is not registered in this business unit")
 }
 
-/// Whether the caller sees what only an administrator needs.
-pub(super) fn administers(ctx: &Ctx) -> bool {
-    ctx.require(Permission::AdministerCloudAccounts).is_ok()
-}
-
-/// Compares the version that was edited with the one that is there.
-pub(super) fn check_version(seen: Option<i32>, actual: i32) -> Result<(), CloudAccountError> {
-    match seen {
-        Some(seen) if seen != actual => Err(CloudAccountError::VersionMismatch { actual }),
-        _ => Ok(()),
-    }
-}
-
-/// What is shown of a secret that was opened, or could not be. A key that this function lacks is a defect.
-pub(super) fn masked<T>(
-    opened: Result<T, SealError>,
-    mask: impl FnOnce(&T) -> MaskedSecret,
+/// Decrypts and masks an account's secret. A missing encryption key is a deployment error and is returned as one.
+pub(super) fn masked<K: Kind>(
+    deps: &Deps,
+    account: &Stored<K>,
+    mask: impl FnOnce(K::Secret) -> MaskedSecret,
 ) -> Result<MaskedSecret, SealError> {
-    match opened {
-        Ok(secret) => Ok(mask(&secret)),
+    match K::open(deps, account) {
         Err(SealError::Unreadable(_)) => Ok(MaskedSecret::unreadable()),
-        Err(error @ SealError::Key(_)) => Err(error),
+        opened => opened.map(mask),
     }
 }
 
-/// The same, and whose states lie in its places.
-pub(super) async fn and_states(tx: &Tx<'_>, used: UsedBy, account: StoreAccount) -> Result<UsedBy, DbError> {
-    Ok(UsedBy { states: state_stores::service::holders(tx, account).await?, ..used })
+/// Rejects an OIDC setting while this installation's issuer is off.
+pub(super) fn require_issuer(deps: &Deps, field: &'static str, value: Option<&str>) -> Outcome<()> {
+    let off = |off: IssuerOff| InvalidField::new(field, format!("cannot be used here: {off}")).into();
+    value.map_or(Ok(()), |_| issuer_keys::service::issuer(deps).map(drop).map_err(off))
 }
 
-/// Refuses while somebody uses it. The caller has locked the account's row against new references.
-pub(super) fn require_unused(used: UsedBy) -> Result<(), CloudAccountError> {
-    if used.is_nobody() { Ok(()) } else { Err(CloudAccountError::InUse(used)) }
+async fn load<K: Kind>(query: &impl Query, ctx: &Ctx, id: Uuid) -> Outcome<Stored<K>> {
+    store::find(query, ctx.scope, id).await?.ok_or(CloudAccountError::NotFound(K::NOUN))
 }
 
-/// An audit entry about an account.
-pub(super) fn entry(
-    ctx: &Ctx,
-    unit: BusinessUnitId,
-    action: Action,
-    resource_type: &'static str,
-    id: impl Into<Uuid>,
-    details: Value,
-) -> Entry {
+async fn lock<K: Kind>(tx: &Tx<'_>, ctx: &Ctx, id: Uuid) -> Outcome<Stored<K>> {
+    let account = store::lock(tx, ctx.scope, id).await?.ok_or(CloudAccountError::NotFound(K::NOUN))?;
+    require_in_use::<CloudAccountError>(tx, ctx, account.business_unit_id).await?;
+    Ok(account)
+}
+
+/// An audit entry with the account's key, the kind's own details and the detail `name`.
+fn entry<K: Kind>(ctx: &Ctx, account: &Stored<K>, action: Action, name: &str, value: Value) -> Entry {
+    let mut details = K::details(account, action);
+    details[K::SQL.key] = json!(account.key);
+    details[name] = value;
     Entry {
-        business_unit_id: Some(unit),
+        business_unit_id: Some(account.business_unit_id),
         actor: ctx.actor.clone(),
         action,
-        resource_type,
-        resource_id: id.into().to_string(),
+        resource_type: K::RESOURCE,
+        resource_id: account.id.to_string(),
         workspace_id: None,
         run_id: None,
         details,
     }
-}
-
-/// The names of the fields that differ; their values may be long.
-pub(super) fn changed_fields(before: &Value, after: &Value) -> Vec<String> {
-    let fields = before.as_object().into_iter().flatten();
-    fields.filter(|(name, value)| after[name.as_str()] != **value).map(|(name, _)| name.clone()).collect()
-}
-
-/// Queues the task that tries an account's credentials. The entry that records it is the caller's.
-pub(super) async fn enqueue_test(
-    tx: &Tx<'_>,
-    deps: &Deps,
-    ctx: &Ctx,
-    kind: TaskKind,
-    (unit, id): (BusinessUnitId, Uuid),
-) -> Result<TaskId, CloudAccountError> {
-    business_units::service::require_in_use::<CloudAccountError>(tx, ctx, unit).await?;
-    let asked_by = ctx.person()?;
-    // Only who asked may read the result, so two people's requests are two tasks.
-    let key = format!("{}:{id}:{asked_by}", kind.as_str());
-    let mut task = NewTask::new(kind, unit, id, key);
-    task.traceparent = ctx.traceparent.clone();
-    task.requested_by = Some(asked_by);
-    Ok(tasks::service::enqueue(tx, deps.ids, &task).await?.task_id())
-}
-
-/// Refuses to trust tokens that nobody makes.
-pub(super) fn require_issuer(
-    deps: &Deps,
-    field: &'static str,
-    trusting: Option<&str>,
-) -> Result<(), InvalidField> {
-    if trusting.is_none() {
-        return Ok(());
-    }
-    let off = |off: IssuerOff| InvalidField::new(field, format!("cannot be used here: {off}"));
-    issuer_keys::service::issuer(deps).map(drop).map_err(off)
 }

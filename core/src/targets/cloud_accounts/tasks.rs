@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
 
-use super::aws::store::StoredAwsAccount;
-use super::gcp::ServiceAccount;
-use super::{aws, azure, clusters, gcp};
+use super::aws::service::Aws;
+use super::azure::service::Azure;
+use super::clusters::service::Kubernetes;
+use super::gcp::service::Gcp;
+use super::gcp::{self, ServiceAccount};
+use super::kind::{Kind, Stored};
+use super::store;
 use crate::Deps;
-use crate::formats::ids::{AwsAccountId, AzureSubscriptionId, ClusterId, GcpProjectId};
 use crate::formats::protocol::{AwsKeys, AwsRole};
 use crate::platform::access::Scope;
 use crate::platform::secrets::{SealError, SecretText};
@@ -36,20 +39,15 @@ pub async fn open_aws_trial(
     deps: &Deps,
     task: &ClaimedTask,
 ) -> Result<Result<AwsTrial, String>, FailedAttempt> {
-    let id = AwsAccountId(task.subject_id);
-    let found = {
-        let conn = deps.db.conn().await.map_err(database)?;
-        aws::store::find(&conn, Scope::One(task.business_unit_id), id).await.map_err(database)?
-    };
-    aws_trial(deps, task, found.ok_or_else(gone)?)
+    aws_trial(deps, task, load(deps, task).await?)
 }
 
 fn aws_trial(
     deps: &Deps,
     task: &ClaimedTask,
-    account: StoredAwsAccount,
+    account: Stored<Aws>,
 ) -> Result<Result<AwsTrial, String>, FailedAttempt> {
-    let keys = match opened(aws::service::open(deps, &account))? {
+    let keys = match opened(deps, &account)? {
         Ok(keys) => keys,
         Err(why) => return Ok(Err(why)),
     };
@@ -58,14 +56,14 @@ fn aws_trial(
     roles.dedup();
     let role = |role_arn: String| AwsRole {
         role_arn,
-        external_id: account.external_id.clone(),
+        external_id: account.access.external_id.clone(),
         session_name: format!("plumbline-test-{}", task.lease.task_id),
         duration_seconds: TEST_SESSION_SECONDS,
         session_policy: account.fields.session_policy.as_ref().map(ToString::to_string),
         tags: BTreeMap::from([("plumbline:phase".to_owned(), "test".to_owned())]),
     };
     Ok(Ok(AwsTrial {
-        account_id: account.account_id,
+        account_id: account.key,
         region: account.fields.default_region,
         keys,
         roles: roles.into_iter().map(role).collect(),
@@ -90,17 +88,12 @@ pub async fn open_azure_trial(
     deps: &Deps,
     task: &ClaimedTask,
 ) -> Result<Result<AzureTrial, String>, FailedAttempt> {
-    let id = AzureSubscriptionId(task.subject_id);
-    let found = {
-        let conn = deps.db.conn().await.map_err(database)?;
-        azure::store::find(&conn, Scope::One(task.business_unit_id), id).await.map_err(database)?
-    };
-    let subscription = found.ok_or_else(gone)?;
-    Ok(opened(azure::service::open(deps, &subscription))?.and_then(|secret| {
+    let subscription = load::<Azure>(deps, task).await?;
+    Ok(opened(deps, &subscription)?.and_then(|secret| {
         let client_secret = secret.ok_or_else(trusts_runs)?;
         let fields = subscription.fields;
         Ok(AzureTrial {
-            subscription_id: subscription.subscription_id,
+            subscription_id: subscription.key,
             tenant_id: fields.tenant_id,
             client_id: fields.client_id,
             client_secret,
@@ -128,15 +121,10 @@ pub async fn open_gcp_trial(
     deps: &Deps,
     task: &ClaimedTask,
 ) -> Result<Result<GcpTrial, String>, FailedAttempt> {
-    let id = GcpProjectId(task.subject_id);
-    let found = {
-        let conn = deps.db.conn().await.map_err(database)?;
-        gcp::store::find(&conn, Scope::One(task.business_unit_id), id).await.map_err(database)?
-    };
-    let project = found.ok_or_else(gone)?;
-    Ok(opened(gcp::service::open(deps, &project))?.and_then(|key| {
+    let project = load::<Gcp>(deps, task).await?;
+    Ok(opened(deps, &project)?.and_then(|key| {
         let account = key.ok_or_else(trusts_runs)?;
-        Ok(GcpTrial { client_email: project.client_email, account })
+        Ok(GcpTrial { client_email: project.access.client_email, account })
     }))
 }
 
@@ -178,11 +166,8 @@ pub async fn open_cluster_trial(
     deps: &Deps,
     task: &ClaimedTask,
 ) -> Result<Result<ClusterTrial, String>, FailedAttempt> {
-    let unit = task.business_unit_id;
-    let conn = deps.db.conn().await.map_err(database)?;
-    let found = clusters::store::find(&conn, Scope::One(unit), ClusterId(task.subject_id)).await;
-    let cluster = found.map_err(database)?.ok_or_else(gone)?;
-    let kubeconfig = match opened(clusters::service::open(deps, &cluster))? {
+    let cluster = load::<Kubernetes>(deps, task).await?;
+    let kubeconfig = match opened(deps, &cluster)? {
         Ok(kubeconfig) => kubeconfig,
         Err(why) => return Ok(Err(why)),
     };
@@ -191,7 +176,8 @@ pub async fn open_cluster_trial(
     }
     let way_in = match (&cluster.fields.aws_account_id, kubeconfig.eks_cluster_name()) {
         (Some(number), Some(cluster_name)) => {
-            let found = aws::store::find_by_number(&conn, unit, number).await.map_err(database)?;
+            let conn = deps.db.conn().await.map_err(database)?;
+            let found = store::find_by_key(&conn, task.business_unit_id, number).await.map_err(database)?;
             let aws = match aws_trial(deps, task, found.ok_or_else(gone)?)? {
                 Ok(trial) => Box::new(trial),
                 Err(why) => return Ok(Err(format!("AWS account {number}: {why}"))),
@@ -206,22 +192,27 @@ pub async fn open_cluster_trial(
     Ok(Ok(kubeconfig.trial(way_in)))
 }
 
+async fn load<K: Kind>(deps: &Deps, task: &ClaimedTask) -> Result<Stored<K>, FailedAttempt> {
+    let conn = deps.db.conn().await.map_err(database)?;
+    let found = store::find(&conn, Scope::One(task.business_unit_id), task.subject_id).await;
+    found.map_err(database)?.ok_or_else(gone)
+}
+
 /// What could not be opened as a sentence, unless this function lacks a key: that is a defect.
-fn opened<T>(result: Result<T, SealError>) -> Result<Result<T, String>, FailedAttempt> {
-    match result {
+fn opened<K: Kind>(deps: &Deps, account: &Stored<K>) -> Result<Result<K::Secret, String>, FailedAttempt> {
+    match K::open(deps, account) {
         Ok(secret) => Ok(Ok(secret)),
         Err(SealError::Unreadable(why)) => {
-            Ok(Err(format!("what is stored cannot be opened ({why}): replace it")))
+            Ok(Err(format!("cannot decrypt the credentials ({why}); replace them")))
         }
         Err(SealError::Key(error)) => Err(FailedAttempt::Permanent(error.to_string())),
     }
 }
 
 fn gone() -> FailedAttempt {
-    FailedAttempt::Permanent("the account is gone".into())
+    FailedAttempt::Permanent("the cloud account was deleted".into())
 }
 
 fn trusts_runs() -> String {
-    "it trusts tokens of runs and stores nothing that could be tried: only a run shows whether it works"
-        .into()
+    "this account uses OIDC and has no stored credentials to test; start a run to verify it".into()
 }

@@ -1,8 +1,13 @@
 //! Which of a workspace's accounts trusts tokens of our own issuer, and as whom it takes them.
 
-use super::aws::{self, store::StoredAwsAccount};
+use super::aws::service::Aws;
+use super::azure::service::Azure;
+use super::clusters::service::Kubernetes;
 use super::credentials::aws_number;
-use super::{azure, clusters, gcp};
+use super::gcp::service::Gcp;
+use super::kind::Kind;
+use super::store;
+use crate::formats::ids::BusinessUnitId;
 use crate::formats::protocol::TokenFor;
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query};
@@ -29,52 +34,35 @@ pub async fn trusting(
 ) -> Result<Option<Trusting>, DbError> {
     let unit = workspace.business_unit_id;
     match wanted {
-        TokenFor::Aws => {
-            let Some(number) = aws_number(workspace) else { return Ok(None) };
-            Ok(aws::store::find_by_number(query, unit, number).await?.and_then(trusting_aws))
-        }
+        TokenFor::Aws => find::<Aws>(query, unit, aws_number(workspace), |aws| aws.oidc_audience).await,
         TokenFor::Cluster => {
             let Some(id) = workspace.cluster_id else { return Ok(None) };
-            let cluster = clusters::store::find(query, Scope::One(unit), id).await?;
-            let Some(number) = cluster.and_then(|cluster| cluster.fields.aws_account_id) else {
-                return Ok(None);
-            };
-            Ok(aws::store::find_by_number(query, unit, &number).await?.and_then(trusting_aws))
+            let cluster = store::find::<Kubernetes>(query, Scope::One(unit), id.0).await?;
+            let number = cluster.and_then(|cluster| cluster.fields.aws_account_id);
+            find::<Aws>(query, unit, number.as_deref(), |aws| aws.oidc_audience).await
         }
         TokenFor::Azure => {
-            let Some(id) = &workspace.azure_subscription_id else { return Ok(None) };
-            let found = azure::store::find_by_azure_id(query, unit, id).await?;
-            Ok(found.and_then(|subscription| {
-                Some(Trusting {
-                    audience: subscription.fields.oidc_audience?,
-                    account: subscription.subscription_id,
-                    resource_type: "azure_subscription",
-                    is_aws: false,
-                })
-            }))
+            let id = workspace.azure_subscription_id.as_deref();
+            find::<Azure>(query, unit, id, |azure| azure.oidc_audience).await
         }
         TokenFor::Gcp => {
-            let Some(id) = &workspace.gcp_project_id else { return Ok(None) };
-            let found = gcp::store::find_by_gcp_id(query, unit, id).await?;
-            Ok(found.and_then(|project| {
-                // What a provider takes for whom a token is for, unless it was told otherwise.
-                let provider = project.fields.workload_identity_provider?;
-                Some(Trusting {
-                    audience: format!("https://iam.googleapis.com/{provider}"),
-                    account: project.project_id,
-                    resource_type: "gcp_project",
-                    is_aws: false,
-                })
-            }))
+            // The default audience of a workload identity provider is its full resource name.
+            find::<Gcp>(query, unit, workspace.gcp_project_id.as_deref(), |gcp| {
+                Some(format!("https://iam.googleapis.com/{}", gcp.workload_identity_provider?))
+            })
+            .await
         }
     }
 }
 
-fn trusting_aws(account: StoredAwsAccount) -> Option<Trusting> {
-    Some(Trusting {
-        audience: account.fields.oidc_audience?,
-        account: account.account_id,
-        resource_type: "aws_account",
-        is_aws: true,
-    })
+async fn find<K: Kind>(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    key: Option<&str>,
+    audience: fn(K::Fields) -> Option<String>,
+) -> Result<Option<Trusting>, DbError> {
+    let Some(key) = key else { return Ok(None) };
+    let audience = store::find_by_key::<K>(query, unit, key).await?.and_then(|found| audience(found.fields));
+    let (resource_type, is_aws) = (K::RESOURCE, K::RESOURCE == Aws::RESOURCE);
+    Ok(audience.map(|audience| Trusting { audience, account: key.to_owned(), resource_type, is_aws }))
 }

@@ -14,7 +14,8 @@ impl From<CloudAccountError> for Problem {
             CloudAccountError::NotFound(what) => Self::not_found(what),
             CloudAccountError::Invalid(error) => error.into(),
             CloudAccountError::Duplicate { field } => {
-                conflict("cloud-account-exists", "It is registered already", sentence).with("field", field)
+                conflict("cloud-account-exists", "Cloud account already exists", sentence)
+                    .with("field", field)
             }
             CloudAccountError::VersionMismatch { actual } => {
                 etag::changed().with("current_etag", etag::of_version(actual))
@@ -23,11 +24,11 @@ impl From<CloudAccountError> for Problem {
                 let names = [used.workspaces.as_slice(), &used.clusters].concat().join(", ");
                 let detail = if names.is_empty() {
                     let names = used.states.join(", ");
-                    format!("States of {names} lie in its store: without it nobody could read them.")
+                    format!("The account stores state for {names} and is required to read it.")
                 } else {
-                    format!("It is in use by {names}: let them use another one first.")
+                    format!("The account is in use by {names}. Reassign or delete them first.")
                 };
-                conflict("cloud-account-in-use", "It is in use", detail)
+                conflict("cloud-account-in-use", "Cloud account in use", detail)
                     .with("workspaces", used.workspaces)
                     .with("clusters", used.clusters)
                     .with("states", used.states)

@@ -9,98 +9,89 @@ use crate::platform::secrets::SecretText;
 use crate::targets::cloud_accounts::MaskedSecret;
 use crate::targets::workspaces::present;
 
-/// What can be changed of an account, secrets aside.
+/// The editable settings of an AWS account, excluding secrets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct AwsFields {
-    /// For people.
+    /// Display name.
     pub name: String,
-    /// For people.
+    /// Free-form description.
     pub description: Option<String>,
-    /// Where calls go that name no region.
+    /// The region used when a workspace does not specify one.
     pub default_region: String,
-    /// A bucket of the account, where states of its workspaces lie from then on; `None`: in the installation's own store.
+    /// S3 bucket for new state versions of the account's workspaces. If null, the default object store is used.
     pub state_bucket: Option<String>,
-    /// Where that bucket is.
+    /// The region of the state bucket.
     pub state_bucket_region: String,
-    /// The name under which configurations ask for the credentials (`profile` of the provider).
+    /// The profile name under which runs receive the credentials (the AWS provider's `profile` argument).
     pub aws_profile_name: Option<String>,
-    /// The role that plans act in. With an `apply_role_arn`, or neither.
+    /// The IAM role assumed for plans. Must be set together with `apply_role_arn`.
     pub plan_role_arn: Option<String>,
-    /// The role that applies act in.
+    /// The IAM role assumed for applies.
     pub apply_role_arn: Option<String>,
-    /// How long a session of these roles lives.
+    /// Role session duration in seconds.
     pub session_duration_seconds: i32,
-    /// An IAM policy that takes rights away from every session.
+    /// An IAM session policy that restricts every role session.
     #[schema(value_type = Option<Object>)]
     pub session_policy: Option<Value>,
-    /// Set where the roles trust tokens of this installation's own issuer: what their provider at AWS is told as the
-    /// audience, usually `sts.amazonaws.com`. Then there are roles and no keys.
+    /// The audience of the IAM OIDC provider that trusts this installation, usually `sts.amazonaws.com`.
+    /// Requires roles and excludes access keys.
     pub oidc_audience: Option<String>,
 }
 
-/// A registered account, as people see it.
+/// A registered AWS account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct AwsAccount {
-    /// Its id here.
+    /// The Plumbline ID.
     pub id: AwsAccountId,
-    /// Whose it is.
+    /// The owning business unit.
     pub business_unit_id: BusinessUnitId,
-    /// Its number at AWS.
+    /// The 12-digit AWS account ID.
     pub account_id: String,
-    /// What can be changed.
+    /// The editable settings.
     #[serde(flatten)]
     pub fields: AwsFields,
-    /// Of a user of the account, or of another one that may assume the roles.
+    /// The access key ID of an IAM user in this account, or of one that can assume its roles.
     pub access_key_id: MaskedSecret,
-    /// Its other half.
+    /// The secret access key.
     pub secret_access_key: MaskedSecret,
-    /// What the trust policies of the roles must ask for (`sts:ExternalId`); for administrators.
+    /// The `sts:ExternalId` value that the role trust policies must require. Returned only to administrators.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external_id: Option<String>,
-    /// Rises at every edit: the value behind `ETag` and `If-Match`.
+    /// Incremented on every update; used for `ETag` and `If-Match`.
     pub version: i32,
     /// When it was registered.
     pub created_at: DateTime<Utc>,
-    /// When it was edited last.
+    /// When it was last updated.
     pub updated_at: DateTime<Utc>,
 }
 
-/// An account to register, as a caller sends it; nothing is checked yet.
+/// A request to register an AWS account.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the fields are those of AwsAccount")]
 pub struct NewAwsAccount {
-    /// Twelve digits.
+    /// The 12-digit AWS account ID.
     pub account_id: String,
     pub name: String,
-    #[serde(default)]
     pub description: Option<String>,
     #[serde(default = "us_east_1")]
     pub default_region: String,
-    #[serde(default)]
     pub state_bucket: Option<String>,
     #[serde(default = "us_east_1")]
     pub state_bucket_region: String,
-    #[serde(default)]
     pub aws_profile_name: Option<String>,
-    /// With a `secret_access_key`. Absent: the executors' own role assumes the roles.
-    #[serde(default)]
+    /// Requires `secret_access_key`. If omitted, executors assume the roles with their task role or OIDC.
     #[schema(value_type = Option<String>, format = Password)]
     pub access_key_id: Option<SecretText>,
-    #[serde(default)]
     #[schema(value_type = Option<String>, format = Password)]
     pub secret_access_key: Option<SecretText>,
-    #[serde(default)]
     pub plan_role_arn: Option<String>,
-    #[serde(default)]
     pub apply_role_arn: Option<String>,
-    /// 900 to 43,200; the roles' own maximum counts, too.
+    /// 900 to 43,200 seconds, and at most the roles' maximum session duration.
     #[serde(default = "one_hour")]
     pub session_duration_seconds: i32,
-    #[serde(default)]
     #[schema(value_type = Option<Object>)]
     pub session_policy: Option<Value>,
-    #[serde(default)]
     pub oidc_audience: Option<String>,
 }
 
@@ -135,27 +126,24 @@ impl NewAwsAccount {
     }
 }
 
-/// An edit: what is absent stays as it is, `null` clears. An account's number cannot be changed.
+/// An AWS account update. Omitted fields are unchanged; `null` clears a field. The account ID is immutable.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the fields are those of AwsAccount")]
 pub struct AwsAccountChange {
-    #[serde(default)]
     pub name: Option<String>,
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub description: Option<Option<String>>,
-    #[serde(default)]
     pub default_region: Option<String>,
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub state_bucket: Option<Option<String>>,
-    #[serde(default)]
     pub state_bucket_region: Option<String>,
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub aws_profile_name: Option<Option<String>>,
-    /// Both keys at once, or neither. `null` for both removes them.
+    /// Must be sent together with `secret_access_key`. Set both to `null` to remove the keys.
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>, format = Password)]
     pub access_key_id: Option<Option<SecretText>>,
@@ -168,7 +156,6 @@ pub struct AwsAccountChange {
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub apply_role_arn: Option<Option<String>>,
-    #[serde(default)]
     pub session_duration_seconds: Option<i32>,
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<Object>)]
@@ -202,15 +189,15 @@ impl AwsAccountChange {
     }
 }
 
-/// What a test of an account's credentials found: the result of its task. That they do not work is a result, too.
+/// The result of a connection test task. The task succeeds even if the credentials are rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct AwsTest {
-    /// Whether all of it works.
+    /// Whether the test passed.
     pub ok: bool,
-    /// What does not.
+    /// The reason, if the test failed.
     pub detail: Option<String>,
-    /// Who AWS says that the keys are.
+    /// The caller ARN of the access keys.
     pub caller_arn: Option<String>,
-    /// Who it says that plans and applies would be, where roles are assumed.
+    /// The session ARNs of the assumed plan and apply roles.
     pub assumed_arns: Vec<String>,
 }

@@ -41,27 +41,24 @@ impl AwsSettings {
             [("plan_role_arn", &fields.plan_role_arn), ("apply_role_arn", &fields.apply_role_arn)]
         {
             if role.as_deref().is_some_and(|role| !is_role_of(role, account_id)) {
-                return refuse(field, format!("must be the ARN of a role of account {account_id}"));
+                return refuse(field, format!("must be the ARN of an IAM role in account {account_id}"));
             }
         }
         match (&fields.plan_role_arn, &fields.apply_role_arn) {
             (Some(_), None) => {
-                return refuse("apply_role_arn", "is needed beside plan_role_arn; it may be the same");
+                return refuse("apply_role_arn", "is required with plan_role_arn; both may be the same role");
             }
             (None, Some(_)) => {
-                return refuse("plan_role_arn", "is needed beside apply_role_arn; it may be the same");
+                return refuse("plan_role_arn", "is required with apply_role_arn; both may be the same role");
             }
             (None, None) if fields.oidc_audience.is_some() => {
-                return refuse(
-                    "plan_role_arn",
-                    "is needed beside oidc_audience: a token opens nothing but roles",
-                );
+                return refuse("plan_role_arn", "is required with oidc_audience");
             }
             (None, None) if !has_keys => {
-                return refuse("access_key_id", "is needed where no roles are named");
+                return refuse("access_key_id", "is required unless IAM roles are set");
             }
             (None, None) if fields.session_policy.is_some() => {
-                return refuse("session_policy", "is for sessions of roles: name the roles");
+                return refuse("session_policy", "requires plan_role_arn and apply_role_arn");
             }
             _ => {}
         }
@@ -71,7 +68,7 @@ impl AwsSettings {
         }
         // Without keys the executor's own role asks, and AWS gives a role that asks for a role an hour at most.
         if !has_keys && fields.session_duration_seconds > CHAINED_SECONDS_MAX {
-            return refuse("session_duration_seconds", "must be at most 3,600 where the account has no keys");
+            return refuse("session_duration_seconds", "must be at most 3,600 without access keys");
         }
         check_policy(fields.session_policy.as_ref())?;
         Ok(Self(fields))
@@ -86,10 +83,7 @@ impl AwsSettings {
 fn check_trust(audience: Option<&str>, has_keys: bool) -> Result<(), InvalidField> {
     let Some(audience) = audience else { return Ok(()) };
     if has_keys {
-        return refuse(
-            "oidc_audience",
-            "is for accounts without keys: take access_key_id and secret_access_key away",
-        );
+        return refuse("oidc_audience", "cannot be combined with access keys; remove them");
     }
     check_audience(audience).or_else(|reason| refuse("oidc_audience", reason))
 }
@@ -106,19 +100,19 @@ pub(super) fn check_account_id(account_id: &str) -> Result<(), InvalidField> {
 pub(super) fn check_keys(wished: WishedKeys) -> Result<Option<AwsKeys>, InvalidField> {
     let (access_key_id, secret_access_key) = match wished {
         (None, None) => return Ok(None),
-        (Some(_), None) => return refuse("secret_access_key", "is needed beside access_key_id"),
-        (None, Some(_)) => return refuse("access_key_id", "is needed beside secret_access_key"),
+        (Some(_), None) => return refuse("secret_access_key", "is required with access_key_id"),
+        (None, Some(_)) => return refuse("access_key_id", "is required with secret_access_key"),
         (Some(id), Some(secret)) => (id.expose().to_owned(), secret.expose().to_owned()),
     };
     check_secret_word("secret_access_key", &secret_access_key, 16..=128)?;
     let is_word = access_key_id.bytes().all(|b| b.is_ascii_alphanumeric());
     if !is_word || !(16..=128).contains(&access_key_id.len()) {
-        return refuse("access_key_id", "must have 16 to 128 letters and digits");
+        return refuse("access_key_id", "must be 16 to 128 letters and digits");
     }
     if access_key_id.starts_with("ASIA") {
         return refuse(
             "access_key_id",
-            "belongs to a session that ends by itself: use the key of a user, or roles",
+            "is a temporary credential; use an IAM user's access key or IAM roles",
         );
     }
     Ok(Some(AwsKeys { access_key_id, secret_access_key, session_token: None }))
@@ -134,7 +128,7 @@ pub fn is_region(region: &str) -> bool {
 }
 
 fn check_aws_region(field: &'static str, region: &str) -> Result<(), InvalidField> {
-    if is_region(region) { Ok(()) } else { refuse(field, "must be a region of AWS, such as eu-central-1") }
+    if is_region(region) { Ok(()) } else { refuse(field, "must be an AWS region, such as eu-central-1") }
 }
 
 fn check_profile(profile: Option<&str>) -> Result<(), InvalidField> {
@@ -146,7 +140,7 @@ fn check_profile(profile: Option<&str>) -> Result<(), InvalidField> {
     if profile.is_none_or(is_fine) {
         return Ok(());
     }
-    refuse("aws_profile_name", "must have 1 to 120 letters, digits and _ . @ -")
+    refuse("aws_profile_name", "must be 1 to 120 letters, digits or _ . @ -")
 }
 
 /// `arn:<partition>:iam::<account>:role/<path and name>`
@@ -171,7 +165,7 @@ fn check_policy(policy: Option<&Value>) -> Result<(), InvalidField> {
         return refuse("session_policy", "must be an IAM policy: an object with a Statement");
     }
     if policy.to_string().len() > POLICY_BYTES_MAX {
-        return refuse("session_policy", "must have at most 2,048 bytes");
+        return refuse("session_policy", "must be at most 2,048 bytes");
     }
     Ok(())
 }

@@ -4,8 +4,6 @@ mod model;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
-#[cfg(feature = "store")]
-pub(super) mod store;
 
 pub use model::{AzureFields, AzureSubscription, AzureSubscriptionChange, AzureTest, NewAzureSubscription};
 pub use rules::AzureSettings;

@@ -8,51 +8,51 @@ use crate::platform::secrets::SecretText;
 use crate::targets::cloud_accounts::MaskedSecret;
 use crate::targets::workspaces::present;
 
-/// What can be changed of a subscription, the secret aside.
+/// The editable settings of an Azure subscription, excluding the client secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct AzureFields {
-    /// The directory that the service principal belongs to.
+    /// The Microsoft Entra tenant of the service principal.
     pub tenant_id: String,
-    /// The service principal.
+    /// The application (client) ID of the service principal.
     pub client_id: String,
-    /// For people.
+    /// Display name.
     pub name: String,
-    /// For people.
+    /// Free-form description.
     pub description: Option<String>,
-    /// Where things are made that name no location.
+    /// The default Azure location.
     pub default_location: String,
-    /// A storage account, where states of its workspaces lie from then on, with a container.
+    /// Storage account for new state versions of the subscription's workspaces; used with `state_container`.
     pub state_storage_account: Option<String>,
-    /// A container in it.
+    /// The blob container in the state storage account.
     pub state_container: Option<String>,
-    /// Set where the service principal trusts tokens of this installation's own issuer: the audience of its federated
-    /// credentials, usually `api://AzureADTokenExchange`. Then it has no secret here.
+    /// The audience of the federated credential that trusts this installation, usually
+    /// `api://AzureADTokenExchange`. Excludes `client_secret`.
     pub oidc_audience: Option<String>,
 }
 
-/// A registered subscription, as people see it.
+/// A registered Azure subscription.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct AzureSubscription {
-    /// Its id here.
+    /// The Plumbline ID.
     pub id: AzureSubscriptionId,
-    /// Whose it is.
+    /// The owning business unit.
     pub business_unit_id: BusinessUnitId,
-    /// Its id at Azure.
+    /// The Azure subscription ID.
     pub subscription_id: String,
-    /// What can be changed.
+    /// The editable settings.
     #[serde(flatten)]
     pub fields: AzureFields,
     /// The service principal's secret.
     pub client_secret: MaskedSecret,
-    /// Rises at every edit: the value behind `ETag` and `If-Match`.
+    /// Incremented on every update; used for `ETag` and `If-Match`.
     pub version: i32,
     /// When it was registered.
     pub created_at: DateTime<Utc>,
-    /// When it was edited last.
+    /// When it was last updated.
     pub updated_at: DateTime<Utc>,
 }
 
-/// A subscription to register, as a caller sends it; nothing is checked yet.
+/// A request to register an Azure subscription.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the fields are those of AzureSubscription")]
@@ -60,19 +60,14 @@ pub struct NewAzureSubscription {
     pub subscription_id: String,
     pub tenant_id: String,
     pub client_id: String,
-    #[serde(default)]
     #[schema(value_type = Option<String>, format = Password)]
     pub client_secret: Option<SecretText>,
     pub name: String,
-    #[serde(default)]
     pub description: Option<String>,
     #[serde(default = "eastus")]
     pub default_location: String,
-    #[serde(default)]
     pub state_storage_account: Option<String>,
-    #[serde(default)]
     pub state_container: Option<String>,
-    #[serde(default)]
     pub oidc_audience: Option<String>,
 }
 
@@ -97,24 +92,20 @@ impl NewAzureSubscription {
     }
 }
 
-/// An edit: what is absent stays as it is, `null` clears. A subscription's id cannot be changed.
+/// A subscription update. Omitted fields are unchanged; `null` clears a field. The subscription ID is immutable.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the fields are those of AzureSubscription")]
 pub struct AzureSubscriptionChange {
-    #[serde(default)]
     pub tenant_id: Option<String>,
-    #[serde(default)]
     pub client_id: Option<String>,
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>, format = Password)]
     pub client_secret: Option<Option<SecretText>>,
-    #[serde(default)]
     pub name: Option<String>,
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub description: Option<Option<String>>,
-    #[serde(default)]
     pub default_location: Option<String>,
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
@@ -144,13 +135,13 @@ impl AzureSubscriptionChange {
     }
 }
 
-/// What a test found: the result of its task.
+/// The result of a connection test task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct AzureTest {
-    /// Whether all of it works.
+    /// Whether the test passed.
     pub ok: bool,
-    /// What does not.
+    /// The reason, if the test failed.
     pub detail: Option<String>,
-    /// What Azure calls the subscription.
+    /// The subscription's display name in Azure.
     pub subscription_name: Option<String>,
 }

@@ -19,16 +19,13 @@ impl AzureSettings {
         check_description(fields.description.as_deref())?;
         check_region("default_location", &fields.default_location)?;
         if fields.state_storage_account.as_deref().is_some_and(|name| !is_storage_account(name)) {
-            return refuse("state_storage_account", "must have 3 to 24 lower-case letters and digits");
+            return refuse("state_storage_account", "must be 3 to 24 lowercase letters and digits");
         }
         if fields.state_container.as_deref().is_some_and(|name| !is_container(name)) {
-            return refuse(
-                "state_container",
-                "must have 3 to 63 lower-case letters, digits and single dashes, no dash at its ends",
-            );
+            return refuse("state_container", "must be 3 to 63 lowercase letters, digits and inner hyphens");
         }
         if fields.state_container.is_some() && fields.state_storage_account.is_none() {
-            return refuse("state_storage_account", "is needed beside state_container");
+            return refuse("state_storage_account", "is required with state_container");
         }
         check_trust(fields.oidc_audience.as_deref(), has_secret)?;
         Ok(Self(AzureFields {
@@ -47,10 +44,8 @@ impl AzureSettings {
 fn check_trust(audience: Option<&str>, has_secret: bool) -> Result<(), InvalidField> {
     match audience {
         None if has_secret => Ok(()),
-        None => refuse("client_secret", "is needed where no oidc_audience is named"),
-        Some(_) if has_secret => {
-            refuse("oidc_audience", "is for subscriptions without a secret: take client_secret away")
-        }
+        None => refuse("client_secret", "is required unless oidc_audience is set"),
+        Some(_) if has_secret => refuse("oidc_audience", "cannot be combined with client_secret"),
         Some(audience) => check_audience(audience).or_else(|reason| refuse("oidc_audience", reason)),
     }
 }

@@ -106,15 +106,15 @@ impl ExecPlugin {
             return Err(format!("apiVersion: must be one of {}", API_VERSIONS.join(", ")));
         }
         if self.interactive_mode.as_deref().is_some_and(|mode| !["Never", "IfAvailable"].contains(&mode)) {
-            return Err("interactiveMode: must be Never or IfAvailable: nobody is there to answer".into());
+            return Err("interactiveMode: must be Never or IfAvailable; runs are not interactive".into());
         }
         shape.check(self.args.as_deref().unwrap_or_default()).map_err(|why| format!("args: {why}"))?;
         for Variable { name, value } in self.env.iter().flatten() {
             if !VARIABLES.contains(&name.as_str()) {
-                return Err(format!("env: may have {} only", VARIABLES.join(", ")));
+                return Err(format!("env: only {} are allowed", VARIABLES.join(", ")));
             }
             if !is_value(value) {
-                return Err(format!("env: the value of {name} is no plain word"));
+                return Err(format!("env: the value of {name} must be a name, ID or ARN"));
             }
         }
         Ok(())
@@ -148,7 +148,7 @@ impl ExecPlugin {
 impl Shape {
     fn check(&self, args: &[String]) -> Result<(), String> {
         if args.len() > ARGS_MAX {
-            return Err(format!("there may be at most {ARGS_MAX}"));
+            return Err(format!("at most {ARGS_MAX} arguments are allowed"));
         }
         let mut words = Vec::new();
         let mut rest = args.iter().map(String::as_str);
@@ -163,11 +163,11 @@ impl Shape {
             if self.options.contains(&option) {
                 let value = value.or_else(|| rest.next()).unwrap_or_default();
                 if !is_value(value) {
-                    return Err(format!("the value of {option} is no plain word"));
+                    return Err(format!("the value of {option} must be a name, ID or ARN"));
                 }
             } else if option.starts_with('-') {
                 // Ours to repeat: an option is no secret unless it holds a value, which is left out.
-                return Err(format!("{} takes no option but {}", self.command, self.allowed()));
+                return Err(format!("allowed options for {}: {}", self.command, self.allowed()));
             } else {
                 words.push(arg);
             }
@@ -176,7 +176,7 @@ impl Shape {
         let extra = words.split_off(words.len().min(self.words.len()));
         let may_follow = self.command == "doctl" && extra.len() <= 1 && extra.iter().all(|id| is_value(id));
         if words != self.words || !(extra.is_empty() || may_follow) {
-            return Err(format!("{} may be called with {:?} only", self.command, self.words.join(" ")));
+            return Err(format!("{} may only be called with {:?}", self.command, self.words.join(" ")));
         }
         Ok(())
     }

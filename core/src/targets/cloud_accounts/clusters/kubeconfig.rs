@@ -23,11 +23,11 @@ const URL_BYTES_MAX: usize = 2048;
 const TEXT_CHARS_MAX: usize = 16 << 10;
 /// What may not stand there, and why: the names that people will meet.
 const REFUSED: [(&str, &str); 6] = [
-    ("certificate-authority", "is a file of another machine: use certificate-authority-data"),
-    ("client-certificate", "is a file of another machine: use client-certificate-data"),
-    ("client-key", "is a file of another machine: use client-key-data"),
-    ("tokenFile", "is a file of another machine: use token"),
-    ("auth-provider", "is not supported: use exec or token"),
+    ("certificate-authority", "refers to a local file; use certificate-authority-data"),
+    ("client-certificate", "refers to a local file; use client-certificate-data"),
+    ("client-key", "refers to a local file; use client-key-data"),
+    ("tokenFile", "refers to a local file; use token"),
+    ("auth-provider", "is not supported; use exec or token"),
     ("proxy-url", "is not allowed"),
 ];
 
@@ -129,13 +129,10 @@ impl Kubeconfig {
     /// Reads and checks all of it; keeps the current context.
     pub fn parse(text: &str, allow_insecure_tls: bool) -> Result<Self, InvalidField> {
         if text.len() > BYTES_MAX {
-            return refuse(FIELD, "must have at most 128 KiB");
+            return refuse(FIELD, "must be at most 128 KiB");
         }
         if has_anchor(text) {
-            return refuse(
-                FIELD,
-                "must not have YAML anchors or aliases (& and * at the beginning of a word)",
-            );
+            return refuse(FIELD, "must not contain YAML anchors or aliases (words starting with & or *)");
         }
         // The parser's words could repeat a piece of a secret.
         let Ok(value) = serde_norway::from_str::<Value>(text) else {
@@ -145,7 +142,7 @@ impl Kubeconfig {
         let Ok(file) = serde_norway::from_value::<File>(value) else {
             return refuse(
                 FIELD,
-                "must have apiVersion, kind, clusters, users, contexts and current-context, and only known fields in them",
+                "must have apiVersion, kind, clusters, users, contexts and current-context, and no unknown fields",
             );
         };
         file.check(allow_insecure_tls)?;
@@ -195,7 +192,7 @@ impl Kubeconfig {
         }
         if let (Some(certificate), Some(key)) = (&user.client_certificate_data, &user.client_key_data) {
             let both = [pem(certificate), b"\n".to_vec(), pem(key)].concat();
-            let both = String::from_utf8(both).map_err(|_| "the client certificate or its key is no PEM")?;
+            let both = String::from_utf8(both).map_err(|_| "the client certificate or key is not PEM")?;
             return Ok(WayIn::Certificate(SecretText::new(both)));
         }
         if let (Some(name), Some(password)) = (&user.username, &user.password) {
@@ -203,11 +200,9 @@ impl Kubeconfig {
             return Ok(WayIn::Header(SecretText::new(format!("Basic {both}"))));
         }
         if user.exec.is_some() {
-            return Err(
-                "its plugin runs in runs alone: link the AWS account that opens it, or see what a run says",
-            );
+            return Err("exec plugins cannot be tested; link the cluster's AWS account or start a run");
         }
-        Err("the user of the kubeconfig has no token, certificate or password")
+        Err("the kubeconfig user has no token, certificate or password")
     }
 
     /// What a test has to know beside that.
@@ -269,13 +264,13 @@ impl File {
     /// The current context, its cluster and its user, each of which is there exactly once.
     fn current(self) -> Result<Self, InvalidField> {
         let Some(context) = only(self.contexts, |one| one.name == self.current_context) else {
-            return refuse(FIELD, "current-context: must name one context");
+            return refuse(FIELD, "current-context: must match exactly one context");
         };
         let Some(server) = only(self.clusters, |one| one.name == context.context.cluster) else {
-            return refuse(FIELD, "current-context: must name one cluster");
+            return refuse(FIELD, "current-context: must match exactly one cluster");
         };
         let Some(user) = only(self.users, |one| one.name == context.context.user) else {
-            return refuse(FIELD, "current-context: must name one user");
+            return refuse(FIELD, "current-context: must match exactly one user");
         };
         Ok(Self {
             api_version: self.api_version,
@@ -311,10 +306,10 @@ impl Server {
         let is_written_so =
             self.server.bytes().all(|b| b.is_ascii_graphic()) && self.server.len() <= URL_BYTES_MAX;
         if url.is_none() || !is_written_so {
-            return Err("server: must be an address with https:// and nothing behind its path".into());
+            return Err("server: must be an https:// URL without credentials, query or fragment".into());
         }
         if self.insecure_skip_tls_verify && !allow_insecure_tls {
-            return Err("insecure-skip-tls-verify: needs allow_insecure_tls beside the kubeconfig".into());
+            return Err("insecure-skip-tls-verify: requires allow_insecure_tls on the cluster".into());
         }
         check_base64("certificate-authority-data", self.certificate_authority_data.as_deref())?;
         check_text("tls-server-name", self.tls_server_name.as_deref())

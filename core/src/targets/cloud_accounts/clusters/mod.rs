@@ -8,8 +8,6 @@ mod model;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
-#[cfg(feature = "store")]
-pub(super) mod store;
 #[cfg(all(test, feature = "store"))]
 mod tests;
 

@@ -8,61 +8,58 @@ use crate::platform::secrets::SecretText;
 use crate::targets::cloud_accounts::MaskedSecret;
 use crate::targets::workspaces::present;
 
-/// What can be changed of a cluster, the kubeconfig aside.
+/// The editable settings of a cluster, excluding the kubeconfig.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ClusterFields {
-    /// For people; unique in the business unit.
+    /// Display name, unique in the business unit.
     pub name: String,
-    /// For people.
+    /// Free-form description.
     pub description: Option<String>,
-    /// The namespace of charts that name none.
+    /// The namespace for Helm releases that do not specify one.
     pub default_namespace: String,
-    /// A registered AWS account whose credentials a plugin of the kubeconfig uses.
+    /// The registered AWS account whose credentials the kubeconfig's exec plugin uses.
     pub aws_account_id: Option<String>,
-    /// Whether the kubeconfig may leave the server's certificate unchecked.
+    /// Whether the kubeconfig may set `insecure-skip-tls-verify`.
     pub allow_insecure_tls: bool,
 }
 
-/// A registered cluster, as people see it.
+/// A registered Kubernetes cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Cluster {
-    /// Its id.
+    /// The Plumbline ID.
     pub id: ClusterId,
-    /// Whose it is.
+    /// The owning business unit.
     pub business_unit_id: BusinessUnitId,
-    /// Its API server, as the kubeconfig names it.
+    /// The API server URL from the kubeconfig.
     pub server_url: String,
-    /// What can be changed.
+    /// The editable settings.
     #[serde(flatten)]
     pub fields: ClusterFields,
-    /// How to get in; the tail is that of its token, if it has one.
+    /// The kubeconfig. `masked_tail` is the end of its token, if it has one.
     pub kubeconfig: MaskedSecret,
-    /// Rises at every edit: the value behind `ETag` and `If-Match`.
+    /// Incremented on every update; used for `ETag` and `If-Match`.
     pub version: i32,
     /// When it was registered.
     pub created_at: DateTime<Utc>,
-    /// When it was edited last.
+    /// When it was last updated.
     pub updated_at: DateTime<Utc>,
 }
 
-/// A cluster to register, as a caller sends it; nothing is checked yet.
+/// A request to register a Kubernetes cluster.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the fields are those of Cluster")]
 pub struct NewCluster {
     pub name: String,
-    #[serde(default)]
     pub description: Option<String>,
-    /// If given, it must be the server of the kubeconfig's current context.
-    #[serde(default)]
+    /// If set, must match the server of the kubeconfig's current context.
     pub server_url: Option<String>,
     #[serde(default = "default_namespace")]
     pub default_namespace: String,
-    #[serde(default)]
     pub aws_account_id: Option<String>,
     #[serde(default)]
     pub allow_insecure_tls: bool,
-    /// YAML or JSON. Its current context is kept, and nothing else.
+    /// The kubeconfig as YAML or JSON. Only its current context is stored.
     #[schema(value_type = String, format = Password)]
     pub kubeconfig: SecretText,
 }
@@ -85,27 +82,22 @@ impl NewCluster {
     }
 }
 
-/// An edit: what is absent stays as it is, `null` clears.
+/// A cluster update. Omitted fields are unchanged; `null` clears a field.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the fields are those of Cluster")]
 pub struct ClusterChange {
-    #[serde(default)]
     pub name: Option<String>,
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub description: Option<Option<String>>,
-    /// If given, it must be the server of the kubeconfig's current context.
-    #[serde(default)]
+    /// If set, must match the server of the kubeconfig's current context.
     pub server_url: Option<String>,
-    #[serde(default)]
     pub default_namespace: Option<String>,
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub aws_account_id: Option<Option<String>>,
-    #[serde(default)]
     pub allow_insecure_tls: Option<bool>,
-    #[serde(default)]
     #[schema(value_type = Option<String>, format = Password)]
     pub kubeconfig: Option<SecretText>,
 }
@@ -124,15 +116,15 @@ impl ClusterChange {
     }
 }
 
-/// What a test found: the result of its task.
+/// The result of a connection test task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ClusterTest {
-    /// Whether all of it works.
+    /// Whether the test passed.
     pub ok: bool,
-    /// What does not.
+    /// The reason, if the test failed.
     pub detail: Option<String>,
-    /// What the kubeconfig calls it.
+    /// The name of the kubeconfig context.
     pub context: Option<String>,
-    /// What the API server is.
+    /// The Kubernetes version of the API server.
     pub server_version: Option<String>,
 }

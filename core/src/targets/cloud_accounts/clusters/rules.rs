@@ -18,7 +18,7 @@ impl ClusterSettings {
         if !is_namespace(&fields.default_namespace) {
             return refuse(
                 "default_namespace",
-                "must have 1 to 63 lower-case letters, digits and dashes, no dash at its ends",
+                "must be 1 to 63 lowercase letters, digits and inner hyphens",
             );
         }
         let is_account = |id: &str| id.len() == 12 && id.bytes().all(|b| b.is_ascii_digit());

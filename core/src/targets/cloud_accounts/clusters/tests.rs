@@ -90,7 +90,7 @@ fn documents_that_are_several_too_large_or_bombs_are_refused_and_not_repeated() 
     assert!(reason(&format!("{CONFIG}\n---\n{CONFIG}")).contains("one YAML document"));
     assert!(reason(&format!("{CONFIG}\nkind: Config\n")).contains("duplicate"));
     assert!(reason(&"x".repeat((128 << 10) + 1)).contains("128 KiB"));
-    assert!(reason(&format!("{CONFIG}\nmore: hunter2-hunter2\n")).contains("only known fields"));
+    assert!(reason(&format!("{CONFIG}\nmore: hunter2-hunter2\n")).contains("no unknown fields"));
     assert!(reason(&"[".repeat(100_000)).contains("one YAML document"));
     assert!(reason("hunter2-hunter2").contains("must have"));
     for text in ["", "~", "[]", "hunter2: {", "token: !!binary hunter2", "hunter2: hunter2"] {

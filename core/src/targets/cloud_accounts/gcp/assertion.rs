@@ -24,7 +24,7 @@ pub(in crate::targets::cloud_accounts) async fn assertion(
     account: &ServiceAccount,
     now: DateTime<Utc>,
 ) -> Result<SecretText, &'static str> {
-    let signer = signer(account.private_key()).ok_or("cannot be read: it is no RSA key in PEM")?;
+    let signer = signer(account.private_key()).ok_or("is not a PEM-encoded RSA key")?;
     let part = |value: serde_json::Value| URL_SAFE_NO_PAD.encode(value.to_string());
     let claims = json!({
         "iss": account.client_email(), "scope": SCOPE, "aud": AUDIENCE,
@@ -32,7 +32,7 @@ pub(in crate::targets::cloud_accounts) async fn assertion(
     });
     let header = json!({ "alg": "RS256", "typ": "JWT", "kid": account.private_key_id() });
     let message = [part(header), part(claims)].join(".");
-    let signature = signer.sign(message.as_bytes()).await.map_err(|_| "does not sign")?;
+    let signature = signer.sign(message.as_bytes()).await.map_err(|_| "cannot be used for signing")?;
     Ok(SecretText::new([message, URL_SAFE_NO_PAD.encode(signature)].join(".")))
 }
 

@@ -7,8 +7,6 @@ mod rules;
 #[cfg(feature = "store")]
 pub mod service;
 mod service_account;
-#[cfg(feature = "store")]
-pub(super) mod store;
 
 #[cfg(feature = "store")]
 pub(super) use assertion::assertion;

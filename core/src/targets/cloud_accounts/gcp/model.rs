@@ -8,45 +8,45 @@ use crate::platform::secrets::SecretText;
 use crate::targets::cloud_accounts::MaskedSecret;
 use crate::targets::workspaces::present;
 
-/// What can be changed of a project, the key aside.
+/// The editable settings of a GCP project, excluding the service account key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct GcpFields {
-    /// For people.
+    /// Display name.
     pub name: String,
-    /// For people.
+    /// Free-form description.
     pub description: Option<String>,
-    /// Where things are made that name no region.
+    /// The default region of the Google provider.
     pub default_region: String,
-    /// A bucket, where states of its workspaces lie from then on.
+    /// Cloud Storage bucket for new state versions of the project's workspaces.
     pub state_bucket: Option<String>,
-    /// What the names of objects in it begin with.
+    /// The object name prefix in the state bucket.
     pub state_prefix: Option<String>,
-    /// Set where a workload identity pool trusts tokens of this installation's own issuer: its provider, as
-    /// `projects/<number>/locations/global/workloadIdentityPools/<pool>/providers/<provider>`. Then there is no key.
+    /// The workload identity provider that trusts this installation, in the form
+    /// `projects/<number>/locations/global/workloadIdentityPools/<pool>/providers/<provider>`. Excludes a key.
     pub workload_identity_provider: Option<String>,
 }
 
-/// A registered project, as people see it.
+/// A registered GCP project.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct GcpProject {
-    /// Its id here.
+    /// The Plumbline ID.
     pub id: GcpProjectId,
-    /// Whose it is.
+    /// The owning business unit.
     pub business_unit_id: BusinessUnitId,
-    /// Its id at GCP.
+    /// The GCP project ID.
     pub project_id: String,
-    /// The service account that runs act as: as its key names it, or as it was named where there is no key.
+    /// The email of the service account that runs use. Read from the key if there is one.
     pub client_email: String,
-    /// What can be changed.
+    /// The editable settings.
     #[serde(flatten)]
     pub fields: GcpFields,
-    /// The key of the service account; the tail is that of its `private_key_id`.
+    /// The service account key. `masked_tail` is the end of its `private_key_id`.
     pub service_account_json: MaskedSecret,
-    /// Rises at every edit: the value behind `ETag` and `If-Match`.
+    /// Incremented on every update; used for `ETag` and `If-Match`.
     pub version: i32,
     /// When it was registered.
     pub created_at: DateTime<Utc>,
-    /// When it was edited last.
+    /// When it was last updated.
     pub updated_at: DateTime<Utc>,
 }
 
@@ -58,29 +58,23 @@ pub(super) struct WishedAccess {
     pub client_email: Option<String>,
 }
 
-/// A project to register, as a caller sends it; nothing is checked yet.
+/// A request to register a GCP project.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the fields are those of GcpProject")]
 pub struct NewGcpProject {
     pub project_id: String,
-    /// The file that GCP gives for a key of a service account, as text.
-    #[serde(default)]
+    /// The contents of a service account key file (JSON).
     #[schema(value_type = Option<String>, format = Password)]
     pub service_account_json: Option<SecretText>,
-    /// Where there is no key.
-    #[serde(default)]
+    /// The service account to impersonate. Required with `workload_identity_provider`.
     pub client_email: Option<String>,
     pub name: String,
-    #[serde(default)]
     pub description: Option<String>,
     #[serde(default = "us_central1")]
     pub default_region: String,
-    #[serde(default)]
     pub state_bucket: Option<String>,
-    #[serde(default)]
     pub state_prefix: Option<String>,
-    #[serde(default)]
     pub workload_identity_provider: Option<String>,
 }
 
@@ -104,7 +98,7 @@ impl NewGcpProject {
     }
 }
 
-/// An edit: what is absent stays as it is, `null` clears. A project's id cannot be changed.
+/// A project update. Omitted fields are unchanged; `null` clears a field. The project ID is immutable.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the fields are those of GcpProject")]
@@ -112,14 +106,11 @@ pub struct GcpProjectChange {
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>, format = Password)]
     pub service_account_json: Option<Option<SecretText>>,
-    #[serde(default)]
     pub client_email: Option<String>,
-    #[serde(default)]
     pub name: Option<String>,
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub description: Option<Option<String>>,
-    #[serde(default)]
     pub default_region: Option<String>,
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
@@ -149,13 +140,13 @@ impl GcpProjectChange {
     }
 }
 
-/// What a test found: the result of its task.
+/// The result of a connection test task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct GcpTest {
-    /// Whether all of it works.
+    /// Whether the test passed.
     pub ok: bool,
-    /// What does not.
+    /// The reason, if the test failed.
     pub detail: Option<String>,
-    /// Whose key it is.
+    /// The service account that owns the key.
     pub client_email: Option<String>,
 }

@@ -20,27 +20,18 @@ impl GcpSettings {
         check_region("default_region", &fields.default_region)?;
         check_bucket("state_bucket", fields.state_bucket.as_deref())?;
         if fields.state_prefix.as_deref().is_some_and(|prefix| !is_prefix(prefix)) {
-            return refuse(
-                "state_prefix",
-                "must be words of letters, digits and _ . - with / between, 255 bytes at most",
-            );
+            return refuse("state_prefix", "must be a path of letters, digits and _ . - up to 255 bytes");
         }
         if fields.state_prefix.is_some() && fields.state_bucket.is_none() {
-            return refuse("state_bucket", "is needed beside state_prefix");
+            return refuse("state_bucket", "is required with state_prefix");
         }
         match fields.workload_identity_provider.as_deref() {
             None if has_key => {}
             None => {
-                return refuse(
-                    "service_account_json",
-                    "is needed where no workload_identity_provider is named",
-                );
+                return refuse("service_account_json", "is required without workload_identity_provider");
             }
             Some(_) if has_key => {
-                return refuse(
-                    "workload_identity_provider",
-                    "is for projects without a key: take service_account_json away",
-                );
+                return refuse("workload_identity_provider", "cannot be combined with a key");
             }
             Some(provider) if !is_provider(provider) => {
                 return refuse(
@@ -68,13 +59,12 @@ pub(super) fn check_client_email(
     match (of_key, named) {
         (Some(email), None) => Ok(email.to_owned()),
         (Some(email), Some(named)) if email == named => Ok(named),
-        (Some(_), Some(_)) => refuse("client_email", "is read from the key"),
+        (Some(_), Some(_)) => refuse("client_email", "must match the service account key"),
         (None, Some(named)) if is_client_email(&named) => Ok(named),
-        (None, Some(_)) => refuse("client_email", "must be the address of a service account"),
-        (None, None) => before.map_or_else(
-            || refuse("client_email", "is needed beside workload_identity_provider: runs act as it"),
-            Ok,
-        ),
+        (None, Some(_)) => refuse("client_email", "must be a service account email"),
+        (None, None) => {
+            before.map_or_else(|| refuse("client_email", "is required with workload_identity_provider"), Ok)
+        }
     }
 }
 
@@ -113,7 +103,7 @@ pub(super) fn check_project_id(id: &str) -> Result<(), InvalidField> {
     }
     refuse(
         "project_id",
-        "must have 6 to 30 lower-case letters, digits and dashes, a letter first and no dash last",
+        "must be 6 to 30 lowercase letters, digits and inner hyphens, starting with a letter",
     )
 }
 

@@ -52,13 +52,13 @@ impl ServiceAccount {
     /// Reads the file that GCP gives. It must be of the project.
     pub(super) fn parse(text: &str, project_id: &str) -> Result<Self, InvalidField> {
         if !BYTES.contains(&text.len()) {
-            return refuse(FIELD, "must have 50 bytes to 16 KiB");
+            return refuse(FIELD, "must be between 50 bytes and 16 KiB");
         }
         // serde's own words could repeat a piece of the key.
         let Ok(read) = serde_json::from_str::<Self>(text) else {
             return refuse(
                 FIELD,
-                "must be a JSON object with type, project_id, client_email and private_key, each once and each a string",
+                "must be a JSON key file with type, project_id, client_email and private_key",
             );
         };
         read.check(project_id)?;
@@ -70,14 +70,14 @@ impl ServiceAccount {
             return refuse(FIELD, "type: must be service_account");
         }
         if self.project_id != project_id {
-            return refuse(FIELD, "project_id: must be the project_id that is registered");
+            return refuse(FIELD, "project_id: must match the registered project");
         }
         if !is_client_email(&self.client_email) {
-            return refuse(FIELD, "client_email: must be the address of a service account");
+            return refuse(FIELD, "client_email: must be a service account email");
         }
         let key = self.private_key.trim();
         if !key.starts_with("-----BEGIN PRIVATE KEY-----") || !key.ends_with("-----END PRIVATE KEY-----") {
-            return refuse(FIELD, "private_key: must be a private key in PEM");
+            return refuse(FIELD, "private_key: must be a PEM-encoded private key");
         }
         let ids = [&self.private_key_id, &self.client_id];
         if ids
@@ -85,10 +85,10 @@ impl ServiceAccount {
             .flatten()
             .any(|id| id.len() > 128 || !id.bytes().all(|b| b.is_ascii_alphanumeric()))
         {
-            return refuse(FIELD, "private_key_id and client_id: must have at most 128 letters and digits");
+            return refuse(FIELD, "private_key_id and client_id: must be at most 128 letters and digits");
         }
         if self.token_uri != TOKEN_URI || self.universe_domain != UNIVERSE {
-            return refuse(FIELD, "token_uri and universe_domain: must be those of Google");
+            return refuse(FIELD, "token_uri and universe_domain: must be Google's default values");
         }
         Ok(())
     }
