@@ -3,7 +3,7 @@
 //! Only this file can build a [`Route`], and [`super::Client`] takes nothing else, so a call that is not declared here
 //! cannot be made. The contract test compares [`TABLE`] with the server's OpenAPI document.
 
-use std::fmt::Write as _;
+use plumbline_core::formats::text::percent_encode;
 
 /// A request method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,7 +59,7 @@ impl<const N: usize> Route<N> {
             .split('/')
             .map(|segment| {
                 if segment.starts_with('{') {
-                    values.next().map(encode).unwrap_or_default()
+                    values.next().map(percent_encode).unwrap_or_default()
                 } else {
                     segment.into()
                 }
@@ -79,18 +79,6 @@ const fn placeholders(template: &str) -> usize {
         index += 1;
     }
     found
-}
-
-fn encode(value: &str) -> String {
-    let mut out = String::with_capacity(value.len());
-    for byte in value.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
-            out.push(char::from(byte));
-        } else {
-            let _ = write!(out, "%{byte:02X}");
-        }
-    }
-    out
 }
 
 macro_rules! routes {

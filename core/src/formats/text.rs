@@ -35,6 +35,19 @@ macro_rules! words {
 
 pub(crate) use words;
 
+/// The last four characters of a secret; `None` below twelve characters, where they would reveal too much.
+pub fn secret_tail(secret: &str) -> Option<String> {
+    let length = secret.chars().count();
+    (length >= 12).then(|| secret.chars().skip(length - 4).collect())
+}
+
+/// Percent-encodes everything except the unreserved characters of RFC 3986.
+pub fn percent_encode(text: &str) -> String {
+    use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+    const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, ENCODED).to_string()
+}
+
 /// Whether a text is one line that can be shown: 1 to `chars_max` characters, not blank, without control characters.
 pub fn is_line(text: &str, chars_max: usize) -> bool {
     (1..=chars_max).contains(&text.chars().count())

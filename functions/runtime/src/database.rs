@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use plumbline_core::formats::text::percent_encode as encode;
 use plumbline_core::platform::db::{Connect, Db, PgMode};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -77,18 +78,6 @@ fn from_parts(environment: &Environment) -> Result<String, SettingError> {
     let port = environment.find("PGPORT").unwrap_or("5432");
     let mode = environment.find("PGSSLMODE").unwrap_or("require");
     Ok(format!("{url}@{}:{port}/{}?sslmode={mode}", encode(host), encode(database)))
-}
-
-fn encode(text: &str) -> String {
-    use std::fmt::Write as _;
-    text.bytes().fold(String::new(), |mut out, byte| {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            out.push(char::from(byte));
-        } else {
-            write!(out, "%{byte:02X}").expect("writing to a string cannot fail");
-        }
-        out
-    })
 }
 
 fn client_config(environment: &Environment) -> Result<ClientConfig, SettingError> {

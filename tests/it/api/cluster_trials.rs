@@ -72,7 +72,7 @@ async fn a_user_that_is_not_known_and_a_server_that_is_another_are_told_apart() 
     assert!(detail(&none).contains("has no token, certificate or password"), "{none}");
     let plugin = json!({ "exec": { "apiVersion": "client.authentication.k8s.io/v1", "command": "gke-gcloud-auth-plugin" } });
     let plugin = found(&desk, "plugin", cluster.kubeconfig("ca.pem", plugin)).await;
-    assert!(detail(&plugin).contains("its plugin runs in runs alone"), "{plugin}");
+    assert!(detail(&plugin).contains("exec plugins cannot be tested"), "{plugin}");
 
     let nowhere = cluster.kubeconfig("ca.pem", user.clone()).replace(&cluster.url, "https://127.0.0.1:9");
     assert!(detail(&found(&desk, "nowhere", nowhere).await).contains("127.0.0.1 cannot be reached"));

@@ -201,7 +201,7 @@ async fn what_is_not_set_cannot_be_opened_or_cannot_sign_is_a_result() {
     let key = json!({ "service_account_json": service_account("0123456789") });
     let own = all[1].1.trim_end_matches("/test").to_owned();
     assert_eq!(desk.call("PUT", &own, key).await.0, StatusCode::OK);
-    assert!(detail(&desk.try_out(&all[1].1).await).contains("private key cannot be read"), "no PEM of a key");
+    assert!(detail(&desk.try_out(&all[1].1).await).contains("private key is not a PEM"), "no PEM of a key");
     desk.spoil(("azure_subscriptions", "client_secret_sealed")).await;
     desk.spoil(("gcp_projects", "service_account_sealed")).await;
     let conn = desk.plane.db().conn().await.unwrap();
@@ -211,7 +211,7 @@ async fn what_is_not_set_cannot_be_opened_or_cannot_sign_is_a_result() {
         .unwrap();
     drop(conn);
     for (name, path) in &all {
-        assert!(detail(&desk.try_out(path).await).contains("cannot be opened"), "{name}");
+        assert!(detail(&desk.try_out(path).await).contains("cannot decrypt the credentials"), "{name}");
     }
     assert_eq!(services.asked(), 0);
 }

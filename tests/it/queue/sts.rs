@@ -114,7 +114,7 @@ async fn a_signature_over_fewer_headers_is_refused_although_sts_would_take_it() 
 
     let proof = IdentityProof { authorization, date, security_token };
     let why = refusal(&sts.callers(), &proof, TICKET).await;
-    assert!(why.contains("headers that must be signed"), "{why}");
+    assert!(why.contains("does not sign the required headers"), "{why}");
     assert_eq!(sts.requests(), asked, "STS is not even asked");
 }
 

@@ -1,12 +1,8 @@
 //! What AWS is asked for with keys at hand: who they are, the session of a role, the token of a cluster. Signatures are
-//! compared with AWS's own signer; with `PLUMBLINE_TEST_MOTO` the same calls are also shown to moto.
+//! compared with fixed vectors; with `PLUMBLINE_TEST_MOTO` the same calls are also shown to moto.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-use aws_sdk_ecs::config::Credentials;
-use aws_sigv4::http_request::{SignableBody, SignableRequest, SignatureLocation, SigningSettings, sign};
-use aws_sigv4::sign::v4::SigningParams;
 use base64::Engine as _;
 use chrono::Utc;
 use plumbline_core::formats::protocol::{AwsKeys, AwsRole};
@@ -64,45 +60,35 @@ async fn keys_are_whoever_aws_says_and_open_the_roles_that_trust_them() {
 }
 
 #[test]
-fn the_token_of_a_cluster_is_what_awss_own_signer_makes() {
-    for token in [None, Some("token/of+a session==".to_owned())] {
-        let at = Utc::now();
+fn the_token_of_a_cluster_matches_a_known_signature() {
+    for (token, signature) in [
+        (None, "3fea9207ff5e58ad607ff2c4c7bdde44428454cbbe66de5b926446e61d8a8003"),
+        (Some("token/of+a session=="), "48fe0eddc250e239229817afe1a6c10b6eb58431f0dcad357034a79a94d279ce"),
+    ] {
         let keys = AwsKeys {
             access_key_id: "ASIA0123456789ABCDEF".into(),
             secret_access_key: "a secret/of+somebody".into(),
-            session_token: token.clone(),
+            session_token: token.map(str::to_owned),
         };
-        let made = eks_token(&keys, REGION, "prod-1", at);
+        let made = eks_token(&keys, REGION, "prod-1", "2026-01-01T00:00:00Z".parse().unwrap());
         let url = base64::engine::general_purpose::URL_SAFE_NO_PAD
             .decode(made.strip_prefix("k8s-aws-v1.").unwrap())
             .unwrap();
         let url = url::Url::parse(&String::from_utf8(url).unwrap()).unwrap();
+        assert!(url.as_str().starts_with("https://sts.eu-central-1.amazonaws.com/?"), "{url}");
         let parameters: BTreeMap<String, String> = url.query_pairs().into_owned().collect();
-
-        let identity =
-            Credentials::new(&keys.access_key_id, &keys.secret_access_key, token, None, "a test").into();
-        let mut settings = SigningSettings::default();
-        settings.signature_location = SignatureLocation::QueryParams;
-        settings.expires_in = Some(Duration::from_secs(60));
-        let params = SigningParams::builder()
-            .identity(&identity)
-            .region(REGION)
-            .name("sts")
-            .time(at.into())
-            .settings(settings)
-            .build()
-            .unwrap()
-            .into();
-        let asked =
-            format!("https://sts.{REGION}.amazonaws.com/?Action=GetCallerIdentity&Version=2011-06-15");
-        let headers = [("x-k8s-aws-id", "prod-1")];
-        let request =
-            SignableRequest::new("GET", &asked, headers.into_iter(), SignableBody::Bytes(b"")).unwrap();
-        let (instructions, _) = sign(request, &params).unwrap().into_parts();
-        for (name, value) in instructions.params() {
-            assert_eq!(parameters.get(*name).map(String::as_str), Some(value.as_ref()), "{name}");
-        }
-        assert!(instructions.params().len() >= 6);
+        let mut expected = BTreeMap::from([
+            ("Action", "GetCallerIdentity"),
+            ("Version", "2011-06-15"),
+            ("X-Amz-Algorithm", "AWS4-HMAC-SHA256"),
+            ("X-Amz-Credential", "ASIA0123456789ABCDEF/20260101/eu-central-1/sts/aws4_request"),
+            ("X-Amz-Date", "20260101T000000Z"),
+            ("X-Amz-Expires", "60"),
+            ("X-Amz-SignedHeaders", "host;x-k8s-aws-id"),
+            ("X-Amz-Signature", signature),
+        ]);
+        expected.extend(token.map(|token| ("X-Amz-Security-Token", token)));
+        assert_eq!(serde_json::json!(parameters), serde_json::json!(expected));
     }
 }
 

@@ -7,7 +7,7 @@ use super::RoleMapping;
 use super::model::{Given, Kind, Nearby, SecretShape, Setting, TextShape, Value};
 use super::views::Changed;
 use crate::formats::repositories::{LocalRepos, RepoUrl, check_branch, check_working_dir};
-use crate::formats::text::is_line;
+use crate::formats::text::{is_line, secret_tail};
 use crate::formats::workspaces::Chain;
 use crate::platform::business_units::check_slug;
 use crate::platform::secrets::SecretText;
@@ -20,9 +20,6 @@ const LONG_BYTES_MAX: usize = 16 << 10;
 const SECRET_BYTES_MAX: usize = 4096;
 /// Longest address, in bytes.
 const URL_BYTES_MAX: usize = 2048;
-/// A shorter secret would be told by its end.
-const TAIL_SECRET_CHARS_MIN: usize = 12;
-const TAIL_CHARS: usize = 4;
 
 /// Checks a value from a request. The reason never holds the value.
 pub(super) fn read(setting: &Setting, given: &Json, nearby: Nearby) -> Result<Given, String> {
@@ -60,9 +57,7 @@ pub(super) fn stored(setting: &Setting, value: &Json) -> Option<Value> {
 
 /// The end of a secret, for people to tell it from another one; nothing of a short one.
 pub(super) fn masked_tail(secret: &SecretText) -> Option<String> {
-    let letters: Vec<char> = secret.expose().chars().collect();
-    let shown = letters.len().checked_sub(TAIL_CHARS).filter(|_| letters.len() >= TAIL_SECRET_CHARS_MIN)?;
-    Some(format!("...{}", letters[shown..].iter().collect::<String>()))
+    secret_tail(secret).map(|tail| format!("...{tail}"))
 }
 
 /// What a write does to a setting; `None` if nothing.

@@ -16,9 +16,6 @@ const KEY_BYTES_MAX: usize = 16 << 10;
 const HOST_KEYS_MAX: usize = 20;
 const HOST_BYTES_MAX: usize = 260;
 const APP_ID_BYTES_MAX: usize = 64;
-/// A secret shorter than this shows no tail.
-const TAIL_FROM_CHARS: usize = 12;
-const TAIL_CHARS: usize = 4;
 
 /// A credential that passed every rule. Cannot be made otherwise.
 #[derive(Clone, PartialEq, Eq)]
@@ -257,9 +254,7 @@ fn token(text: SecretText) -> Result<Checked, InvalidField> {
     if text.is_empty() || text.len() > TOKEN_BYTES_MAX || !is_plain(&text) {
         return Err(InvalidField::new("token", "must have 1 to 4,096 bytes, no control characters"));
     }
-    let length = text.chars().count();
-    let masked_tail =
-        (length >= TAIL_FROM_CHARS).then(|| text.chars().skip(length - TAIL_CHARS).collect::<String>());
+    let masked_tail = secret_tail(&text);
     Ok(Checked { secret: NewSecret { text: text.expose().to_owned(), masked_tail }, public_key: None })
 }
 

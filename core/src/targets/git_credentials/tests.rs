@@ -168,7 +168,7 @@ fn ssh_keys_are_checked_and_brought_into_one_spelling() {
         (app_key(), "OpenSSH's format"),
         (ssh_key("ssh-ed25519", &[&[5; 32], &[6; 64]], "aes256-ctr", 7), "passphrase"),
         (ssh_key("ssh-ed25519", &[&[5; 32], &[6; 64]], "none", 8), "damaged"),
-        (ssh_key("ssh-dss", &[&[5; 32], &[6; 64]], "none", 7), "kind that is refused"),
+        (ssh_key("ssh-dss", &[&[5; 32], &[6; 64]], "none", 7), "unsupported key type"),
         (rsa(&[255; 128]), "2,048 bits"),
         (cut, "OpenSSH's format"),
     ] {

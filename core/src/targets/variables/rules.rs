@@ -4,6 +4,7 @@ use unicode_normalization::is_nfc;
 
 use super::model::{NewVariable, NewVariableSet, Origin, VariableCategory};
 use super::{environment, hcl};
+use crate::formats::text::secret_tail;
 
 /// Longest key, in characters.
 pub(super) const KEY_CHARS_MAX: usize = 255;
@@ -22,9 +23,6 @@ const SET_NAME_CHARS_MAX: usize = 255;
 const PRIORITY_MAX: i32 = 1_000;
 /// Variable sets of one business unit.
 pub(super) const SETS_MAX: i64 = 100;
-/// Shorter secrets show nothing of themselves.
-const SECRET_CHARS_MIN: usize = 12;
-const TAIL_CHARS: usize = 4;
 
 /// A field with a value that cannot be.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -173,9 +171,7 @@ impl NewVariableSet {
 
 /// What a secret shows of itself: its last four characters, if it is long enough not to be given away by them.
 pub fn masked_tail(secret: &str) -> Option<String> {
-    let length = secret.chars().count();
-    let tail = || secret.chars().skip(length - TAIL_CHARS).collect::<String>();
-    (length >= SECRET_CHARS_MIN).then(|| format!("…{}", tail().escape_debug()))
+    secret_tail(secret).map(|tail| format!("…{}", tail.escape_debug()))
 }
 
 /// A key with the value that won.

@@ -5,15 +5,12 @@ mod approval_rules;
 mod approvals;
 mod audit;
 mod auth;
-mod aws_accounts;
-mod azure_subscriptions;
 mod business_units;
 mod catalog;
 mod ci_logins;
-mod clusters;
+mod cloud_accounts;
 mod config;
 mod gates;
-mod gcp_projects;
 mod git_credentials;
 mod health;
 mod instances;
@@ -53,15 +50,12 @@ pub fn all() -> OpenApiRouter<Deps> {
         .merge(approvals::routes())
         .merge(audit::routes())
         .merge(auth::routes())
-        .merge(aws_accounts::routes())
-        .merge(azure_subscriptions::routes())
         .merge(business_units::routes())
         .merge(catalog::routes())
         .merge(config::routes())
         .merge(gates::routes())
         .merge(git_credentials::routes())
-        .merge(clusters::routes())
-        .merge(gcp_projects::routes())
+        .merge(cloud_accounts::routes())
         .merge(ci_logins::routes())
         .merge(health::routes())
         .merge(rekeys::routes())

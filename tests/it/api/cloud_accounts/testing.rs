@@ -100,7 +100,7 @@ async fn what_does_not_work_is_a_result_with_a_reason_and_an_aws_that_is_away_is
     sts.answer(None);
     desk.spoil(KINDS[0].sealed).await;
     let found = desk.test(&account).await.unwrap();
-    assert!(found["detail"].as_str().unwrap().contains("cannot be opened"), "{found}");
+    assert!(found["detail"].as_str().unwrap().contains("cannot decrypt the credentials"), "{found}");
 }
 
 #[tokio::test]

@@ -128,8 +128,8 @@ async fn whoever_else_holds_the_ticket_gets_nothing_and_leaves_it_usable() {
     let garbage = IdentityProof { authorization: "x".into(), date: "x".into(), security_token: "x".into() };
     let strangers = [
         (None, "no proof"),
-        (Some(garbage), "not a signature"),
-        (Some(ticket_unsigned), "not a signature"),
+        (Some(garbage), "does not sign the required headers"),
+        (Some(ticket_unsigned), "does not sign the required headers"),
         (Some(foreign_ticket), "SignatureDoesNotMatch"),
         (Some(ecs.proof(&session(ACCOUNT, ROLE, "ffffffffffffffffffffffffffffffff")).await), "another task"),
         (Some(ecs.proof(&session("210987654321", ROLE, TASK)).await), "another account"),
