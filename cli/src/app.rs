@@ -26,9 +26,7 @@ impl App {
         let server = match &global.server {
             Some(server) => server.clone(),
             None => store.current()?.ok_or_else(|| {
-                Usage::error(
-                    "no server is known yet. Sign in with `plumb login --server URL`, or set PLUMB_SERVER",
-                )
+                Usage::error("no server is configured; run `plumb login --server URL` or set PLUMB_SERVER")
             })?,
         };
         let client = Client::new(server, business_unit(global), store, api_key(), global.quiet)?;

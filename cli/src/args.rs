@@ -38,15 +38,16 @@ const EXAMPLES: &str = "\
 Examples:
   plumb login --server https://plumbline.example.com
   plumb workspace import https://git.example.com/infra.git
-  plumb run apply web-prod             plan, then wait for approval (exit code 3)
-  plumb approve RUN                    shows the plan, asks, applies
+  plumb run apply web-prod             # plan, then stop for approval (exit code 3)
+  plumb approve RUN                    # review the plan, confirm and apply
   plumb run logs RUN --follow
-  plumb tf web-prod -- plan            your own terraform, on the workspace's state
+  plumb tf web-prod -- plan            # run Terraform locally on the workspace's state
   plumb workspace list --json | jq -r '.items[].name'
 
-Exit codes: 0 done, 1 failed, 2 wrong usage, 3 a run waits for approval, 130 you pressed Ctrl-C.";
+Exit codes: 0 success, 1 failure, 2 usage error, 3 run awaiting approval, 130 interrupted.
+Run `plumb help COMMAND` for the options of a command.";
 
-/// Change infrastructure through a gate: plan, look, approve, apply.
+/// Plan, review, approve and apply Terraform and Helm changes with Plumbline.
 #[derive(Debug, Parser)]
 #[command(name = "plumb", version, after_help = EXAMPLES, max_term_width = 100)]
 pub struct Args {
@@ -58,21 +59,22 @@ pub struct Args {
 
 /// Flags that every command takes.
 #[derive(Clone, Debug, ClapArgs)]
-#[command(next_help_heading = "Everywhere")]
+#[command(next_help_heading = "Global options")]
 pub struct GlobalArgs {
-    /// The server's address; without it, the one you signed in to last.
+    /// Server URL (default: the server you last signed in to).
     #[arg(long, global = true, env = "PLUMB_SERVER", value_name = "URL")]
     pub server: Option<Server>,
-    /// The business unit to work in (its slug), or `all` for superadmins who look around.
+    /// Business unit slug (default: your only business unit). Superadmins can pass `all` to read across business
+    /// units.
     #[arg(long, global = true, env = "PLUMB_BUSINESS_UNIT", value_name = "SLUG")]
     pub business_unit: Option<String>,
-    /// Print the API's JSON document instead of a table.
+    /// Print the API's JSON response instead of text.
     #[arg(long, global = true)]
     pub json: bool,
-    /// No colours (as NO_COLOR in the environment).
+    /// Disable colored output (same as setting NO_COLOR).
     #[arg(long, global = true)]
     pub no_color: bool,
-    /// No progress and no hints on stderr, errors only.
+    /// Suppress progress and hints; errors are still printed.
     #[arg(long, short, global = true)]
     pub quiet: bool,
 }
@@ -80,113 +82,113 @@ pub struct GlobalArgs {
 /// What to do. Adding one: `docs/contributing/extending.md`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Sign in; the session is kept in a file that only you can read.
+    /// Sign in to a Plumbline server.
     Login(LoginArgs),
-    /// End the session, here and at the server.
+    /// Sign out and remove the saved credentials.
     Logout(LogoutArgs),
-    /// Who you are and what you may do where.
+    /// Show the signed-in user and their roles.
     Whoami,
     /// Change your password.
     Password(PasswordArgs),
-    /// Set your first password with the token of an invitation.
+    /// Accept an invitation and set your password.
     AcceptInvite(AcceptInviteArgs),
-    /// Your sessions: where you are signed in.
+    /// List and end your sign-in sessions.
     #[command(subcommand)]
     Session(SessionCommand),
-    /// Workspaces: one Terraform directory in one place.
+    /// Create, import and manage workspaces.
     #[command(subcommand, visible_alias = "ws")]
     Workspace(WorkspaceCommand),
-    /// Terraform variables of the business unit, of variable sets and of workspaces.
+    /// Manage Terraform and environment variables.
     #[command(subcommand, visible_alias = "variable")]
     Var(VariableCommand),
-    /// Variable sets: named variables for some workspaces, or for all.
+    /// Manage sets of variables shared between workspaces.
     #[command(subcommand)]
     VariableSet(VariableSetCommand),
-    /// Runs: plan, apply, destroy, and what became of them.
+    /// Start and inspect plan, apply, destroy and drift runs.
     #[command(subcommand)]
     Run(RunCommand),
-    /// Runs that begin by themselves.
+    /// Schedule recurring plans, drift checks and destroy plans.
     #[command(subcommand)]
     Schedule(ScheduleCommand),
-    /// Look at a run's plan and let it apply.
+    /// Review a run's plan and approve it.
     Approve(ApproveArgs),
-    /// Turn a run's plan down.
+    /// Reject a run's plan.
     Reject(RejectArgs),
-    /// Who must approve which plans.
+    /// Manage rules for who must approve plans.
     #[command(subcommand)]
     ApprovalRule(ApprovalRuleCommand),
-    /// Policies that runs must pass.
+    /// Manage and test Rego policies that check plans.
     #[command(subcommand)]
     Policy(PolicyCommand),
-    /// Findings that do not count for a while.
+    /// Temporarily waive security scan or policy findings.
     #[command(subcommand)]
     Waiver(WaiverCommand),
-    /// What you have ordered from the catalog.
+    /// Order and manage instances of catalog services.
     #[command(subcommand)]
     Instance(InstanceCommand),
-    /// What can be ordered.
+    /// View and update the service catalog.
     #[command(subcommand)]
     Catalog(CatalogCommand),
-    /// All instances of all units, and whether they follow the catalog (superadmins).
+    /// Monitor and pause instance upgrades (superadmin only).
     #[command(subcommand)]
     Fleet(FleetCommand),
-    /// Terraform state: versions, differences, rollback, quarantine.
+    /// Inspect, download, upload and roll back Terraform state.
     #[command(subcommand)]
     State(StateCommand),
-    /// The state's lock.
+    /// Show or force-release a Terraform state lock.
     #[command(subcommand)]
     Lock(LockCommand),
-    /// Run your own terraform or tofu on a workspace's state, of any size.
+    /// Run Terraform or OpenTofu locally with a workspace's state.
     Tf(TerraformArgs),
-    /// Print what a terraform that runs without plumb needs to use a workspace's state.
+    /// Print the Terraform backend configuration for a workspace.
     BackendConfig(BackendConfigArgs),
-    /// The record of everything that was done.
+    /// List, export and verify the audit log.
     #[command(subcommand)]
     Audit(AuditCommand),
-    /// The queue, for operators.
+    /// Inspect and replay background tasks.
     #[command(subcommand, visible_alias = "task")]
     Tasks(TaskCommand),
-    /// Git credentials: what lets Git into private repositories.
+    /// Manage credentials for private Git repositories.
     #[command(subcommand)]
     GitCredential(GitCredentialCommand),
-    /// API keys: credentials of programs, for one business unit each.
+    /// Manage API keys for scripts and automation.
     #[command(subcommand, visible_alias = "key")]
     ApiKey(ApiKeyCommand),
-    /// Whose CI systems get short keys for their own tokens.
+    /// Manage rules that let CI jobs exchange OIDC tokens for API keys.
     #[command(subcommand)]
     CiTrust(CiTrustCommand),
-    /// Business units: who owns what.
+    /// Manage business units (tenants).
     #[command(subcommand, visible_aliases = ["unit", "bu"])]
     BusinessUnit(BusinessUnitCommand),
-    /// People: who may sign in, and what they may do where.
+    /// Manage users and their roles.
     #[command(subcommand)]
     User(UserCommand),
-    /// Integrations of a business unit: scans, policies, costs, messages, webhooks.
+    /// Configure scans, cost estimates, notifications and webhooks.
     #[command(subcommand)]
     Integration(IntegrationCommand),
-    /// Tunables of the platform.
+    /// View and change server settings.
     #[command(subcommand)]
     Config(ConfigCommand),
-    /// What only superadmins do.
+    /// Rotate encryption and signing keys (superadmin only).
     #[command(subcommand)]
     Admin(AdminCommand),
-    /// Cloud accounts: where runs get their rights.
+    /// Manage AWS, Azure and GCP credentials for runs.
     #[command(subcommand)]
     Account(AccountCommand),
-    /// Kubernetes clusters.
+    /// Manage Kubernetes clusters and their credentials.
     #[command(subcommand)]
     Cluster(ClusterCommand),
-    /// Print a completion script for your shell.
+    /// Print a shell completion script.
     Completions(CompletionsArgs),
 }
 
 /// The part of a list to show.
 #[derive(Clone, Debug, ClapArgs)]
 pub struct PageArgs {
-    /// Rows at most.
+    /// Maximum number of items per page (default: 50).
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub limit: Option<u32>,
-    /// Go on where the page before ended.
+    /// Cursor of the page to fetch, as printed after the previous page.
     #[arg(long, value_name = "CURSOR")]
     pub cursor: Option<String>,
 }

@@ -9,6 +9,6 @@ pub fn directory() -> anyhow::Result<PathBuf> {
         .or_else(|| variable("XDG_CONFIG_HOME").map(|base| base.join("plumb")))
         .or_else(|| variable("HOME").map(|home| home.join(".config").join("plumb")))
         .ok_or_else(|| {
-            anyhow::anyhow!("neither HOME nor PLUMB_CONFIG_DIR is set, so there is no place for the session")
+            anyhow::anyhow!("cannot locate the configuration directory; set HOME or PLUMB_CONFIG_DIR")
         })
 }

@@ -43,7 +43,8 @@ pub struct Loopback {
 impl Loopback {
     /// Listens, on a port that the system picks.
     pub async fn listen() -> anyhow::Result<Self> {
-        let listener = TcpListener::bind("127.0.0.1:0").await.context("cannot listen on this machine")?;
+        let listener =
+            TcpListener::bind("127.0.0.1:0").await.context("cannot open a local port for the sign-in")?;
         let port = listener.local_addr()?.port();
         let secret = URL_SAFE_NO_PAD.encode(rand::random::<[u8; 32]>());
         let digest = URL_SAFE_NO_PAD.encode(Sha256Digest::of(secret.as_bytes()).0);
@@ -66,7 +67,7 @@ impl Loopback {
         loop {
             tokio::select! {
                 caller = self.listener.accept() => {
-                    let (stream, _) = caller.context("this machine's port was closed")?;
+                    let (stream, _) = caller.context("the local port for the sign-in was closed; run `plumb login` again")?;
                     let (found, nonce, port) = (found.clone(), self.digest.clone(), self.port);
                     tokio::spawn(async move {
                         let serving = serve(stream, port, &nonce);
@@ -86,9 +87,9 @@ async fn serve(mut stream: TcpStream, port: u16, nonce: &str) -> Option<Answer> 
     let request = read(&mut stream).await?;
     let answer = understand(&request, port, nonce);
     let (status, words) = match &answer {
-        Some(Answer::Code(_)) => ("200 OK", "The sign-in goes on in your terminal. You can close this page."),
-        Some(Answer::Refused(_)) => ("200 OK", "You were not signed in. Your terminal says why."),
-        None => ("404 Not Found", "There is nothing here."),
+        Some(Answer::Code(_)) => ("200 OK", "Return to your terminal to continue. You can close this page."),
+        Some(Answer::Refused(_)) => ("200 OK", "Sign-in failed. See your terminal for details."),
+        None => ("404 Not Found", "Not found."),
     };
     let page = format!("<!doctype html><html lang=\"en\"><title>plumb</title><p>{words}</p></html>\n");
     let head = format!(

@@ -51,8 +51,9 @@ impl SessionStore {
     pub fn find(&self, server: &Server) -> anyhow::Result<Option<Session>> {
         let path = self.path(server, "json");
         let Some(text) = read(&path)? else { return Ok(None) };
-        let session = serde_json::from_str(&text)
-            .with_context(|| format!("{} is damaged; remove it and sign in again", path.display()))?;
+        let session = serde_json::from_str(&text).with_context(|| {
+            format!("session file {} is corrupt; delete it and sign in again", path.display())
+        })?;
         Ok(Some(session))
     }
 
@@ -107,7 +108,7 @@ impl SessionStore {
             file.lock()?;
             Ok::<_, std::io::Error>(file)
         });
-        locked.await?.context("cannot lock the session's file")
+        locked.await?.context("cannot lock the session file")
     }
 
     fn path(&self, server: &Server, extension: &str) -> PathBuf {
@@ -125,7 +126,7 @@ impl SessionStore {
     fn ensure_directory(&self) -> anyhow::Result<()> {
         let sessions = self.directory.join("sessions");
         std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&sessions).with_context(|| {
-            format!("cannot create {}; set PLUMB_CONFIG_DIR to another place", sessions.display())
+            format!("cannot create {}; set PLUMB_CONFIG_DIR to a writable directory", sessions.display())
         })
     }
 

@@ -128,7 +128,7 @@ impl<'c> Call<'c> {
                     Err(error) => return Err(self.unreachable(&error).into()),
                 };
                 if attempt == 1 && !self.client.quiet {
-                    eprintln!("{} does not answer at the moment; trying again", self.client.server);
+                    eprintln!("{} is unavailable; retrying", self.client.server);
                 }
                 tokio::time::sleep(pause).await;
                 attempt += 1;

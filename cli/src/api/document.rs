@@ -29,8 +29,7 @@ impl Document {
     /// Reads what people are shown from it. Fields that the view does not know are ignored.
     pub fn read<T: DeserializeOwned>(&self) -> anyhow::Result<T> {
         serde_json::from_str(&self.text).context(
-            "the server's answer is not what this version of plumb understands; \
-             compare `plumb --version` with the server's version",
+            "cannot parse the server's response; check that `plumb --version` matches the server's version",
         )
     }
 }

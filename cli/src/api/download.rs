@@ -32,7 +32,7 @@ impl Call<'_> {
         let answer = answer.map_err(|error| ApiError::unreachable(&store, &error))?;
         anyhow::ensure!(
             answer.status().is_success(),
-            "the object store at {store} answered {} instead of the file; run the command again for a fresh address",
+            "download failed: the object store at {store} returned HTTP {}; run the command again for a new URL",
             answer.status().as_u16()
         );
         Ok(answer)
@@ -73,7 +73,7 @@ async fn copy(response: Response, out: &mut (impl AsyncWrite + Unpin)) -> anyhow
     while let Some(chunk) = body.next().await {
         let chunk = chunk
             .map_err(|error| error.without_url())
-            .context("the download broke off; run the command again")?;
+            .context("the download was interrupted; run the command again")?;
         out.write_all(&chunk).await?;
         written += chunk.len() as u64;
     }

@@ -33,7 +33,7 @@ impl Problem {
 
     fn sentence(&self) -> String {
         match (self.detail.trim(), self.title.trim()) {
-            ("", "") => format!("the server answered {}", self.status),
+            ("", "") => format!("the server returned HTTP {}", self.status),
             ("", title) => title.to_owned(),
             (detail, _) => detail.to_owned(),
         }
@@ -42,40 +42,38 @@ impl Problem {
     fn next_step(&self) -> &'static str {
         match (self.slug(), self.status) {
             ("unit-required", _) => {
-                "Name one business unit: --business-unit SLUG, or set PLUMB_BUSINESS_UNIT."
+                "Select a business unit with --business-unit SLUG or PLUMB_BUSINESS_UNIT."
             }
             ("stale-plan", _) => {
-                "The state moved since this plan was made. Plan again: plumb run apply WORKSPACE"
+                "The state has changed since this plan was created. Plan again: plumb run apply WORKSPACE"
             }
             ("workspace-blocked", _) => {
-                "Look at why: plumb workspace show WORKSPACE; once resolved: plumb workspace unblock WORKSPACE --note TEXT"
+                "See the cause: plumb workspace show WORKSPACE; after fixing it: plumb workspace unblock WORKSPACE --note TEXT"
             }
             ("workspace-locked", _) => {
-                "Ask whoever holds it, or an admin, to unlock it: plumb workspace unlock WORKSPACE"
+                "Ask the lock holder or an admin to unlock the workspace: plumb workspace unlock WORKSPACE"
             }
             ("digest-mismatch", _) => {
-                "Another plan took the place of the one you saw. Look again: plumb run show RUN"
+                "The plan has changed since you reviewed it. Review it again: plumb run show RUN"
             }
             ("state-too-large", _) => {
-                "Work through `plumb tf WORKSPACE -- apply` or `plumb state push`: they send states of any size."
+                "Use `plumb tf WORKSPACE -- apply` or `plumb state push`, which support states of any size."
             }
             ("plan-expired", _) => "Plan again: plumb run apply WORKSPACE",
             ("too-many-waiting", _) => {
-                "See what waits: plumb run list --status pending; stop one: plumb run cancel RUN"
+                "List pending runs: plumb run list --status pending; cancel one: plumb run cancel RUN"
             }
             ("wrong-credentials", _) => "",
             (_, 401) => "Sign in: plumb login",
-            (_, 403) => "See which roles you have: plumb whoami. Another unit: --business-unit SLUG",
-            (_, 404) => "Check the id. Things of other business units are not visible: --business-unit SLUG",
-            (_, 409) => "Look at it as it is now (show), then decide again.",
-            (_, 412) => {
-                "Somebody changed it in the meantime. Run the command again to work on the new version."
-            }
-            (_, 413) => "Send less in one request.",
+            (_, 403) => "Check your roles with `plumb whoami`, or select another --business-unit SLUG.",
+            (_, 404) => "Check the ID. If it belongs to another business unit, pass --business-unit SLUG.",
+            (_, 409) => "Check the current status with the matching `show` command, then try again.",
+            (_, 412) => "The resource was modified concurrently. Run the command again.",
+            (_, 413) => "Reduce the size of the request.",
             (_, 429) => "Too many requests; wait a moment, then try again.",
-            (_, 503) => "This passes by itself; try again in a moment.",
-            (_, 500..) => "The server's log has the cause; give its operator the time of this error.",
-            (_, 400 | 405 | 415 | 422) => "Compare what you passed with the command's --help.",
+            (_, 503) => "The server is temporarily unavailable; try again in a moment.",
+            (_, 500..) => "Ask the server's operator to check its log at the time of this error.",
+            (_, 400 | 405 | 415 | 422) => "Check your arguments against the command's --help.",
             _ => "",
         }
     }
@@ -88,7 +86,7 @@ pub enum ApiError {
     #[error("{}", .0.sentence())]
     Problem(Box<Problem>),
     /// Nothing came back.
-    #[error("{server} cannot be reached: {cause}")]
+    #[error("cannot reach {server}: {cause}")]
     Unreachable {
         /// The server's address.
         server: String,
@@ -96,13 +94,13 @@ pub enum ApiError {
         cause: String,
     },
     /// The session is over, or there never was one.
-    #[error("you are not signed in at {server}")]
+    #[error("you are not signed in to {server}")]
     SignedOut {
         /// The server's address.
         server: String,
     },
     /// Something answered that is not a Plumbline server.
-    #[error("{server} answered {status}, and not as a Plumbline server does")]
+    #[error("{server} returned HTTP {status} and does not appear to be a Plumbline server")]
     NotPlumbline {
         /// The server's address.
         server: String,
@@ -110,7 +108,7 @@ pub enum ApiError {
         status: u16,
     },
     /// A redirect that would give up encryption, or leads nowhere.
-    #[error("{server} redirected the download to an address that plumb does not follow")]
+    #[error("{server} redirected the download to an insecure or invalid URL")]
     BadRedirect {
         /// The server's address.
         server: String,
@@ -123,13 +121,13 @@ impl ApiError {
         match self {
             Self::Problem(problem) => problem.next_step().into(),
             Self::Unreachable { server, .. } => format!(
-                "Is the server running, and is {server} its address (--server, PLUMB_SERVER)? \
+                "Check that the server is running and that its URL is {server} (--server, PLUMB_SERVER). \
                  Behind a proxy, check HTTPS_PROXY and NO_PROXY."
             ),
             Self::SignedOut { server } => format!("Sign in: plumb login --server {server}"),
-            Self::NotPlumbline { .. } => "Check the address: --server URL or PLUMB_SERVER.".into(),
+            Self::NotPlumbline { .. } => "Check the server URL in --server or PLUMB_SERVER.".into(),
             Self::BadRedirect { .. } => {
-                "The server's public address may be configured without TLS; tell its operator.".into()
+                "Ask the server's operator to check that its public URLs use HTTPS.".into()
             }
         }
     }
@@ -157,7 +155,7 @@ impl ApiError {
         while let Some(source) = cause.source() {
             cause = source;
         }
-        let words = if error.is_timeout() { "it did not answer in time".into() } else { cause.to_string() };
+        let words = if error.is_timeout() { "the request timed out".into() } else { cause.to_string() };
         Self::Unreachable { server: server.into(), cause: words }
     }
 

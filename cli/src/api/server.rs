@@ -53,15 +53,13 @@ impl FromStr for Server {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let example = "expected something like https://plumbline.example.com";
+        let example = "expected a URL such as https://plumbline.example.com";
         let mut url = Url::parse(text).map_err(|error| format!("{error}; {example}"))?;
         if !matches!(url.scheme(), "http" | "https") || url.host().is_none() {
             return Err(example.into());
         }
         if !url.username().is_empty() || url.password().is_some() {
-            return Err(
-                "the address must not contain a user name or password; `plumb login` asks for them".into()
-            );
+            return Err("the URL must not contain a username or password; use `plumb login`".into());
         }
         url.set_query(None);
         url.set_fragment(None);

@@ -93,7 +93,7 @@ impl Upstream for StateUpstream {
                     let status = response.status();
                     return Ok(Err(Refusal { status, body: response.bytes().await.unwrap_or_default() }));
                 }
-                Ok(response) => away = Away(format!("{} answers {}", self.client.server, response.status())),
+                Ok(response) => away = Away(format!("{} returned {}", self.client.server, response.status())),
                 Err(error) => {
                     away = Away(ApiError::unreachable(&self.client.server.to_string(), &error).to_string());
                 }

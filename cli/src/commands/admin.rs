@@ -14,23 +14,24 @@ use crate::outcome::Outcome;
 /// `plumb admin …`
 #[derive(Debug, Subcommand)]
 pub enum AdminCommand {
-    /// Seal every secret under the current root key, while everything runs. Repeating it goes on with the same job.
+    /// Re-encrypt all secrets with the current root key, without downtime. Resumes the job if one is already running.
     Rekey(RekeyArgs),
-    /// Sign access tokens with a new secret. Everybody stays signed in.
+    /// Rotate the secret that signs access tokens. Users stay signed in.
     RotateJwtSecret {
-        /// How long tokens of the old secret are still accepted; as long as they live if absent. 0 where it leaked:
-        /// programs then get a new token with their next call.
+        /// Minutes to keep accepting tokens signed with the old secret (default: until they expire). Use 0 if the
+        /// secret leaked; clients then refresh their token on the next request.
         #[arg(long, value_name = "N")]
         overlap_minutes: Option<u32>,
     },
-    /// List the keys that sign tokens for clouds.
+    /// List the keys that sign OIDC tokens for cloud providers.
     IssuerKeys {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Sign tokens for clouds with the next key. Both stay published while tokens of the old one live.
+    /// Rotate the key that signs OIDC tokens for cloud providers. The old key stays published until its tokens
+    /// expire.
     RotateIssuerKey {
-        /// The old key leaked: publish it no more. Runs that hold a token of it get a new one.
+        /// Unpublish the old key immediately, for example if it leaked. Active runs get new tokens.
         #[arg(long)]
         at_once: bool,
     },
@@ -45,7 +46,7 @@ pub async fn run(app: &App, command: AdminCommand) -> anyhow::Result<Outcome> {
             let call = app.client.call(routes::ROTATE_JWT_SECRET, []).body(body).creates(None);
             let made = call.send().await?;
             app.show(&made, |screen, made: JwtSecret| {
-                screen.print(&format!("Access tokens are signed with the secret {} from now on.", made.kid))
+                screen.print(&format!("Access tokens are now signed with secret {}.", made.kid))
             })
         }
         AdminCommand::IssuerKeys { page } => issuer_keys::list(app, page).await,

@@ -16,39 +16,39 @@ use crate::output::{Table, ago, confirm};
 /// `plumb api-key …`
 #[derive(Debug, Subcommand)]
 pub enum ApiKeyCommand {
-    /// List the unit's keys, the dead ones included.
+    /// List the business unit's API keys, including revoked and expired keys.
     List {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Make a key that acts for you; prints its token, this once.
+    /// Create an API key that acts on your behalf, and print its token once.
     Create(CreateArgs),
-    /// Show a key.
+    /// Show an API key.
     Show {
-        /// The key.
+        /// API key ID.
         id: Uuid,
     },
-    /// Give a key another token; the old one is dead at once.
+    /// Replace an API key's token. The old token stops working immediately.
     Regenerate {
-        /// The key.
+        /// API key ID.
         id: Uuid,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
-    /// Make a successor; both tokens are good for a while.
+    /// Create a replacement API key. The old key stays valid for an overlap period.
     Rotate {
-        /// The key.
+        /// API key ID.
         id: Uuid,
-        /// How long the old token stays good: at most a week, never longer than the key itself.
+        /// Hours that the old key stays valid, at most 168 and never past its expiry.
         #[arg(long, value_name = "HOURS", default_value_t = 24, value_parser = clap::value_parser!(u32).range(..=168))]
         overlap_hours: u32,
     },
-    /// End a key.
+    /// Revoke an API key.
     Revoke {
-        /// The key.
+        /// API key ID.
         id: Uuid,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
@@ -56,22 +56,22 @@ pub enum ApiKeyCommand {
 
 /// `plumb api-key create`
 #[derive(Debug, Args)]
-#[command(after_help = "The token is printed to stdout and is shown nowhere again.
+#[command(after_help = "The token is printed to stdout and cannot be retrieved later.
 
 Examples:
   plumb api-key create nightly-plan --capability plan --workspace net-prod
   plumb api-key create deploy --capability apply --expires-in-days 90 | vault-put plumb-key
   PLUMB_API_KEY=plb_… plumb run plan net-prod")]
 pub struct CreateArgs {
-    /// What it is for.
+    /// Name of the API key.
     name: String,
-    /// How far it goes, within what you may do yourself.
+    /// Permission level of the key, limited by your own role.
     #[arg(long, value_enum, default_value_t = Capability::Read)]
     capability: Capability,
-    /// Reach only this workspace (name or id); may be repeated.
+    /// Restrict the key to this workspace (name or ID); repeat for more (default: all workspaces).
     #[arg(long = "workspace", value_name = "WORKSPACE")]
     workspaces: Vec<String>,
-    /// Void after so many days; never if absent.
+    /// Days until the key expires, 1 to 3650 (default: no expiry).
     #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u16).range(1..=3650))]
     expires_in_days: Option<u16>,
 }
@@ -79,13 +79,13 @@ pub struct CreateArgs {
 /// How far a key goes.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Capability {
-    /// Reads what a viewer reads.
+    /// Read-only access, like the viewer role.
     Read,
-    /// Plans, but applies nothing.
+    /// Start plans, but not apply them.
     Plan,
-    /// Plans, approves and applies.
+    /// Start, approve and apply plans.
     Apply,
-    /// All that an admin does, but for people, keys and units.
+    /// Admin access, except for managing users, API keys and business units.
     Admin,
 }
 
@@ -125,13 +125,15 @@ pub async fn run(app: &App, command: ApiKeyCommand) -> anyhow::Result<Outcome> {
                 screen.print(&format!("{} {} ({}…)", key.id, key.name, key.token_prefix))?;
                 screen.print(&format!("capability {}, {}", key.capability, status(&key)))?;
                 match key.workspace_ids {
-                    Some(ids) => screen.print(&format!("only workspaces: {}", ids.join(", "))),
+                    Some(ids) => screen.print(&format!("restricted to workspaces: {}", ids.join(", "))),
                     None => Ok(()),
                 }
             })
         }
         ApiKeyCommand::Regenerate { id, yes } => {
-            if !yes && !confirm("Whoever uses the old token is refused from now on.", "--yes").await? {
+            if !yes
+                && !confirm("Regenerate the token? The old token stops working immediately.", "--yes").await?
+            {
                 return Ok(Outcome::Failed);
             }
             let made = app.client.call(routes::REGENERATE_API_KEY, [&id.to_string()]).send().await?;
@@ -140,11 +142,11 @@ pub async fn run(app: &App, command: ApiKeyCommand) -> anyhow::Result<Outcome> {
         ApiKeyCommand::Rotate { id, overlap_hours } => {
             let body = json!({ "overlap_hours": overlap_hours });
             let made = app.client.call(routes::ROTATE_API_KEY, [&id.to_string()]).body(body).send().await?;
-            app.screen.note(&format!("The old token is good for {overlap_hours} hours at most."));
+            app.screen.note(&format!("The old token stays valid for up to {overlap_hours} hours."));
             tell(app, &made)
         }
         ApiKeyCommand::Revoke { id, yes } => {
-            if !yes && !confirm("Whoever uses the key is refused from now on.", "--yes").await? {
+            if !yes && !confirm("Revoke the API key? It stops working immediately.", "--yes").await? {
                 return Ok(Outcome::Failed);
             }
             let key = app.client.call(routes::REVOKE_API_KEY, [&id.to_string()]).send().await?;
@@ -172,7 +174,10 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
 /// The token alone on stdout, so that it can be piped to where it belongs.
 fn tell(app: &App, made: &Document) -> anyhow::Result<Outcome> {
     app.show(made, |screen, made: MintedApiKey| {
-        screen.note(&format!("API key {} ({}). Its token is shown this once:", made.id, made.name));
+        screen.note(&format!(
+            "API key {} ({}). Save the token now; it is shown only once:",
+            made.id, made.name
+        ));
         screen.print(&made.token)
     })
 }
@@ -182,8 +187,10 @@ fn status(key: &ApiKey) -> String {
     match (key.revoked_at, key.expires_at) {
         (Some(at), _) => format!("revoked {}", ago(Some(at), now)),
         (None, Some(at)) if at <= now => format!("expired {}", ago(Some(at), now)),
-        (None, Some(at)) if key.superseded_by_id.is_some() => format!("rotated, ends {}", ago(Some(at), now)),
-        (None, Some(at)) => format!("good, ends {}", ago(Some(at), now)),
-        (None, None) => "good".into(),
+        (None, Some(at)) if key.superseded_by_id.is_some() => {
+            format!("rotated, expires {}", ago(Some(at), now))
+        }
+        (None, Some(at)) => format!("active, expires {}", ago(Some(at), now)),
+        (None, None) => "active".into(),
     }
 }

@@ -15,20 +15,20 @@ use crate::output::Table;
 /// `plumb approval-rule …`
 #[derive(Debug, Subcommand)]
 pub enum ApprovalRuleCommand {
-    /// List the unit's rules. Without any, one operator is enough.
+    /// List the business unit's approval rules. Without rules, one operator's approval is enough.
     List {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Make a rule; it holds at once, also for plans that wait (admins).
+    /// Create an approval rule (admin only). It also applies to plans that are already awaiting approval.
     #[command(after_help = "Examples:
   plumb approval-rule create two-for-destroy --risk destroy --approvers 2
   plumb approval-rule create prod --environment prod --not-author --days mon,tue,wed,thu \\
     --from 09:00 --to 16:00 --zone Europe/Vienna")]
     Create(Box<CreateArgs>),
-    /// Take a rule away (admins).
+    /// Delete an approval rule (admin only).
     Delete {
-        /// The rule.
+        /// Approval rule ID.
         id: Uuid,
     },
 }
@@ -36,37 +36,37 @@ pub enum ApprovalRuleCommand {
 /// What the rule wants.
 #[derive(Debug, Args)]
 pub struct CreateArgs {
-    /// What people call it.
+    /// Name of the approval rule.
     name: String,
-    /// Only for plans with a change of this class or a heavier one: `no_op`, `tag_only`, `additive`, `in_place`, `replace`,
-    /// `destroy`, `iam_widening`, `stateful_destroy`.
+    /// Lowest risk class that the rule applies to. From lowest to highest: `no_op`, `tag_only`, `additive`,
+    /// `in_place`, `replace`, `destroy`, `iam_widening`, `stateful_destroy`.
     #[arg(long, value_name = "CLASS", default_value = "tag_only")]
     risk: String,
-    /// How many different people must approve.
+    /// Number of different users who must approve, 1 to 10.
     #[arg(long, value_name = "NUMBER", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=10))]
     approvers: u32,
-    /// Whoever asked for the run does not count.
+    /// Do not count an approval from the user who started the run.
     #[arg(long)]
     not_author: bool,
-    /// Only this person counts, by their id; repeat for more.
+    /// Count only approvals from this user (ID); repeat for more.
     #[arg(long = "by", value_name = "USER")]
     people: Vec<Uuid>,
-    /// Only in this workspace (name or id).
+    /// Apply the rule only to this workspace (name or ID).
     #[arg(long, short)]
     workspace: Option<String>,
-    /// Only in workspaces of this environment.
+    /// Apply the rule only to workspaces in this environment.
     #[arg(long)]
     environment: Option<String>,
-    /// Only on these days: mon, tue, wed, thu, fri, sat, sun.
+    /// Allow approvals only on these days, comma-separated: mon, tue, wed, thu, fri, sat, sun.
     #[arg(long, value_delimiter = ',', requires_all = ["from", "to", "zone"])]
     days: Vec<String>,
-    /// From this time on, such as 09:00.
+    /// Start of the approval window as HH:MM, such as 09:00.
     #[arg(long, requires = "days")]
     from: Option<String>,
-    /// Until this time; before `--from` it is that of the next day.
+    /// End of the approval window as HH:MM. A time before `--from` means the next day.
     #[arg(long, requires = "days")]
     to: Option<String>,
-    /// Whose clock it is, such as Europe/Vienna.
+    /// IANA time zone of the approval window, such as Europe/Vienna.
     #[arg(long, requires = "days")]
     zone: Option<String>,
 }
@@ -95,7 +95,7 @@ impl ApprovalRule {
     fn place(&self) -> String {
         let places = [&self.environment, &self.workspace_id].into_iter().flatten();
         let places: Vec<&str> = places.map(String::as_str).collect();
-        if places.is_empty() { "everywhere".into() } else { places.join(", ") }
+        if places.is_empty() { "all workspaces".into() } else { places.join(", ") }
     }
 
     fn hours(&self) -> String {
@@ -113,21 +113,25 @@ pub async fn run(app: &App, command: ApprovalRuleCommand) -> anyhow::Result<Outc
             let call = app.client.call(routes::LIST_APPROVAL_RULES, []);
             let rules = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
             app.show(&rules, |screen, page: Page<ApprovalRule>| {
-                let mut table = Table::new(&["ID", "NAME", "FROM RISK", "PEOPLE", "WHERE", "WHEN"]);
+                let mut table = Table::new(&["ID", "NAME", "MIN RISK", "APPROVERS", "SCOPE", "WINDOW"]);
                 for rule in page.items {
                     let people = rule.approvers_min.to_string()
                         + if rule.not_author { ", not the author" } else { "" };
                     let (place, hours) = (rule.place(), rule.hours());
                     table.row([rule.id, rule.name, rule.risk_min, people, place, hours]);
                 }
-                table.print(screen, "One operator is enough.", page.next_cursor.as_deref())
+                table.print(
+                    screen,
+                    "No approval rules; one operator's approval is enough.",
+                    page.next_cursor.as_deref(),
+                )
             })
         }
         ApprovalRuleCommand::Create(args) => create(app, *args).await,
         ApprovalRuleCommand::Delete { id } => {
             app.client.call(routes::DELETE_APPROVAL_RULE, [&id.to_string()]).send().await?;
             if !app.screen.json {
-                app.screen.print("The rule is gone.")?;
+                app.screen.print("Deleted the approval rule.")?;
             }
             Ok(Outcome::Done)
         }
@@ -153,6 +157,6 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
     }
     let made = app.client.call(routes::CREATE_APPROVAL_RULE, []).body(body).creates(None).send().await?;
     app.show(&made, |screen, rule: ApprovalRule| {
-        screen.print(&format!("The rule {} holds from now on, id {}.", rule.name, rule.id))
+        screen.print(&format!("Created approval rule {}, id {}.", rule.name, rule.id))
     })
 }

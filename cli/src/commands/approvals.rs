@@ -14,26 +14,26 @@ use crate::output::confirm;
 /// `plumb approve`
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Shows the plan, asks, and approves exactly the plan that it showed: if another one took its place
-meanwhile, the server refuses. Then it follows the apply to its end.
+    after_help = "Shows the plan, asks for confirmation, and follows the apply until it finishes. The approval fails if the
+plan has changed since it was shown.
 
 Examples:
   plumb approve 0190f3c2-…
   plumb approve 0190f3c2-… --yes --comment 'as discussed' --no-wait"
 )]
 pub struct ApproveArgs {
-    /// The run's id.
+    /// Run ID.
     run: Uuid,
-    /// Why; kept in the history.
+    /// Comment to record with the decision.
     #[arg(long)]
     comment: Option<String>,
-    /// In an emergency, as an admin: why policies, budget and approval rules do not hold for this run.
+    /// Bypass policies, the budget and approval rules in an emergency, giving this reason (admin only).
     #[arg(long, value_name = "REASON")]
     break_glass: Option<String>,
-    /// Do not ask.
+    /// Skip the confirmation prompt.
     #[arg(long, short)]
     yes: bool,
-    /// Return once it is approved; do not follow the apply.
+    /// Exit after approving, without following the apply.
     #[arg(long)]
     no_wait: bool,
 }
@@ -41,9 +41,9 @@ pub struct ApproveArgs {
 /// `plumb reject`
 #[derive(Debug, Args)]
 pub struct RejectArgs {
-    /// The run's id.
+    /// Run ID.
     run: Uuid,
-    /// Why; kept in the history.
+    /// Comment to record with the decision.
     #[arg(long)]
     comment: Option<String>,
 }
@@ -54,7 +54,7 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
     let run: Run = app.client.call(routes::GET_RUN, [&id]).send().await?.read()?;
     anyhow::ensure!(
         run.status == "awaiting_approval",
-        "run {id} is {}, so there is nothing to approve; look at it: plumb run show {id}",
+        "run {id} is {}, not awaiting approval; see plumb run show {id}",
         run.status
     );
     let plan = plans::plan(app, &run).await?;
@@ -80,13 +80,13 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
     let approved = app.client.call(routes::APPROVE_RUN, [&id]).body(body).send().await?;
     if approved.read::<Run>()?.status == "awaiting_approval" {
         app.show(&approved, |screen, run: Run| {
-            screen.print(&format!("Others must approve as well; who: plumb run approvals {}", run.id))
+            screen.print(&format!("More approvals are required. Details: plumb run approvals {}", run.id))
         })?;
         return Ok(Outcome::WaitsForApproval);
     }
     if args.no_wait {
         return app.show(&approved, |screen, run: Run| {
-            screen.print(&format!("Approved run {}; watch it: plumb run logs {} --follow", run.id, run.id))
+            screen.print(&format!("Approved run {}. Follow it: plumb run logs {} --follow", run.id, run.id))
         });
     }
     app.screen.note(&format!("Approved run {id}."));
@@ -101,6 +101,6 @@ pub async fn reject(app: &App, args: &RejectArgs) -> anyhow::Result<Outcome> {
     };
     let rejected = app.client.call(routes::REJECT_RUN, [&args.run.to_string()]).body(body).send().await?;
     app.show(&rejected, |screen, run: Run| {
-        screen.print(&format!("Rejected run {}; it is {}.", run.id, run.status))
+        screen.print(&format!("Rejected run {}; its status is {}.", run.id, run.status))
     })
 }

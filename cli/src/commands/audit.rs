@@ -22,46 +22,47 @@ pub use offline::verify_file;
 /// `plumb audit …`
 #[derive(Debug, Subcommand)]
 pub enum AuditCommand {
-    /// List entries, newest first.
+    /// List audit log entries, newest first.
     List(Box<ListArgs>),
-    /// Write every chain that you can see to a file, as JSON lines that can be verified elsewhere.
+    /// Export the audit log as JSON Lines for offline verification.
     Export {
-        /// The file; `-` is stdout. Only you can read it.
+        /// File to write, readable only by you; `-` for stdout.
         #[arg(long, value_name = "FILE")]
         output: PathBuf,
-        /// Only this chain: a business unit's id, or all zeros for the platform's.
+        /// Export only this hash chain: a business unit ID, or the all-zero UUID for platform events (default: all
+        /// that you can access).
         #[arg(long, value_name = "ID")]
         chain: Option<Uuid>,
     },
-    /// Check that nothing was changed or removed since it was written. Exit code 1 if something was.
+    /// Verify that no audit log entry was modified or removed. Exits with 1 if verification fails.
     Verify(VerifyArgs),
 }
 
 /// What to list.
 #[derive(Debug, ClapArgs)]
 pub struct ListArgs {
-    /// Only about this workspace (name or id).
+    /// Filter by workspace (name or ID).
     #[arg(long)]
     workspace: Option<String>,
-    /// Only about this run.
+    /// Filter by run ID.
     #[arg(long)]
     run: Option<Uuid>,
-    /// Only this action, such as `run.approve`.
+    /// Filter by action, such as `run.approve`.
     #[arg(long)]
     action: Option<String>,
-    /// Only what this person did (a user's id).
+    /// Filter by the ID of the user who performed the action.
     #[arg(long)]
     user: Option<Uuid>,
-    /// Only what was done to things of this kind, such as `workspace`.
+    /// Filter by resource type, such as `workspace`.
     #[arg(long)]
     resource_type: Option<String>,
-    /// Only what was done to this thing.
+    /// Filter by resource ID.
     #[arg(long)]
     resource_id: Option<String>,
-    /// Not earlier than this, as 2026-01-31T00:00:00Z.
+    /// Show entries at or after this RFC 3339 time, such as 2026-01-31T00:00:00Z.
     #[arg(long, value_name = "TIME")]
     from: Option<DateTime<Utc>>,
-    /// Earlier than this.
+    /// Show entries before this RFC 3339 time.
     #[arg(long, value_name = "TIME")]
     to: Option<DateTime<Utc>>,
     #[command(flatten)]
@@ -71,10 +72,10 @@ pub struct ListArgs {
 /// What to verify: the server's log, or an exported file without any server.
 #[derive(Debug, ClapArgs)]
 pub struct VerifyArgs {
-    /// A file that `plumb audit export` wrote; no server is asked.
+    /// Verify this file from `plumb audit export` offline, instead of the server's log.
     #[arg(long, value_name = "FILE", requires = "public_key")]
     pub file: Option<PathBuf>,
-    /// The public key that you noted, in base64, or a file with it (PEM). Several after a change of keys.
+    /// Trusted checkpoint public key, as base64 or the path of a PEM file; repeat if the key was rotated.
     #[arg(long, value_name = "KEY", requires = "file")]
     pub public_key: Vec<String>,
 }
@@ -126,15 +127,15 @@ async fn verify(app: &App) -> anyhow::Result<Outcome> {
 fn show(screen: &Screen, verdict: AuditVerdict) -> anyhow::Result<()> {
     let size = format!("{} entries in {} chains", verdict.entries, verdict.chains);
     if verdict.ok {
-        return screen.print(&format!("The audit log is whole: {size}."));
+        return screen.print(&format!("The audit log is intact: {size}."));
     }
-    screen.print(&format!("The audit log was tampered with or damaged: {size} checked."))?;
-    let mut table = Table::new(&["WHERE", "SEQUENCE", "REASON"]);
+    screen.print(&format!("The audit log was tampered with or corrupted: {size} checked."))?;
+    let mut table = Table::new(&["CHAIN", "SEQUENCE", "REASON"]);
     for link in verdict.broken {
         table.row([link.chain_id, link.sequence.to_string(), link.reason]);
     }
     for fault in verdict.checkpoint.map(|checkpoint| checkpoint.faults).unwrap_or_default() {
         table.row(["checkpoint".to_owned(), fault.sequence.to_string(), fault.reason]);
     }
-    table.print(screen, "Every chain holds, but a signed checkpoint does not.", None)
+    table.print(screen, "All hash chains are valid, but a signed checkpoint is not.", None)
 }

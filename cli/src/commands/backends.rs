@@ -13,21 +13,21 @@ const PASSWORD: &str = "TF_HTTP_PASSWORD";
 
 /// `plumb backend-config`
 #[derive(Debug, Args)]
-#[command(after_help = "The password is an API key or an access token; it comes from the environment:
+#[command(after_help = "Terraform reads the password (an API key or access token) from the environment:
   export TF_HTTP_PASSWORD=\"$PLUMB_API_KEY\"
 
-States of more than 5 MiB need `plumb tf` instead.
+For states larger than 5 MiB, use `plumb tf` instead.
 
 Examples:
   plumb backend-config web-prod > backend.tf
   eval \"$(plumb backend-config web-prod --env)\"")]
 pub struct BackendConfigArgs {
-    /// The workspace's name or id.
+    /// Workspace name or ID.
     workspace: String,
-    /// Print exports for a POSIX shell, for an empty `backend "http" {}`.
+    /// Print POSIX shell exports to use with an empty `backend "http" {}` block.
     #[arg(long)]
     env: bool,
-    /// Print the password too: the key or token that plumb itself sends.
+    /// Include your current API key or access token as the password.
     #[arg(long, requires = "env")]
     with_password: bool,
 }
@@ -70,8 +70,8 @@ pub async fn print(app: &App, args: BackendConfigArgs) -> anyhow::Result<Outcome
     }
     if !args.with_password && std::env::var_os("PLUMB_API_KEY").is_none() {
         app.screen.note(
-            "PLUMB_API_KEY is not set. Make a key with `plumb api-key create NAME`; the password that terraform sends is \
-             taken from TF_HTTP_PASSWORD.",
+            "PLUMB_API_KEY is not set. Create a key with `plumb api-key create NAME` and pass it to Terraform in \
+             TF_HTTP_PASSWORD.",
         );
     }
     Ok(Outcome::Done)

@@ -13,41 +13,41 @@ use crate::output::{Table, confirm};
 /// `plumb business-unit …`
 #[derive(Debug, Subcommand)]
 pub enum BusinessUnitCommand {
-    /// List the business units that you can see.
+    /// List the business units that you can access.
     List {
-        /// The archived ones.
+        /// List archived business units instead.
         #[arg(long)]
         archived: bool,
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Create one (superadmins).
+    /// Create a business unit (superadmin only).
     Create {
-        /// Its short name in headers and release names: lower-case letters, digits, dashes.
+        /// Short identifier used in HTTP headers and Helm release names: lowercase letters, digits and hyphens.
         slug: String,
-        /// Its name for people; the slug if absent.
+        /// Display name (default: the slug).
         #[arg(long)]
         name: Option<String>,
     },
-    /// Give one another name (superadmins). Its slug stays.
+    /// Change a business unit's display name (superadmin only). The slug does not change.
     Rename {
-        /// Its slug or id.
+        /// Business unit slug or ID.
         unit: String,
-        /// The new name for people.
+        /// New display name.
         #[arg(long)]
         name: String,
     },
-    /// Take one out of use (superadmins): nothing new is done in it, what waits or plans is cancelled.
+    /// Archive a business unit (superadmin only). Blocks new work and cancels runs that are waiting or planning.
     Archive {
-        /// Its slug or id.
+        /// Business unit slug or ID.
         unit: String,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
-    /// Put an archived one back into use (superadmins).
+    /// Restore an archived business unit (superadmin only).
     Unarchive {
-        /// Its slug or id.
+        /// Business unit slug or ID.
         unit: String,
     },
 }
@@ -81,7 +81,7 @@ pub async fn run(app: &App, command: BusinessUnitCommand) -> anyhow::Result<Outc
         }
         BusinessUnitCommand::Archive { unit, yes } => {
             let unit = find(app, &unit).await?;
-            let question = format!("Archive {}? Its members are kept out, its runs cancelled.", unit.slug);
+            let question = format!("Archive {}? Members lose access and runs are cancelled.", unit.slug);
             if !yes && !confirm(&question, "--yes").await? {
                 return Ok(Outcome::Failed);
             }
@@ -128,6 +128,6 @@ async fn find_in(app: &App, text: &str, archived: bool) -> anyhow::Result<Busine
         }
         cursor = page.next_cursor;
         let kind = if archived { "archived business unit" } else { "business unit" };
-        anyhow::ensure!(cursor.is_some(), "there is no {kind} `{text}`; see plumb business-unit list");
+        anyhow::ensure!(cursor.is_some(), "{kind} `{text}` not found; see plumb business-unit list");
     }
 }

@@ -19,33 +19,33 @@ use crate::output::{Screen, Table, ago, confirm};
 /// `plumb catalog …`
 #[derive(Debug, Subcommand)]
 pub enum CatalogCommand {
-    /// Show what can be ordered.
+    /// List the services that you can order.
     Show,
-    /// Check a catalog's file without asking the server.
+    /// Validate a catalog file locally, without contacting the server.
     Validate {
-        /// The file.
+        /// Path of the catalog file.
         file: PathBuf,
     },
-    /// Show what a file would change, and how many instances it would upgrade (superadmins).
+    /// Show what a catalog file would change and how many instances it would upgrade (superadmin only).
     Diff {
-        /// The file.
+        /// Path of the catalog file.
         file: PathBuf,
-        /// Render the change for every live instance, and group them by its shape. Once the file is applied, an upgrade
-        /// of any other shape halts the rollout.
+        /// Preview the upgrade of every live instance and group identical changes. After the file is applied, an
+        /// upgrade that differs from the preview halts the rollout.
         #[arg(long)]
         fleet: bool,
     },
-    /// Make a file the catalog; instances follow by themselves (superadmins).
+    /// Apply a catalog file (superadmin only). Existing instances are upgraded automatically.
     Apply {
-        /// The file.
+        /// Path of the catalog file.
         file: PathBuf,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
-    /// Print the file that was applied last, or an older one (superadmins).
+    /// Print the current catalog file or an earlier version (superadmin only).
     Export {
-        /// The version.
+        /// Catalog version number (default: the latest).
         version: Option<i32>,
     },
 }
@@ -53,24 +53,24 @@ pub enum CatalogCommand {
 /// `plumb fleet …`
 #[derive(Debug, Subcommand)]
 pub enum FleetCommand {
-    /// Show where every service stands, and what should be looked at.
+    /// Show the rollout status of each service and any problems that need attention.
     Status {
         #[command(flatten)]
         watch: Watch,
     },
-    /// Begin no more upgrades of a service; what is under way is finished.
+    /// Pause a service's rollout. Upgrades in progress still finish.
     Pause {
-        /// The service.
+        /// Service name in the catalog.
         service: String,
-        /// Why, for whoever wonders.
+        /// Reason for pausing, shown in the fleet status.
         #[arg(long)]
         reason: Option<String>,
     },
-    /// Go on with upgrades that were paused, or that a bad version has halted.
+    /// Resume a rollout that was paused, or halted by failed upgrades.
     Resume {
-        /// The service.
+        /// Service name in the catalog.
         service: String,
-        /// What was done about it.
+        /// Reason for resuming, such as how the problem was fixed.
         #[arg(long)]
         reason: Option<String>,
     },
@@ -131,7 +131,7 @@ pub async fn run(app: &App, command: CatalogCommand) -> anyhow::Result<Outcome> 
         }
         CatalogCommand::Validate { file } => {
             let found = catalog::parse(&read(&file)?).map_err(|error| anyhow::anyhow!(error.reason))?;
-            app.say(&format!("{} services, nothing wrong.", found.services.len()))
+            app.say(&format!("The catalog is valid: {} services.", found.services.len()))
         }
         CatalogCommand::Diff { file, fleet: true } => super::previews::run(app, &read(&file)?).await,
         CatalogCommand::Diff { file, fleet: false } => {
@@ -145,11 +145,11 @@ pub async fn run(app: &App, command: CatalogCommand) -> anyhow::Result<Outcome> 
 }
 
 fn read(file: &Path) -> anyhow::Result<String> {
-    std::fs::read_to_string(file).with_context(|| format!("{} cannot be read", file.display()))
+    std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))
 }
 
 fn show(screen: &Screen, catalog: Catalog) -> anyhow::Result<()> {
-    let mut table = Table::new(&["SERVICE", "SIZES", "VERSION", "LIVES", "QUOTA", "DESCRIPTION"]);
+    let mut table = Table::new(&["SERVICE", "SIZES", "VERSION", "TTL", "QUOTA", "DESCRIPTION"]);
     for Offer { name, definition: service } in catalog.services {
         let sizes: Vec<&str> = service.sizes.keys().map(String::as_str).collect();
         table.row([
@@ -161,8 +161,8 @@ fn show(screen: &Screen, catalog: Catalog) -> anyhow::Result<()> {
             service.description,
         ]);
     }
-    table.shrinking("DESCRIPTION").print(screen, "There is nothing to order yet.", None)?;
-    screen.note(&format!("Version {} of the catalog.", catalog.version));
+    table.shrinking("DESCRIPTION").print(screen, "The catalog has no services.", None)?;
+    screen.note(&format!("Catalog version {}.", catalog.version));
     Ok(())
 }
 
@@ -172,7 +172,7 @@ async fn apply(app: &App, file: &Path, yes: bool) -> anyhow::Result<Outcome> {
     let change: Change = looked.read()?;
     if !yes {
         tell(app, &looked)?;
-        if change.services.is_empty() || !confirm("Apply it?", "--yes").await? {
+        if change.services.is_empty() || !confirm("Apply these changes?", "--yes").await? {
             return app.say("Nothing was changed.");
         }
     }
@@ -184,12 +184,12 @@ async fn apply(app: &App, file: &Path, yes: bool) -> anyhow::Result<Outcome> {
 
 fn tell(app: &App, change: &Document) -> anyhow::Result<Outcome> {
     app.show(change, |screen, change: Change| {
-        let mut table = Table::new(&["SERVICE", "CHANGE", "UPGRADES", "WHAT"]);
+        let mut table = Table::new(&["SERVICE", "CHANGE", "UPGRADES", "FIELDS"]);
         for service in change.services {
             let upgrades = service.upgrades.to_string();
             table.row([service.name, service.change, upgrades, service.fields.join(", ")]);
         }
-        table.shrinking("WHAT").print(screen, "No differences.", None)
+        table.shrinking("FIELDS").print(screen, "No differences.", None)
     })
 }
 
@@ -201,7 +201,7 @@ async fn export(app: &App, version: Option<i32>) -> anyhow::Result<Outcome> {
     let before = version.map(|version| version.saturating_add(1));
     let found = app.client.call(routes::LIST_CATALOG_VERSIONS, []).query("before", before).send().await?;
     app.show(&found, |screen, found: Vec<Version>| {
-        let newest = found.into_iter().next().context("no catalog was applied yet")?;
+        let newest = found.into_iter().next().context("no catalog has been applied yet")?;
         screen.print(newest.catalog.trim_end())
     })
 }
@@ -258,7 +258,7 @@ pub async fn run_fleet(app: &App, command: FleetCommand) -> anyhow::Result<Outco
 }
 
 fn show_fleet(screen: &Screen, fleet: Fleet) -> anyhow::Result<()> {
-    let mut table = Table::new(&["SERVICE", "ROLLOUT", "READY", "BEHIND", "IN FLIGHT", "OTHERS", "REASON"]);
+    let mut table = Table::new(&["SERVICE", "ROLLOUT", "READY", "OUTDATED", "IN FLIGHT", "OTHER", "REASON"]);
     for service in fleet.services {
         let ready = service.instances.get("ready").copied().unwrap_or(0);
         let others: Vec<String> = service
@@ -277,15 +277,15 @@ fn show_fleet(screen: &Screen, fleet: Fleet) -> anyhow::Result<()> {
             service.rollout.reason.unwrap_or_default(),
         ]);
     }
-    table.shrinking("REASON").print(screen, "There are no services.", None)?;
+    table.shrinking("REASON").print(screen, "No services.", None)?;
     for cluster in fleet.unseen_clusters {
-        screen.note(&format!("The cluster {} could not be looked at: {}", cluster.cluster, cluster.error));
+        screen.note(&format!("Cannot scan cluster {}: {}", cluster.cluster, cluster.error));
     }
     if fleet.unknown_releases.is_empty() {
         return Ok(());
     }
-    screen.note("Releases that belong to no instance; nobody removes them but you:");
-    let mut table = Table::new(&["CLUSTER", "RELEASE", "FOUND"]);
+    screen.note("These Helm releases belong to no instance and must be removed manually:");
+    let mut table = Table::new(&["CLUSTER", "RELEASE", "FIRST SEEN"]);
     for release in fleet.unknown_releases {
         let name = format!("{}/{}", release.namespace, release.release_name);
         table.row([release.cluster, name, ago(Some(release.first_seen_at), Utc::now())]);

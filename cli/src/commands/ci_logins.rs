@@ -16,23 +16,23 @@ use crate::output::{Table, confirm, facts};
 /// `plumb ci-trust …`
 #[derive(Debug, Subcommand)]
 pub enum CiTrustCommand {
-    /// List the unit's rules.
+    /// List the business unit's CI trust rules.
     List {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Say whose tokens are taken, and for what.
+    /// Create a trust rule that lets matching CI jobs exchange OIDC tokens for short-lived API keys.
     Create(CreateArgs),
-    /// Show a rule.
+    /// Show a CI trust rule.
     Show {
-        /// The rule.
+        /// Trust rule ID.
         id: Uuid,
     },
-    /// Remove a rule; the keys that it gave end with it.
+    /// Delete a CI trust rule and revoke the API keys issued through it.
     Delete {
-        /// The rule.
+        /// Trust rule ID.
         id: Uuid,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
@@ -45,33 +45,33 @@ pub enum CiTrustCommand {
     --audience https://plumbline.example.com --subject 'repo:acme/infra:ref:refs/heads/main' \\
     --capability apply --workspace net-prod")]
 pub struct CreateArgs {
-    /// What it is for.
+    /// Name of the trust rule.
     name: String,
-    /// Who must have made the token.
+    /// Issuer URL that the OIDC token must have (`iss` claim).
     #[arg(long, value_name = "URL")]
     issuer: String,
-    /// Whom the token must be for.
+    /// Audience that the OIDC token must have (`aud` claim).
     #[arg(long)]
     audience: String,
-    /// Whom it must be about; `*` stands for anything between two colons.
+    /// Subject that the OIDC token must have (`sub` claim); `*` matches any text between two colons.
     #[arg(long)]
     subject: String,
-    /// A claim that must have exactly this text; may be repeated.
+    /// Additional claim that must have exactly this value; repeat for more.
     #[arg(long = "claim", value_name = "NAME=TEXT", value_parser = claim)]
     claims: Vec<(String, String)>,
-    /// How far the key goes.
+    /// Permission level of the issued API keys.
     #[arg(long, value_enum, default_value_t = Capability::Plan)]
     capability: Capability,
-    /// Reach only this workspace (name or id); may be repeated.
+    /// Restrict issued keys to this workspace (name or ID); repeat for more (default: all workspaces).
     #[arg(long = "workspace", value_name = "WORKSPACE")]
     workspaces: Vec<String>,
-    /// How long a key is good.
+    /// Lifetime of an issued API key in minutes, 5 to 120.
     #[arg(long, value_name = "MINUTES", default_value_t = 15, value_parser = clap::value_parser!(u32).range(5..=120))]
     key_minutes: u32,
 }
 
 fn claim(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text.split_once('=').ok_or("write it as NAME=TEXT")?;
+    let (name, value) = text.split_once('=').ok_or("expected NAME=TEXT")?;
     Ok((name.to_owned(), value.to_owned()))
 }
 
@@ -105,12 +105,12 @@ pub async fn run(app: &App, command: CiTrustCommand) -> anyhow::Result<Outcome> 
                     ("claims", Some(claims).filter(|claims| !claims.is_empty())),
                     ("capability", Some(rule.capability)),
                     ("workspaces", Some(workspaces)),
-                    ("keys", Some(format!("good for {} minutes", rule.key_minutes))),
+                    ("keys", Some(format!("valid for {} minutes", rule.key_minutes))),
                 ]))
             })
         }
         CiTrustCommand::Delete { id, yes } => {
-            if !yes && !confirm("The keys that it gave are refused from now on.", "--yes").await? {
+            if !yes && !confirm("Delete the trust rule and revoke its API keys?", "--yes").await? {
                 return Ok(Outcome::Failed);
             }
             app.client.call(routes::DELETE_CI_TRUST_RULE, [&id.to_string()]).send().await?;

@@ -18,13 +18,13 @@ pub use clusters::ClusterCommand;
 /// `plumb account …`
 #[derive(Debug, Subcommand)]
 pub enum AccountCommand {
-    /// AWS accounts.
+    /// Manage AWS accounts.
     #[command(subcommand)]
     Aws(aws::AwsCommand),
-    /// Azure subscriptions.
+    /// Manage Azure subscriptions.
     #[command(subcommand)]
     Azure(azure::AzureCommand),
-    /// GCP projects.
+    /// Manage GCP projects.
     #[command(subcommand)]
     Gcp(gcp::GcpCommand),
 }

@@ -11,7 +11,7 @@ use crate::outcome::Outcome;
   plumb completions bash > ~/.local/share/bash-completion/completions/plumb
   plumb completions zsh > \"${fpath[1]}/_plumb\"")]
 pub struct CompletionsArgs {
-    /// Your shell.
+    /// Shell to generate the script for.
     shell: Shell,
 }
 

@@ -18,26 +18,26 @@ use crate::output::{Table, ago, facts, read_secret_line};
 /// `plumb config …`
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
-    /// List the platform's tunables and what holds (admins).
+    /// List server settings and their current values (admin only).
     List,
-    /// Show one: what holds, its default, and what it may be.
+    /// Show a setting's current value, default and allowed values.
     Get {
-        /// Its key, such as `auth.access_token_expire_minutes`.
+        /// Setting key, such as `auth.access_token_expire_minutes`.
         key: String,
     },
-    /// Set one (superadmins). A secret is read from stdin or a file, never from the command line.
+    /// Change a setting (superadmin only). Secrets must be passed with --stdin or --file.
     #[command(after_help = "Examples:
   plumb config set auth.access_token_expire_minutes 60
   pass show oidc | plumb config set auth.oidc.client_secret --stdin")]
     Set(SetArgs),
-    /// Take a value away, so that its default holds (superadmins).
+    /// Reset a setting to its default (superadmin only).
     Unset {
-        /// Its key.
+        /// Setting key, such as `auth.access_token_expire_minutes`.
         key: String,
     },
-    /// List who changed one, and when (superadmins).
+    /// Show a setting's change history (superadmin only).
     History {
-        /// Its key.
+        /// Setting key, such as `auth.access_token_expire_minutes`.
         key: String,
         #[command(flatten)]
         page: PageArgs,
@@ -47,9 +47,9 @@ pub enum ConfigCommand {
 /// What to set.
 #[derive(Debug, Args)]
 pub struct SetArgs {
-    /// Its key.
+    /// Setting key, such as `auth.access_token_expire_minutes`.
     key: String,
-    /// Its value, unless it is a secret.
+    /// New value. Not allowed for secrets.
     #[arg(required_unless_present_any = ["stdin", "file"], conflicts_with_all = ["stdin", "file"])]
     value: Option<String>,
     /// Read the value from the first line of stdin.
@@ -79,7 +79,7 @@ pub async fn run(app: &App, command: ConfigCommand) -> anyhow::Result<Outcome> {
         ConfigCommand::Unset { key } => {
             let seen = app.client.call(routes::GET_TUNABLE, [&key]).send().await?;
             app.client.call(routes::UNSET_TUNABLE, [&key]).if_match(&seen).send().await?;
-            done(app, &format!("The default of {key} holds."))
+            done(app, &format!("Reset {key} to its default."))
         }
         ConfigCommand::History { key, page } => {
             let call = app.client.call(routes::TUNABLE_HISTORY, [&key]);
@@ -92,12 +92,12 @@ pub async fn run(app: &App, command: ConfigCommand) -> anyhow::Result<Outcome> {
 async fn list(app: &App) -> anyhow::Result<Outcome> {
     let tunables = app.client.call(routes::LIST_TUNABLES, []).send().await?;
     app.show(&tunables, |screen, tunables: BTreeMap<String, Tunable>| {
-        let mut table = Table::new(&["KEY", "VALUE", "DEFAULT", "WHAT"]).shrinking("WHAT");
+        let mut table = Table::new(&["KEY", "VALUE", "DEFAULT", "DESCRIPTION"]).shrinking("DESCRIPTION");
         for (key, tunable) in tunables {
             let default = shown(&tunable.default);
             table.row([key, held(&tunable), default, tunable.description]);
         }
-        table.print(screen, "No tunables.", None)
+        table.print(screen, "No settings.", None)
     })
 }
 
@@ -129,13 +129,13 @@ pub(super) fn number(name: &str, text: &str) -> anyhow::Result<Value> {
 
 /// Whoever lists processes would have read it.
 pub(super) fn on_the_command_line(name: &str) -> anyhow::Error {
-    Usage::error(format!("{name} is a secret: give it on stdin or in a file, never on the command line"))
+    Usage::error(format!("{name} is a secret; pass it on stdin or in a file, not on the command line"))
 }
 
 /// A value from a file, without the newline at its end.
 pub(super) fn read_file(path: &std::path::Path) -> anyhow::Result<String> {
     let text = std::fs::read_to_string(path)
-        .map_err(|error| Usage::error(format!("{} cannot be read: {error}", path.display())))?;
+        .map_err(|error| Usage::error(format!("cannot read {}: {error}", path.display())))?;
     Ok(text.trim_end_matches(['\r', '\n']).to_owned())
 }
 
@@ -180,7 +180,7 @@ pub(super) fn history(app: &App, changes: &Document) -> anyhow::Result<Outcome> 
                 change.changed_by.unwrap_or_else(|| "system".into()),
             ]);
         }
-        table.print(screen, "Never changed.", page.next_cursor.as_deref())
+        table.print(screen, "No changes recorded.", page.next_cursor.as_deref())
     })
 }
 
@@ -199,8 +199,8 @@ fn describe(key: &str, tunable: &Tunable) -> String {
         ("value", Some(held(tunable))),
         ("default", Some(shown(&tunable.default))),
         ("type", Some(tunable.kind.clone())),
-        ("may be", bounds.or_else(|| tunable.words.as_ref().map(|words| words.join(", ")))),
-        ("what", Some(tunable.description.clone())),
+        ("allowed", bounds.or_else(|| tunable.words.as_ref().map(|words| words.join(", ")))),
+        ("description", Some(tunable.description.clone())),
         ("changed", tunable.updated_at.map(|at| ago(Some(at), Utc::now()))),
         ("by", tunable.updated_by.clone()),
     ])

@@ -23,75 +23,75 @@ const SECRET_BYTES_MAX: u64 = 64 << 10;
 /// `plumb git-credential …`
 #[derive(Debug, Subcommand)]
 pub enum GitCredentialCommand {
-    /// List the unit's Git credentials, without their secrets.
+    /// List the business unit's Git credentials, without their secrets.
     List {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Show one.
+    /// Show a Git credential.
     Show {
-        /// Its name or id.
+        /// Git credential name or ID.
         credential: String,
     },
-    /// Store one (admins). Its secret is read from a file or from stdin, never from an argument.
+    /// Create a Git credential (admin only). The secret is read from a file or stdin.
     #[command(after_help = "Examples:
   plumb git-credential create forge --kind token --host git.example.com < token.txt
   plumb git-credential create deploy --kind ssh-key --host git.example.com --secret-file id_ed25519 \\
-    --known-hosts git.example.com.keys          what `ssh-keyscan git.example.com` printed, once you have checked it
+    --known-hosts git.example.com.keys # verified output of `ssh-keyscan git.example.com`
   plumb git-credential create app --kind github-app --host github.com --path-prefix my-org \\
     --app-id 123 --installation-id 456 --secret-file app.private-key.pem")]
     Create {
-        /// Its name.
+        /// Name of the Git credential.
         name: String,
-        /// How it lets Git in.
+        /// Authentication method.
         #[arg(long)]
         kind: Kind,
-        /// The host that it is for, with :port if that is unusual.
+        /// Git host name, with `:port` for a non-default port.
         #[arg(long)]
         host: String,
         #[command(flatten)]
         fields: Box<Fields>,
-        /// The file with the token or private key; `-` or nothing is stdin.
+        /// File that contains the token or private key (default: stdin).
         #[arg(long, value_name = "FILE")]
         secret_file: Option<PathBuf>,
     },
-    /// Change fields of one (admins); what you do not name stays, the secret too.
+    /// Update a Git credential (admin only). Omitted options keep their values.
     Update {
-        /// Its name or id.
+        /// Git credential name or ID.
         credential: String,
-        /// Its new name.
+        /// New name of the Git credential.
         #[arg(long)]
         name: Option<String>,
         #[command(flatten)]
         fields: Box<Fields>,
-        /// Replace the token or private key by what is in this file; `-` is stdin.
+        /// File that contains the new token or private key, or `-` for stdin.
         #[arg(long, value_name = "FILE")]
         secret_file: Option<PathBuf>,
     },
-    /// Delete one with its secret (admins).
+    /// Delete a Git credential and its secret (admin only).
     Delete {
-        /// Its name or id.
+        /// Git credential name or ID.
         credential: String,
-        /// Delete it although workspaces use it.
+        /// Delete the credential even if workspaces use it.
         #[arg(long)]
         force: bool,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
-    /// See which workspaces' repositories one is used for.
+    /// List the workspaces that use a Git credential.
     Usage {
-        /// Its name or id.
+        /// Git credential name or ID.
         credential: String,
     },
-    /// Look at a repository with one; exit code 1 if it does not get in.
+    /// Test that a Git credential can read a repository. Exits with 1 if it cannot.
     Test {
-        /// Its name or id.
+        /// Git credential name or ID.
         credential: String,
-        /// The repository; without it, that of the last test.
+        /// Repository URL (default: the URL of the previous test).
         #[arg(value_name = "URL")]
         repo_url: Option<String>,
-        /// Do not wait for the result; print the task.
+        /// Print the task ID and exit without waiting for the result.
         #[arg(long)]
         no_wait: bool,
     },
@@ -100,11 +100,11 @@ pub enum GitCredentialCommand {
 /// How a credential lets Git in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Kind {
-    /// A personal access token or password, over https.
+    /// Personal access token or password, over HTTPS.
     Token,
-    /// A private key, over ssh.
+    /// Private key, over SSH.
     SshKey,
-    /// A GitHub App's installation, over https.
+    /// GitHub App installation, over HTTPS.
     GithubApp,
 }
 
@@ -121,25 +121,25 @@ impl Kind {
 /// What can be said beside the secret.
 #[derive(Debug, Args)]
 pub struct Fields {
-    /// Only for repositories below this path, such as `org` or `group/team`.
+    /// Use the credential only for repositories under this path, such as `org` or `group/team`.
     #[arg(long, value_name = "PATH")]
     path_prefix: Option<String>,
-    /// What goes beside a token; without it, what the forge takes.
+    /// Username to send with the token (default: the Git provider's standard token username).
     #[arg(long)]
     username: Option<String>,
-    /// What the host may show: a line of `known_hosts` or a fingerprint SHA256:…; repeat for more.
+    /// Trusted SSH host key, as a `known_hosts` line or a SHA256:… fingerprint; repeat for more.
     #[arg(long = "host-key", value_name = "LINE")]
     host_keys: Vec<String>,
-    /// A file with lines of `known_hosts`.
+    /// File of trusted SSH host keys in `known_hosts` format.
     #[arg(long, value_name = "FILE")]
     known_hosts: Option<PathBuf>,
-    /// The GitHub App's id.
+    /// GitHub App ID.
     #[arg(long)]
     app_id: Option<String>,
-    /// The number of its installation.
+    /// GitHub App installation ID.
     #[arg(long)]
     installation_id: Option<i64>,
-    /// Its API, where that is not the host's usual one.
+    /// GitHub API URL (default: derived from the host).
     #[arg(long, value_name = "URL")]
     api_url: Option<String>,
 }
@@ -190,7 +190,7 @@ pub async fn run(app: &App, command: GitCredentialCommand) -> anyhow::Result<Out
             app.show(&made, |screen, made: GitCredential| {
                 screen.print(&format!("Stored Git credential {}, id {}.", made.name, made.id))?;
                 if let Some(key) = &made.public_key {
-                    screen.note(&format!("The forge must know its public key: {key}"));
+                    screen.note(&format!("Add this public key to your Git provider: {key}"));
                 }
                 screen.note(&format!("Next: plumb git-credential test {} URL", made.name));
                 Ok(())
@@ -219,7 +219,7 @@ async fn update(
     let mut body = fields.named()?;
     body.extend(name.map(|name| ("name".to_owned(), name.into())));
     if body.is_empty() && secret_file.is_none() {
-        return Err(Usage::error("nothing to change: name at least one field, see --help"));
+        return Err(Usage::error("nothing to change: specify at least one option; see --help"));
     }
     let document = get(app, text).await?;
     let now: GitCredential = document.read()?;
@@ -255,10 +255,10 @@ async fn test(app: &App, text: &str, repo_url: Option<String>, no_wait: bool) ->
     let started = call.send().await?;
     if no_wait {
         return app.show(&started, |screen, task: tasks::Started| {
-            screen.print(&format!("Started task {}; its result: plumb tasks show {}", task.id(), task.id()))
+            screen.print(&format!("Started task {}. Result: plumb tasks show {}", task.id(), task.id()))
         });
     }
-    let (document, task) = tasks::wait(app, &started, "looking at the repository").await?;
+    let (document, task) = tasks::wait(app, &started, "testing access to the repository").await?;
     let result: GitCredentialTest = serde_json::from_value(task.result.unwrap_or_default())?;
     if app.screen.json {
         app.screen.document(&document)?;
@@ -310,7 +310,7 @@ fn print_usage(app: &App, usage: &Document) -> anyhow::Result<Outcome> {
         for workspace in usage.workspaces {
             table.row([workspace.id, workspace.name, workspace.repo_url]);
         }
-        table.print(screen, "No workspace uses it.", None)?;
+        table.print(screen, "No workspaces use this credential.", None)?;
         if usage.workspaces_total > shown {
             screen.note(&format!("and {} more", usage.workspaces_total - shown));
         }
@@ -335,10 +335,7 @@ async fn find_id(app: &App, name: &str) -> anyhow::Result<String> {
             return Ok(found.id);
         }
         cursor = page.next_cursor;
-        anyhow::ensure!(
-            cursor.is_some(),
-            "there is no Git credential called `{name}` here; see plumb git-credential list"
-        );
+        anyhow::ensure!(cursor.is_some(), "Git credential `{name}` not found; see plumb git-credential list");
     }
 }
 
@@ -358,10 +355,10 @@ fn read_secret(file: Option<&Path>) -> anyhow::Result<String> {
         }
         None => std::io::stdin().lock().take(SECRET_BYTES_MAX + 1).read_to_string(&mut text),
     }
-    .context("the secret cannot be read")?;
+    .context("cannot read the secret")?;
     let secret = text.trim_matches(['\r', '\n']);
     if secret.is_empty() || text.len() as u64 > SECRET_BYTES_MAX {
-        return Err(Usage::error("the file or stdin must hold the secret, of at most 64 KiB"));
+        return Err(Usage::error("the secret is empty or larger than 64 KiB; check --secret-file or stdin"));
     }
     Ok(secret.to_owned())
 }

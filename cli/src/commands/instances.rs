@@ -23,17 +23,17 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// `plumb instance …`
 #[derive(Debug, Subcommand)]
 pub enum InstanceCommand {
-    /// Order an instance; `plumb catalog show` says what there is.
+    /// Order an instance of a service. `plumb catalog show` lists the available services.
     #[command(after_help = "Examples:
   plumb instance order elasticsearch --size small --ttl 7d
   plumb instance order postgres --size large --input replicas=3 --wait")]
     Order(OrderArgs),
-    /// List instances.
+    /// List service instances.
     List {
-        /// Only of this service.
+        /// Filter by service name.
         #[arg(long, value_name = "SERVICE")]
         service: Option<String>,
-        /// Only with this status, `deleted` included.
+        /// Filter by status, such as `ready` or `deleted`.
         #[arg(long)]
         status: Option<String>,
         #[command(flatten)]
@@ -41,50 +41,50 @@ pub enum InstanceCommand {
         #[command(flatten)]
         watch: Watch,
     },
-    /// Show an instance, and what became of it.
+    /// Show an instance's status and recent events.
     Status {
-        /// The instance.
+        /// Instance ID.
         id: Uuid,
         #[command(flatten)]
         watch: Watch,
     },
-    /// Print what one needs to get in. Every look is recorded.
+    /// Print an instance's outputs, such as connection credentials. Access is recorded in the audit log.
     Outputs {
-        /// The instance.
+        /// Instance ID.
         id: Uuid,
-        /// Only this one, without its name.
+        /// Name of a single output to print the value of (default: all outputs).
         name: Option<String>,
     },
-    /// Install a failed instance once more.
+    /// Retry the installation of a failed instance.
     Retry {
-        /// The instance.
+        /// Instance ID.
         id: Uuid,
-        /// Wait until it is ready.
+        /// Wait until the instance is ready.
         #[arg(long, short)]
         wait: bool,
     },
-    /// Let an instance live for this long from now on.
+    /// Change when an instance expires.
     Extend {
-        /// The instance.
+        /// Instance ID.
         id: Uuid,
-        /// How long, such as 12h or 7d; `forever` where the catalog allows it.
+        /// New time to live, counted from now, such as 12h or 7d; `forever` if the catalog allows it.
         ttl: String,
     },
-    /// Give an instance another size; it is upgraded at once.
+    /// Change an instance's size. The upgrade starts immediately.
     Resize {
-        /// The instance.
+        /// Instance ID.
         id: Uuid,
-        /// The size.
+        /// New size, as listed by `plumb catalog show`.
         size: String,
     },
-    /// Remove an instance and everything in it.
+    /// Delete an instance and all its data.
     Delete {
-        /// The instance.
+        /// Instance ID.
         id: Uuid,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
-        /// Wait until it is gone.
+        /// Wait until the instance is deleted.
         #[arg(long, short)]
         wait: bool,
     },
@@ -93,18 +93,18 @@ pub enum InstanceCommand {
 /// What to order.
 #[derive(Debug, Args)]
 pub struct OrderArgs {
-    /// The service, by its name in the catalog.
+    /// Service name in the catalog.
     service: String,
-    /// Its size.
+    /// Instance size, as listed by `plumb catalog show`.
     #[arg(long, short)]
     size: String,
-    /// How long it lives, such as 12h or 7d.
+    /// Time to live, such as 12h or 7d (default: set by the catalog).
     #[arg(long)]
     ttl: Option<String>,
-    /// What the service lets one choose, as `name=value`; the value is JSON, or else a text. Repeat for more.
+    /// Service input; repeat for more. The value is parsed as JSON if possible, and is otherwise a string.
     #[arg(long = "input", short, value_name = "NAME=VALUE")]
     inputs: Vec<String>,
-    /// Wait until it is ready.
+    /// Wait until the instance is ready.
     #[arg(long, short)]
     wait: bool,
 }
@@ -165,8 +165,8 @@ pub async fn run(app: &App, command: InstanceCommand) -> anyhow::Result<Outcome>
         }
         InstanceCommand::Resize { id, size } => change(app, id, json!({ "size": size })).await,
         InstanceCommand::Delete { id, yes, wait } => {
-            if !yes && !confirm(&format!("Remove the instance {id} and everything in it?"), "--yes").await? {
-                return app.say("Nothing was removed.");
+            if !yes && !confirm(&format!("Delete instance {id} and all its data?"), "--yes").await? {
+                return app.say("Nothing was deleted.");
             }
             let instance = app.client.call(routes::DELETE_INSTANCE, [&id.to_string()]).send().await?;
             if wait { until(app, instance, "deleted").await } else { show(app, &instance) }
@@ -177,7 +177,8 @@ pub async fn run(app: &App, command: InstanceCommand) -> anyhow::Result<Outcome>
 async fn order(app: &App, args: OrderArgs) -> anyhow::Result<Outcome> {
     let mut inputs = Map::new();
     for pair in &args.inputs {
-        let (name, value) = pair.split_once('=').with_context(|| format!("{pair:?} is not name=value"))?;
+        let (name, value) =
+            pair.split_once('=').with_context(|| format!("invalid --input {pair:?}: expected NAME=VALUE"))?;
         let value = serde_json::from_str(value).unwrap_or_else(|_| Value::from(value));
         place(&mut inputs, name, value);
     }
@@ -189,7 +190,7 @@ async fn order(app: &App, args: OrderArgs) -> anyhow::Result<Outcome> {
     if args.wait {
         return until(app, ordered, "ready").await;
     }
-    app.screen.note("It takes some minutes: plumb instance status ID says how it goes.");
+    app.screen.note("Provisioning can take a few minutes. Check progress: plumb instance status ID");
     show(app, &ordered)
 }
 
@@ -241,7 +242,9 @@ async fn outputs(app: &App, id: Uuid, name: Option<&str>) -> anyhow::Result<Outc
     let document = app.client.call(routes::GET_INSTANCE_OUTPUTS, [&id.to_string()]).send().await?;
     if let Some(name) = name {
         let revealed: Revealed = document.read()?;
-        let Some(value) = revealed.outputs.get(name) else { bail!("the instance has no output {name:?}") };
+        let Some(value) = revealed.outputs.get(name) else {
+            bail!("the instance has no output named {name:?}")
+        };
         return app.say(value);
     }
     app.show(&document, |screen, revealed: Revealed| {
@@ -255,7 +258,7 @@ fn list(screen: &Screen, page: Page<Instance>) -> anyhow::Result<()> {
     let mut table = Table::new(&["ID", "SERVICE", "SIZE", "STATUS", "VERSION", "EXPIRES", "ENDPOINT"]);
     for instance in page.items {
         let version = instance.chart_version.clone().unwrap_or_default();
-        let version = if instance.is_behind { format!("{version} (old)") } else { version };
+        let version = if instance.is_behind { format!("{version} (outdated)") } else { version };
         table.row([
             instance.id,
             instance.service_type,
@@ -279,7 +282,7 @@ fn show(app: &App, document: &Document) -> anyhow::Result<Outcome> {
 
 fn describe(screen: &Screen, instance: Instance) -> anyhow::Result<()> {
     let outputs: Vec<&str> = instance.outputs.keys().map(String::as_str).collect();
-    let behind = if instance.is_behind { ", the catalog has a newer one" } else { "" };
+    let behind = if instance.is_behind { ", upgrade available" } else { "" };
     screen.print(&facts(&[
         ("Instance", Some(instance.id)),
         ("Service", Some(format!("{}, {}", instance.service_type, instance.size))),
@@ -296,7 +299,7 @@ fn describe(screen: &Screen, instance: Instance) -> anyhow::Result<()> {
         return Ok(());
     }
     screen.print("")?;
-    let mut table = Table::new(&["WHEN", "WHAT", "MESSAGE"]);
+    let mut table = Table::new(&["WHEN", "EVENT", "MESSAGE"]);
     for event in instance.events {
         table.row([ago(Some(event.at), Utc::now()), event.kind, event.message]);
     }

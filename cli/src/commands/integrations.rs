@@ -20,37 +20,42 @@ use crate::output::{confirm, facts, read_secret_line};
 /// `plumb integration …`
 #[derive(Debug, Subcommand)]
 pub enum IntegrationCommand {
-    /// Show how one is set up; of secrets only their end (operators).
+    /// Show an integration's settings, with secrets masked (operator or admin).
     Show {
+        /// Integration name.
         #[arg(value_enum)]
         integration: Name,
     },
-    /// Set fields of one; what you do not name stays (admins). Secrets come from stdin or files.
+    /// Change an integration's settings (admin only). Omitted fields keep their values. Secrets are read from stdin
+    /// or files.
     #[command(after_help = "Examples:
   plumb integration set checkov mode=warn
   pass show slack | plumb integration set slack channel_id=C0123 --secret bot_token
   plumb integration set smtp host=mail.example.com --secret-file password=/run/secrets/smtp")]
     Set(SetArgs),
-    /// Set fields back to their defaults, secrets included; all of them if you name none (admins).
+    /// Reset an integration's settings to their defaults, including secrets (admin only).
     Unset {
+        /// Integration name.
         #[arg(value_enum)]
         integration: Name,
-        /// The fields.
+        /// Fields to reset (default: all fields).
         fields: Vec<String>,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
-    /// Ask the service whether it takes what is set, or send a test message (admins).
+    /// Test an integration's credentials or send a test message (admin only).
     Test {
+        /// Integration to test.
         #[arg(value_enum)]
         integration: Testable,
-        /// Do not wait for the result; print the task.
+        /// Print the task ID and exit without waiting for the result.
         #[arg(long)]
         no_wait: bool,
     },
-    /// List who changed what, and when (operators).
+    /// Show an integration's change history (operator or admin).
     History {
+        /// Integration name.
         #[arg(value_enum)]
         integration: Name,
         #[command(flatten)]
@@ -61,15 +66,16 @@ pub enum IntegrationCommand {
 /// What to set.
 #[derive(Debug, Args)]
 pub struct SetArgs {
+    /// Integration name.
     #[arg(value_enum)]
     integration: Name,
-    /// Fields that are no secrets.
+    /// Non-secret fields to set.
     #[arg(value_name = "FIELD=VALUE", value_parser = pair)]
     fields: Vec<(String, String)>,
-    /// Read this secret from the first line of stdin.
+    /// Secret field to read from the first line of stdin.
     #[arg(long, value_name = "FIELD")]
     secret: Option<String>,
-    /// Read a secret from a file; repeat for more.
+    /// Secret field to read from a file; repeat for more.
     #[arg(long, value_name = "FIELD=PATH", value_parser = pair)]
     secret_file: Vec<(String, String)>,
 }
@@ -77,42 +83,42 @@ pub struct SetArgs {
 /// Which integration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Name {
-    /// Scans of the code.
+    /// Checkov security scans.
     Checkov,
-    /// The policy gate.
+    /// Rego policy checks.
     Opa,
-    /// Estimates of cost.
+    /// Infracost cost estimates.
     Infracost,
-    /// What a plan may add to the monthly bill.
+    /// Limit on the monthly cost that a plan may add.
     Budget,
-    /// The order of environments.
+    /// Order in which changes are promoted through environments.
     Promotion,
-    /// Messages in Slack.
+    /// Slack notifications.
     Slack,
-    /// Messages in Microsoft Teams.
+    /// Microsoft Teams notifications.
     Teams,
-    /// Messages by mail.
+    /// Email notifications.
     Smtp,
-    /// What forges send.
+    /// Incoming webhooks from Git providers.
     Webhook,
-    /// The repository of the unit's infrastructure.
+    /// The business unit's infrastructure repository.
     InfraRepo,
-    /// Events for a program of the unit's own.
+    /// Outgoing webhook notifications.
     Notification,
 }
 
 /// Which integration can be tried.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Testable {
-    /// Asks Slack who the bot is, and sends a message to its channel.
+    /// Verify the Slack credentials and send a test message.
     Slack,
-    /// Asks Infracost for nothing, with the key.
+    /// Verify the Infracost API key.
     Infracost,
-    /// Sends a message to the channel in Teams.
+    /// Send a test message to the Teams channel.
     Teams,
-    /// Sends a mail.
+    /// Send a test email.
     Smtp,
-    /// Posts an event to the webhook.
+    /// Send a test event to the outgoing webhook.
     Notification,
 }
 
@@ -161,25 +167,25 @@ impl Name {
 
 async fn test(app: &App, integration: Testable, no_wait: bool) -> anyhow::Result<Outcome> {
     let (route, asking) = match integration {
-        Testable::Slack => (routes::TEST_SLACK, "asking Slack"),
-        Testable::Infracost => (routes::TEST_INFRACOST, "asking Infracost"),
+        Testable::Slack => (routes::TEST_SLACK, "testing the Slack integration"),
+        Testable::Infracost => (routes::TEST_INFRACOST, "testing the Infracost API key"),
         Testable::Teams => (routes::TEST_TEAMS, "sending a message to Teams"),
-        Testable::Smtp => (routes::TEST_SMTP, "sending a mail"),
-        Testable::Notification => (routes::TEST_NOTIFICATION, "posting an event"),
+        Testable::Smtp => (routes::TEST_SMTP, "sending a test email"),
+        Testable::Notification => (routes::TEST_NOTIFICATION, "sending a test event"),
     };
     let started = app.client.call(route, []).creates(None).send().await?;
     trials::tell(app, &started, no_wait, asking, |found| {
         let text = |name: &str| found[name].as_str().unwrap_or("…").to_owned();
         match integration {
             Testable::Slack if found["bot_name"].is_null() => {
-                vec!["It works: Slack took a message.".to_owned()]
+                vec!["Test passed: Slack accepted the message.".to_owned()]
             }
             Testable::Slack => {
-                vec![format!("It works: the bot is {} of {}.", text("bot_name"), text("team_name"))]
+                vec![format!("Test passed: connected as {} in {}.", text("bot_name"), text("team_name"))]
             }
-            Testable::Infracost => vec!["It works: Infracost takes the key.".to_owned()],
+            Testable::Infracost => vec!["Test passed: Infracost accepted the API key.".to_owned()],
             Testable::Teams | Testable::Smtp | Testable::Notification => {
-                vec!["It works: a test message was taken.".to_owned()]
+                vec!["Test passed: the test message was accepted.".to_owned()]
             }
         }
     })
@@ -219,11 +225,11 @@ async fn unset(app: &App, calls: &Calls, fields: Vec<String>, yes: bool) -> anyh
         let after = app.client.call(calls.update, []).if_match(&seen).body(body.into()).send().await?;
         return show(app, &after);
     }
-    if !yes && !confirm("This sets every field back and deletes the secrets.", "--yes").await? {
+    if !yes && !confirm("Reset every field and delete the stored secrets?", "--yes").await? {
         return Err(Usage::error("nothing was changed"));
     }
     app.client.call(calls.delete, []).if_match(&seen).send().await?;
-    done(app, "Every default holds.")
+    done(app, "Reset all fields to their defaults.")
 }
 
 /// The fields to send. What a field holds now tells what its values are.
@@ -246,7 +252,7 @@ fn changes(set: &SetArgs, now: &BTreeMap<String, Value>) -> anyhow::Result<Map<S
         changes.insert(field.clone(), read_file(&PathBuf::from(path))?.into());
     }
     if changes.is_empty() {
-        return Err(Usage::error("name at least one FIELD=VALUE, --secret or --secret-file"));
+        return Err(Usage::error("specify at least one FIELD=VALUE, --secret or --secret-file"));
     }
     Ok(changes)
 }
@@ -255,7 +261,7 @@ fn changes(set: &SetArgs, now: &BTreeMap<String, Value>) -> anyhow::Result<Map<S
 fn unknown(field: &str, now: &BTreeMap<String, Value>) -> anyhow::Error {
     let known: Vec<&str> =
         now.keys().map(String::as_str).filter(|name| !name.starts_with("updated_")).collect();
-    Usage::error(format!("there is no field {field}; there are: {}", known.join(", ")))
+    Usage::error(format!("unknown field {field}; valid fields: {}", known.join(", ")))
 }
 
 fn show(app: &App, document: &Document) -> anyhow::Result<Outcome> {

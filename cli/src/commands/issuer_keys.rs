@@ -16,7 +16,7 @@ pub async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
     let keys = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
     app.show(&keys, |screen, page: Page<IssuerKey>| {
         let now = Utc::now();
-        let mut table = Table::new(&["KEY", "STATUS", "MADE", "PUBLISHED"]);
+        let mut table = Table::new(&["KEY", "STATUS", "CREATED", "PUBLISHED"]);
         for key in page.items {
             let published = match key.published_until {
                 None => "yes".to_owned(),
@@ -27,7 +27,7 @@ pub async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
         }
         table.print(
             screen,
-            "No key yet: the first is made when a run needs a token.",
+            "No issuer keys. The first is created when a run needs a token.",
             page.next_cursor.as_deref(),
         )
     })
@@ -38,9 +38,7 @@ pub async fn rotate(app: &App, at_once: bool) -> anyhow::Result<Outcome> {
     let call =
         app.client.call(routes::ROTATE_ISSUER_KEY, []).body(json!({ "at_once": at_once })).creates(None);
     app.show(&call.send().await?, |screen, rotated: RotatedIssuerKey| match rotated.signing {
-        Some(key) => {
-            screen.print(&format!("Tokens for clouds are signed with the key {} from now on.", key.kid))
-        }
-        None => screen.print("No key signs now; one is made when a run next needs a token."),
+        Some(key) => screen.print(&format!("OIDC tokens are now signed with key {}.", key.kid)),
+        None => screen.print("No signing key is active. One is created when a run next needs a token."),
     })
 }

@@ -21,27 +21,27 @@ const BROWSER_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 /// `plumb login`
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Where the server is connected to an identity provider the browser is opened, else the password is asked for.
-With --email, --password-stdin or PLUMB_PASSWORD it is the password in any case. Whatever you sign in with is kept in a
-file that only you can read; tokens renew themselves.
+    after_help = "Opens a browser if the server uses single sign-on, and otherwise prompts for a password.
+--email, --password-stdin and PLUMB_PASSWORD always select password sign-in. The session or API
+key is saved in a file that only you can read, and sessions are refreshed automatically.
 
 Examples:
   plumb login --server https://plumbline.example.com
-  plumb login --no-browser                           prints the address to open on this machine
+  plumb login --no-browser   # prints a URL to open on this machine
   pass show plumbline | plumb login --email you@example.com --password-stdin
   pass show plumbline-key | plumb login --api-key-stdin"
 )]
 pub struct LoginArgs {
-    /// Your e-mail address, for signing in with a password; asked for if absent.
+    /// Email address for password sign-in (default: prompt for it).
     #[arg(long, env = "PLUMB_EMAIL", value_name = "ADDRESS")]
     email: Option<String>,
     /// Read the password from the first line of stdin.
     #[arg(long)]
     password_stdin: bool,
-    /// Read an API key from the first line of stdin, and keep it instead of a session.
+    /// Read an API key from the first line of stdin and save it instead of starting a session.
     #[arg(long, conflicts_with_all = ["email", "password_stdin", "no_browser"])]
     api_key_stdin: bool,
-    /// Sign in through the browser, but open none: print the address.
+    /// Print the single sign-on URL instead of opening a browser.
     #[arg(long, conflicts_with_all = ["email", "password_stdin"])]
     no_browser: bool,
 }
@@ -50,9 +50,8 @@ pub struct LoginArgs {
 pub async fn login(app: &App, args: &LoginArgs) -> anyhow::Result<Outcome> {
     let server = app.server();
     if server.is_readable_on_the_way() {
-        app.screen.note(&format!(
-            "warning: {server} is not encrypted; others may read what you sign in with on its way"
-        ));
+        app.screen
+            .note(&format!("warning: {server} does not use HTTPS; your credentials are sent unencrypted"));
     }
     if args.api_key_stdin {
         return with_key(app).await;
@@ -71,13 +70,13 @@ pub async fn login(app: &App, args: &LoginArgs) -> anyhow::Result<Outcome> {
         app.screen.note("PLUMB_API_KEY is set: other commands use that key, not this session.");
     }
     app.show(&me, |screen, me: Me| {
-        screen.print(&format!("Signed in at {} as {}.", app.server(), me.email))?;
+        screen.print(&format!("Signed in to {} as {}.", app.server(), me.email))?;
         if me.must_change_password {
             screen.note("You must change your password before you can do anything else: plumb password");
         }
         if me.memberships.len() > 1 {
             screen.note(
-                "You are in several business units; pick one with --business-unit or PLUMB_BUSINESS_UNIT.",
+                "You belong to several business units; select one with --business-unit or PLUMB_BUSINESS_UNIT.",
             );
         }
         Ok(())
@@ -85,8 +84,8 @@ pub async fn login(app: &App, args: &LoginArgs) -> anyhow::Result<Outcome> {
 }
 
 async fn with_key(app: &App) -> anyhow::Result<Outcome> {
-    app.client.sign_in_with_key(&read_secret_line("key")?).await?;
-    app.say(&format!("The key is kept for {}.", app.server()))
+    app.client.sign_in_with_key(&read_secret_line("API key")?).await?;
+    app.say(&format!("Saved the API key for {}.", app.server()))
 }
 
 async fn with_password(app: &App, args: &LoginArgs) -> anyhow::Result<()> {
@@ -108,12 +107,13 @@ async fn in_browser(app: &App, only_print: bool) -> anyhow::Result<()> {
     let address = url::Url::parse_with_params(address.as_str(), loopback.parameters())?;
     if only_print || !open(address.as_str()) {
         // Asked for, or the only way on: also where hints are not wanted.
-        eprintln!("Open this address in a browser on this machine:\n{address}");
+        eprintln!("Open this URL in a browser on this machine:\n{address}");
     } else {
-        app.screen.note(&format!("Sign in in your browser. If none opens, go to\n{address}"));
+        app.screen
+            .note(&format!("Complete the sign-in in your browser. If it does not open, go to\n{address}"));
     }
     let answer = tokio::time::timeout(BROWSER_TIMEOUT, loopback.answer()).await;
-    match answer.map_err(|_| anyhow!("nobody signed in within ten minutes; start again"))?? {
+    match answer.map_err(|_| anyhow!("sign-in timed out after 10 minutes; run `plumb login` again"))?? {
         Answer::Code(code) => app.client.sign_in_with_code(&code, loopback.secret()).await,
         Answer::Refused(slug) => Err(anyhow!("{}", reason(&slug))),
     }
@@ -132,27 +132,27 @@ fn open(address: &str) -> bool {
 /// What the server's word means to the person.
 fn reason(slug: &str) -> &'static str {
     match slug {
-        "oidc-off" => "nobody signs in through an identity provider at this server; use --email",
-        "oidc-misconfigured" => {
-            "the identity provider is not set up completely; tell whoever administers Plumbline"
-        }
-        "oidc-provider-away" => "the identity provider does not answer at the moment; try again in a moment",
-        "oidc-start-again" => "the sign-in took too long or was used already; start again",
-        "oidc-refused" => "the identity provider's answer was not accepted; the audit log says why",
-        "oidc-denied" => "the identity provider did not let you in",
-        "oidc-email-unverified" => "the identity provider does not say that your e-mail address is verified",
-        "oidc-account-linked" => "the account with your e-mail address belongs to another identity",
+        "oidc-off" => "single sign-on is not enabled on this server; use --email",
+        "oidc-misconfigured" => "single sign-on is misconfigured; contact your Plumbline administrator",
+        "oidc-provider-away" => "the identity provider is unavailable; try again in a moment",
+        "oidc-start-again" => "the sign-in expired or was already used; run `plumb login` again",
+        "oidc-refused" => "the identity provider's response was rejected; see the audit log for the reason",
+        "oidc-denied" => "the identity provider denied access; contact your administrator",
+        "oidc-email-unverified" => "the identity provider has not verified your email address",
+        "oidc-account-linked" => "the account with your email address is linked to a different identity",
         "oidc-account-disabled" => "your account is disabled",
         "too-many-attempts" => "too many attempts; try again in a minute",
-        _ => "the server did not sign you in; start again",
+        _ => "sign-in failed; run `plumb login` again",
     }
 }
 
 fn ask_email() -> anyhow::Result<String> {
     if !std::io::stdin().is_terminal() {
-        return Err(Usage::error("pass --email ADDRESS: there is no terminal to ask at"));
+        return Err(Usage::error(
+            "cannot prompt for an email address without a terminal; pass --email ADDRESS",
+        ));
     }
-    eprint!("E-mail: ");
+    eprint!("Email: ");
     std::io::stderr().flush()?;
     let mut email = String::new();
     std::io::stdin().lock().read_line(&mut email)?;
@@ -168,7 +168,7 @@ fn password(args: &LoginArgs) -> anyhow::Result<String> {
     }
     if !std::io::stdin().is_terminal() {
         return Err(Usage::error(
-            "there is no terminal to ask for the password at; pass --password-stdin, or set PLUMB_PASSWORD",
+            "cannot prompt for a password without a terminal; pass --password-stdin or set PLUMB_PASSWORD",
         ));
     }
     Ok(rpassword::prompt_password("Password: ")?)

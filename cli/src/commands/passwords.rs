@@ -17,7 +17,7 @@ const INVITE_VARIABLE: &str = "PLUMB_INVITE_TOKEN";
 
 /// `plumb password`
 #[derive(Debug, Args)]
-#[command(after_help = "Your other sessions end.")]
+#[command(after_help = "Changing your password ends your other sessions.")]
 pub struct PasswordArgs {
     /// Read the current password from the first line of stdin and the new one from the second.
     #[arg(long)]
@@ -27,11 +27,11 @@ pub struct PasswordArgs {
 /// `plumb accept-invite`
 #[derive(Debug, Args)]
 #[command(
-    after_help = "The token and the new password are asked for, read from stdin, or taken from PLUMB_INVITE_TOKEN and
+    after_help = "Prompts for the invitation token and a new password, unless you pass --stdin or set PLUMB_INVITE_TOKEN and
 PLUMB_NEW_PASSWORD."
 )]
 pub struct AcceptInviteArgs {
-    /// Read the token from the first line of stdin and the new password from the second.
+    /// Read the invitation token from the first line of stdin and the new password from the second.
     #[arg(long)]
     stdin: bool,
 }
@@ -41,12 +41,12 @@ pub async fn change(app: &App, args: &PasswordArgs) -> anyhow::Result<Outcome> {
     let current = secret("Current password", "PLUMB_PASSWORD", args.password_stdin)?;
     let body = json!({ "current_password": current, "new_password": new(args.password_stdin)? });
     app.client.call(routes::CHANGE_PASSWORD, []).body(body).send().await?;
-    app.say("Your password is changed; your other sessions are ended.")
+    app.say("Changed your password and ended your other sessions.")
 }
 
 /// Sets the first password of somebody who was invited.
 pub async fn accept_invite(app: &App, args: &AcceptInviteArgs) -> anyhow::Result<Outcome> {
-    let token = secret("Token of the invitation", INVITE_VARIABLE, args.stdin)?;
+    let token = secret("Invitation token", INVITE_VARIABLE, args.stdin)?;
     app.client.accept_invite(&token, &new(args.stdin)?).await?;
     app.say(&format!("Your password is set. Sign in: plumb login --server {}", app.server()))
 }
@@ -57,8 +57,8 @@ pub fn new(from_stdin: bool) -> anyhow::Result<String> {
         return Ok(password);
     }
     let password = rpassword::prompt_password("New password: ")?;
-    if password != rpassword::prompt_password("The same once more: ")? {
-        return Err(Usage::error("these were two different passwords; nothing was changed"));
+    if password != rpassword::prompt_password("Confirm new password: ")? {
+        return Err(Usage::error("the passwords do not match; nothing was changed"));
     }
     Ok(password)
 }
@@ -81,5 +81,5 @@ fn without_asking(variable: &str, from_stdin: bool) -> anyhow::Result<Option<Str
     if std::io::stdin().is_terminal() {
         return Ok(None);
     }
-    Err(Usage::error(format!("there is no terminal to ask at; read it from stdin, or set {variable}")))
+    Err(Usage::error(format!("cannot prompt without a terminal; pass the value on stdin or set {variable}")))
 }

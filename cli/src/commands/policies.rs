@@ -27,50 +27,50 @@ pub enum PolicyCommand {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Print a policy, or an older version of it.
+    /// Print a policy's Rego source.
     Show {
-        /// Its name or id.
+        /// Policy name or ID.
         policy: String,
-        /// The version; the newest if absent.
+        /// Version number (default: the latest).
         #[arg(long = "version", value_name = "N")]
         number: Option<u32>,
     },
-    /// Save a file as a policy: a new one, or the next version of the one with this name (admins).
+    /// Create a policy from a file, or save a new version of an existing policy (admin only).
     Save {
-        /// Its name.
+        /// Policy name.
         name: String,
-        /// The file, in Rego.
+        /// Path of the Rego policy file.
         file: PathBuf,
         #[command(flatten)]
         fields: Fields,
     },
     /// List the versions of a policy.
     Versions {
-        /// Its name or id; the id, if it was deleted.
+        /// Policy name or ID. A deleted policy requires the ID.
         policy: String,
     },
-    /// Make an older version the newest, also of a deleted policy (admins).
+    /// Restore an earlier version of a policy, or a deleted policy (admin only).
     Restore {
-        /// Its name or id; the id, if it was deleted.
+        /// Policy name or ID. A deleted policy requires the ID.
         policy: String,
-        /// The version.
+        /// Version number to restore.
         version: u32,
     },
-    /// Delete a policy; its versions stay (admins).
+    /// Delete a policy (admin only). Its versions are kept and can be restored.
     Delete {
-        /// Its name or id.
+        /// Policy name or ID.
         policy: String,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
-    /// Evaluate policies over a plan, without consequences.
+    /// Evaluate policies against a plan as a dry run.
     Test(TestArgs),
     /// Run the unit tests of a policy.
     Verify {
-        /// The policy's file.
+        /// Path of the Rego policy file.
         file: PathBuf,
-        /// The file with its unit tests.
+        /// Path of the Rego file with the policy's unit tests.
         tests: PathBuf,
     },
 }
@@ -78,16 +78,16 @@ pub enum PolicyCommand {
 /// What can be said about a policy beside its text.
 #[derive(Debug, Args)]
 pub struct Fields {
-    /// A file with its unit tests.
+    /// Path of the Rego file with the policy's unit tests.
     #[arg(long, value_name = "FILE")]
     tests: Option<PathBuf>,
-    /// What its findings weigh: block, warn or info.
+    /// Severity of the policy's findings (default for a new policy: block).
     #[arg(long, value_parser = ["block", "warn", "info"])]
     severity: Option<String>,
-    /// What it is for.
+    /// Description of the policy.
     #[arg(long)]
     description: Option<String>,
-    /// Whether runs evaluate it.
+    /// Whether runs evaluate the policy (default for a new policy: true).
     #[arg(long, value_name = "BOOL")]
     enabled: Option<bool>,
 }
@@ -95,16 +95,16 @@ pub struct Fields {
 /// What to evaluate over what.
 #[derive(Debug, Args)]
 pub struct TestArgs {
-    /// Over the plan of this run.
+    /// ID of the run whose plan to evaluate.
     #[arg(long, value_name = "RUN", required_unless_present = "plan", conflicts_with = "plan")]
     run: Option<Uuid>,
-    /// Over this plan: a file with what `terraform show -json` prints, up to 1 MB.
+    /// Plan file to evaluate: the output of `terraform show -json`, at most 1 MB.
     #[arg(long, value_name = "FILE")]
     plan: Option<PathBuf>,
-    /// A policy that is not saved yet; without it, what runs evaluate now.
+    /// Rego file to evaluate (default: the policies that runs currently use).
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
-    /// The policies that come with Plumbline, too.
+    /// Also evaluate Plumbline's built-in policies.
     #[arg(long)]
     bundled: bool,
 }
@@ -175,9 +175,9 @@ async fn show(app: &App, policy: &str, version: Option<u32>) -> anyhow::Result<O
 
 fn described(status: &str) -> &str {
     match status {
-        "waiting" => "it was not looked at yet",
-        "refused" => "it was refused",
-        _ => "runs may evaluate it",
+        "waiting" => "validation pending",
+        "refused" => "validation failed",
+        _ => "valid",
     }
 }
 
@@ -215,7 +215,7 @@ async fn tell_check(app: &App, mut document: Document) -> anyhow::Result<Outcome
     let progress = app.screen.progress();
     let mut policy: Policy = document.read()?;
     while policy.check.status == "waiting" {
-        progress.now("Looking at the policy");
+        progress.now("validating the policy");
         tokio::time::sleep(PAUSE).await;
         document = app.client.call(routes::GET_POLICY, [&policy.id]).send().await?;
         policy = document.read()?;
@@ -226,7 +226,7 @@ async fn tell_check(app: &App, mut document: Document) -> anyhow::Result<Outcome
         let Policy { name, version, check, .. } = policy;
         match check.reason {
             Some(reason) => screen
-                .print(&format!("Saved {name} as version {version}, which runs do not evaluate: {reason}"))?,
+                .print(&format!("Saved {name} as version {version}, but validation failed: {reason}"))?,
             None => screen.print(&format!("Saved {name} as version {version}."))?,
         }
         check.warnings.iter().try_for_each(|warning| screen.print(&format!("Warning: {warning}")))
@@ -263,7 +263,7 @@ async fn delete(app: &App, text: &str, yes: bool) -> anyhow::Result<Outcome> {
         return Ok(Outcome::Failed);
     }
     app.client.call(routes::DELETE_POLICY, [&id]).send().await?;
-    app.screen.note(&format!("To bring it back: plumb policy restore {id} VERSION"));
+    app.screen.note(&format!("To restore it: plumb policy restore {id} VERSION"));
     app.say(&format!("Deleted the policy {text}."))
 }
 
@@ -275,13 +275,13 @@ async fn test(app: &App, args: &TestArgs) -> anyhow::Result<Outcome> {
     if let Some(plan) = &args.plan {
         let text = read(plan)?;
         body["plan_json"] = serde_json::from_str(&text)
-            .with_context(|| format!("{} is not the JSON of a plan", plan.display()))?;
+            .with_context(|| format!("{} is not valid JSON; use `terraform show -json`", plan.display()))?;
     }
     if let Some(file) = &args.file {
         body["rego"] = read(file)?.into();
     }
     let started = app.client.call(routes::TEST_POLICIES, []).body(body).creates(None).send().await?;
-    let (document, task) = tasks::wait(app, &started, "Evaluating the policies").await?;
+    let (document, task) = tasks::wait(app, &started, "evaluating the policies").await?;
     let tested: PolicyTest = serde_json::from_value(task.result.unwrap_or_default())?;
     if app.screen.json {
         app.screen.document(&document)?;
@@ -292,7 +292,7 @@ async fn test(app: &App, args: &TestArgs) -> anyhow::Result<Outcome> {
         app.screen.print(&format!("Not evaluated: {policy}: {}", error.reason))?;
     }
     if tested.findings.is_empty() && tested.ok {
-        app.screen.print(&format!("{} rules found nothing.", tested.rules_evaluated))?;
+        app.screen.print(&format!("{} rules evaluated, no violations.", tested.rules_evaluated))?;
     }
     let mut table = Table::new(&["SEVERITY", "POLICY", "RESOURCE", "MESSAGE"]);
     let left_out = tested.findings_total.saturating_sub(tested.findings.len());
@@ -309,14 +309,14 @@ async fn test(app: &App, args: &TestArgs) -> anyhow::Result<Outcome> {
 async fn verify(app: &App, file: &Path, tests: &Path) -> anyhow::Result<Outcome> {
     let body = json!({ "rego": read(file)?, "tests_rego": read(tests)? });
     let started = app.client.call(routes::VERIFY_POLICY, []).body(body).creates(None).send().await?;
-    let (document, task) = tasks::wait(app, &started, "Running the unit tests").await?;
+    let (document, task) = tasks::wait(app, &started, "running the unit tests").await?;
     let verified: PolicyVerification = serde_json::from_value(task.result.unwrap_or_default())?;
     if app.screen.json {
         app.screen.document(&document)?;
         return Ok(outcome(verified.ok));
     }
     if let Some(reason) = &verified.reason {
-        app.screen.print(&format!("They cannot be run: {reason}"))?;
+        app.screen.print(&format!("Cannot run the tests: {reason}"))?;
     }
     for test in &verified.tests {
         let reason = test.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
@@ -330,7 +330,7 @@ fn outcome(ok: bool) -> Outcome {
 }
 
 fn read(file: &Path) -> anyhow::Result<String> {
-    std::fs::read_to_string(file).with_context(|| format!("{} cannot be read", file.display()))
+    std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))
 }
 
 async fn find_id(app: &App, text: &str) -> anyhow::Result<String> {
@@ -338,7 +338,7 @@ async fn find_id(app: &App, text: &str) -> anyhow::Result<String> {
         return Ok(id.to_string());
     }
     let found = find(app, text).await?;
-    Ok(found.with_context(|| format!("there is no policy `{text}` here; see plumb policy list"))?.id)
+    Ok(found.with_context(|| format!("policy `{text}` not found; see plumb policy list"))?.id)
 }
 
 /// The policy with this name.

@@ -20,7 +20,7 @@ pub(super) async fn run(app: &App, catalog: &str) -> anyhow::Result<Outcome> {
     let mut preview: Preview = document.read()?;
     let progress = app.screen.progress();
     while preview.pending > 0 {
-        progress.now(&format!("{} instances are still to be looked at", preview.pending));
+        progress.now(&format!("previewing upgrades: {} instances remaining", preview.pending));
         tokio::time::sleep(PAUSE).await;
         document = app.client.call(routes::GET_PREVIEW, [&preview.id.to_string()]).send().await?;
         preview = document.read()?;
@@ -42,7 +42,7 @@ fn show(screen: &Screen, preview: Preview) -> anyhow::Result<()> {
         };
         screen.print(&format!("{}: {which}", clean(&group.service_type)))?;
         let lines = match (group.error, group.shape.unwrap_or_default().lines()) {
-            (Some(error), _) => vec![format!("not known: {error}")],
+            (Some(error), _) => vec![format!("preview failed: {error}")],
             (None, []) => vec!["no changes".to_owned()],
             (None, lines) => lines.to_vec(),
         };

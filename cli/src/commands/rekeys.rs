@@ -16,10 +16,10 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// How to look at it.
 #[derive(Debug, ClapArgs)]
 pub struct RekeyArgs {
-    /// Only show how far the last job is.
+    /// Show the progress of the latest job without starting one.
     #[arg(long)]
     status: bool,
-    /// Stay until it has ended. Exit code 1 if some values cannot be opened.
+    /// Wait for the job to finish. Exits with 1 if any value cannot be decrypted.
     #[arg(long)]
     follow: bool,
 }
@@ -51,14 +51,14 @@ async fn follow(app: &App, mut document: Document) -> anyhow::Result<Document> {
             return Ok(document);
         }
         let resealed: i64 = job.columns.iter().map(|column| column.resealed).sum();
-        progress.now(&format!("{resealed} values sealed again {}", job.note.unwrap_or_default()));
+        progress.now(&format!("{resealed} values re-encrypted {}", job.note.unwrap_or_default()));
         tokio::time::sleep(PAUSE).await;
         document = get(app).await?;
     }
 }
 
 fn show(screen: &Screen, job: Rekey) -> anyhow::Result<()> {
-    let mut table = Table::new(&["TABLE", "COLUMN", "RESEALED", "LEFT", "UNREADABLE"]);
+    let mut table = Table::new(&["TABLE", "COLUMN", "RE-ENCRYPTED", "REMAINING", "UNREADABLE"]);
     for column in &job.columns {
         let left = column.remaining.map_or_else(|| "?".to_owned(), |left| left.to_string());
         table.row([
@@ -69,17 +69,15 @@ fn show(screen: &Screen, job: Rekey) -> anyhow::Result<()> {
             column.unreadable.to_string(),
         ]);
     }
-    table.print(screen, "Nothing is sealed.", None)?;
+    table.print(screen, "No encrypted values.", None)?;
     screen.print(&format!("Root key {}: {}", job.key_id, screen.status(&job.status)))?;
     match job.status.as_str() {
         "running" => {
             screen.note(&job.note.unwrap_or_else(|| "Follow it with `plumb admin rekey --follow`.".into()))
         }
-        "done" => screen.note("No value names another root key. The previous root keys can be taken away."),
+        "done" => screen.note("All values use the current root key. You can remove the previous keys."),
         "failed" => {
-            screen.print(
-                "These values cannot be opened with any root key; replace or delete them, and repeat:",
-            )?;
+            screen.print("No root key can decrypt these values. Replace or delete them, then rerun:")?;
             for column in job.columns.iter().filter(|column| column.unreadable > 0) {
                 for row in &column.unreadable_rows {
                     screen.print(&format!("  {}.{} {row}", column.table, column.column))?;

@@ -15,15 +15,15 @@ use crate::output::{Screen, Table, Tone};
 /// `plumb state search`
 #[derive(Debug, Args)]
 pub struct SearchArgs {
-    /// Words that must all occur in address, id, ARN, provider or names.
+    /// Search terms. Each must appear in the resource's address, ID, ARN, provider or names.
     query: Vec<String>,
-    /// Only resources of this type, such as aws_instance.
+    /// Filter by resource type, such as aws_instance.
     #[arg(long = "type", value_name = "TYPE")]
     kind: Option<String>,
-    /// Only resources of this provider, such as aws or hashicorp/aws.
+    /// Filter by provider, such as aws or hashicorp/aws.
     #[arg(long)]
     provider: Option<String>,
-    /// Only resources of this workspace: its name or id.
+    /// Filter by workspace (name or ID).
     #[arg(long)]
     workspace: Option<String>,
     #[command(flatten)]
@@ -33,12 +33,12 @@ pub struct SearchArgs {
 /// `plumb state outputs`
 #[derive(Debug, Args)]
 pub struct OutputsArgs {
-    /// The workspace's name or id.
+    /// Workspace name or ID.
     workspace: String,
-    /// An older version than the current one.
+    /// State version ID (default: the current version).
     #[arg(long, value_name = "ID")]
     version: Option<Uuid>,
-    /// Also show sensitive values; reading them is recorded.
+    /// Include sensitive values. Access is recorded in the audit log.
     #[arg(long)]
     sensitive: bool,
 }
@@ -60,7 +60,7 @@ pub(super) async fn search(app: &App, args: SearchArgs) -> anyhow::Result<Outcom
             let id = resource.arn.or(resource.resource_id).unwrap_or_default();
             table.row([resource.workspace_name, resource.address, id]);
         }
-        table.print(screen, "No state has such a resource.", page.next_cursor.as_deref())
+        table.print(screen, "No matching resources.", page.next_cursor.as_deref())
     })
 }
 
@@ -93,7 +93,7 @@ fn print_outputs(screen: &Screen, outputs: StateOutputs) -> anyhow::Result<()> {
     }
     table.print(screen, "", None)?;
     if outputs.truncated {
-        screen.note("There are more outputs than are shown.");
+        screen.note("The list of outputs is truncated.");
     }
     Ok(())
 }

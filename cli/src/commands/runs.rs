@@ -23,8 +23,9 @@ use crate::outcome::Outcome;
 
 pub use follow::{Follow, Logs, finish};
 
-const FOLLOWS: &str = "The command follows the run and shows its logs. Ctrl-C stops watching, not the run.
-Exit codes: 0 done, 1 failed, 3 the plan waits for approval.
+const FOLLOWS: &str =
+    "Streams the run's logs until it finishes. Ctrl-C stops the output but does not cancel the run.
+Exit codes: 0 success, 1 failure, 3 plan awaiting approval.
 
 Examples:
   plumb run apply web-prod
@@ -34,123 +35,123 @@ Examples:
 /// `plumb run …`
 #[derive(Debug, Subcommand)]
 pub enum RunCommand {
-    /// See what would change. Changes nothing and never waits for other runs.
+    /// Start a plan-only run to preview changes. It does not wait for other runs.
     #[command(after_help = FOLLOWS)]
     Plan(trigger::TriggerArgs),
-    /// Plan, wait for approval, apply.
+    /// Plan changes and apply them after approval.
     #[command(after_help = FOLLOWS)]
     Apply(trigger::TriggerArgs),
-    /// Plan the removal of everything in the workspace, wait for approval, remove it.
+    /// Plan the destruction of all resources in a workspace and apply it after approval.
     #[command(after_help = FOLLOWS)]
     Destroy(trigger::TriggerArgs),
-    /// Look whether somebody has changed things outside. Changes nothing and never waits for other runs.
+    /// Check a workspace for drift (changes made outside Terraform). It does not wait for other runs.
     #[command(after_help = FOLLOWS)]
     Drift(trigger::TriggerArgs),
-    /// Show one run, and its plan.
+    /// Show a run and its plan.
     Show {
-        /// The run's id.
+        /// Run ID.
         run: Uuid,
-        /// The plan as Terraform prints it. With --json: the plan in numbers instead of the run.
+        /// Show the full Terraform plan output. With --json, print the plan summary instead of the run.
         #[arg(long)]
         plan: bool,
     },
-    /// Show what a run's plan changes, attribute by attribute, the most dangerous first. Sensitive values are not shown.
+    /// Show a plan's changes by attribute, highest risk first. Sensitive values are hidden.
     #[command(after_help = "Examples:
   plumb run changes 0190f3c2-…
   plumb run changes 0190f3c2-… --risk stateful_destroy
   plumb run changes 0190f3c2-… --address 'aws_instance.web[0]' --json | jq .items[0].attributes")]
     Changes(plans::ChangesArgs),
-    /// Show what scan, policies and budget found.
+    /// Show a run's security scan, policy and budget findings.
     Findings {
-        /// The run's id.
+        /// Run ID.
         run: Uuid,
     },
-    /// Show who has approved a run's plan, and what its rules still want.
+    /// Show a run's approvals and the approvals that are still required.
     Approvals {
-        /// The run's id.
+        /// Run ID.
         run: Uuid,
     },
-    /// Say something about a run, for those who decide about it.
+    /// Add a comment to a run.
     Comment {
-        /// The run's id.
+        /// Run ID.
         run: Uuid,
-        /// What to say.
+        /// Text of the comment.
         text: String,
     },
-    /// Show what was said about a run, also with its approval or rejection.
+    /// List a run's comments, including approval and rejection comments.
     Comments(comments::ListArgs),
-    /// Take a comment back: your own, or as an admin anybody's.
+    /// Delete one of your comments. Admins can delete any comment.
     Uncomment {
-        /// The run's id.
+        /// Run ID.
         run: Uuid,
-        /// The comment's id.
+        /// Comment ID.
         comment: Uuid,
     },
     /// List runs, newest first.
     List(ListArgs),
-    /// Stop a run. During an apply, Terraform is asked to stop gracefully.
+    /// Cancel a run. An apply in progress is stopped gracefully.
     Cancel {
-        /// The run's id.
+        /// Run ID.
         run: Uuid,
-        /// Why; kept in the history.
+        /// Reason for cancelling, recorded in the run's history.
         #[arg(long)]
         reason: Option<String>,
     },
-    /// Plan a finished plan-only run's commit again as an apply run, which then waits for approval.
+    /// Start an apply run from the commit of a finished plan-only run. The new plan requires approval.
     Promote {
-        /// The plan-only run's id.
+        /// ID of the plan-only run.
         run: Uuid,
-        /// Do not follow the new run; print it.
+        /// Print the new run and exit without waiting for it.
         #[arg(long)]
         no_wait: bool,
     },
-    /// Ask for the same once more: command, branch, variables and options, planned anew on today's state.
+    /// Start a new run with the same command, branch, variables and options as a finished run.
     Repeat {
-        /// The ended run's id.
+        /// ID of the finished run.
         run: Uuid,
-        /// At the commit that it was at; else at the newest one of its branch.
+        /// Use the original run's commit (default: the latest commit on its branch).
         #[arg(long)]
         same_commit: bool,
-        /// Do not follow the new run; print it.
+        /// Print the new run and exit without waiting for it.
         #[arg(long)]
         no_wait: bool,
     },
-    /// What Terraform gets in a run, and where each value comes from. Secrets are not shown.
+    /// List a run's variables and their sources. Secrets are hidden.
     Variables {
-        /// The run's id.
+        /// Run ID.
         run: Uuid,
     },
     /// List the steps of a run.
     Steps {
-        /// The run's id.
+        /// Run ID.
         run: Uuid,
     },
     /// Print a run's logs.
     Logs(logs::LogsArgs),
-    /// List what a run's apply made and the state does not have, with the commands that import it.
+    /// List resources that a run created but that are missing from the state, with commands to import them.
     #[command(
-        after_help = "For the time after a lost apply: what is listed exists, or may exist, and the next apply would make
-it a second time. Import it, then `plumb workspace unblock`."
+        after_help = "Use this after an interrupted apply. The listed resources may exist, and the next apply would create
+them again. Import them, then run `plumb workspace unblock`."
     )]
     Unrecorded {
-        /// The run's id.
+        /// Run ID.
         run: Uuid,
     },
-    /// List what a run left behind: artifacts, and the logs of its steps.
+    /// List a run's artifacts and step logs.
     Artifacts {
-        /// The run's id.
+        /// Run ID.
         run: Uuid,
     },
-    /// Download an artifact, or the whole log of a step.
+    /// Download a run's artifact or the complete log of a step.
     #[command(after_help = "Examples:
   plumb run download 0190f3c2-… plan_text -o plan.txt
   plumb run download 0190f3c2-… log-9 -o apply.log")]
     Download {
-        /// The run's id.
+        /// Run ID.
         run: Uuid,
-        /// Which one, as `plumb run artifacts` names it.
+        /// Artifact kind, as listed by `plumb run artifacts`.
         kind: String,
-        /// The file to write; stdout if absent.
+        /// File to write, or `-` for stdout.
         #[arg(long, short, value_name = "FILE", default_value = "-")]
         output: PathBuf,
     },
@@ -159,13 +160,13 @@ it a second time. Import it, then `plumb workspace unblock`."
 /// Which runs.
 #[derive(Debug, Args)]
 pub struct ListArgs {
-    /// Only of this workspace (name or id).
+    /// Filter by workspace (name or ID).
     #[arg(long, short)]
     workspace: Option<String>,
-    /// Only in this status, such as `awaiting_approval`.
+    /// Filter by status, such as `awaiting_approval`.
     #[arg(long)]
     status: Option<String>,
-    /// Only of this command: plan, apply, destroy, drift.
+    /// Filter by command: plan, apply, destroy or drift.
     #[arg(long)]
     command: Option<String>,
     #[command(flatten)]
@@ -228,7 +229,7 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
             let response =
                 app.client.call(routes::DOWNLOAD_ARTIFACT, [&run.to_string(), &kind]).download().await?;
             let bytes = save(response, &output).await?;
-            app.screen.note(&format!("{bytes} bytes"));
+            app.screen.note(&format!("Downloaded {bytes} bytes."));
             Ok(Outcome::Done)
         }
     }

@@ -19,34 +19,34 @@ use crate::output::{Table, ago};
 /// `plumb schedule …`
 #[derive(Debug, Subcommand)]
 pub enum ScheduleCommand {
-    /// List schedules: when each runs next, and what became of its last time.
+    /// List schedules with their next run time and last result.
     List {
-        /// Only of this workspace (name or id).
+        /// Filter by workspace (name or ID).
         #[arg(long, short)]
         workspace: Option<String>,
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Have runs of a workspace begin by themselves.
+    /// Schedule recurring runs for a workspace.
     #[command(after_help = "Examples:
   plumb schedule create web-prod nightly --run drift --cron '0 3 * * *' --zone Europe/Vienna
   plumb schedule create demo teardown --run destroy --cron '0 19 * * fri'")]
     Create(CreateArgs),
-    /// Change a schedule; what is not named stays.
+    /// Update a schedule. Omitted options keep their values.
     Edit(EditArgs),
-    /// Let a schedule rest.
+    /// Pause a schedule.
     Pause {
-        /// The schedule.
+        /// Schedule ID.
         id: Uuid,
     },
-    /// Let it go on, from its next time.
+    /// Resume a paused schedule from its next scheduled time.
     Resume {
-        /// The schedule.
+        /// Schedule ID.
         id: Uuid,
     },
-    /// Delete a schedule. A run that it has started goes on.
+    /// Delete a schedule. Runs that it already started continue.
     Delete {
-        /// The schedule.
+        /// Schedule ID.
         id: Uuid,
     },
 }
@@ -54,11 +54,11 @@ pub enum ScheduleCommand {
 /// What may begin by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Scheduled {
-    /// See what would change.
+    /// Preview changes with a plan-only run.
     Plan,
-    /// Look whether somebody has changed things outside.
+    /// Check for changes made outside Terraform.
     Drift,
-    /// Plan the removal of everything; it waits for a person's approval.
+    /// Plan the destruction of all resources. Applying it requires approval.
     Destroy,
 }
 
@@ -75,17 +75,17 @@ impl Scheduled {
 /// A new schedule.
 #[derive(Debug, Args)]
 pub struct CreateArgs {
-    /// The workspace's name or id.
+    /// Workspace name or ID.
     workspace: String,
-    /// What people call the schedule.
+    /// Name of the schedule.
     name: String,
-    /// What for.
+    /// Type of run to start.
     #[arg(long, value_enum)]
     run: Scheduled,
-    /// Minute, hour, day of the month, month, day of the week; or @hourly, @daily, @weekly, @monthly.
+    /// Cron expression (minute, hour, day of month, month, day of week), or @hourly, @daily, @weekly or @monthly.
     #[arg(long, value_name = "EXPRESSION")]
     cron: String,
-    /// Whose clock it is, such as Europe/Vienna.
+    /// IANA time zone, such as Europe/Vienna.
     #[arg(long, default_value = "UTC")]
     zone: String,
 }
@@ -93,18 +93,18 @@ pub struct CreateArgs {
 /// What changes.
 #[derive(Debug, Args)]
 pub struct EditArgs {
-    /// The schedule.
+    /// Schedule ID.
     id: Uuid,
-    /// Another name.
+    /// New name of the schedule.
     #[arg(long)]
     name: Option<String>,
-    /// Another kind of run.
+    /// New type of run to start.
     #[arg(long, value_enum)]
     run: Option<Scheduled>,
-    /// Other times.
+    /// New cron expression, such as '0 3 * * *'.
     #[arg(long, value_name = "EXPRESSION")]
     cron: Option<String>,
-    /// Another clock.
+    /// New IANA time zone, such as Europe/Vienna.
     #[arg(long)]
     zone: Option<String>,
 }
@@ -136,7 +136,7 @@ impl Schedule {
     fn last(&self) -> String {
         let Some(last) = &self.last else { return "-".into() };
         let what = match (&last.refusal, &last.run_id) {
-            (Some(refusal), _) => format!("none: {refusal}"),
+            (Some(refusal), _) => format!("skipped: {refusal}"),
             (None, Some(run)) => format!("run {run}"),
             (None, None) => "-".into(),
         };
@@ -170,7 +170,7 @@ pub async fn run(app: &App, command: ScheduleCommand) -> anyhow::Result<Outcome>
         ScheduleCommand::Delete { id } => {
             app.client.call(routes::DELETE_SCHEDULE, [&id.to_string()]).send().await?;
             if !app.screen.json {
-                app.screen.print("The schedule is gone.")?;
+                app.screen.print("Deleted the schedule.")?;
             }
             Ok(Outcome::Done)
         }
@@ -188,19 +188,19 @@ async fn list(app: &App, workspace: Option<String>, page: PageArgs) -> anyhow::R
     let schedules = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
     app.show(&schedules, |screen, page: Page<Schedule>| {
         let mut table =
-            Table::new(&["ID", "NAME", "WORKSPACE", "RUN", "TIMES", "NEXT", "LAST"]).shrinking("LAST");
+            Table::new(&["ID", "NAME", "WORKSPACE", "RUN", "CRON", "NEXT", "LAST"]).shrinking("LAST");
         for one in page.items {
             let (next, last) = (one.next(), one.last());
             let times = format!("{} {}", one.cron, one.time_zone);
             table.row([one.id, one.name, one.workspace_id, one.command, times, next, last]);
         }
-        table.print(screen, "Nothing begins by itself.", page.next_cursor.as_deref())
+        table.print(screen, "No schedules.", page.next_cursor.as_deref())
     })
 }
 
 async fn edit(app: &App, id: Uuid, body: Value) -> anyhow::Result<Outcome> {
     if body == json!({}) {
-        return Err(Usage::error("nothing to change: name what is to be another, see --help"));
+        return Err(Usage::error("nothing to change: specify at least one option; see --help"));
     }
     let id = id.to_string();
     let seen = app.client.call(routes::GET_SCHEDULE, [&id]).send().await?;

@@ -14,7 +14,7 @@ use crate::output::{Table, ago};
 /// `plumb logout`
 #[derive(Debug, Args)]
 pub struct LogoutArgs {
-    /// End all your sessions at the server, on every machine.
+    /// End your sessions on all machines.
     #[arg(long)]
     everywhere: bool,
 }
@@ -27,9 +27,9 @@ pub enum SessionCommand {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// End one of them.
+    /// End one of your sessions.
     End {
-        /// The session's id.
+        /// Session ID.
         session: Uuid,
     },
 }
@@ -41,8 +41,8 @@ pub async fn run(app: &App, command: SessionCommand) -> anyhow::Result<Outcome> 
             let call = app.client.call(routes::LIST_SESSIONS, []);
             let sessions = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
             app.show(&sessions, |screen, page: Page<Session>| {
-                let headers = ["ID", "THIS", "SIGNED IN", "RENEWED", "ADDRESS", "PROGRAM"];
-                let mut table = Table::new(&headers).shrinking("PROGRAM");
+                let headers = ["ID", "CURRENT", "SIGNED IN", "REFRESHED", "ADDRESS", "CLIENT"];
+                let mut table = Table::new(&headers).shrinking("CLIENT");
                 let now = Utc::now();
                 for session in page.items {
                     table.row([
@@ -59,7 +59,7 @@ pub async fn run(app: &App, command: SessionCommand) -> anyhow::Result<Outcome> 
         }
         SessionCommand::End { session } => {
             app.client.call(routes::END_SESSION, [&session.to_string()]).send().await?;
-            app.say("The session is ended.")
+            app.say("Ended the session.")
         }
     }
 }
@@ -68,7 +68,7 @@ pub async fn run(app: &App, command: SessionCommand) -> anyhow::Result<Outcome> 
 pub async fn logout(app: &App, args: &LogoutArgs) -> anyhow::Result<Outcome> {
     let was_signed_in = app.client.sign_out(args.everywhere).await?;
     let place = if args.everywhere { " on every machine" } else { "" };
-    let text = if was_signed_in { "Signed out of" } else { "There was no session at" };
+    let text = if was_signed_in { "Signed out of" } else { "Not signed in to" };
     app.say(&format!("{text} {}{place}.", app.server()))
 }
 

@@ -14,20 +14,20 @@ use crate::output::{ago, confirm, facts};
 /// `plumb lock …`
 #[derive(Debug, Subcommand)]
 pub enum LockCommand {
-    /// Who holds the lock.
+    /// Show who holds a workspace's state lock.
     Show {
-        /// The workspace's name or id.
+        /// Workspace name or ID.
         workspace: String,
     },
-    /// Break the lock (admins). Refused while the executor that holds it may still live.
+    /// Force-release a state lock (admin only). Fails if the executor that holds the lock may still be running.
     #[command(
-        after_help = "Whoever holds the lock may be writing. What they write after the release is quarantined, not lost:
+        after_help = "The lock holder may still be writing. State written after the release is quarantined, not lost:
 see plumb state quarantine list WORKSPACE."
     )]
     Release {
-        /// The workspace's name or id.
+        /// Workspace name or ID.
         workspace: String,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, visible_alias = "yes")]
         force: bool,
     },
@@ -54,14 +54,14 @@ pub(super) async fn release(app: &App, workspace: &str, force: bool, flag: &str)
         if !lock.held {
             return Ok(Outcome::Done);
         }
-        if !confirm("Break this lock?", flag).await? {
-            app.screen.note("The lock stays.");
+        if !confirm("Force-release this lock?", flag).await? {
+            app.screen.note("The lock was not released.");
             return Ok(Outcome::Failed);
         }
     }
     app.client.call(routes::RELEASE_STATE_LOCK, [&id]).send().await?;
     if !app.screen.json {
-        app.screen.print("The lock is released.")?;
+        app.screen.print("Released the lock.")?;
     }
     Ok(Outcome::Done)
 }
@@ -86,7 +86,7 @@ fn describe_waiters(lock: &StateLock) -> Option<String> {
         let who = waiter.who.as_deref().unwrap_or(&waiter.lock_id);
         let what = waiter.operation.as_deref().map(|what| format!(" for {what}")).unwrap_or_default();
         let since = ago(waiter.first_tried_at, Utc::now());
-        format!("waiting: {who}{what}, asked {} times, first {since}", waiter.tries)
+        format!("waiting: {who}{what}, {} attempts, first {since}", waiter.tries)
     };
     let lines: Vec<String> = lock.waiters.iter().map(line).collect();
     (!lines.is_empty()).then(|| lines.join("\n"))
@@ -104,8 +104,8 @@ fn describe_holder(lock: &StateLock) -> String {
     facts(&[
         ("locked", Some(ago(lock.locked_at, Utc::now()))),
         ("by", info("Who").or(unreadable)),
-        ("for", info("Operation")),
-        ("which says", info("Info")),
+        ("operation", info("Operation")),
+        ("info", info("Info")),
         ("run", lock.run_url.clone().or_else(|| lock.run_id.clone())),
         ("lock id", lock.lock_id.clone()),
     ])

@@ -20,28 +20,28 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 /// `plumb tasks …`
 #[derive(Debug, Subcommand)]
 pub enum TaskCommand {
-    /// List tasks, newest first.
+    /// List background tasks, newest first.
     List {
-        /// Only with this status: queued, running, done, dead, cancelled, superseded.
+        /// Filter by status: queued, running, done, dead (failed permanently), cancelled or superseded.
         #[arg(long)]
         status: Option<String>,
-        /// Only of this kind, such as `run_plan`.
+        /// Filter by task kind, such as `run_plan`.
         #[arg(long)]
         kind: Option<String>,
-        /// Only about this thing (the id of a run, a workspace, …).
+        /// Filter by the ID of the run, workspace or other resource that the task works on.
         #[arg(long)]
         subject: Option<Uuid>,
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Show one task, its last error and its result.
+    /// Show a task with its last error and result.
     Show {
-        /// The task's id.
+        /// Task ID.
         task: Uuid,
     },
-    /// Queue a dead task's work again, as a new task.
+    /// Retry a permanently failed (`dead`) task as a new task.
     Replay {
-        /// The task's id.
+        /// Task ID.
         task: Uuid,
     },
 }
@@ -114,12 +114,12 @@ async fn poll(
             "done" => return Ok((document, task)),
             "queued" | "running" if awaits_retries || task.last_error.is_none() => {}
             ended => {
-                let why = task.last_error.unwrap_or_else(|| format!("the task ended as {ended}"));
-                anyhow::bail!("{doing} did not work: {why} (plumb tasks show {})", task.id)
+                let why = task.last_error.unwrap_or_else(|| format!("the task's status is {ended}"));
+                anyhow::bail!("{doing} failed: {why} (see plumb tasks show {})", task.id)
             }
         }
         if let Some(error) = &task.last_error {
-            progress.now(&format!("{doing}; trying again after: {error}"));
+            progress.now(&format!("{doing}; retrying after error: {error}"));
         }
         tokio::time::sleep(pause).await;
         pause = (pause * 3 / 2).min(LONGEST_PAUSE);
@@ -151,9 +151,9 @@ fn describe(task: &Task) -> String {
     facts(&[
         ("task", Some(task.id.clone())),
         ("kind", Some(task.kind.clone())),
-        ("about", Some(task.subject_id.clone())),
+        ("subject", Some(task.subject_id.clone())),
         ("status", Some(task.status.clone())),
-        ("attempt", task.lease_phase.clone()),
+        ("lease phase", task.lease_phase.clone()),
         ("attempts", Some(format!("{} of {}", task.attempts, task.attempts_max))),
         ("created", Some(ago(task.created_at, now))),
         ("due", task.run_after.map(|at| ago(Some(at), now))),

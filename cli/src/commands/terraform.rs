@@ -31,40 +31,39 @@ use crate::output::clean;
 /// `plumb tf`
 #[derive(Debug, Args)]
 #[command(
-    after_help = "The state goes through plumb: it may have any size, and if the server is away it is kept on disk and sent
-later. An empty `backend \"http\" {}` is added while the tool runs if the configuration has none.
+    after_help = "plumb proxies the state, so there is no size limit. If the server is unavailable, the state is saved locally
+and uploaded later. A configuration without a backend gets a temporary `backend \"http\" {}` block.
 
 Examples:
   plumb tf web-prod -- init
   plumb tf web-prod -- plan -out=tfplan
   PLUMB_WORKSPACE=web-prod plumb tf -- apply tfplan
 
-Exit codes are those of the tool; 1 if it succeeded and its state could not be delivered."
+Exits with Terraform's exit code, or with 1 if Terraform succeeded but the state upload failed."
 )]
 pub struct TerraformArgs {
-    /// The workspace's name or id.
+    /// Workspace name or ID.
     #[arg(env = "PLUMB_WORKSPACE")]
     workspace: Option<String>,
-    /// The tool, by name or path; without it the one that the workspace names, else whichever is on the PATH.
+    /// Binary to run, by name or path (default: the workspace's tool, or terraform or tofu from the PATH).
     #[arg(long, value_name = "terraform|tofu|PATH")]
     tool: Option<String>,
-    /// Deliver first what an earlier call could not deliver.
+    /// First upload any state that an earlier `plumb tf` command failed to upload.
     #[arg(long)]
     deliver: bool,
-    /// How long an unlock, and plumb after the tool's end, wait for a server that is away.
+    /// Seconds to wait for an unavailable server when unlocking or uploading the final state.
     #[arg(long, value_name = "SECONDS", default_value_t = 600)]
     patience_seconds: u64,
-    /// What to run: `init`, `plan`, `apply`…
+    /// Terraform command and its arguments, such as `init`, `plan` or `apply`.
     #[arg(last = true, required_unless_present = "deliver", value_name = "COMMAND")]
     command: Vec<OsString>,
 }
 
 /// Runs it.
 pub async fn run(app: &App, args: TerraformArgs) -> anyhow::Result<Outcome> {
-    let name = args
-        .workspace
-        .as_deref()
-        .ok_or_else(|| Usage::error("name the workspace: plumb tf WORKSPACE -- …, or set PLUMB_WORKSPACE"))?;
+    let name = args.workspace.as_deref().ok_or_else(|| {
+        Usage::error("specify a workspace: plumb tf WORKSPACE -- …, or set PLUMB_WORKSPACE")
+    })?;
     let workspace: Workspace = workspaces::get(app, name).await?.read()?;
     let about = About { server: app.server().to_string(), workspace_id: workspace.id.clone() };
     let upstream: Arc<dyn Upstream> = Arc::new(StateUpstream::new(app.client.clone(), &workspace.id));
@@ -82,7 +81,7 @@ pub async fn run(app: &App, args: TerraformArgs) -> anyhow::Result<Outcome> {
     let delivery = Delivery::start(Arc::clone(&upstream), spool.directory());
     let live = Live { upstream, delivery, child: Child::Person, unlock_patience: Some(patience) };
     let proxy =
-        StateProxy::start(Backing::Live(live), "").await.context("the proxy of the state cannot listen")?;
+        StateProxy::start(Backing::Live(live), "").await.context("cannot start the local state proxy")?;
     proxy.tell(|what| eprintln!("plumb: {}", clean(what)));
     let ended = child::run(&tool, &args.command, proxy.environment(), &mut signals).await;
     drop(added);
@@ -98,7 +97,7 @@ pub async fn run(app: &App, args: TerraformArgs) -> anyhow::Result<Outcome> {
 
 /// Where the tool looks for the configuration.
 fn directory(command: &[OsString]) -> anyhow::Result<PathBuf> {
-    let here = std::env::current_dir().context("there is no current directory")?;
+    let here = std::env::current_dir().context("cannot determine the current directory")?;
     let mut options = command.iter().take_while(|arg| arg.to_string_lossy().starts_with('-'));
     let elsewhere = options.find_map(|arg| arg.to_str()?.strip_prefix("-chdir="));
     Ok(elsewhere.map_or_else(|| here.clone(), |elsewhere| here.join(elsewhere)))
@@ -109,8 +108,8 @@ fn add_backend(directory: &std::path::Path) -> anyhow::Result<Option<OverrideFil
         Backend::Unsaid => OverrideFile::write(directory).map(Some),
         Backend::EmptyHttp => Ok(None),
         Backend::Other(what) => anyhow::bail!(
-            "the configuration keeps its state elsewhere ({what}): remove that block, or leave `backend \"http\" {{}}` in its \
-             place. Move the state first, with `plumb workspace adopt`"
+            "the configuration uses another backend ({what}). Migrate the state with `plumb workspace adopt`, then \
+             remove the backend block or replace it with `backend \"http\" {{}}`"
         ),
     }
 }
@@ -119,7 +118,7 @@ fn add_backend(directory: &std::path::Path) -> anyhow::Result<Option<OverrideFil
 async fn close(proxy: &StateProxy, patience: Duration, signals: &mut Signals) -> Result<(), String> {
     tokio::select! {
         delivered = proxy.close() => delivered,
-        _ = signals.next() => Err("interrupted while the state was on its way".into()),
-        () = tokio::time::sleep(patience) => Err("the server did not take the state in time".into()),
+        _ = signals.next() => Err("interrupted while uploading the state".into()),
+        () = tokio::time::sleep(patience) => Err("timed out uploading the state".into()),
     }
 }

@@ -22,75 +22,75 @@ pub enum StateCommand {
     /// List the versions of a workspace's state, newest first.
     #[command(visible_alias = "history")]
     List {
-        /// The workspace's name or id.
+        /// Workspace name or ID.
         workspace: String,
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Show one version (not its content).
+    /// Show the metadata of a state version.
     Show {
-        /// The version's id.
+        /// State version ID.
         version: Uuid,
     },
-    /// Download the state itself. It may hold secrets; reading it is recorded.
+    /// Download a workspace's state. It may contain secrets, so access is recorded in the audit log.
     #[command(after_help = "Examples:
   plumb state pull web-prod -o web-prod.tfstate
   plumb state pull web-prod | jq '.resources | length'")]
     Pull {
-        /// The workspace's name or id.
+        /// Workspace name or ID.
         workspace: String,
-        /// An older version than the current one.
+        /// State version ID (default: the current version).
         #[arg(long, value_name = "ID")]
         version: Option<Uuid>,
-        /// The file to write; stdout if absent.
+        /// File to write, or `-` for stdout.
         #[arg(long, short, value_name = "FILE", default_value = "-")]
         output: PathBuf,
     },
-    /// Make a file the newest version of a workspace's state, under its lock; of any size.
+    /// Upload a state file of any size as a workspace's current state.
     Push(push::PushArgs),
-    /// Break the lock (admins), as `plumb lock release` does.
+    /// Force-release a state lock (admin only). Same as `plumb lock release`.
     RmLock {
-        /// The workspace's name or id.
+        /// Workspace name or ID.
         workspace: String,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
-    /// What a version changed, by resource address.
+    /// Show the resources and outputs that changed in a state version.
     Diff {
-        /// The version's id.
+        /// State version ID.
         version: Uuid,
-        /// Compare with this version instead of the one before.
+        /// ID of the state version to compare with (default: the previous version).
         #[arg(long, value_name = "ID")]
         against: Option<Uuid>,
     },
-    /// The outputs of a workspace's state; sensitive values are withheld.
+    /// Show a workspace's Terraform outputs. Sensitive values are hidden by default.
     #[command(after_help = "Examples:
   plumb state outputs web-prod
   plumb state outputs web-prod --json | jq '.items[] | {name, value}'")]
     Outputs(resources::OutputsArgs),
-    /// Find resources in the newest states of all workspaces.
+    /// Search for resources in the current state of all workspaces.
     #[command(after_help = "Examples:
   plumb state search web eu-central-1
   plumb state search --type aws_instance --provider aws
   plumb state search i-0123456789abcdef0")]
     Search(resources::SearchArgs),
-    /// Make an older version the newest again. Changes the state only, not the infrastructure.
+    /// Roll back to an earlier state version. The infrastructure is not changed.
     Rollback {
-        /// The version to go back to.
+        /// ID of the state version to restore.
         version: Uuid,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
-    /// Writes that came with a lost lock: kept aside, not dropped.
+    /// Manage quarantined states, which were uploaded after the writer lost its lock.
     #[command(subcommand)]
     Quarantine(QuarantineCommand),
-    /// Let the next write start another lineage, once (admins): for pushing a foreign state.
+    /// Allow the next state upload to have a different lineage (admin only), so that you can push an unrelated state.
     AcceptNextLineage {
-        /// The workspace's name or id.
+        /// Workspace name or ID.
         workspace: String,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
@@ -101,19 +101,19 @@ pub enum StateCommand {
 pub enum QuarantineCommand {
     /// List the quarantined states of a workspace.
     List {
-        /// The workspace's name or id.
+        /// Workspace name or ID.
         workspace: String,
     },
-    /// Make a quarantined state the current one.
+    /// Make a quarantined state the workspace's current state.
     Promote {
-        /// The quarantined state's id.
+        /// Quarantined state ID.
         quarantined: Uuid,
     },
-    /// Put a quarantined state away for good.
+    /// Discard a quarantined state permanently.
     Discard {
-        /// The quarantined state's id.
+        /// Quarantined state ID.
         quarantined: Uuid,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
@@ -146,11 +146,11 @@ pub async fn run(app: &App, command: StateCommand) -> anyhow::Result<Outcome> {
         StateCommand::Quarantine(command) => quarantine(app, command).await,
         StateCommand::AcceptNextLineage { workspace, yes } => {
             let id = workspaces::find_id(app, &workspace).await?;
-            if !yes && !confirm("Accept a state of another lineage at the next write?", "--yes").await? {
+            if !yes && !confirm("Allow the next state upload to change the lineage?", "--yes").await? {
                 return Ok(Outcome::Failed);
             }
             let answer = app.client.call(routes::ACCEPT_NEXT_LINEAGE, [&id]).send().await?;
-            done(app, &answer, "The next write may start another lineage.")
+            done(app, &answer, "The next state upload may change the lineage.")
         }
     }
 }
@@ -166,7 +166,8 @@ async fn pull(app: &App, workspace: &str, version: Option<Uuid>, output: PathBuf
     };
     let response = app.client.call(routes::DOWNLOAD_STATE_VERSION, [&id]).download().await?;
     let size = save(response, &output).await?;
-    app.screen.note(&format!("version {id}, {}", bytes(i64::try_from(size).unwrap_or(i64::MAX))));
+    app.screen
+        .note(&format!("Downloaded version {id} ({}).", bytes(i64::try_from(size).unwrap_or(i64::MAX))));
     Ok(Outcome::Done)
 }
 
@@ -181,18 +182,18 @@ async fn rollback(app: &App, id: &str, yes: bool) -> anyhow::Result<Outcome> {
     if !yes {
         let version: StateVersion = app.client.call(routes::GET_STATE_VERSION, [id]).send().await?.read()?;
         app.screen.note(&describe(&version));
-        if !confirm("Make this version the newest again?", "--yes").await? {
-            app.screen.note("The state stays as it is.");
+        if !confirm("Roll back to this state version?", "--yes").await? {
+            app.screen.note("The state was not changed.");
             return Ok(Outcome::Failed);
         }
     }
     let version = app.client.call(routes::ROLL_BACK_STATE, [id]).creates(None).send().await?;
     app.show(&version, |screen, version: StateVersion| {
         screen.print(&format!(
-            "The state is back; its new version is {} (serial {}).",
+            "Rolled back. The new state version is {} (serial {}).",
             version.id, version.serial
         ))?;
-        screen.note("Plan before you apply: the infrastructure did not change.");
+        screen.note("The infrastructure was not changed. Run a plan to see the differences.");
         Ok(())
     })
 }
@@ -211,21 +212,21 @@ async fn quarantine(app: &App, command: QuarantineCommand) -> anyhow::Result<Out
                     let run = state.run_id.unwrap_or_default();
                     table.row([state.id, serial, bytes(state.size_bytes), when, run, state.reason]);
                 }
-                table.print(screen, "Nothing is quarantined.", page.next_cursor.as_deref())
+                table.print(screen, "No quarantined states.", page.next_cursor.as_deref())
             })
         }
         QuarantineCommand::Promote { quarantined } => {
             let call = app.client.call(routes::PROMOTE_QUARANTINED_STATE, [&quarantined.to_string()]);
             let answer = call.send().await?;
-            done(app, &answer, "The quarantined state is the current one now.")
+            done(app, &answer, "The quarantined state is now the current state.")
         }
         QuarantineCommand::Discard { quarantined, yes } => {
-            if !yes && !confirm("Put this state away for good?", "--yes").await? {
+            if !yes && !confirm("Discard this state permanently?", "--yes").await? {
                 return Ok(Outcome::Failed);
             }
             let call = app.client.call(routes::DISCARD_QUARANTINED_STATE, [&quarantined.to_string()]);
             let answer = call.send().await?;
-            done(app, &answer, "The quarantined state is put away.")
+            done(app, &answer, "Discarded the quarantined state.")
         }
     }
 }
@@ -267,9 +268,9 @@ fn describe(version: &StateVersion) -> String {
         ("lineage", Some(version.lineage.clone())),
         ("size", Some(bytes(version.size_bytes))),
         ("resources", version.resource_count.map(|count| count.to_string())),
-        ("emptied", version.emptied.then(|| "yes: the version before had resources".into())),
+        ("emptied", version.emptied.then(|| "yes: the previous version had resources".into())),
         ("stored in", version.stored_in.clone()),
-        ("contradiction", version.contradiction.clone()),
+        ("inconsistency", version.contradiction.clone()),
         ("sha256", Some(version.sha256.clone())),
         ("terraform", version.terraform_version.clone()),
         ("written by run", version.run_id.clone()),
@@ -293,11 +294,11 @@ fn print_diff(screen: &Screen, diff: &StateDiff) -> anyhow::Result<()> {
     let output = |name: &String| format!("{} output.{name}", screen.paint(Tone::Attention, "~"));
     lines.extend(diff.outputs_changed.iter().map(output));
     if lines.is_empty() {
-        lines.push("No resource and no output differs.".into());
+        lines.push("No resources or outputs changed.".into());
     }
     screen.print(&lines.join("\n"))?;
     if diff.truncated {
-        screen.note("More differs than is shown.");
+        screen.note("The list of changes is truncated.");
     }
     Ok(())
 }

@@ -17,7 +17,7 @@ pub async fn tell(
 ) -> anyhow::Result<Outcome> {
     if no_wait {
         return app.show(started, |screen, task: tasks::Started| {
-            screen.print(&format!("Started task {}; its result: plumb tasks show {}", task.id(), task.id()))
+            screen.print(&format!("Started task {}. Result: plumb tasks show {}", task.id(), task.id()))
         });
     }
     let (document, task) = tasks::wait(app, started, asking).await?;
@@ -31,7 +31,7 @@ pub async fn tell(
         }
     } else {
         let detail = result["detail"].as_str().unwrap_or_default();
-        app.screen.print(&format!("It does not work: {detail}"))?;
+        app.screen.print(&format!("Test failed: {detail}"))?;
     }
     Ok(if is_fine { Outcome::Done } else { Outcome::Failed })
 }

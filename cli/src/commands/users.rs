@@ -20,31 +20,31 @@ use crate::output::{Table, ago, confirm, facts};
 /// `plumb user …`
 #[derive(Debug, Subcommand)]
 pub enum UserCommand {
-    /// List people: everybody for superadmins, otherwise the members of your business units.
+    /// List the users in your business units. Superadmins see all users.
     List {
-        /// Only the one with this e-mail.
+        /// Filter by email address.
         #[arg(long, value_name = "ADDRESS")]
         email: Option<String>,
-        /// Only members of this business unit (slug or id).
+        /// Filter by business unit (slug or ID).
         #[arg(long, value_name = "UNIT")]
         unit: Option<String>,
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Show one person.
+    /// Show a user and their roles.
     Show {
-        /// Their e-mail or id.
+        /// User's email address or ID.
         user: String,
     },
-    /// Make somebody, with a password that they must change when they sign in.
+    /// Create a user with a temporary password that they must change at first sign-in.
     #[command(
-        after_help = "The password is asked for, or read with --password-stdin, or from PLUMB_NEW_PASSWORD.
+        after_help = "Prompts for the password unless you pass --password-stdin or set PLUMB_NEW_PASSWORD.
 
 Example:
   plumb user create ada@example.com --member payments=operator"
     )]
     Create {
-        /// Their e-mail.
+        /// Email address of the new user.
         email: String,
         #[command(flatten)]
         new: NewUserArgs,
@@ -52,74 +52,74 @@ Example:
         #[arg(long)]
         password_stdin: bool,
     },
-    /// Make somebody who sets a password of their own, or give somebody who is there a new way in.
+    /// Invite a new user, or issue a new invitation to an existing user.
     #[command(
-        after_help = "Prints a one-time token. Whoever has it sets the password: hand it to that person alone.
+        after_help = "Prints a one-time token. Anyone with the token can set the password, so share it only with that user.
 
 Example:
   plumb user invite ada@example.com --member payments=operator"
     )]
     Invite {
-        /// Their e-mail, or the id of somebody who is there.
+        /// Email address, or the ID of an existing user.
         user: String,
         #[command(flatten)]
         new: NewUserArgs,
-        /// Void their invitation instead.
+        /// Revoke the user's pending invitation instead.
         #[arg(long, conflicts_with_all = ["name", "members", "superadmin"])]
         revoke: bool,
     },
-    /// Keep somebody out; their sessions end at once.
+    /// Disable a user and end their sessions immediately.
     Disable {
-        /// Their e-mail or id.
+        /// User's email address or ID.
         user: String,
     },
-    /// Let a disabled person in again.
+    /// Re-enable a disabled user.
     Enable {
-        /// Their e-mail or id.
+        /// User's email address or ID.
         user: String,
     },
-    /// Remove somebody. What they did stays in the record under their id.
+    /// Delete a user. Their actions remain in the audit log under their ID.
     Delete {
-        /// Their e-mail or id.
+        /// User's email address or ID.
         user: String,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
-    /// Give somebody a password that they must change; their sessions end at once.
+    /// Set a temporary password for a user and end their sessions immediately.
     SetPassword {
-        /// Their e-mail or id.
+        /// User's email address or ID.
         user: String,
         /// Read the password from the first line of stdin.
         #[arg(long)]
         password_stdin: bool,
     },
-    /// Give somebody a role in a business unit, or power over everything.
+    /// Grant a user a business unit role or superadmin status.
     Grant {
-        /// Their e-mail or id.
+        /// User's email address or ID.
         user: String,
-        /// Business unit (slug or id). If you have only one, give just the role.
+        /// Business unit (slug or ID). If you have only one, pass just the role.
         #[arg(required_unless_present = "superadmin")]
         unit: Option<String>,
-        /// The role there.
+        /// Role in the business unit.
         role: Option<Role>,
-        /// Make them superadmin (superadmins).
+        /// Grant superadmin status (superadmin only).
         #[arg(long)]
         superadmin: bool,
     },
-    /// Take somebody's role in a business unit, or their power over everything.
+    /// Revoke a user's business unit role or superadmin status.
     Revoke {
-        /// Their e-mail or id.
+        /// User's email address or ID.
         user: String,
-        /// Business unit (slug or id; default: your only one).
+        /// Business unit (slug or ID; default: your only business unit).
         unit: Option<String>,
-        /// They are no superadmin any more (superadmins).
+        /// Revoke superadmin status (superadmin only).
         #[arg(long)]
         superadmin: bool,
     },
-    /// End every session of somebody.
+    /// End all sessions of a user.
     EndSessions {
-        /// Their e-mail or id.
+        /// User's email address or ID.
         user: String,
     },
 }
@@ -127,13 +127,13 @@ Example:
 /// What somebody new gets.
 #[derive(Debug, Args)]
 pub struct NewUserArgs {
-    /// Their name for people.
+    /// Display name of the user.
     #[arg(long)]
     name: Option<String>,
-    /// Business unit (slug or id; default: your only one) and role. Repeat for more.
+    /// Role to grant, with the slug or ID of its business unit (default: your only business unit); repeat for more.
     #[arg(long = "member", value_name = "[UNIT=]ROLE")]
     members: Vec<Member>,
-    /// Make them superadmin (superadmins).
+    /// Grant superadmin status (superadmin only).
     #[arg(long)]
     superadmin: bool,
 }
@@ -141,11 +141,11 @@ pub struct NewUserArgs {
 /// What somebody may do in a business unit.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Role {
-    /// Reads.
+    /// Read-only access.
     Viewer,
-    /// Runs and approves.
+    /// Start and approve runs.
     Operator,
-    /// Changes settings and people.
+    /// Manage settings and users.
     Admin,
 }
 
@@ -173,7 +173,7 @@ impl FromStr for Member {
         let (unit, role) =
             text.split_once('=').map_or((None, text), |(unit, role)| (Some(unit.into()), role));
         let role = Role::from_str(role, false)
-            .map_err(|error| format!("{error}; write UNIT=ROLE, such as payments=operator"))?;
+            .map_err(|error| format!("{error}; expected UNIT=ROLE, such as payments=operator"))?;
         Ok(Self { unit, role })
     }
 }
@@ -190,12 +190,12 @@ pub async fn run(app: &App, command: UserCommand) -> anyhow::Result<Outcome> {
         UserCommand::Create { email, new, password_stdin } => {
             let password = passwords::new(password_stdin)?;
             let made = create(app, &email, &new, Some(password)).await?;
-            tell(app, &made, "Made")
+            tell(app, &made, "Created")
         }
         UserCommand::Invite { user, revoke: true, .. } => {
             let id = find_id(app, &user).await?;
             app.client.call(routes::REVOKE_INVITE, [&id]).send().await?;
-            app.say("The invitation is void.")
+            app.say("Revoked the invitation.")
         }
         UserCommand::Invite { user, new, revoke: false } => invite(app, &user, &new).await,
         UserCommand::Disable { user } => {
@@ -208,13 +208,11 @@ pub async fn run(app: &App, command: UserCommand) -> anyhow::Result<Outcome> {
         }
         UserCommand::Delete { user, yes } => {
             let id = find_id(app, &user).await?;
-            if !yes
-                && !confirm(&format!("Remove {user}, with all memberships and sessions?"), "--yes").await?
-            {
+            if !yes && !confirm(&format!("Delete {user} and all their roles and sessions?"), "--yes").await? {
                 return Ok(Outcome::Failed);
             }
             app.client.call(routes::DELETE_USER, [&id]).send().await?;
-            app.say(&format!("Removed {user}."))
+            app.say(&format!("Deleted {user}."))
         }
         UserCommand::SetPassword { user, password_stdin } => {
             let id = find_id(app, &user).await?;
@@ -229,7 +227,7 @@ pub async fn run(app: &App, command: UserCommand) -> anyhow::Result<Outcome> {
         UserCommand::EndSessions { user } => {
             let id = find_id(app, &user).await?;
             app.client.call(routes::END_USER_SESSIONS, [&id]).send().await?;
-            app.say(&format!("Every session of {user} is ended."))
+            app.say(&format!("Ended all sessions of {user}."))
         }
     }
 }
@@ -252,7 +250,7 @@ async fn list(
             let (status, roles) = (status(&user), roles(&user));
             table.row([user.id, user.email, user.display_name.unwrap_or_default(), status.into(), roles]);
         }
-        table.print(screen, "Nobody.", page.next_cursor.as_deref())
+        table.print(screen, "No users.", page.next_cursor.as_deref())
     })
 }
 
@@ -281,16 +279,16 @@ async fn invite(app: &App, text: &str, new: &NewUserArgs) -> anyhow::Result<Outc
         Some(id) if new.name.is_none() && new.members.is_empty() && !new.superadmin => id,
         Some(_) => {
             return Err(Usage::error(format!(
-                "{text} is there already; change them with plumb user grant, and invite them without --name, --member and --superadmin"
+                "user {text} already exists; invite them without --name, --member and --superadmin, and change roles with plumb user grant"
             )));
         }
         None => create(app, text, new, None).await?.read::<User>()?.id,
     };
     let invite = app.client.call(routes::INVITE_USER, [&id]).send().await?;
     app.show(&invite, |screen, invite: Invite| {
-        screen.print(&format!("Invited {text}. The token, shown only now:\n{}", invite.token))?;
+        screen.print(&format!("Invited {text}. The token is shown only once:\n{}", invite.token))?;
         let until = ago(invite.expires_at, Utc::now());
-        screen.note(&format!("It ends {until}. They run: plumb accept-invite --server {}", app.server()));
+        screen.note(&format!("Expires {until}. To accept: plumb accept-invite --server {}", app.server()));
         Ok(())
     })
 }
@@ -344,7 +342,7 @@ async fn membership(app: &App, unit: Option<&str>, role: Role) -> anyhow::Result
 
 /// The id of somebody who is named by id or e-mail.
 async fn find_id(app: &App, text: &str) -> anyhow::Result<String> {
-    find(app, text).await?.with_context(|| format!("there is no {text}; see plumb user list"))
+    find(app, text).await?.with_context(|| format!("user {text} not found; see plumb user list"))
 }
 
 async fn find(app: &App, text: &str) -> anyhow::Result<Option<String>> {

@@ -21,48 +21,48 @@ pub enum VariableSetCommand {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Show one, and the workspaces that it is attached to. Its variables: `plumb var list --variable-set NAME`.
+    /// Show a variable set and its workspaces. To list its variables, use `plumb var list --variable-set NAME`.
     Show {
-        /// Its name or id.
+        /// Variable set name or ID.
         set: String,
     },
-    /// Create one (admins).
+    /// Create a variable set (admin only).
     Create {
-        /// Its name.
+        /// Name of the variable set.
         name: String,
         #[command(flatten)]
         fields: Fields,
     },
-    /// Change what you name (admins).
+    /// Update a variable set (admin only). Omitted options keep their values.
     Update {
-        /// Its name or id.
+        /// Variable set name or ID.
         set: String,
-        /// Its new name.
+        /// New name of the variable set.
         #[arg(long)]
         name: Option<String>,
         #[command(flatten)]
         fields: Fields,
     },
-    /// Delete one with its variables (admins).
+    /// Delete a variable set and its variables (admin only).
     Delete {
-        /// Its name or id.
+        /// Variable set name or ID.
         set: String,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
-    /// Attach one to a workspace (admins).
+    /// Attach a variable set to a workspace (admin only).
     Attach {
-        /// Its name or id.
+        /// Variable set name or ID.
         set: String,
-        /// The workspace's name or id.
+        /// Workspace name or ID.
         workspace: String,
     },
-    /// Detach one from a workspace (admins).
+    /// Detach a variable set from a workspace (admin only).
     Detach {
-        /// Its name or id.
+        /// Variable set name or ID.
         set: String,
-        /// The workspace's name or id.
+        /// Workspace name or ID.
         workspace: String,
     },
 }
@@ -70,13 +70,13 @@ pub enum VariableSetCommand {
 /// What can be said about a set.
 #[derive(Debug, Args)]
 pub struct Fields {
-    /// For people; empty removes it.
+    /// Description; an empty string removes it.
     #[arg(long)]
     description: Option<String>,
-    /// 0 to 1000: of two sets with the same key the one with the higher priority wins.
+    /// Priority, 0 to 1000 (default for a new set: 0). If two sets define the same key, the higher priority wins.
     #[arg(long, value_name = "N")]
     priority: Option<u16>,
-    /// Whether every workspace of the business unit gets it.
+    /// Whether the set applies to every workspace in the business unit (default for a new set: false).
     #[arg(long, value_name = "BOOL")]
     all_workspaces: Option<bool>,
 }
@@ -112,12 +112,12 @@ pub async fn run(app: &App, command: VariableSetCommand) -> anyhow::Result<Outco
         VariableSetCommand::Attach { set, workspace } => {
             let (set, id) = (find(app, &set).await?, workspaces::find_id(app, &workspace).await?);
             app.client.call(routes::ATTACH_VARIABLE_SET, [&set.id, &id]).send().await?;
-            done(app, &format!("The workspace {workspace} gets the variables of {}.", set.name))
+            done(app, &format!("Attached {} to workspace {workspace}.", set.name))
         }
         VariableSetCommand::Detach { set, workspace } => {
             let (set, id) = (find(app, &set).await?, workspaces::find_id(app, &workspace).await?);
             app.client.call(routes::DETACH_VARIABLE_SET, [&set.id, &id]).send().await?;
-            done(app, &format!("{} is not attached to the workspace {workspace} any more.", set.name))
+            done(app, &format!("Detached {} from workspace {workspace}.", set.name))
         }
     }
 }
@@ -166,19 +166,19 @@ async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) ->
     let mut named = fields.named();
     named.extend(name.map(|name| ("name".to_owned(), name.into())));
     if named.is_empty() {
-        return Err(Usage::error("nothing to change: name at least one field, see --help"));
+        return Err(Usage::error("nothing to change: specify at least one option; see --help"));
     }
     let id = find(app, text).await?.id;
     let seen = app.client.call(routes::GET_VARIABLE_SET, [&id]).send().await?;
     let call = app.client.call(routes::UPDATE_VARIABLE_SET, [&id]).if_match(&seen).body(named.into());
     app.show(&call.send().await?, |screen, set: VariableSet| {
-        screen.print(&format!("Changed variable set {}.", set.name))
+        screen.print(&format!("Updated variable set {}.", set.name))
     })
 }
 
 async fn delete(app: &App, text: &str, yes: bool) -> anyhow::Result<Outcome> {
     let set = find(app, text).await?;
-    let question = format!("Delete the variable set {} with its variables?", set.name);
+    let question = format!("Delete the variable set {} and its variables?", set.name);
     if !yes && !confirm(&question, "--yes").await? {
         app.screen.note("Nothing was deleted.");
         return Ok(Outcome::Failed);
@@ -200,9 +200,6 @@ pub(super) async fn find(app: &App, text: &str) -> anyhow::Result<VariableSet> {
             return Ok(set);
         }
         cursor = page.next_cursor;
-        anyhow::ensure!(
-            cursor.is_some(),
-            "there is no variable set `{text}` here; see plumb variable-set list"
-        );
+        anyhow::ensure!(cursor.is_some(), "variable set `{text}` not found; see plumb variable-set list");
     }
 }

@@ -32,10 +32,10 @@ pub enum VariableCommand {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Create a variable, or change what you name of it.
+    /// Create or update a variable. Omitted options keep their values.
     #[command(
-        after_help = "A secret's value comes from a file or stdin, never from an argument. Every byte counts,
-also a newline at the end.
+        after_help = "Secret values must be passed with --value-file or --value-stdin. The value is stored exactly as read,
+including any trailing newline.
 
 Examples:
   plumb var set region eu-west-1
@@ -48,20 +48,20 @@ Examples:
     Set(SetArgs),
     /// Delete a variable.
     Delete {
-        /// Its key.
+        /// Variable name.
         key: String,
         /// Delete the environment variable with this key, not the Terraform variable.
         #[arg(long)]
         env: bool,
         #[command(flatten)]
         owner: OwnerArgs,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
-    /// What the next run of a workspace gets, where each value comes from, and what it wins over.
+    /// Show the variables that a workspace's next run will use, with their sources and overrides.
     Effective {
-        /// The workspace's name or id.
+        /// Workspace name or ID.
         workspace: String,
     },
 }
@@ -69,10 +69,10 @@ Examples:
 /// Whose variables; without either, the business unit's.
 #[derive(Debug, Args)]
 pub struct OwnerArgs {
-    /// Of this workspace (name or id).
+    /// Use the variables of this workspace (name or ID) instead of the business unit's.
     #[arg(long, short, conflicts_with = "variable_set")]
     workspace: Option<String>,
-    /// Of this variable set (name or id).
+    /// Use the variables of this variable set (name or ID) instead of the business unit's.
     #[arg(long, visible_alias = "set", value_name = "SET")]
     variable_set: Option<String>,
 }
@@ -82,7 +82,7 @@ pub struct OwnerArgs {
 pub struct SetArgs {
     /// Name of the Terraform variable, or with --env of the environment variable.
     key: String,
-    /// Its value, exactly as it stands; not for secrets.
+    /// Literal value. Not allowed for secrets.
     #[arg(conflicts_with_all = ["value_file", "value_stdin"])]
     value: Option<String>,
     /// Read the value from this file, byte for byte.
@@ -94,19 +94,19 @@ pub struct SetArgs {
     /// Set an environment variable for Terraform and its providers, not a Terraform variable.
     #[arg(long, conflicts_with = "hcl")]
     env: bool,
-    /// Never show the value again.
+    /// Mark the variable as secret. Its value cannot be displayed afterwards.
     #[arg(long)]
     secret: bool,
-    /// Show the value; for what was a secret, only with a new value.
+    /// Mark the variable as not secret. An existing secret requires a new value.
     #[arg(long, conflicts_with = "secret")]
     no_secret: bool,
-    /// The value is an HCL expression.
+    /// Parse the value as an HCL expression.
     #[arg(long)]
     hcl: bool,
-    /// The value is text.
+    /// Treat the value as a literal string (default for a new variable).
     #[arg(long, conflicts_with = "hcl")]
     no_hcl: bool,
-    /// For people; empty removes it.
+    /// Description; an empty string removes it.
     #[arg(long)]
     description: Option<String>,
     #[command(flatten)]
@@ -221,7 +221,7 @@ impl Owner {
 async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
     let refuse = || {
         Usage::error(
-            "a secret's value comes from --value-file or --value-stdin: arguments can be read by everybody on a machine",
+            "pass secret values with --value-file or --value-stdin; other users of this machine can see command-line arguments",
         )
     };
     if args.secret && args.value.is_some() {
@@ -236,18 +236,18 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
                 return Err(refuse());
             }
             if body.is_empty() {
-                return Err(Usage::error("nothing to change: give a value or a flag, see --help"));
+                return Err(Usage::error("nothing to change: specify a value or an option; see --help"));
             }
             let seen = owner.get(app, &existing.id).await?;
             let two = [routes::UPDATE_SET_VARIABLE, routes::UPDATE_WORKSPACE_VARIABLE];
             let edit = Some((&seen, body.into()));
             let changed = owner.send(app, [routes::UPDATE_VARIABLE], two, &existing.id, edit).await?;
-            tell(app, &changed, "Changed")?
+            tell(app, &changed, "Updated")?
         }
         None => {
             if !body.contains_key("value") {
                 return Err(Usage::error(
-                    "a new variable needs a value: as an argument, or with --value-file or --value-stdin",
+                    "a new variable requires a value: pass it as an argument, or with --value-file or --value-stdin",
                 ));
             }
             body.insert("key".into(), args.key.clone().into());
@@ -298,7 +298,7 @@ fn value(app: &App, args: &SetArgs) -> anyhow::Result<Option<String>> {
     match &args.value_file {
         Some(path) => {
             let file = std::fs::File::open(path)
-                .map_err(|error| Usage::error(format!("{} cannot be read: {error}", path.display())))?;
+                .map_err(|error| Usage::error(format!("cannot read {}: {error}", path.display())))?;
             file.take(VALUE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
         }
         None if args.value_stdin => {
@@ -307,13 +307,13 @@ fn value(app: &App, args: &SetArgs) -> anyhow::Result<Option<String>> {
         None => return Ok(args.value.clone()),
     }
     if bytes.len() as u64 > VALUE_BYTES_MAX {
-        return Err(Usage::error("a value has at most 64 KiB"));
+        return Err(Usage::error("the value exceeds the 64 KiB limit"));
     }
     if bytes.ends_with(b"\n") {
-        app.screen.note("The value ends with a newline, which is part of it.");
+        app.screen.note("The value ends with a newline, which is stored as part of it.");
     }
     let text = String::from_utf8(bytes)
-        .map_err(|_| Usage::error("the value is not UTF-8 text; encode it, for instance with base64"))?;
+        .map_err(|_| Usage::error("the value is not valid UTF-8; encode it first, for example as base64"))?;
     Ok(Some(text))
 }
 
@@ -322,8 +322,7 @@ async fn delete(app: &App, name: Name<'_>, args: &OwnerArgs, yes: bool) -> anyho
     let (key, noun) = (name.key, noun(name.is_env));
     let hint = if name.is_env { "" } else { ", and add --env for an environment variable" };
     let found = owner.find_name(app, name).await?;
-    let found =
-        found.ok_or_else(|| anyhow::anyhow!("there is no {noun} `{key}` here; see plumb var list{hint}"))?;
+    let found = found.ok_or_else(|| anyhow::anyhow!("{noun} `{key}` not found; see plumb var list{hint}"))?;
     if !yes && !confirm(&format!("Delete the {noun} {key}?"), "--yes").await? {
         app.screen.note("Nothing was deleted.");
         return Ok(Outcome::Failed);
@@ -355,7 +354,7 @@ fn table(screen: &Screen, page: Page<Variable>) -> anyhow::Result<()> {
 
 /// The merged view, of a workspace or of a run.
 pub(super) fn effective(screen: &Screen, all: Effective) -> anyhow::Result<()> {
-    let mut table = Table::new(&["KEY", "VALUE", "KIND", "SOURCE", "WINS OVER"]).shrinking("VALUE");
+    let mut table = Table::new(&["KEY", "VALUE", "KIND", "SOURCE", "OVERRIDES"]).shrinking("VALUE");
     for one in all.items {
         let shown = match all.removed_at {
             Some(_) => "(removed)".into(),
@@ -367,21 +366,24 @@ pub(super) fn effective(screen: &Screen, all: Effective) -> anyhow::Result<()> {
     }
     table.print(screen, "No variables.", None)?;
     if !all.fits {
-        screen.note("These are more than a run may have: the next run will be refused.");
+        screen.note(
+            "These variables exceed the limit for a run. Remove some, or the next run will be rejected.",
+        );
     }
     if all.removed_at.is_some() {
         let when = ago(all.removed_at, Utc::now());
-        screen.note(&format!("The run ended long ago: its values were removed {when}."));
+        screen.note(&format!("The run's variable values were purged {when}."));
     }
     if all.pinned == Some(false) {
-        screen.note("The run has not begun: these are its own, the others are added when it begins.");
+        screen
+            .note("The run has not started. Only its own variables are shown; the rest are added at start.");
     }
     Ok(())
 }
 
 fn shown(value: Option<String>, tail: Option<&str>, is_secret: bool, is_readable: bool) -> String {
     match (value, is_secret, is_readable) {
-        (_, _, false) => "(cannot be opened: set it anew)".into(),
+        (_, _, false) => "(cannot be decrypted; set it again)".into(),
         (_, true, true) => format!("(secret{})", tail.unwrap_or_default()),
         (Some(value), false, true) => value,
         (None, false, true) => String::new(),

@@ -16,19 +16,19 @@ use crate::output::Table;
 /// `plumb waiver …`
 #[derive(Debug, Subcommand)]
 pub enum WaiverCommand {
-    /// List what does not count now.
+    /// List active waivers.
     List {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Let findings of a scan or a policy not count, from the next plan on (admins).
+    /// Waive findings of a security scan or policy rule, starting with the next plan (admin only).
     #[command(after_help = "Examples:
   plumb waiver create scan CKV_AWS_26 --reason 'no secrets in this topic' --resource aws_sns_topic.news
   plumb waiver create policy 'own/main.*' --reason 'until the migration' --days 14 --workspace web-prod")]
     Create(CreateArgs),
-    /// Let them count again, from the next plan on (admins).
+    /// End a waiver early, starting with the next plan (admin only).
     End {
-        /// The waiver.
+        /// Waiver ID.
         id: Uuid,
     },
 }
@@ -36,21 +36,21 @@ pub enum WaiverCommand {
 /// What is not to count.
 #[derive(Debug, Args)]
 pub struct CreateArgs {
-    /// The gate that finds it.
+    /// Check that reports the finding.
     #[arg(value_enum)]
     gate: Gate,
-    /// The rule, as `plumb run findings` names it; `*` stands for any characters.
+    /// Rule name, as listed by `plumb run findings`; `*` matches any characters.
     rule: String,
-    /// Why; everybody sees it with the finding.
+    /// Justification, shown next to each waived finding.
     #[arg(long)]
     reason: String,
-    /// For how long.
+    /// Days until the waiver expires, 1 to 365.
     #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=365))]
     days: u32,
-    /// Only for resources with such an address; `*` stands for any characters.
+    /// Waive findings only for this resource address; `*` matches any characters (default: all resources).
     #[arg(long, value_name = "ADDRESS")]
     resource: Option<String>,
-    /// Only in this workspace (name or id).
+    /// Waive findings only in this workspace (name or ID; default: all workspaces).
     #[arg(long, short)]
     workspace: Option<String>,
 }
@@ -58,9 +58,9 @@ pub struct CreateArgs {
 /// A gate with rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Gate {
-    /// Checkov's scan of the code.
+    /// Checkov security scan of the code.
     Scan,
-    /// Policies over the plan.
+    /// Policy check of the plan.
     Policy,
 }
 
@@ -86,20 +86,20 @@ pub async fn run(app: &App, command: WaiverCommand) -> anyhow::Result<Outcome> {
             let waivers = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
             app.show(&waivers, |screen, page: Page<Waiver>| {
                 let mut table =
-                    Table::new(&["ID", "GATE", "RULE", "RESOURCE", "ENDS", "REASON"]).shrinking("REASON");
+                    Table::new(&["ID", "GATE", "RULE", "RESOURCE", "EXPIRES", "REASON"]).shrinking("REASON");
                 for waiver in page.items {
                     let resource = waiver.resource.unwrap_or_else(|| "*".into());
                     let ends = day(waiver.expires_at);
                     table.row([waiver.id, waiver.gate, waiver.rule, resource, ends, waiver.reason]);
                 }
-                table.print(screen, "Every finding counts.", page.next_cursor.as_deref())
+                table.print(screen, "No active waivers.", page.next_cursor.as_deref())
             })
         }
         WaiverCommand::Create(args) => create(app, args).await,
         WaiverCommand::End { id } => {
             app.client.call(routes::END_WAIVER, [&id.to_string()]).send().await?;
             if !app.screen.json {
-                app.screen.print("What it was for counts again from the next plan on.")?;
+                app.screen.print("Ended the waiver, starting with the next plan.")?;
             }
             Ok(Outcome::Done)
         }
@@ -121,6 +121,6 @@ async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
     let made = app.client.call(routes::CREATE_WAIVER, []).body(body).creates(None).send().await?;
     app.show(&made, |screen, waiver: Waiver| {
         let ends = day(waiver.expires_at);
-        screen.print(&format!("{} does not count from the next plan on; it ends on {ends}.", waiver.rule))
+        screen.print(&format!("Waived {} until {ends}, starting with the next plan.", waiver.rule))
     })
 }

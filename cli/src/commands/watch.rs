@@ -20,7 +20,7 @@ const CLEAR: &[u8] = b"\x1b[2J\x1b[H";
 /// Whether to go on looking.
 #[derive(Clone, Copy, Debug, Args)]
 pub struct Watch {
-    /// Show every change until Ctrl-C.
+    /// Keep refreshing the output until you press Ctrl-C.
     #[arg(long, short)]
     watch: bool,
 }

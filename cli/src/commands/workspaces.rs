@@ -27,77 +27,79 @@ pub use find::{find_id, get};
 pub enum WorkspaceCommand {
     /// List workspaces.
     List(ListArgs),
-    /// Show one workspace.
+    /// Show a workspace.
     Show {
-        /// Its name or id.
+        /// Workspace name or ID.
         workspace: String,
     },
-    /// Create one workspace by hand.
+    /// Create a workspace.
     #[command(after_help = "Example:
   plumb workspace create web-prod --environment prod --repo-url https://git.example.com/infra.git --dir stacks/web")]
     Create {
-        /// Its name.
+        /// Name of the workspace.
         name: String,
         #[command(flatten)]
         fields: Box<Fields>,
     },
-    /// See which directories of a repository could become workspaces.
+    /// Scan a Git repository for directories that can be imported as workspaces.
     Discover(import::DiscoverArgs),
-    /// Make workspaces of a repository's directories.
+    /// Create workspaces from the directories of a Git repository.
     Import(import::ImportArgs),
-    /// Copy existing state from its old backend into Plumbline, and verify it with a plan (admins).
+    /// Copy existing state from its old backend into Plumbline, and verify it with a plan (admin only).
     Adopt(adopt::AdoptArgs),
-    /// Change fields of a workspace; what you do not name stays.
+    /// Update a workspace. Omitted options keep their values.
     Update {
-        /// Its name or id.
+        /// Workspace name or ID.
         workspace: String,
-        /// Its new name.
+        /// New name of the workspace.
         #[arg(long)]
         name: Option<String>,
         #[command(flatten)]
         fields: Box<Fields>,
     },
-    /// Delete a workspace. Its infrastructure stays: run `plumb run destroy` first.
+    /// Delete a workspace. This does not destroy its infrastructure; run `plumb run destroy` first.
     Delete {
-        /// Its name or id.
+        /// Workspace name or ID.
         workspace: String,
-        /// Delete it although its state still has resources (admins).
+        /// Delete the workspace even if its state still contains resources (admin only).
         #[arg(long)]
         force: bool,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long, short)]
         yes: bool,
     },
-    /// Plan in the next environment what was applied in this workspace (admins). Its counterpart there is found or made.
+    /// Plan a workspace's last applied commit in the next environment (admin only). Creates the target workspace if
+    /// needed.
     Promote(Box<promote::PromoteArgs>),
     /// List the branches of a workspace's repository.
     Branches {
-        /// Its name or id.
+        /// Workspace name or ID.
         workspace: String,
-        /// Do not wait for the answer; print the task.
+        /// Print the task ID and exit without waiting for the result.
         #[arg(long)]
         no_wait: bool,
     },
-    /// Say which workspaces' runs may read this one's outputs with `terraform_remote_state` (admins), or show it.
+    /// Show or set which workspaces can read this workspace's outputs with `terraform_remote_state`. Changes require
+    /// the admin role.
     ShareState(share::ShareArgs),
-    /// Keep runs that change something away from a workspace, until you unlock it. Runs that only plan go on.
+    /// Lock a workspace to hold back apply and destroy runs. Plan-only runs are still allowed.
     Lock {
-        /// Its name or id.
+        /// Workspace name or ID.
         workspace: String,
-        /// Why, for everybody who meets the lock.
+        /// Reason for the lock, shown to other users.
         #[arg(long)]
         reason: String,
     },
-    /// Let runs go on: your own lock, or as an admin anybody's.
+    /// Unlock a workspace that you locked. Admins can unlock any workspace.
     Unlock {
-        /// Its name or id.
+        /// Workspace name or ID.
         workspace: String,
     },
-    /// Let a blocked workspace take changes again, after you looked at what a lost apply left behind (admins).
+    /// Unblock a workspace after an interrupted apply (admin only). Check `plumb run unrecorded` first.
     Unblock {
-        /// Its name or id.
+        /// Workspace name or ID.
         workspace: String,
-        /// What you found and did; kept in the audit log.
+        /// Summary of what you checked and fixed, recorded in the audit log.
         #[arg(long)]
         note: String,
     },
@@ -106,19 +108,19 @@ pub enum WorkspaceCommand {
 /// Which workspaces.
 #[derive(Debug, Args)]
 pub struct ListArgs {
-    /// Only those whose name contains this.
+    /// Filter by text contained in the workspace name.
     #[arg(long, short = 's')]
     search: Option<String>,
-    /// Only of this environment.
+    /// Filter by environment.
     #[arg(long)]
     environment: Option<String>,
-    /// Only in this region.
+    /// Filter by region.
     #[arg(long)]
     region: Option<String>,
-    /// Only in this AWS account.
+    /// Filter by AWS account number.
     #[arg(long)]
     aws_account_id: Option<String>,
-    /// Only with this tag.
+    /// Filter by tag.
     #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
     tag: Option<(String, String)>,
     #[command(flatten)]
@@ -128,51 +130,52 @@ pub struct ListArgs {
 /// What can be said about a workspace.
 #[derive(Debug, Args)]
 pub struct Fields {
-    /// Its environment, such as `prod`.
+    /// Environment name, such as `prod`. Required for a new workspace.
     #[arg(long)]
     environment: Option<String>,
-    /// Where its code is.
+    /// Git repository URL. Required for a new workspace.
     #[arg(long, value_name = "URL")]
     repo_url: Option<String>,
     /// Branch or tag to clone (default for a new workspace: the repository's default branch).
     #[arg(long, value_name = "REF")]
     repo_ref: Option<String>,
-    /// The directory with the Terraform module.
+    /// Directory of the root module in the repository (default for a new workspace: the repository root).
     #[arg(long = "dir", value_name = "DIRECTORY")]
     tf_working_dir: Option<String>,
     #[command(flatten)]
     inputs: Inputs,
-    /// The region that it stands in.
+    /// Cloud region, such as `eu-west-1` (default for a new workspace: `global`).
     #[arg(long)]
     region: Option<String>,
-    /// The AWS account that it stands in.
+    /// 12-digit AWS account number (default for a new workspace: `global`).
     #[arg(long, value_name = "ACCOUNT")]
     aws_account_id: Option<String>,
-    /// `terraform` or `tofu`.
+    /// Tool that runs use: `terraform` (default for a new workspace) or `tofu`.
     #[arg(long)]
     tool: Option<String>,
-    /// The tool's exact version, or `newest` for the newest that is found.
+    /// Exact tool version, such as 1.10.5, or `newest` for the newest available (default for a new workspace).
     #[arg(long, value_name = "VERSION")]
     tool_version: Option<String>,
-    /// Who may write its state: `runs_only` or `runs_and_people`.
+    /// Who can write the state: `runs_only` (default for a new workspace), or `runs_and_people` to also allow `plumb
+    /// tf` and `plumb state push`.
     #[arg(long, value_name = "WHO")]
     state_writes: Option<String>,
-    /// Which kind of store its state goes to: `automatic`, `platform`, `s3`, `azureblob` or `gcs`.
+    /// Storage for the state: `automatic` (default for a new workspace), `platform`, `s3`, `azureblob` or `gcs`.
     #[arg(long, value_name = "KIND")]
     state_backend: Option<String>,
-    /// A registered AWS account whose credentials runs get instead of the account's own; `none` clears it.
+    /// Registered AWS account whose credentials runs use instead of those of --aws-account-id; `none` clears it.
     #[arg(long, value_name = "NUMBER")]
     state_aws_account_id: Option<String>,
-    /// A registered Azure subscription whose credentials runs get; `none` clears it.
+    /// Registered Azure subscription whose credentials runs use; `none` clears it.
     #[arg(long, value_name = "ID")]
     azure_subscription_id: Option<String>,
-    /// A registered GCP project whose credentials runs get; `none` clears it.
+    /// Registered GCP project whose credentials runs use; `none` clears it.
     #[arg(long, value_name = "ID")]
     gcp_project_id: Option<String>,
-    /// The id of a registered cluster that runs get into; `none` clears it.
+    /// ID of the registered Kubernetes cluster that runs connect to; `none` clears it.
     #[arg(long, value_name = "ID")]
     cluster_id: Option<String>,
-    /// A tag; repeat for more. With `update`, all tags are replaced.
+    /// Workspace tag; repeat for more. With `update`, replaces all existing tags.
     #[arg(long = "tag", value_name = "KEY=VALUE", value_parser = pair)]
     tags: Vec<(String, String)>,
 }
@@ -180,7 +183,8 @@ pub struct Fields {
 /// The inputs that distinguish several deployments of one directory.
 #[derive(Debug, Args)]
 struct Inputs {
-    /// Var file, relative to the working directory. Repeat for more; later files win. Replaces all var files; `none` sets none.
+    /// Variable file (.tfvars), relative to the working directory; repeat for more, later files win. Replaces the
+    /// existing list; `none` clears it.
     #[arg(long = "var-file", value_name = "FILE")]
     var_files: Vec<String>,
     /// Value of `terraform.workspace` in runs (default: `default`).
@@ -276,14 +280,14 @@ pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome
             let id = find_id(app, &workspace).await?;
             let call = app.client.call(routes::LOCK_WORKSPACE, [&id]).body(json!({ "reason": reason }));
             app.show(&call.send().await?, |screen, workspace: Workspace| {
-                screen.print(&format!("{} is locked. Only runs that change nothing begin.", workspace.name))
+                screen.print(&format!("Locked {}. Only plans and drift checks can start.", workspace.name))
             })
         }
         WorkspaceCommand::Unlock { workspace } => {
             let id = find_id(app, &workspace).await?;
             let document = app.client.call(routes::UNLOCK_WORKSPACE, [&id]).send().await?;
             app.show(&document, |screen, workspace: Workspace| {
-                screen.print(&format!("{} is unlocked.", workspace.name))
+                screen.print(&format!("Unlocked {}.", workspace.name))
             })
         }
         WorkspaceCommand::Unblock { workspace, note } => {
@@ -291,7 +295,7 @@ pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome
             let call = app.client.call(routes::UNBLOCK_WORKSPACE, [&id]).body(json!({ "note": note }));
             let document = call.send().await?;
             app.show(&document, |screen, workspace: Workspace| {
-                screen.print(&format!("{} takes changes again.", workspace.name))
+                screen.print(&format!("Unblocked {}.", workspace.name))
             })
         }
     }
@@ -308,7 +312,7 @@ async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
 
 async fn create(app: &App, name: String, fields: &Fields) -> anyhow::Result<Outcome> {
     if fields.environment.is_none() || fields.repo_url.is_none() {
-        return Err(Usage::error("a workspace needs --environment and --repo-url"));
+        return Err(Usage::error("a new workspace requires --environment and --repo-url"));
     }
     let mut body = fields.named();
     body.insert("name".into(), name.into());
@@ -328,7 +332,7 @@ async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) ->
     let mut named = fields.named();
     named.extend(name.map(|name| ("name".to_owned(), name.into())));
     if named.is_empty() {
-        return Err(Usage::error("nothing to change: name at least one field, see --help"));
+        return Err(Usage::error("nothing to change: specify at least one option; see --help"));
     }
     let document = get(app, text).await?;
     let current: Workspace = document.read()?;

@@ -10,10 +10,10 @@ const SECRET_BYTES_MAX: usize = 4096;
 pub async fn confirm(question: &str, flag: &str) -> anyhow::Result<bool> {
     if !std::io::stdin().is_terminal() {
         return Err(Usage::error(format!(
-            "{question} There is no terminal to answer at; pass {flag} to say yes"
+            "{question} Cannot prompt without a terminal; pass {flag} to confirm"
         )));
     }
-    let question = format!("{question} Type yes to go on: ");
+    let question = format!("{question} Type yes to confirm: ");
     let answer = tokio::task::spawn_blocking(move || {
         eprint!("{question}");
         std::io::stderr().flush()?;
@@ -30,7 +30,7 @@ pub fn read_secret_line(what: &str) -> anyhow::Result<String> {
     std::io::stdin().lock().read_line(&mut secret)?;
     let secret = secret.trim_end_matches(['\r', '\n']);
     if secret.is_empty() || secret.len() > SECRET_BYTES_MAX {
-        return Err(Usage::error(format!("stdin did not hold a {what} on its first line")));
+        return Err(Usage::error(format!("expected the {what} on the first line of stdin")));
     }
     Ok(secret.into())
 }

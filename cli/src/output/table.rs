@@ -39,7 +39,7 @@ impl Table {
         }
         screen.print(&self.render(screen))?;
         if let Some(cursor) = next_cursor {
-            screen.note(&format!("There is more: --cursor {cursor}"));
+            screen.note(&format!("Next page: --cursor {cursor}"));
         }
         Ok(())
     }

@@ -38,7 +38,7 @@ pub(super) async fn run(app: &App, output: &Path, chain: Option<Uuid>) -> anyhow
     match written {
         Ok(entries) => {
             std::fs::rename(partial, output).with_context(named)?;
-            app.screen.note(&format!("{entries} entries are in {}.", output.display()));
+            app.screen.note(&format!("Exported {entries} entries to {}.", output.display()));
             Ok(Outcome::Done)
         }
         Err(error) => {
@@ -56,7 +56,7 @@ fn create(path: &Path) -> anyhow::Result<BufWriter<File>> {
 /// Heads first, then entries up to them: what is appended meanwhile belongs to the next export.
 async fn write(app: &App, chain: Option<ChainId>, out: &mut impl Write) -> anyhow::Result<u64> {
     let progress = app.screen.progress();
-    progress.now("asking for the chains");
+    progress.now("listing the audit chains");
     line(out, &ExportLine::Export { format: EXPORT_FORMAT, chain_id: chain })?;
     let (mut heads, mut cursor, mut is_first) = (Vec::new(), None, true);
     loop {
@@ -65,7 +65,7 @@ async fn write(app: &App, chain: Option<ChainId>, out: &mut impl Write) -> anyho
         if let Some(checkpoint) = page.checkpoint.filter(|_| is_first) {
             if let Ok(key) = PublicKey::parse(&checkpoint.public_key) {
                 app.screen.note(&format!(
-                    "Checkpoints are signed with {} (key {}). Compare it with the public key that you noted.",
+                    "Checkpoints are signed with {} (key {}). Compare this key with your trusted public key.",
                     key.algorithm().as_str(),
                     key.key_id()
                 ));
@@ -80,7 +80,7 @@ async fn write(app: &App, chain: Option<ChainId>, out: &mut impl Write) -> anyho
         }
     }
     if let Some(chain) = chain.filter(|_| heads.is_empty()) {
-        anyhow::bail!("there is no chain {chain} that you can see");
+        anyhow::bail!("audit chain {chain} not found, or you do not have access to it");
     }
     for head in &heads {
         line(out, &ExportLine::Head(head.clone()))?;

@@ -37,7 +37,7 @@ pub fn verify_file(global: &GlobalArgs, file: &Path, keys: &[String]) -> anyhow:
     let screen = Screen::new(global);
     if found.checkpoint.is_none() {
         screen.note(
-            "The file has no checkpoint: entries that were cut off the end of a chain would not be seen.",
+            "The file has no checkpoint, so entries removed from the end of a chain cannot be detected.",
         );
     }
     let document = serde_json::to_string(&found)?;
@@ -58,7 +58,7 @@ fn read_key(text: &str) -> anyhow::Result<PublicKey> {
     }
     let Ok(inside) = std::fs::read_to_string(text) else {
         return Err(Usage::error(format!(
-            "--public-key: {text} is neither a public key in base64 nor a file with one"
+            "--public-key: {text} is neither a base64 public key nor a readable key file"
         )));
     };
     PublicKey::parse(&inside).map_err(|error| Usage::error(format!("--public-key: {text}: {error}")))

@@ -42,48 +42,48 @@ const AWS: Kind = Kind {
 /// `plumb account aws …`
 #[derive(Debug, Subcommand)]
 pub enum AwsCommand {
-    /// List the accounts of the business unit.
+    /// List the business unit's AWS accounts.
     List {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Show one, with the external id that its roles must ask for (admins).
+    /// Show an AWS account. Admins also see the external ID for its roles' trust policies.
     Show {
-        /// Its number, name or id.
+        /// AWS account number, name or Plumbline ID.
         account: String,
     },
-    /// Register an account: with keys, or with roles for plans and applies, or both.
+    /// Register an AWS account with access keys, IAM roles, or both.
     #[command(after_help = "Examples:
   plumb account aws create 123456789012 --name payments --access-key-id AKIA… --secret-file key.txt
   plumb account aws create 123456789012 --name payments --plan-role ARN --apply-role ARN
   plumb account aws create 123456789012 --name payments --plan-role ARN --apply-role ARN --oidc-audience sts.amazonaws.com
-  plumb account aws show 123456789012      the external id for the roles' trust policies")]
+  plumb account aws show 123456789012      # shows the external ID for the trust policies")]
     Create {
-        /// Its number: twelve digits.
+        /// 12-digit AWS account number.
         account_id: String,
         #[command(flatten)]
         fields: Box<Fields>,
     },
-    /// Change fields of an account; what you do not name stays.
+    /// Update an AWS account. Omitted options keep their values.
     Update {
-        /// Its number, name or id.
+        /// AWS account number, name or Plumbline ID.
         account: String,
         #[command(flatten)]
         fields: Box<Fields>,
     },
-    /// Forget an account that nothing uses.
+    /// Remove an unused AWS account from Plumbline.
     Delete {
-        /// Its number, name or id.
+        /// AWS account number, name or Plumbline ID.
         account: String,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long)]
         yes: bool,
     },
-    /// Ask AWS who its keys are, and whether they may assume its roles.
+    /// Test an AWS account's credentials and check that its roles can be assumed.
     Test {
-        /// Its number, name or id.
+        /// AWS account number, name or Plumbline ID.
         account: String,
-        /// Do not wait for the result; print the task.
+        /// Print the task ID and exit without waiting for the result.
         #[arg(long)]
         no_wait: bool,
     },
@@ -92,45 +92,45 @@ pub enum AwsCommand {
 /// What can be given and changed. `none` clears what need not be.
 #[derive(Debug, Args)]
 pub struct Fields {
-    /// For people.
+    /// Display name.
     #[arg(long)]
     name: Option<String>,
-    /// For people; `none` clears it.
+    /// Description; `none` clears it.
     #[arg(long)]
     description: Option<String>,
-    /// The region of calls that name none.
+    /// Default AWS region (default for a new account: us-east-1).
     #[arg(long, value_name = "REGION")]
     region: Option<String>,
-    /// The id of a user's access key; its secret comes from stdin or a file.
+    /// IAM access key ID. Pass the secret access key with --secret-stdin or --secret-file.
     #[arg(long, value_name = "ID")]
     access_key_id: Option<String>,
     #[command(flatten)]
     secret: SecretSource,
-    /// Remove the keys: executors' own role then assumes the roles.
+    /// Remove the access keys. The executor's own IAM role then assumes the account's roles.
     #[arg(long, conflicts_with = "access_key_id")]
     no_keys: bool,
-    /// The role that plans act in; `none` clears it.
+    /// IAM role to assume for plans; `none` clears it.
     #[arg(long, value_name = "ARN")]
     plan_role: Option<String>,
-    /// The role that applies act in; `none` clears it.
+    /// IAM role to assume for applies; `none` clears it.
     #[arg(long, value_name = "ARN")]
     apply_role: Option<String>,
-    /// How long a session lives, in seconds.
+    /// Role session duration in seconds, 900 to 43200 (default for a new account: 3600).
     #[arg(long, value_name = "SECONDS")]
     session_duration: Option<i32>,
-    /// A file with an IAM policy that takes rights away from every session.
+    /// JSON file with an IAM session policy that further restricts every role session.
     #[arg(long, value_name = "FILE")]
     session_policy: Option<PathBuf>,
-    /// The roles trust tokens of this installation's issuer for this audience, and there are no keys; `none` clears it.
+    /// Assume the roles with Plumbline's OIDC tokens for this audience, instead of access keys; `none` clears it.
     #[arg(long, value_name = "AUDIENCE")]
     oidc_audience: Option<String>,
-    /// The profile that configurations ask for; `none` clears it.
+    /// AWS profile name that your Terraform configurations refer to; `none` clears it.
     #[arg(long, value_name = "NAME")]
     profile: Option<String>,
-    /// The bucket where states lie from then on; `none`: in the installation's own store.
+    /// S3 bucket for new state versions; `none` uses Plumbline's own object store.
     #[arg(long, value_name = "BUCKET")]
     state_bucket: Option<String>,
-    /// Where that bucket is.
+    /// AWS region of the state bucket.
     #[arg(long, value_name = "REGION")]
     state_bucket_region: Option<String>,
 }
@@ -139,13 +139,15 @@ impl Fields {
     fn named(self) -> anyhow::Result<Named> {
         let secret = self.secret.read("secret access key")?;
         if self.access_key_id.is_some() != secret.is_some() {
-            return Err(Usage::error("--access-key-id goes with --secret-stdin or --secret-file"));
+            return Err(Usage::error(
+                "--access-key-id must be used together with --secret-stdin or --secret-file",
+            ));
         }
         let policy = match &self.session_policy {
             None => None,
             Some(path) => Some(
                 serde_json::from_str::<Value>(&read_file(path)?)
-                    .with_context(|| format!("{} is not JSON", path.display()))?,
+                    .with_context(|| format!("{} is not valid JSON", path.display()))?,
             ),
         };
         let removed = || self.no_keys.then_some(Value::Null);
@@ -183,10 +185,10 @@ pub(super) async fn run(app: &App, command: AwsCommand) -> anyhow::Result<Outcom
 }
 
 async fn test(app: &App, account: &str, no_wait: bool) -> anyhow::Result<Outcome> {
-    AWS.test(app, (routes::TEST_AWS_ACCOUNT, "asking AWS"), account, no_wait, |found| {
+    AWS.test(app, (routes::TEST_AWS_ACCOUNT, "testing the AWS credentials"), account, no_wait, |found| {
         let arns = found["assumed_arns"].as_array().into_iter().flatten().filter_map(Value::as_str);
-        let first = format!("It works: AWS knows the keys as {}.", text(found, "caller_arn"));
-        std::iter::once(first).chain(arns.map(|arn| format!("Runs act as {arn}."))).collect()
+        let first = format!("Test passed: authenticated to AWS as {}.", text(found, "caller_arn"));
+        std::iter::once(first).chain(arns.map(|arn| format!("Runs assume {arn}."))).collect()
     })
     .await
 }

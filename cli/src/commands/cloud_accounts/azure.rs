@@ -34,46 +34,46 @@ const AZURE: Kind = Kind {
 /// `plumb account azure …`
 #[derive(Debug, Subcommand)]
 pub enum AzureCommand {
-    /// List those of the business unit.
+    /// List the business unit's Azure subscriptions.
     List {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Show one.
+    /// Show an Azure subscription.
     Show {
-        /// Its subscription id, name or id.
+        /// Azure subscription ID, name or Plumbline ID.
         subscription: String,
     },
-    /// Register a subscription.
+    /// Register an Azure subscription.
     #[command(after_help = "Examples:
   plumb account azure create SUBSCRIPTION --name payments --tenant-id TENANT --client-id CLIENT --secret-stdin
   plumb account azure create SUBSCRIPTION --name payments --tenant-id TENANT --client-id CLIENT --oidc-audience api://AzureADTokenExchange")]
     Create {
-        /// Its id at Azure.
+        /// Azure subscription ID.
         subscription_id: String,
         #[command(flatten)]
         fields: Box<Fields>,
     },
-    /// Change fields; what you do not name stays.
+    /// Update an Azure subscription. Omitted options keep their values.
     Update {
-        /// Its subscription id, name or id.
+        /// Azure subscription ID, name or Plumbline ID.
         subscription: String,
         #[command(flatten)]
         fields: Box<Fields>,
     },
-    /// Forget one that nothing uses.
+    /// Remove an unused Azure subscription from Plumbline.
     Delete {
-        /// Its subscription id, name or id.
+        /// Azure subscription ID, name or Plumbline ID.
         subscription: String,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long)]
         yes: bool,
     },
-    /// Ask Azure whether the service principal gets in and sees the subscription.
+    /// Test that the service principal can sign in and read the subscription.
     Test {
-        /// Its subscription id, name or id.
+        /// Azure subscription ID, name or Plumbline ID.
         subscription: String,
-        /// Do not wait for the result; print the task.
+        /// Print the task ID and exit without waiting for the result.
         #[arg(long)]
         no_wait: bool,
     },
@@ -82,34 +82,33 @@ pub enum AzureCommand {
 /// What can be given and changed. `none` clears what need not be.
 #[derive(Debug, Args)]
 pub struct Fields {
-    /// For people.
+    /// Display name.
     #[arg(long)]
     name: Option<String>,
-    /// For people; `none` clears it.
+    /// Description; `none` clears it.
     #[arg(long)]
     description: Option<String>,
-    /// The directory of the service principal.
+    /// Microsoft Entra tenant ID of the service principal.
     #[arg(long, value_name = "ID")]
     tenant_id: Option<String>,
-    /// The service principal; its secret comes from stdin or a file.
+    /// Client ID of the service principal. Pass its secret with --secret-stdin or --secret-file.
     #[arg(long, value_name = "ID")]
     client_id: Option<String>,
     #[command(flatten)]
     secret: SecretSource,
-    /// Remove the secret: the service principal trusts tokens instead.
+    /// Remove the client secret, to use OIDC federation instead.
     #[arg(long, conflicts_with_all = ["secret_stdin", "secret_file"])]
     no_secret: bool,
-    /// The service principal trusts tokens of this installation's issuer for this audience, and has no secret; `none`
-    /// clears it.
+    /// Sign in with Plumbline's OIDC tokens for this audience, instead of a client secret; `none` clears it.
     #[arg(long, value_name = "AUDIENCE")]
     oidc_audience: Option<String>,
-    /// Where things are made that name no location.
+    /// Default Azure location (default for a new subscription: eastus).
     #[arg(long)]
     location: Option<String>,
-    /// The storage account where states lie from then on, with a container; `none` clears it.
+    /// Storage account for new state versions, used with --state-container; `none` clears it.
     #[arg(long, value_name = "NAME")]
     state_storage_account: Option<String>,
-    /// The container in it; `none`: states lie in the installation's own store.
+    /// Blob container for new state versions; `none` uses Plumbline's own object store.
     #[arg(long, value_name = "NAME")]
     state_container: Option<String>,
 }
@@ -145,10 +144,13 @@ pub(super) async fn run(app: &App, command: AzureCommand) -> anyhow::Result<Outc
         }
         AzureCommand::Delete { subscription, yes } => AZURE.delete(app, &subscription, yes).await,
         AzureCommand::Test { subscription, no_wait } => {
-            let asked = (routes::TEST_AZURE_SUBSCRIPTION, "asking Azure");
+            let asked = (routes::TEST_AZURE_SUBSCRIPTION, "testing the Azure credentials");
             AZURE
                 .test(app, asked, &subscription, no_wait, |found| {
-                    vec![format!("It works: it sees the subscription {}.", text(found, "subscription_name"))]
+                    vec![format!(
+                        "Test passed: subscription {} is accessible.",
+                        text(found, "subscription_name")
+                    )]
                 })
                 .await
         }

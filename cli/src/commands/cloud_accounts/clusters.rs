@@ -26,43 +26,43 @@ const CLUSTER: Kind = Kind {
 /// `plumb cluster …`
 #[derive(Debug, Subcommand)]
 pub enum ClusterCommand {
-    /// List those of the business unit.
+    /// List the business unit's Kubernetes clusters.
     List {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Show one.
+    /// Show a Kubernetes cluster.
     Show {
-        /// Its name or id.
+        /// Cluster name or ID.
         cluster: String,
     },
-    /// Register a cluster.
+    /// Register a Kubernetes cluster.
     #[command(after_help = "Example:
   plumb cluster create --name prod --kubeconfig ~/.kube/prod.yaml")]
     Create {
         #[command(flatten)]
         fields: Box<Fields>,
     },
-    /// Change fields; what you do not name stays.
+    /// Update a Kubernetes cluster. Omitted options keep their values.
     Update {
-        /// Its name or id.
+        /// Cluster name or ID.
         cluster: String,
         #[command(flatten)]
         fields: Box<Fields>,
     },
-    /// Forget one that nothing uses.
+    /// Remove an unused Kubernetes cluster from Plumbline.
     Delete {
-        /// Its name or id.
+        /// Cluster name or ID.
         cluster: String,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long)]
         yes: bool,
     },
-    /// Ask the API server whether the kubeconfig gets in.
+    /// Test that the stored kubeconfig can access the cluster's API server.
     Test {
-        /// Its name or id.
+        /// Cluster name or ID.
         cluster: String,
-        /// Do not wait for the result; print the task.
+        /// Print the task ID and exit without waiting for the result.
         #[arg(long)]
         no_wait: bool,
     },
@@ -71,22 +71,22 @@ pub enum ClusterCommand {
 /// What can be given and changed. `none` clears what need not be.
 #[derive(Debug, Args)]
 pub struct Fields {
-    /// Its name.
+    /// Name of the cluster.
     #[arg(long)]
     name: Option<String>,
-    /// For people; `none` clears it.
+    /// Description; `none` clears it.
     #[arg(long)]
     description: Option<String>,
-    /// How to get in; its current context is kept. `-` reads stdin.
+    /// Kubeconfig file, or `-` for stdin. Only its current context is stored.
     #[arg(long, value_name = "FILE")]
     kubeconfig: Option<PathBuf>,
-    /// The namespace of charts that name none.
+    /// Namespace for Helm charts that do not specify one (default for a new cluster: `default`).
     #[arg(long)]
     namespace: Option<String>,
-    /// A registered AWS account whose credentials open it; `none` clears it.
+    /// Number of the registered AWS account used to authenticate to the cluster; `none` clears it.
     #[arg(long, value_name = "NUMBER")]
     aws_account_id: Option<String>,
-    /// Whether the kubeconfig may leave the server's certificate unchecked.
+    /// Allow a kubeconfig that skips TLS certificate verification (default for a new cluster: false).
     #[arg(long, value_name = "BOOL")]
     allow_insecure_tls: Option<bool>,
 }
@@ -115,10 +115,10 @@ pub(super) async fn run(app: &App, command: ClusterCommand) -> anyhow::Result<Ou
         }
         ClusterCommand::Delete { cluster, yes } => CLUSTER.delete(app, &cluster, yes).await,
         ClusterCommand::Test { cluster, no_wait } => {
-            let asked = (routes::TEST_CLUSTER, "asking the cluster");
+            let asked = (routes::TEST_CLUSTER, "testing the cluster connection");
             CLUSTER
                 .test(app, asked, &cluster, no_wait, |found| {
-                    vec![format!("It works: the server is Kubernetes {}.", text(found, "server_version"))]
+                    vec![format!("Test passed: connected to Kubernetes {}.", text(found, "server_version"))]
                 })
                 .await
         }

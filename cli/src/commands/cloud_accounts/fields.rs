@@ -34,7 +34,7 @@ impl SecretSource {
         let text = read_file(path)?;
         let secret = text.lines().next().unwrap_or_default();
         if secret.is_empty() {
-            return Err(Usage::error(format!("{} holds no {what} on its first line", path.display())));
+            return Err(Usage::error(format!("expected the {what} on the first line of {}", path.display())));
         }
         Ok(Some(secret.into()))
     }
@@ -84,7 +84,7 @@ impl Named {
     /// All of them; an edit needs at least one.
     pub(super) fn into_body(self) -> anyhow::Result<Value> {
         if self.0.is_empty() {
-            return Err(Usage::error("nothing to change: name at least one field, see --help"));
+            return Err(Usage::error("nothing to change: specify at least one option; see --help"));
         }
         Ok(self.0.into())
     }

@@ -35,46 +35,46 @@ const GCP: Kind = Kind {
 /// `plumb account gcp …`
 #[derive(Debug, Subcommand)]
 pub enum GcpCommand {
-    /// List those of the business unit.
+    /// List the business unit's GCP projects.
     List {
         #[command(flatten)]
         page: PageArgs,
     },
-    /// Show one.
+    /// Show a GCP project.
     Show {
-        /// Its project id, name or id.
+        /// GCP project ID, name or Plumbline ID.
         project: String,
     },
-    /// Register a project.
+    /// Register a GCP project.
     #[command(after_help = "Examples:
   plumb account gcp create payments-prod --name payments --key-file key.json
   plumb account gcp create payments-prod --name payments --service-account EMAIL --workload-identity-provider NAME")]
     Create {
-        /// Its id at GCP.
+        /// GCP project ID.
         project_id: String,
         #[command(flatten)]
         fields: Box<Fields>,
     },
-    /// Change fields; what you do not name stays.
+    /// Update a GCP project. Omitted options keep their values.
     Update {
-        /// Its project id, name or id.
+        /// GCP project ID, name or Plumbline ID.
         project: String,
         #[command(flatten)]
         fields: Box<Fields>,
     },
-    /// Forget one that nothing uses.
+    /// Remove an unused GCP project from Plumbline.
     Delete {
-        /// Its project id, name or id.
+        /// GCP project ID, name or Plumbline ID.
         project: String,
-        /// Do not ask.
+        /// Skip the confirmation prompt.
         #[arg(long)]
         yes: bool,
     },
-    /// Ask Google whether the key of the service account works.
+    /// Test a GCP project's service account key.
     Test {
-        /// Its project id, name or id.
+        /// GCP project ID, name or Plumbline ID.
         project: String,
-        /// Do not wait for the result; print the task.
+        /// Print the task ID and exit without waiting for the result.
         #[arg(long)]
         no_wait: bool,
     },
@@ -83,31 +83,31 @@ pub enum GcpCommand {
 /// What can be given and changed. `none` clears what need not be.
 #[derive(Debug, Args)]
 pub struct Fields {
-    /// For people.
+    /// Display name.
     #[arg(long)]
     name: Option<String>,
-    /// For people; `none` clears it.
+    /// Description; `none` clears it.
     #[arg(long)]
     description: Option<String>,
-    /// The key of a service account, as GCP gives it; `-` reads stdin.
+    /// JSON key file of a service account, or `-` for stdin.
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
-    /// Remove the key: a workload identity pool trusts tokens instead.
+    /// Remove the service account key, to use Workload Identity Federation instead.
     #[arg(long, conflicts_with = "key_file")]
     no_key: bool,
-    /// The provider of a pool that trusts tokens of this installation's issuer, by its full name; `none` clears it.
+    /// Full resource name of a workload identity provider that trusts Plumbline's OIDC tokens; `none` clears it.
     #[arg(long, value_name = "NAME")]
     workload_identity_provider: Option<String>,
-    /// The service account that runs act as, where there is no key.
+    /// Email of the service account that runs impersonate when there is no key.
     #[arg(long, value_name = "EMAIL")]
     service_account: Option<String>,
-    /// Where things are made that name no region.
+    /// Default GCP region (default for a new project: us-central1).
     #[arg(long)]
     region: Option<String>,
-    /// The bucket where states lie from then on; `none`: in the installation's own store.
+    /// Cloud Storage bucket for new state versions; `none` uses Plumbline's own object store.
     #[arg(long, value_name = "BUCKET")]
     state_bucket: Option<String>,
-    /// What names of objects in it begin with; `none` clears it.
+    /// Object name prefix in the state bucket; `none` clears it.
     #[arg(long, value_name = "PREFIX")]
     state_prefix: Option<String>,
 }
@@ -143,9 +143,9 @@ pub(super) async fn run(app: &App, command: GcpCommand) -> anyhow::Result<Outcom
         }
         GcpCommand::Delete { project, yes } => GCP.delete(app, &project, yes).await,
         GcpCommand::Test { project, no_wait } => {
-            let asked = (routes::TEST_GCP_PROJECT, "asking Google");
+            let asked = (routes::TEST_GCP_PROJECT, "testing the GCP credentials");
             GCP.test(app, asked, &project, no_wait, |found| {
-                vec![format!("It works: Google knows the key of {}.", text(found, "client_email"))]
+                vec![format!("Test passed: authenticated to GCP as {}.", text(found, "client_email"))]
             })
             .await
         }

@@ -76,15 +76,15 @@ impl Kind {
     pub(super) async fn delete(&self, app: &App, named: &str, yes: bool) -> anyhow::Result<Outcome> {
         let one: Value = self.find(app, named).await?.read()?;
         let (noun, name) = (self.noun, text(&one, "name"));
-        if !yes && !confirm(&format!("Forget {noun} {name} and its secrets?"), "--yes").await? {
-            app.screen.note("Nothing was forgotten.");
+        if !yes && !confirm(&format!("Remove {noun} {name} and its stored secrets?"), "--yes").await? {
+            app.screen.note("Nothing was deleted.");
             return Ok(Outcome::Failed);
         }
         let answer = app.client.call(self.delete, [&text(&one, "id")]).send().await?;
         if app.screen.json {
             app.screen.document(&answer)?;
         } else {
-            app.screen.print(&format!("Forgot {noun} {name}."))?;
+            app.screen.print(&format!("Removed {noun} {name}."))?;
         }
         Ok(Outcome::Done)
     }
@@ -109,9 +109,9 @@ impl Kind {
         }
         match &found[..] {
             [id] => app.client.call(self.get, [id]).send().await,
-            [] => anyhow::bail!("there is no {} `{named}` here", self.noun),
+            [] => anyhow::bail!("{} `{named}` not found in this business unit", self.noun),
             several => anyhow::bail!(
-                "{} {}s are called `{named}`; pass the id of one: {}",
+                "{} {}s are named `{named}`; specify one by ID: {}",
                 several.len(),
                 self.noun,
                 several.join(", ")
@@ -139,7 +139,7 @@ impl Kind {
 /// What is told of a secret.
 fn mask(secret: &Value) -> String {
     match (secret["configured"].as_bool(), secret["unreadable"].as_bool(), secret["masked_tail"].as_str()) {
-        (Some(true), Some(true), _) => "unreadable: replace it".into(),
+        (Some(true), Some(true), _) => "cannot be decrypted; set it again".into(),
         (Some(true), _, Some(tail)) => format!("…{tail}"),
         (Some(true), ..) => "set".into(),
         _ => "none".into(),

@@ -15,7 +15,7 @@ use crate::output::ago;
 /// `plumb run comments`
 #[derive(Debug, Args)]
 pub struct ListArgs {
-    /// The run's id.
+    /// Run ID.
     run: Uuid,
     #[command(flatten)]
     page: PageArgs,
@@ -36,7 +36,7 @@ pub(super) async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
     let page = call.query("limit", args.page.limit).query("cursor", args.page.cursor).send().await?;
     app.show(&page, |screen, page: Page<Comment>| {
         if page.items.is_empty() {
-            return screen.print("Nobody has said anything.");
+            return screen.print("No comments.");
         }
         for one in page.items.iter().rev() {
             let decision = one.decision.as_ref().map(|word| format!(" {word} it")).unwrap_or_default();
@@ -44,7 +44,7 @@ pub(super) async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
             screen.print(&format!("{}{decision} ({when}, {}):\n{}", one.author, one.id, one.text))?;
         }
         if let Some(cursor) = page.next_cursor {
-            screen.note(&format!("There are older ones: --cursor {cursor}"));
+            screen.note(&format!("Older comments: --cursor {cursor}"));
         }
         Ok(())
     })
@@ -53,13 +53,13 @@ pub(super) async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
 pub(super) async fn create(app: &App, run: Uuid, text: &str) -> anyhow::Result<Outcome> {
     let call = app.client.call(routes::CREATE_RUN_COMMENT, [&run.to_string()]);
     let made = call.body(json!({ "text": text })).creates(None).send().await?;
-    app.show(&made, |screen, comment: Comment| screen.print(&format!("Said, id {}.", comment.id)))
+    app.show(&made, |screen, comment: Comment| screen.print(&format!("Added comment {}.", comment.id)))
 }
 
 pub(super) async fn delete(app: &App, run: Uuid, comment: Uuid) -> anyhow::Result<Outcome> {
     app.client.call(routes::DELETE_RUN_COMMENT, [&run.to_string(), &comment.to_string()]).send().await?;
     if !app.screen.json {
-        app.screen.print("The comment is gone.")?;
+        app.screen.print("Deleted the comment.")?;
     }
     Ok(Outcome::Done)
 }

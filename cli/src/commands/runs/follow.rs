@@ -207,7 +207,7 @@ pub async fn finish(app: &App, mut follow: Follow<'_>) -> anyhow::Result<Outcome
     view::warn(&app.screen, seen.into_values().flat_map(|step| step.warnings));
     let Some(document) = watched else {
         // Said even with --quiet: a person who pressed Ctrl-C must not believe that the run stopped.
-        eprintln!("Stopped watching; run {id} goes on at the server.");
+        eprintln!("Stopped watching. Run {id} continues on the server.");
         eprintln!("Watch it again: plumb run logs {id} --follow\nCancel it:      plumb run cancel {id}");
         return Ok(Outcome::Interrupted);
     };

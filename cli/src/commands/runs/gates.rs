@@ -36,7 +36,7 @@ struct Waived {
 pub(super) async fn findings(app: &App, run: &str) -> anyhow::Result<Outcome> {
     let found = app.client.call(routes::LIST_FINDINGS, [run]).send().await?;
     app.show(&found, |screen, page: Page<GateReport>| {
-        let mut table = Table::new(&["GATE", "WEIGHS", "RULE", "WHERE", "MESSAGE"]).shrinking("MESSAGE");
+        let mut table = Table::new(&["GATE", "SEVERITY", "RULE", "LOCATION", "MESSAGE"]).shrinking("MESSAGE");
         let mut left_out = 0;
         for report in page.items {
             if let Some(reason) = report.reason {
@@ -52,9 +52,9 @@ pub(super) async fn findings(app: &App, run: &str) -> anyhow::Result<Outcome> {
                 table.row([report.gate.clone(), weighs, finding.rule, place, message]);
             }
         }
-        table.print(screen, "The gates found nothing.", None)?;
+        table.print(screen, "No findings.", None)?;
         if left_out > 0 {
-            screen.note(&format!("There are {left_out} more."));
+            screen.note(&format!("{left_out} more findings are not shown."));
         }
         Ok(())
     })
@@ -79,11 +79,11 @@ pub(super) async fn approvals(app: &App, run: &str) -> anyhow::Result<Outcome> {
     let found = app.client.call(routes::GET_APPROVALS, [run]).send().await?;
     app.show(&found, |screen, found: Approvals| {
         if found.rules.is_empty() {
-            return screen.print(&format!("{} approved; one operator is enough.", found.approvals.len()));
+            return screen.print(&format!("Approvals: {} (one operator required).", found.approvals.len()));
         }
-        let mut table = Table::new(&["RULE", "APPROVED", "WANTS"]);
+        let mut table = Table::new(&["RULE", "APPROVED", "MISSING"]);
         for rule in found.rules {
-            let wants = rule.missing.unwrap_or_else(|| "nothing more".into());
+            let wants = rule.missing.unwrap_or_else(|| "-".into());
             table.row([rule.name, format!("{} of {}", rule.counted, rule.needed), wants]);
         }
         table.print(screen, "", None)

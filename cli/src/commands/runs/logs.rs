@@ -13,23 +13,23 @@ use crate::outcome::Outcome;
 /// `plumb run logs`
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
-  plumb run logs 0190f3c2-… --follow        until the run ends; exit code as of the run
-  plumb run logs 0190f3c2-… --step 4        one step, byte for byte
+  plumb run logs 0190f3c2-… --follow        # stream logs; exit with the run's result
+  plumb run logs 0190f3c2-… --step 4        # print one step's raw log
 
-With --json, one piece of one step's log with its offsets: --step N [--offset BYTES] [--limit BYTES].")]
+With --json, prints one chunk of a step's log and its offsets: --step N [--offset BYTES] [--limit BYTES].")]
 pub struct LogsArgs {
-    /// The run's id.
+    /// Run ID.
     run: Uuid,
-    /// Go on until the run ends or waits for approval.
+    /// Stream logs until the run finishes or awaits approval.
     #[arg(long, short, conflicts_with_all = ["step", "offset", "limit"])]
     follow: bool,
-    /// Only this step, by its position (see plumb run steps).
+    /// Print only the step with this number, as listed by `plumb run steps`.
     #[arg(long, value_name = "POSITION")]
     step: Option<i64>,
-    /// Begin at this byte of the step's log.
+    /// Byte offset in the step's log to start from (default: 0).
     #[arg(long, requires = "step", value_name = "BYTES")]
     offset: Option<i64>,
-    /// With --json: bytes at most.
+    /// Maximum number of bytes to return with --json.
     #[arg(long, requires = "step", value_name = "BYTES")]
     limit: Option<i64>,
 }
@@ -49,7 +49,7 @@ pub(super) async fn logs(app: &App, args: &LogsArgs) -> anyhow::Result<Outcome> 
         }
         Some(step) => print_step(app, &id, step, args.offset.unwrap_or(0)).await?,
         None if app.screen.json => {
-            return Err(Usage::error("--json prints one document, so name one log: --step POSITION"));
+            return Err(Usage::error("--json requires --step POSITION; see plumb run steps"));
         }
         None => print_all(app, &id).await?,
     }
@@ -62,7 +62,7 @@ async fn print_all(app: &App, id: &str) -> anyhow::Result<()> {
         app.screen.note(&format!("── {} {} ──", step.phase, step.name));
         print_step(app, id, step.position, 0).await?;
         if step.log_truncated {
-            app.screen.note("(the middle of this log was cut: it was too long)");
+            app.screen.note("(the log exceeded the size limit; its middle part was removed)");
         }
     }
     Ok(())

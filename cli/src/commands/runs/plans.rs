@@ -18,15 +18,15 @@ const NAMED: [&str; 2] = ["stateful_destroy", "iam_widening"];
 /// Which changes.
 #[derive(Debug, Args)]
 pub struct ChangesArgs {
-    /// The run's id.
+    /// Run ID.
     run: Uuid,
-    /// Only those whose heaviest class of risk is this one, such as `destroy`, `iam_widening` or `stateful_destroy`.
+    /// Filter by a change's highest risk class, such as `destroy`, `iam_widening` or `stateful_destroy`.
     #[arg(long, value_name = "CLASS")]
     risk: Option<String>,
-    /// Only those that do this: create, update, delete, replace, forget.
+    /// Filter by action: create, update, delete, replace or forget.
     #[arg(long)]
     action: Option<String>,
-    /// Only of the resource with this address.
+    /// Filter by resource address.
     #[arg(long)]
     address: Option<String>,
     #[command(flatten)]
@@ -49,7 +49,7 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
             screen.print(&format!("\n{}", described(screen, change)))?;
         }
         if let Some(next) = page.next_cursor {
-            screen.note(&format!("There are more: --cursor {next}"));
+            screen.note(&format!("Next page: --cursor {next}"));
         }
         Ok(())
     })
@@ -89,8 +89,7 @@ pub(super) async fn plan_text(app: &App, run: &Run) -> anyhow::Result<String> {
 fn risk(plan: &Plan) -> String {
     let counts = plan.changes.iter().map(|count| format!("{} {}", count.changes, words(&count.risk)));
     let counts = counts.collect::<Vec<_>>().join(", ");
-    let by_name =
-        "\nThis plan does not say what is sensitive: values were hidden by the names of attributes.";
+    let by_name = "\nThis plan does not mark sensitive values, so they were hidden based on attribute names.";
     format!("Risk: {counts}{}", if plan.hidden_by_name { by_name } else { "" })
 }
 
@@ -127,12 +126,12 @@ fn described(screen: &Screen, change: &PlanChange) -> String {
     let mut notes = dangers(change);
     notes.extend(match change.kind.as_str() {
         "drift" => Some("changed outside of Terraform".to_owned()),
-        "deferred" => Some("put off".to_owned()),
+        "deferred" => Some("deferred".to_owned()),
         _ => None,
     });
     notes.extend(change.import_id.as_ref().map(|id| format!("imported from {id}")));
-    notes.extend(change.previous_address.as_ref().map(|address| format!("was {address}")));
-    notes.extend(change.deposed.as_ref().map(|key| format!("left over: {key}")));
+    notes.extend(change.previous_address.as_ref().map(|address| format!("moved from {address}")));
+    notes.extend(change.deposed.as_ref().map(|key| format!("deposed object {key}")));
     notes.extend(change.reason.as_deref().map(words));
     let mut lines = vec![headline(screen, change, &notes)];
     lines.extend(change.attributes.iter().map(|attribute| attribute_line(screen, attribute)));

@@ -14,23 +14,23 @@ use crate::outcome::Outcome;
 /// `plumb run plan|apply|destroy|drift`
 #[derive(Debug, Args)]
 pub struct TriggerArgs {
-    /// The workspace's name or id.
+    /// Workspace name or ID.
     workspace: String,
-    /// Branch, refs/tags/NAME or full commit ID for this run. Default: the workspace's branch; for a destroy, the commit
-    /// that was applied last.
+    /// Branch, refs/tags/NAME or full commit ID to run (default: the workspace's branch; for a destroy, the last
+    /// applied commit).
     #[arg(long, short)]
     branch: Option<String>,
-    /// Why; kept in the history.
+    /// Message that describes the run.
     #[arg(long, short)]
     message: Option<String>,
-    /// A Terraform variable for this run only, exactly this text; repeat for more.
+    /// Terraform variable for this run only, as a literal string; repeat for more.
     #[arg(long = "var", value_name = "KEY=VALUE", value_parser = pair)]
     variables: Vec<(String, String)>,
-    /// The same with an HCL expression as its value, such as '["a", "b"]'.
+    /// Terraform variable for this run only, as an HCL expression such as '["a", "b"]'; repeat for more.
     #[arg(long = "hcl-var", value_name = "KEY=EXPRESSION", value_parser = pair)]
     hcl_variables: Vec<(String, String)>,
-    /// The same for a secret, kept out of logs and answers. Its value comes from the environment variable of that
-    /// name: command lines can be read by everybody on a machine.
+    /// Secret Terraform variable for this run only, read from the environment variable of the same name and hidden in
+    /// logs and API responses; repeat for more.
     #[arg(long = "secret-var", value_name = "KEY")]
     secret_variables: Vec<String>,
     /// Environment variable for this run only, such as `TF_LOG=debug`; repeat for more.
@@ -39,40 +39,40 @@ pub struct TriggerArgs {
     /// Secret environment variable for this run only, copied from your environment; repeat for more.
     #[arg(long = "secret-env-var", value_name = "KEY")]
     secret_env_variables: Vec<String>,
-    /// Only this resource and what it needs, by address; repeat for more.
+    /// Limit the plan to this resource address and its dependencies; repeat for more.
     #[arg(long = "target", value_name = "ADDRESS")]
     targets: Vec<String>,
-    /// Destroy this resource and create it anew; repeat for more.
+    /// Force replacement of the resource at this address; repeat for more.
     #[arg(long, value_name = "ADDRESS")]
     replace: Vec<String>,
-    /// Change the state alone: bring it to what is there.
+    /// Only update the state to match the real infrastructure.
     #[arg(long, conflicts_with = "replace")]
     refresh_only: bool,
-    /// With --refresh=false, plan against the stored state without refreshing it first. Default: true.
+    /// Whether to refresh the state before planning (default: true).
     #[arg(long, value_name = "BOOL")]
     refresh: Option<bool>,
-    /// Operations at once; terraform's own number is 10.
+    /// Maximum concurrent operations (Terraform's default: 10).
     #[arg(long, value_name = "NUMBER")]
     parallelism: Option<u16>,
-    /// How long the apply waits for the state's lock.
+    /// Seconds that the apply waits for the state lock, at most 3600 (default: 0).
     #[arg(long, value_name = "SECONDS")]
     lock_timeout: Option<u32>,
-    /// Apply without a person if the plan provably changes nothing.
+    /// Approve the plan automatically if it has no changes.
     #[arg(long)]
     auto_approve_if_no_changes: bool,
-    /// With the former: end the run without even starting the empty apply.
+    /// With --auto-approve-if-no-changes, finish the run without running the empty apply.
     #[arg(long, requires = "auto_approve_if_no_changes")]
     skip_apply: bool,
-    /// Tell policies that the plan is meant to destroy something. `run destroy` always does.
+    /// Mark resource deletions as intended for policy checks. Implied by `plumb run destroy`.
     #[arg(long)]
     allow_destroy: bool,
-    /// In an emergency, as an admin: why policies, budget and approval rules do not hold for this run.
+    /// Bypass policies, the budget and approval rules in an emergency, giving this reason (admin only).
     #[arg(long, value_name = "REASON")]
     break_glass: Option<String>,
-    /// Do not follow the run; print it.
+    /// Print the run and exit without waiting for it.
     #[arg(long)]
     no_wait: bool,
-    /// The same key gives the same run, however often the command is repeated.
+    /// Unique key for safe retries: repeating the command with the same key returns the same run.
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
 }
@@ -109,7 +109,7 @@ pub(super) async fn started(app: &App, document: &Document, no_wait: bool) -> an
     if no_wait {
         return app.show(document, |screen, run: Run| {
             screen.print(&format!("Started run {} ({}).", run.id, run.command))?;
-            screen.note(&format!("Watch it: plumb run logs {} --follow", run.id));
+            screen.note(&format!("Follow it: plumb run logs {} --follow", run.id));
             Ok(())
         });
     }
@@ -164,9 +164,9 @@ fn variables(args: &TriggerArgs) -> anyhow::Result<Vec<Value>> {
 
 fn secret(flag: &str, text: &str) -> anyhow::Result<(String, String)> {
     if let Some((key, _)) = text.split_once('=') {
-        return Err(Usage::error(format!("{flag} takes a name only: export {key} and say {flag} {key}")));
+        return Err(Usage::error(format!("{flag} takes only a name: export {key}, then pass {flag} {key}")));
     }
     let value = std::env::var(text)
-        .map_err(|_| Usage::error(format!("{flag} {text}: no environment variable of that name is set")))?;
+        .map_err(|_| Usage::error(format!("{flag} {text}: the environment variable is not set")))?;
     Ok((text.into(), value))
 }

@@ -28,7 +28,7 @@ pub(super) fn table(screen: &Screen, page: Page<Run>) -> anyhow::Result<()> {
 }
 
 pub(super) fn steps(screen: &Screen, steps: Vec<Step>) -> anyhow::Result<()> {
-    let mut table = Table::new(&["STEP", "PHASE", "NAME", "STATUS", "ATTEMPT", "TOOK", "LOG"]);
+    let mut table = Table::new(&["STEP", "PHASE", "NAME", "STATUS", "ATTEMPT", "DURATION", "LOG"]);
     for step in steps {
         table.row([
             step.position.to_string(),
@@ -56,20 +56,20 @@ pub(super) fn artifacts(screen: &Screen, artifacts: Vec<Artifact>) -> anyhow::Re
 pub(super) fn unrecorded(screen: &Screen, found: Unrecorded) -> anyhow::Result<()> {
     let mut table = Table::new(&["ADDRESS", "ID"]);
     for resource in &found.items {
-        let id = resource.resource_id.clone().unwrap_or_else(|| "was being made: look for it".into());
+        let id = resource.resource_id.clone().unwrap_or_else(|| "unknown; check if it exists".into());
         table.row([resource.address.clone(), id]);
     }
-    table.print(screen, "The state has everything that this run reported to have made.", None)?;
+    table.print(screen, "All resources that this run reported creating are in the state.", None)?;
     if !found.is_state_readable {
-        screen.note("The newest state cannot be read here, so this is everything that the run made.");
+        screen.note("The current state cannot be read, so all resources that the run created are listed.");
     }
     if found.truncated {
-        screen.note("There are more; these are the first 1,000.");
+        screen.note("Only the first 1,000 resources are shown.");
     }
     let commands: Vec<String> =
         found.items.into_iter().filter_map(|resource| resource.import_command).collect();
     if !commands.is_empty() {
-        screen.print(&format!("\nTo record those that exist:\n{}", commands.join("\n")))?;
+        screen.print(&format!("\nTo import the resources that exist:\n{}", commands.join("\n")))?;
     }
     Ok(())
 }
@@ -119,11 +119,11 @@ pub(super) async fn ending(app: &App, run: &Run) -> anyhow::Result<String> {
     let id = &run.id;
     Ok(match run.status.as_str() {
         "awaiting_approval" => format!(
-            "{}\n\nRun {id} waits for approval.\nApprove it: plumb approve {id}\nReject it:  plumb reject {id}",
+            "{}\n\nRun {id} is awaiting approval.\nApprove it: plumb approve {id}\nReject it:  plumb reject {id}",
             plan(app, run).await?
         ),
         "planned" if run.command == "drift" => plan(app, run).await?,
-        "planned" => format!("{}\n\nMake it an apply: plumb run promote {id}", plan(app, run).await?),
+        "planned" => format!("{}\n\nTo apply this plan: plumb run promote {id}", plan(app, run).await?),
         "applied" => format!("{} {}", app.screen.paint(Tone::Good, "Applied."), summary(run)),
         "cancelled" => match run.status_reason.as_deref() {
             Some(reason) => format!("Run {id} was cancelled ({}).", reason.replace('_', " ")),
@@ -133,7 +133,7 @@ pub(super) async fn ending(app: &App, run: &Run) -> anyhow::Result<String> {
             let why =
                 run.error.as_deref().or(run.status_reason.as_deref()).unwrap_or("no reason was recorded");
             let word = app.screen.paint(Tone::Bad, status);
-            format!("Run {id} {word}: {why}\nIts logs: plumb run logs {id}")
+            format!("Run {id} {word}: {why}\nLogs: plumb run logs {id}")
         }
     })
 }
@@ -147,16 +147,16 @@ pub(super) fn warn(screen: &Screen, warnings: impl Iterator<Item = String>) {
 
 pub(super) fn cancelled(run: &Run) -> String {
     match run.status.as_str() {
-        "cancelled" => format!("Run {} is cancelled.", run.id),
-        status => format!("Run {} is asked to stop; at the moment it is {status}.", run.id),
+        "cancelled" => format!("Run {} was cancelled.", run.id),
+        status => format!("Requested cancellation of run {}; its status is {status}.", run.id),
     }
 }
 
 pub(super) fn waiting(waiting: &Waiting) -> String {
     let before = match waiting.position {
         ..=0 => String::new(),
-        1 => " (1 run before this one)".into(),
-        count => format!(" ({count} runs before this one)"),
+        1 => " (1 run ahead)".into(),
+        count => format!(" ({count} runs ahead)"),
     };
     format!("waiting: {}{before}", waiting.reason)
 }
@@ -191,7 +191,7 @@ pub(super) fn summary(run: &Run) -> String {
         return "No changes. The infrastructure matches the configuration.".into();
     }
     if run.command == "drift" {
-        return format!("{} changed outside.", plan.drift);
+        return format!("Drift: {} changed outside of Terraform.", plan.drift);
     }
     let mut text = format!("{} to add, {} to change, {} to destroy", plan.add, plan.change, plan.destroy);
     let more = [
@@ -201,7 +201,7 @@ pub(super) fn summary(run: &Run) -> String {
         (plan.forget, "to forget"),
         (plan.read, "to read"),
         (plan.outputs, "outputs to change"),
-        (plan.drift, "changed outside"),
+        (plan.drift, "changed outside of Terraform"),
         (plan.deferred, "deferred"),
     ];
     for (count, words) in more.into_iter().filter(|(count, _)| *count > 0) {

@@ -94,6 +94,6 @@ pub(in crate::commands) fn find(wish: Option<&str>) -> anyhow::Result<PathBuf> {
         names.iter().flat_map(|name| std::env::split_paths(&path).map(move |place| place.join(name)));
     let mut found = candidates.filter(|candidate| candidate.is_file());
     found.next().ok_or_else(|| {
-        Usage::error(format!("{} is not on the PATH; name it with --tool", names.join(" or ")))
+        Usage::error(format!("{} was not found on the PATH; specify it with --tool", names.join(" or ")))
     })
 }

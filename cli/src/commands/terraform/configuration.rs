@@ -42,7 +42,7 @@ fn in_file(name: &str, bytes: &[u8]) -> Backend {
         None => Backend::Unsaid,
         Some(kind) if kind != "http" => Backend::Other(kind),
         Some(_) if module.is_backend_empty => Backend::EmptyHttp,
-        Some(_) if module.unreadable.is_empty() => Backend::Other("http, with settings of its own".into()),
+        Some(_) if module.unreadable.is_empty() => Backend::Other("http, with custom settings".into()),
         Some(_) => Backend::Other("http, in a file with a syntax error".into()),
     }
 }
@@ -64,11 +64,11 @@ mod tests {
             ("terraform {\n cloud {\n organization = \"o\"\n }\n}", other("cloud")),
             (
                 "terraform {\n backend \"http\" {\n address = \"https://a\"\n }\n}",
-                other("http, with settings of its own"),
+                other("http, with custom settings"),
             ),
             (
                 "terraform {\n backend \"http\" {\n address = var.address\n }\n}",
-                other("http, with settings of its own"),
+                other("http, with custom settings"),
             ),
             // Terraform 0.11 allowed quoted argument names.
             ("terraform {\n backend \"s3\" {\n \"key\" = \"k\"\n }\n}", other("s3")),

@@ -17,11 +17,8 @@ pub(super) fn explain(spool: &Spool, workspace: &str, reason: Option<&str>) -> a
         eprintln!("plumb: {}", crate::output::clean(reason));
     }
     if let Some(body) = spool.newest()? {
-        eprintln!(
-            "The state that terraform wrote is not at the server. It is kept in {}",
-            body.path.display()
-        );
-        eprintln!("Deliver it: plumb tf {workspace} --deliver");
+        eprintln!("The state was not uploaded. It is saved in {}", body.path.display());
+        eprintln!("Upload it: plumb tf {workspace} --deliver");
     } else if let Some(id) = spool.lock_id() {
         eprintln!("The lock {id} may still be held. See: plumb lock show {workspace}");
     }
@@ -34,8 +31,8 @@ pub(super) fn name_errored(directory: &Path, began: Option<SystemTime>, workspac
     let written = path.metadata().and_then(|meta| meta.modified()).ok();
     let is_fresh = written.is_some() && written >= began;
     if is_fresh {
-        eprintln!("Terraform kept its state in {}", path.display());
-        eprintln!("Once the reason is gone: plumb state push {workspace} {}", path.display());
+        eprintln!("Terraform saved the state to {}", path.display());
+        eprintln!("After fixing the error, upload it: plumb state push {workspace} {}", path.display());
     }
 }
 
@@ -55,23 +52,22 @@ pub(super) async fn settle(
                 Ok(facts) => format!(", serial {}", facts.serial),
                 Err(_) => String::new(),
             };
-            app.screen.note(&format!(
-                "An earlier call wrote a state that the server does not have: {path}{serial}"
-            ));
+            app.screen
+                .note(&format!("An earlier command left a state that was not uploaded: {path}{serial}"));
             anyhow::ensure!(
-                deliver || confirm("Deliver it now?", "--deliver").await?,
-                "not delivered; deliver it with `plumb tf {workspace} --deliver`, or remove {} if it is not wanted",
+                deliver || confirm("Upload it now?", "--deliver").await?,
+                "the state was not uploaded; run `plumb tf {workspace} --deliver`, or delete {} to discard it",
                 spool.directory().display()
             );
             send(upstream, &spool, &body.path).await?;
-            app.screen.note("The state is delivered.");
+            app.screen.note("Uploaded the state.");
             unlock(upstream, &spool, workspace).await?;
         } else if let Some(id) = spool.lock_id() {
             let lock = app.client.call(routes::GET_STATE_LOCK, [&about.workspace_id]).send().await?;
             let lock: StateLock = lock.read()?;
             if lock.lock_id.as_deref() == Some(&id) {
                 app.screen.note(&format!(
-                    "An earlier call was killed and left the lock {id}. If nothing of it runs any more: \
+                    "An earlier command was killed while holding lock {id}. If Terraform is no longer running, release it: \
                      plumb state rm-lock {workspace}"
                 ));
                 continue;
@@ -90,7 +86,7 @@ async fn send(upstream: &dyn Upstream, spool: &Spool, path: &Path) -> anyhow::Re
             eprintln!("{}", crate::output::clean(&reason));
             Ok(())
         }
-        Err(unsent) => anyhow::bail!("{} was not delivered: {unsent}", path.display()),
+        Err(unsent) => anyhow::bail!("cannot upload {}: {unsent}", path.display()),
     }
 }
 
@@ -98,7 +94,7 @@ async fn unlock(upstream: &dyn Upstream, spool: &Spool, workspace: &str) -> anyh
     let Some(info) = spool.lock() else { return Ok(()) };
     if let Err(refusal) = give_lock_back(upstream, info).await? {
         // It was taken away meanwhile, or somebody else has another by now.
-        eprintln!("The lock was not given back: {}. See: plumb lock show {workspace}", refusal.reason());
+        eprintln!("Cannot release the lock: {}. See: plumb lock show {workspace}", refusal.reason());
     }
     Ok(())
 }

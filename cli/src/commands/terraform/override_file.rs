@@ -37,7 +37,7 @@ impl OverrideFile {
         });
         let lock = written.with_context(|| {
             format!(
-                "cannot write {} (to do without it, write `terraform {{ backend \"http\" {{}} }}` into the configuration)",
+                "cannot write {}; make the directory writable, or add `terraform {{ backend \"http\" {{}} }}` to the configuration",
                 path.display()
             )
         })?;

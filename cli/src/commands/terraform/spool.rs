@@ -44,7 +44,8 @@ impl Spool {
             fcntl(&in_use, FcntlArg::F_SETFD(FdFlag::empty()))?;
             Ok(in_use)
         });
-        let in_use = made.with_context(|| format!("cannot keep states in {}", directory.display()))?;
+        let in_use =
+            made.with_context(|| format!("cannot create the state directory {}", directory.display()))?;
         Ok(Self { directory, _in_use: in_use })
     }
 
@@ -59,7 +60,7 @@ impl Spool {
                 continue;
             }
             let in_use = File::open(directory.join(IN_USE))
-                .with_context(|| format!("cannot look into {}", directory.display()))?;
+                .with_context(|| format!("cannot read {}", directory.display()))?;
             match in_use.try_lock() {
                 Ok(()) => left.push(Self { directory, _in_use: in_use }),
                 Err(TryLockError::WouldBlock) => {}
@@ -81,7 +82,7 @@ impl Spool {
     /// The newest state that waits: it holds all that earlier ones hold.
     pub(super) fn newest(&self) -> anyhow::Result<Option<Spooled>> {
         let bodies = spooled(&self.directory);
-        Ok(bodies.with_context(|| format!("cannot look into {}", self.directory.display()))?.pop())
+        Ok(bodies.with_context(|| format!("cannot read {}", self.directory.display()))?.pop())
     }
 
     /// The LockInfo of the lock that was held, or asked for.
@@ -98,7 +99,7 @@ impl Spool {
     /// Removes it and what is in it.
     pub(super) fn remove(self) {
         if let Err(error) = std::fs::remove_dir_all(&self.directory) {
-            eprintln!("{} could not be removed: {error}", self.directory.display());
+            eprintln!("cannot remove {}: {error}", self.directory.display());
         }
     }
 }

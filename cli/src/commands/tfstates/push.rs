@@ -21,22 +21,23 @@ use crate::output::{bytes, confirm};
 
 /// `plumb state push`
 #[derive(Debug, Args)]
-#[command(after_help = "The file must have a higher serial than the newest version, and its lineage.
-A state of something else is let in once by: plumb state accept-next-lineage WORKSPACE
-The workspace needs --state-writes runs_and_people. To move a state in from another backend, use: plumb workspace adopt
+#[command(after_help = "The file must have the same lineage as the current state and a higher serial.
+To push a state with a different lineage, first run: plumb state accept-next-lineage WORKSPACE
+The workspace must be configured with --state-writes runs_and_people.
+To migrate state from another backend, use: plumb workspace adopt
 
 Examples:
   plumb state pull web-prod -o web-prod.tfstate
   plumb state push web-prod web-prod.tfstate")]
 pub struct PushArgs {
-    /// The workspace's name or id.
+    /// Workspace name or ID.
     workspace: String,
-    /// The state.
+    /// Path of the state file.
     file: PathBuf,
-    /// Push under this lock, which an earlier command left behind, and give it back.
+    /// ID of a lock left by an earlier command. The push uses this lock and then releases it.
     #[arg(long, value_name = "ID")]
     lock_id: Option<String>,
-    /// Do not ask.
+    /// Skip the confirmation prompt.
     #[arg(long, short)]
     yes: bool,
 }
@@ -46,10 +47,10 @@ pub(super) async fn push(app: &App, args: &PushArgs) -> anyhow::Result<Outcome> 
     let workspace_id = workspaces::find_id(app, &args.workspace).await?;
     let current = find_current(app, &workspace_id).await?;
     if current.as_ref().is_some_and(|current| current.sha256 == found.sha256.to_string()) {
-        return app.say("This is the newest version already.");
+        return app.say("The file is identical to the current state.");
     }
     if !args.yes && !confirm(&question(&facts, &found, current.as_ref()), "--yes").await? {
-        app.screen.note("The state stays as it is.");
+        app.screen.note("The state was not changed.");
         return Ok(Outcome::Failed);
     }
     let upstream = StateUpstream::new(app.client.clone(), &workspace_id);
@@ -72,7 +73,7 @@ pub(super) async fn push(app: &App, args: &PushArgs) -> anyhow::Result<Outcome> 
     };
     let unlocked = unlocked.with_context(|| {
         format!(
-            "the lock {id} is still held; go on with `plumb state push {} {} --lock-id {id}`, or break it with \
+            "lock {id} is still held; retry with `plumb state push {} {} --lock-id {id}`, or release it with \
              `plumb state rm-lock {}`",
             args.workspace,
             args.file.display(),
@@ -84,7 +85,7 @@ pub(super) async fn push(app: &App, args: &PushArgs) -> anyhow::Result<Outcome> 
         (Err(error), Ok(())) => return Err(error),
         (Err(error), Err(still)) => return Err(error.context(still)),
     }
-    app.say(&format!("Serial {} is the newest version of the state.", facts.serial))
+    app.say(&format!("Pushed serial {} as the current state.", facts.serial))
 }
 
 /// Everything that can be said about a file before anything is sent.
@@ -94,7 +95,7 @@ async fn look_at(path: &Path) -> anyhow::Result<(StateFileFacts, Digests)> {
     let looked =
         tokio::task::spawn_blocking(move || Ok::<_, std::io::Error>((check_file(&owned)?, digests(&owned)?)));
     let (facts, found) = looked.await?.with_context(unreadable)?;
-    let facts = facts.with_context(|| format!("{} is no state to push", path.display()))?;
+    let facts = facts.with_context(|| format!("{} is not a valid Terraform state file", path.display()))?;
     Ok((facts, found))
 }
 
@@ -117,7 +118,7 @@ async fn lock(upstream: &dyn Upstream, info: &Bytes) -> anyhow::Result<()> {
         Err(refusal) => refusal,
     };
     if refusal.status != StatusCode::LOCKED {
-        anyhow::bail!("the lock was refused: {}", refusal.reason());
+        anyhow::bail!("cannot acquire the state lock: {}", refusal.reason());
     }
     let holder: Value = serde_json::from_slice(&refusal.body).unwrap_or_default();
     let said = |name: &str| holder[name].as_str().unwrap_or_default().to_owned();
@@ -134,14 +135,14 @@ fn explain(unsent: Unsent, workspace: &str) -> String {
     match unsent {
         Unsent::Refused(reason) => reason,
         Unsent::Quarantined(reason) => {
-            format!("{reason}; see it with `plumb state quarantine list {workspace}`")
+            format!("{reason}; see `plumb state quarantine list {workspace}`")
         }
         Unsent::Away(reason) => format!("the state was not pushed: {reason}"),
     }
 }
 
 fn lock_info(id: &str, file: &Path) -> Bytes {
-    let user = std::env::var("USER").unwrap_or_else(|_| "somebody".into());
+    let user = std::env::var("USER").unwrap_or_else(|_| "unknown".into());
     let host = nix::unistd::gethostname().unwrap_or_default();
     let info = json!({
         "ID": id, "Operation": "plumb state push", "Info": file.display().to_string(),

@@ -53,7 +53,7 @@ pub struct AdoptArgs {
     /// is looked up in the workspace's directory, then in the current directory.
     #[arg(long, value_name = "KEY=VALUE|FILE")]
     backend_config: Vec<String>,
-    /// The binary that reads the old state (default: the workspace's tool, from the PATH).
+    /// Binary that reads the old state (default: the workspace's tool, from the PATH).
     #[arg(long, value_name = "terraform|tofu|PATH")]
     tool: Option<String>,
     /// Do not search the business unit's repositories for `terraform_remote_state` readers.

@@ -32,7 +32,11 @@ pub(super) fn print_discovered(screen: &Screen, result: &Value) -> anyhow::Resul
         VAR_FILES,
         BACKEND,
     ];
-    table(candidates, &columns).print(screen, "Nothing in this repository looks like a workspace.", None)?;
+    table(candidates, &columns).print(
+        screen,
+        "No Terraform modules or Helm charts were found in this repository.",
+        None,
+    )?;
     note_skipped(screen, rows(result, &["errors"]).iter().chain(rows(result, &["skipped"])));
     note_warnings(screen, candidates);
     if candidates.iter().any(is_guess) {

@@ -27,16 +27,16 @@ pub async fn find_id(app: &App, text: &str) -> anyhow::Result<String> {
         (Some(workspace), false) => {
             exact.push(workspace);
             anyhow::bail!(
-                "{} workspaces are called `{text}`; pass NAME@ENVIRONMENT or the id of one:\n{}",
+                "{} workspaces are named `{text}`; specify NAME@ENVIRONMENT or an ID:\n{}",
                 exact.len(),
                 lines(&exact)
             )
         }
         (None, _) if similar.is_empty() => {
-            anyhow::bail!("there is no workspace called `{text}` here; see plumb workspace list")
+            anyhow::bail!("workspace `{text}` not found; see plumb workspace list")
         }
         (None, _) => {
-            anyhow::bail!("there is no workspace called `{text}` here; did you mean:\n{}", lines(&similar))
+            anyhow::bail!("workspace `{text}` not found; did you mean:\n{}", lines(&similar))
         }
     }
 }

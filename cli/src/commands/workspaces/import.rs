@@ -17,19 +17,19 @@ use crate::output::{Screen, Table, read_secret_line};
 /// A repository and how to get in.
 #[derive(Debug, Args)]
 pub(super) struct Repository {
-    /// The repository's address.
+    /// Git repository URL.
     #[arg(value_name = "URL")]
     repo_url: String,
-    /// The branch or tag to look at.
+    /// Branch or tag to scan (default: the repository's default branch).
     #[arg(long = "ref", value_name = "REF")]
     reference: Option<String>,
-    /// The user name for a private repository.
+    /// Username for a private repository.
     #[arg(long)]
     username: Option<String>,
     /// Read the token for a private repository from the first line of stdin (or set PLUMB_GIT_TOKEN).
     #[arg(long)]
     token_stdin: bool,
-    /// Do not wait for the result; print the task.
+    /// Print the task ID and exit without waiting for the result.
     #[arg(long)]
     no_wait: bool,
 }
@@ -62,7 +62,7 @@ pub struct ImportArgs {
 pub(super) async fn discover(app: &App, args: &DiscoverArgs) -> anyhow::Result<Outcome> {
     let call = app.client.call(routes::DISCOVER_WORKSPACES, []).body(body(&args.repository)?.into());
     let started = call.creates(None).send().await?;
-    finish(app, started, args.repository.no_wait, "looking into the repository", print_discovered).await
+    finish(app, started, args.repository.no_wait, "scanning the repository", print_discovered).await
 }
 
 /// Imports it.
@@ -91,7 +91,7 @@ pub(super) async fn branches(app: &App, workspace: &str, no_wait: bool) -> anyho
 fn read_entries(path: &Path) -> anyhow::Result<(Value, Option<Value>)> {
     let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
     let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}'))
-        .with_context(|| format!("{} is not JSON", path.display()))?;
+        .with_context(|| format!("{} is not valid JSON", path.display()))?;
     let result = file.get("result").unwrap_or(&file);
     let entries = result.get("candidates").unwrap_or(result);
     anyhow::ensure!(
@@ -124,7 +124,7 @@ async fn finish(
 ) -> anyhow::Result<Outcome> {
     if no_wait {
         return app.show(&started, |screen, task: tasks::Started| {
-            screen.print(&format!("Started task {}; its result: plumb tasks show {}", task.id(), task.id()))
+            screen.print(&format!("Started task {}. Result: plumb tasks show {}", task.id(), task.id()))
         });
     }
     let (document, task) = tasks::wait(app, &started, doing).await?;

@@ -16,35 +16,35 @@ use crate::outcome::Outcome;
   plumb run show RUN
   plumb approve RUN")]
 pub struct PromoteArgs {
-    /// The name or id of the workspace whose last apply is to go on.
+    /// Name or ID of the workspace whose last applied commit to promote.
     workspace: String,
-    /// The AWS account of the next environment.
+    /// AWS account number of the target workspace.
     #[arg(long, value_name = "ACCOUNT")]
     aws_account_id: Option<String>,
-    /// Its region.
+    /// Cloud region of the target workspace.
     #[arg(long)]
     region: Option<String>,
-    /// A registered AWS account whose credentials runs get there instead.
+    /// Registered AWS account whose credentials the target workspace uses instead of those of --aws-account-id.
     #[arg(long, value_name = "NUMBER")]
     state_aws_account_id: Option<String>,
-    /// A registered Azure subscription whose credentials runs get there.
+    /// Registered Azure subscription whose credentials the target workspace uses.
     #[arg(long, value_name = "ID")]
     azure_subscription_id: Option<String>,
-    /// A registered GCP project whose credentials runs get there.
+    /// Registered GCP project whose credentials the target workspace uses.
     #[arg(long, value_name = "ID")]
     gcp_project_id: Option<String>,
-    /// The id of a registered cluster; a new Helm workspace needs one.
+    /// ID of the target's registered Kubernetes cluster. Required for a new Helm workspace.
     #[arg(long, value_name = "ID")]
     cluster_id: Option<String>,
     #[command(flatten)]
     inputs: Inputs,
-    /// Plan the newest commit of this branch instead of what was applied.
+    /// Plan the latest commit of this branch instead of the last applied commit.
     #[arg(long)]
     branch: Option<String>,
-    /// Why, for the history.
+    /// Message that describes the run.
     #[arg(long, short)]
     message: Option<String>,
-    /// Makes a repetition answer what the first did.
+    /// Unique key for safe retries: repeating the command with the same key returns the same result.
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
 }
@@ -74,15 +74,15 @@ pub(super) async fn run(app: &App, args: &PromoteArgs) -> anyhow::Result<Outcome
     let document = call.creates(args.idempotency_key.clone()).send().await?;
     app.show(&document, |screen, promotion: Promotion| {
         let Promotion { promoted_from: from, promoted_to: to, workspace_id, run_id, .. } = &promotion;
-        let commit = promotion.commit_sha.as_deref().unwrap_or("the newest commit");
+        let commit = promotion.commit_sha.as_deref().unwrap_or("the latest commit");
         let how = if promotion.created { "new workspace" } else { "workspace" };
         screen.print(&format!(
             "Promoted from {from} to {to}: run {run_id} plans {commit} in {how} {workspace_id}."
         ))?;
         let notes = [
             (&promotion.shared_with_source, "Both environments use the same"),
-            (&promotion.variables_not_copied, "Secrets were not copied; set them there:"),
-            (&promotion.variable_sets_not_attached, "Variable sets that are not attached there:"),
+            (&promotion.variables_not_copied, "Secrets were not copied; set them in the target workspace:"),
+            (&promotion.variable_sets_not_attached, "Variable sets not attached to the target workspace:"),
         ];
         for (names, sentence) in notes.into_iter().filter(|(names, _)| !names.is_empty()) {
             screen.note(&format!("{sentence} {}", names.join(", ")));

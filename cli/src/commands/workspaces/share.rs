@@ -14,15 +14,15 @@ use crate::output::{Screen, Table};
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   plumb workspace share-state network --with web --with batch
-  plumb workspace share-state network            shows the list
-  plumb workspace share-state network --nobody   ends all sharing")]
+  plumb workspace share-state network   # show the current list
+  plumb workspace share-state network --nobody   # stop sharing")]
 pub struct ShareArgs {
-    /// The name or id of the workspace whose outputs they are.
+    /// Name or ID of the workspace whose outputs are shared.
     workspace: String,
-    /// A workspace whose runs may read them; repeat for more. Those that you do not name lose the right.
+    /// Workspace (name or ID) allowed to read the outputs; repeat for more. Replaces the existing list.
     #[arg(long, value_name = "WORKSPACE")]
     with: Vec<String>,
-    /// Share with none.
+    /// Stop sharing the outputs with any workspace.
     #[arg(long, conflicts_with = "with")]
     nobody: bool,
 }

@@ -18,7 +18,7 @@ pub(super) fn table(screen: &Screen, page: Page<Workspace>) -> anyhow::Result<()
         } else if workspace.active_run_id.is_some() {
             "busy".into()
         } else {
-            "free".into()
+            "idle".into()
         };
         let updated = ago(workspace.updated_at, now);
         table.row([
@@ -33,14 +33,14 @@ pub(super) fn table(screen: &Screen, page: Page<Workspace>) -> anyhow::Result<()
     }
     table.print(
         screen,
-        "No workspaces. Import some: plumb workspace import REPOSITORY",
+        "No workspaces. To import some: plumb workspace import URL",
         page.next_cursor.as_deref(),
     )
 }
 
 fn drift(workspace: &Workspace, status: &str, now: DateTime<Utc>) -> String {
     let seen = workspace.drift_checked_at.map(|at| format!(" ({})", ago(Some(at), now)));
-    let doubt = if workspace.is_drift_stale { "; it may be otherwise by now" } else { "" };
+    let doubt = if workspace.is_drift_stale { "; may be out of date" } else { "" };
     format!("{status}{}{doubt}", seen.unwrap_or_default())
 }
 
@@ -49,7 +49,7 @@ pub(super) fn describe(screen: &Screen, workspace: &Workspace) -> String {
     let tool = workspace
         .tool
         .as_ref()
-        .map(|tool| format!("{tool} {}", workspace.tool_version.as_deref().unwrap_or("(newest found)")));
+        .map(|tool| format!("{tool} {}", workspace.tool_version.as_deref().unwrap_or("(newest available)")));
     let tags: Vec<String> = workspace.tags.iter().map(|(key, value)| format!("{key}={value}")).collect();
     let blocked = workspace.blocked.as_ref().map(|blocked| {
         let run = blocked.run_id.as_ref().map(|run| format!(", run {run}")).unwrap_or_default();

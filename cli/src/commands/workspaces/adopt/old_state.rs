@@ -79,7 +79,7 @@ impl Read<'_> {
             (None, None) => self.read_local(None),
             (Some(backend), _) if backend.kind == "local" => self.read_local(Some(backend)),
             (Some(backend), _) if !backend.is_foreign() => {
-                Ok(Found::NoBackend("the backend is Plumbline's own".into()))
+                Ok(Found::NoBackend("the configuration already uses Plumbline as its backend".into()))
             }
             (Some(backend), _) if self.is_unconfigured_http(&backend) => Ok(Found::NoState(
                 "the http backend has no address: pass --backend-config address=URL, or set TF_HTTP_ADDRESS"
