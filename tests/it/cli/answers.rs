@@ -66,7 +66,7 @@ fn sessions_and_workspaces() -> Vec<Row> {
             "login --email ada@example.com",
             r#"POST /auth/token {"email":"ada@example.com","password":"open please"}"#,
             Get("GET /me"),
-            "Signed in at SERVER as ada@example.com.",
+            "Signed in to SERVER as ada@example.com.",
         ),
         (
             "whoami",
@@ -80,7 +80,7 @@ fn sessions_and_workspaces() -> Vec<Row> {
             "workspace list --search w --limit 7",
             "GET /workspaces?q=w&limit=7",
             Get("GET /workspaces"),
-            "ID NAME ENVIRONMENT REGION DIRECTORY STATUS UPDATED\nW web prod eu-west-1 stacks/web free -",
+            "ID NAME ENVIRONMENT REGION DIRECTORY STATUS UPDATED\nW web prod eu-west-1 stacks/web idle -",
         ),
         ("workspace show W", "GET /workspaces/W", Get("GET /workspaces/W"), WEB),
         (
@@ -130,19 +130,19 @@ fn sessions_and_workspaces() -> Vec<Row> {
             "workspace lock W --reason moving",
             r#"POST /workspaces/W/lock {"reason":"moving"}"#,
             Get("POST /workspaces/W/lock"),
-            "web is locked. Only runs that change nothing begin.",
+            "Locked web. Only plans and drift checks can start.",
         ),
         (
             "workspace unlock W",
             "POST /workspaces/W/unlock",
             Get("POST /workspaces/W/unlock"),
-            "web is unlocked.",
+            "Unlocked web.",
         ),
         (
             "workspace unblock W --note seen",
             r#"POST /workspaces/W/unblock {"note":"seen"}"#,
             Get("POST /workspaces/W/unblock"),
-            "web takes changes again.",
+            "Unblocked web.",
         ),
     ]
 }
@@ -198,7 +198,7 @@ fn runs() -> Vec<Row> {
             "run cancel R --reason late",
             r#"POST /runs/R/cancel {"reason":"late"}"#,
             Get("POST /runs/R/cancel"),
-            "Run R is cancelled.",
+            "Run R was cancelled.",
         ),
         (
             "run repeat R --same-commit --no-wait",
@@ -216,7 +216,7 @@ fn runs() -> Vec<Row> {
             "run steps R",
             "GET /runs/R/steps",
             Get("GET /runs/R/steps"),
-            "STEP PHASE NAME STATUS ATTEMPT TOOK LOG\n1 plan init succeeded 1 4 s 7 B",
+            "STEP PHASE NAME STATUS ATTEMPT DURATION LOG\n1 plan init succeeded 1 4 s 7 B",
         ),
         ("run logs R --step 1", "GET /runs/R/logs?position=1&offset=0", Get("GET /runs/R/logs"), "the log"),
         (
@@ -229,7 +229,7 @@ fn runs() -> Vec<Row> {
             "run unrecorded R",
             "GET /runs/R/unrecorded-resources",
             Get("GET /runs/R/unrecorded-resources"),
-            "ADDRESS ID\na.b i-1\n\nTo record those that exist:\nterraform import a.b i-1",
+            "ADDRESS ID\na.b i-1\n\nTo import the resources that exist:\nterraform import a.b i-1",
         ),
         ("run download R plan_text", "GET /runs/R/artifacts/plan_text", Bytes, "\"the plan\""),
         (
@@ -237,13 +237,13 @@ fn runs() -> Vec<Row> {
             r#"POST /approvals/R/approve {"comment":"fine","digest":"abababab"}"#,
             Get("POST /approvals/R/approve"),
             "Plan: 2 to add, 1 to change, 0 to destroy.\n+ terraform_data.web (iam widening)\n\
-             Approved run R; watch it: plumb run logs R --follow",
+             Approved run R. Follow it: plumb run logs R --follow",
         ),
         (
             "reject R --comment no",
             r#"POST /approvals/R/reject {"comment":"no"}"#,
             Get("POST /approvals/R/reject"),
-            "Rejected run R; it is cancelled.",
+            "Rejected run R; its status is cancelled.",
         ),
     ]
 }
@@ -260,7 +260,7 @@ fn operators() -> Vec<Row> {
             "tasks show T",
             "GET /tasks/T",
             Get("GET /tasks/T"),
-            "task T\nkind run_plan\nabout R\nstatus done\nattempts 1 of 3\ncreated -\nresult {…",
+            "task T\nkind run_plan\nsubject R\nstatus done\nattempts 1 of 3\ncreated -\nresult {…",
         ),
         ("tasks replay T", "POST /tasks/T/replay", Get("POST /tasks/T/replay"), "Queued again as task T."),
     ]

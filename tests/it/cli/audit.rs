@@ -19,7 +19,7 @@ async fn verify_fails_when_a_chain_is_broken() {
     let second = plumb.run(&["audit", "verify"]).await;
 
     assert_eq!((first.code, second.code), (0, 1));
-    assert_eq!(first.stdout, "The audit log is whole: 40 entries in 2 chains.\n");
+    assert_eq!(first.stdout, "The audit log is intact: 40 entries in 2 chains.\n");
     assert!(second.stdout.contains(ID), "{second:?}");
 }
 
@@ -134,11 +134,14 @@ async fn what_a_lost_apply_left_is_listed_with_commands_to_copy() {
 
     let ran = plumb.run(&["run", "unrecorded", ID]).await;
     assert_eq!(ran.code, 0, "{ran:?}");
-    assert!(ran.stdout.ends_with("To record those that exist:\nterraform import 'x_y.a' 'i-1'\n"), "{ran:?}");
-    assert!(ran.stdout.contains("x_y.b") && ran.stdout.contains("look for it"), "{ran:?}");
+    assert!(
+        ran.stdout.ends_with("To import the resources that exist:\nterraform import 'x_y.a' 'i-1'\n"),
+        "{ran:?}"
+    );
+    assert!(ran.stdout.contains("x_y.b") && ran.stdout.contains("unknown; check if it exists"), "{ran:?}");
 
     let ran = plumb.run(&["run", "unrecorded", ID]).await;
-    assert!(ran.stderr.contains("The state has everything"), "{ran:?}");
+    assert!(ran.stderr.contains("reported creating are in the state"), "{ran:?}");
 }
 
 #[tokio::test]

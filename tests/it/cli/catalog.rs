@@ -15,7 +15,7 @@ async fn a_file_is_checked_without_a_server_and_what_is_wrong_is_named_with_its_
     let nobody = Plumb::new("http://127.0.0.1:9");
     let text = seeds::catalog_file();
     for (text, code, said) in [
-        (text.clone(), 0, "1 services, nothing wrong."),
+        (text.clone(), 0, "The catalog is valid: 1 services."),
         (text.replace("1.0.0", "latest"), 1, "services.web.helm.version must be one exact version"),
     ] {
         std::fs::write(&file, text).unwrap();

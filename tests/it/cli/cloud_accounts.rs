@@ -81,7 +81,10 @@ async fn an_account_is_found_by_its_number_and_edited_as_it_was_seen() {
     let cleared = json!({ "access_key_id": null, "secret_access_key": null, "aws_profile_name": null });
     assert_eq!(asked.body, cleared);
     let unknown = plumb.run(&["account", "aws", "show", "000000000000"]).await;
-    assert!(unknown.code == 1 && unknown.stderr.contains("there is no AWS account"), "{unknown:?}");
+    assert!(
+        unknown.code == 1 && unknown.stderr.contains("AWS account `000000000000` not found"),
+        "{unknown:?}"
+    );
     let nothing = plumb.run(&["account", "aws", "update", "123456789012"]).await;
     assert_eq!(nothing.code, 2, "{nothing:?}");
 }
@@ -99,5 +102,5 @@ async fn a_test_that_finds_something_wrong_fails() {
     let ran = plumb.run(&["account", "aws", "test", ID]).await;
 
     assert_eq!(ran.code, 1, "{ran:?}");
-    assert!(ran.stdout.contains("It does not work: AWS refused: AccessDenied"), "{ran:?}");
+    assert!(ran.stdout.contains("Test failed: AWS refused: AccessDenied"), "{ran:?}");
 }

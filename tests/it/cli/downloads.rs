@@ -60,7 +60,7 @@ async fn a_store_that_refuses_leaves_no_file() {
     let ran = plumb.run(&["state", "pull", WORKSPACE, "-o", file.to_str().expect("UTF-8")]).await;
 
     assert_eq!(ran.code, 1);
-    assert!(ran.stderr.contains("answered 403"), "{ran:?}");
+    assert!(ran.stderr.contains("returned HTTP 403"), "{ran:?}");
     assert!(!ran.stderr.contains("Signature"), "a signed address is a secret: {ran:?}");
     assert!(!file.exists());
 }

@@ -83,7 +83,10 @@ async fn one_is_shown_listed_edited_and_deleted() {
     assert_eq!(gone.code, 0, "{gone:?}");
     assert_eq!(server.asked("DELETE", &path)[0].query, "force=true");
     let missing = plumb.run(&["git-credential", "show", "other"]).await;
-    assert!(missing.code == 1 && missing.stderr.contains("no Git credential called"), "{missing:?}");
+    assert!(
+        missing.code == 1 && missing.stderr.contains("not found; see plumb git-credential list"),
+        "{missing:?}"
+    );
 }
 
 #[tokio::test]

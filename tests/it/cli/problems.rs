@@ -20,7 +20,7 @@ async fn a_problem_document_becomes_one_sentence_its_facts_and_what_to_do() {
     assert_eq!(
         ran.stderr,
         "error: A run that is applied cannot be cancelled.\n  from: applied\n  to: cancelled\n\
-         Look at it as it is now (show), then decide again.\n"
+         Check the current status with the matching `show` command, then try again.\n"
     );
     assert_eq!(ran.stdout, "");
 }
@@ -32,7 +32,7 @@ async fn a_server_that_is_not_there_is_named_with_what_to_check() {
     let ran = Plumb::new(&url).run_with(&["login", "--email", "a@b.c", "--password-stdin"], "x\n").await;
 
     assert_eq!(ran.code, 1);
-    assert!(ran.stderr.contains(&format!("{url} cannot be reached")), "{ran:?}");
+    assert!(ran.stderr.contains(&format!("cannot reach {url}")), "{ran:?}");
     assert!(ran.stderr.contains("PLUMB_SERVER"), "{ran:?}");
 }
 
@@ -45,7 +45,7 @@ async fn something_else_that_answers_is_not_taken_for_the_server() {
     let ran = plumb.run(&["whoami"]).await;
 
     assert_eq!(ran.code, 1);
-    assert!(ran.stderr.contains("not as a Plumbline server does"), "{ran:?}");
+    assert!(ran.stderr.contains("does not appear to be a Plumbline server"), "{ran:?}");
 }
 
 #[tokio::test]

@@ -210,7 +210,7 @@ async fn ctrl_c_stops_watching_and_says_how_to_go_on() {
     let ran = ran(child.wait_with_output().await.expect("plumb ends"));
 
     assert_eq!(ran.code, 130, "{ran:?}");
-    assert!(ran.stderr.contains("goes on at the server"), "{ran:?}");
+    assert!(ran.stderr.contains("continues on the server"), "{ran:?}");
     assert!(ran.stderr.contains(&format!("plumb run logs {RUN} --follow")), "{ran:?}");
     assert!(ran.stderr.contains(&format!("plumb run cancel {RUN}")), "{ran:?}");
     assert!(server.asked("POST", &format!("/runs/{RUN}/cancel")).is_empty());
@@ -232,6 +232,6 @@ async fn a_waiting_run_says_for_what_it_waits() {
     let ran = plumb.run(&["run", "apply", WORKSPACE]).await;
 
     assert_eq!(ran.code, 0, "{ran:?}");
-    let said = "waiting: another run holds the workspace (2 runs before this one)";
+    let said = "waiting: another run holds the workspace (2 runs ahead)";
     assert_eq!(ran.stderr.matches(said).count(), 1, "{ran:?}");
 }

@@ -85,7 +85,7 @@ async fn a_secret_comes_from_stdin_or_a_file_and_never_from_an_argument() {
 
     std::fs::write(&file, [0xff, 0xfe]).unwrap();
     let binary = plumb.run(&["var", "set", "key", "--value-file", path, "-w", WORKSPACE]).await;
-    assert!(binary.code == 2 && binary.stderr.contains("not UTF-8"), "{binary:?}");
+    assert!(binary.code == 2 && binary.stderr.contains("not valid UTF-8"), "{binary:?}");
     std::fs::write(&file, "x".repeat((64 << 10) + 1)).unwrap();
     let long = plumb.run(&["var", "set", "key", "--value-file", path, "-w", WORKSPACE]).await;
     assert!(long.code == 2 && long.stderr.contains("64 KiB"), "{long:?}");
@@ -109,7 +109,7 @@ async fn lists_show_tails_of_secrets_and_what_cannot_be_opened() {
     let listed = plumb.run(&["var", "list"]).await;
 
     assert_eq!(listed.code, 0, "{listed:?}");
-    for shown in ["region    eu west", "(secret…1234)", "(cannot be opened: set it anew)"] {
+    for shown in ["region    eu west", "(secret…1234)", "(cannot be decrypted; set it again)"] {
         assert!(listed.stdout.contains(shown), "{shown}: {listed:?}");
     }
 }
@@ -132,10 +132,10 @@ async fn the_merged_view_says_where_each_value_comes_from() {
     let effective = plumb.run(&["var", "effective", WORKSPACE]).await;
     assert!(effective.stdout.contains("workspace"), "{effective:?}");
     assert!(effective.stdout.contains("variable_set shared, global"), "{effective:?}");
-    assert!(effective.stderr.contains("more than a run may have"), "{effective:?}");
+    assert!(effective.stderr.contains("exceed the limit for a run"), "{effective:?}");
     let of_run = plumb.run(&["run", "variables", ID]).await;
     assert!(of_run.stdout.contains("variable_set shared, global"), "{of_run:?}");
-    assert!(of_run.stderr.contains("has not begun"), "{of_run:?}");
+    assert!(of_run.stderr.contains("has not started"), "{of_run:?}");
 }
 
 #[tokio::test]
@@ -179,5 +179,5 @@ async fn a_variable_set_is_found_by_name_and_attached() {
     let shown = plumb.run(&["variable-set", "show", "shared"]).await;
     assert!(shown.stdout.contains("attached to     web"), "{shown:?}");
     let unknown = plumb.run(&["variable-set", "show", "other"]).await;
-    assert!(unknown.code == 1 && unknown.stderr.contains("no variable set `other`"), "{unknown:?}");
+    assert!(unknown.code == 1 && unknown.stderr.contains("variable set `other` not found"), "{unknown:?}");
 }

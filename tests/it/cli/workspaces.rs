@@ -47,7 +47,7 @@ async fn an_ambiguous_name_lists_the_candidates_and_starts_nothing() {
     let ran = plumb.run(&["run", "apply", "web"]).await;
 
     assert_eq!(ran.code, 1);
-    assert!(ran.stderr.contains("2 workspaces are called `web`"), "{ran:?}");
+    assert!(ran.stderr.contains("2 workspaces are named `web`"), "{ran:?}");
     assert!(ran.stderr.contains(ID) && ran.stderr.contains(OTHER), "{ran:?}");
     assert!(!ran.stderr.contains("web-cache"), "{ran:?}");
     assert!(server.asked("POST", "/runs").is_empty());

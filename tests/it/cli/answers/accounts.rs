@@ -10,7 +10,7 @@ const AWS: &str = "id A\nname payments\naccount_id 123456789012\nsecret_access_k
 const AZURE: &str = "id A\nname payments\nsubscription_id s-1\nclient_secret …abcd";
 const GCP: &str = "id A\nname payments\nproject_id payments-prod\nservice_account_json set";
 const CLUSTER: &str =
-    "id A\nname prod\nserver_url https://k8s.example.com\nkubeconfig unreadable: replace it";
+    "id A\nname prod\nserver_url https://k8s.example.com\nkubeconfig cannot be decrypted; set it again";
 
 /// The routes that are called, with what they answer.
 pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
@@ -95,25 +95,25 @@ pub(super) fn rows() -> Vec<Row> {
             "account aws test A",
             "POST /aws-accounts/A/test",
             Get("GET /tasks/T"),
-            "It works: AWS knows the keys as arn:aws:iam::123456789012:user/plumbline.",
+            "Test passed: authenticated to AWS as arn:aws:iam::123456789012:user/plumbline.",
         ),
         (
             "account azure test A",
             "POST /azure-subscriptions/A/test",
             Get("GET /tasks/T"),
-            "It works: it sees the subscription Payments.",
+            "Test passed: subscription Payments is accessible.",
         ),
         (
             "account gcp test A",
             "POST /gcp-projects/A/test",
             Get("GET /tasks/T"),
-            "It works: Google knows the key of plumbline@p.iam.gserviceaccount.com.",
+            "Test passed: authenticated to GCP as plumbline@p.iam.gserviceaccount.com.",
         ),
         (
             "cluster test A",
             "POST /clusters/A/test",
             Get("GET /tasks/T"),
-            "It works: the server is Kubernetes v1.33.1.",
+            "Test passed: connected to Kubernetes v1.33.1.",
         ),
     ];
     rows.extend(alike());
@@ -136,7 +136,7 @@ fn alike() -> Vec<Row> {
             Get("PUT /aws-accounts/A"),
             AWS,
         ),
-        ("account aws delete A --yes", "DELETE /aws-accounts/A", Nothing, "Forgot AWS account payments."),
+        ("account aws delete A --yes", "DELETE /aws-accounts/A", Nothing, "Removed AWS account payments."),
         (
             "account azure list",
             "GET /azure-subscriptions",
@@ -159,7 +159,7 @@ fn alike() -> Vec<Row> {
             "account azure delete payments --yes",
             "DELETE /azure-subscriptions/A",
             Nothing,
-            "Forgot Azure subscription payments.",
+            "Removed Azure subscription payments.",
         ),
         (
             "account gcp list",
@@ -174,12 +174,12 @@ fn alike() -> Vec<Row> {
             Get("PUT /gcp-projects/A"),
             GCP,
         ),
-        ("account gcp delete A --yes", "DELETE /gcp-projects/A", Nothing, "Forgot GCP project payments."),
+        ("account gcp delete A --yes", "DELETE /gcp-projects/A", Nothing, "Removed GCP project payments."),
         (
             "cluster list",
             "GET /clusters",
             Get("GET /clusters"),
-            "ID NAME ACCOUNT SECRET\nA prod https://k8s.example.com unreadable: replace it",
+            "ID NAME ACCOUNT SECRET\nA prod https://k8s.example.com cannot be decrypted; set it again",
         ),
         ("cluster show A", "GET /clusters/A", Get("GET /clusters/A"), CLUSTER),
         (
@@ -188,6 +188,6 @@ fn alike() -> Vec<Row> {
             Get("PUT /clusters/A"),
             CLUSTER,
         ),
-        ("cluster delete A --yes", "DELETE /clusters/A", Nothing, "Forgot cluster prod."),
+        ("cluster delete A --yes", "DELETE /clusters/A", Nothing, "Removed cluster prod."),
     ]
 }

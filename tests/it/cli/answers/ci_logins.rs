@@ -24,7 +24,7 @@ pub(super) fn rows() -> Vec<Row> {
             Get("GET /ci-trust-rules/I"),
             "rule main\nid I\nissuer https://token.example.com\naudience a\n\
              subject repo:acme/infra:ref:refs/heads/main\nclaims environment=prod\ncapability apply\nworkspaces W\n\
-             keys good for 15 minutes",
+             keys valid for 15 minutes",
         ),
         ("ci-trust delete I --yes", "DELETE /ci-trust-rules/I", Nothing, "Deleted trust rule I."),
     ]

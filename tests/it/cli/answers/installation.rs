@@ -15,14 +15,14 @@ pub(super) fn rows() -> Vec<Row> {
             "audit verify",
             "GET /audit/verify",
             Get("GET /audit/verify"),
-            "The audit log is whole: 40 entries in 2 chains.",
+            "The audit log is intact: 40 entries in 2 chains.",
         ),
         ("audit export --output -", "GET /audit/chains", Bytes, "{\"type\":\"export\"…"),
         (
             "admin rekey",
             "POST /admin/rekey",
             Get("POST /admin/rekey"),
-            "TABLE COLUMN RESEALED LEFT UNREADABLE\nruns variables_sealed 5 0 0\nRoot key 0a1b2c3d: running",
+            "TABLE COLUMN RE-ENCRYPTED REMAINING UNREADABLE\nruns variables_sealed 5 0 0\nRoot key 0a1b2c3d: running",
         ),
     ]
 }

@@ -55,7 +55,7 @@ fn units_and_sessions() -> Vec<Row> {
             "password",
             r#"PUT /me/password {"current_password":"open please","new_password":"close please"}"#,
             Nothing,
-            "Your password is changed; your other sessions are ended.",
+            "Changed your password and ended your other sessions.",
         ),
         (
             "accept-invite",
@@ -67,9 +67,9 @@ fn units_and_sessions() -> Vec<Row> {
             "session list --limit 7",
             "GET /sessions?limit=7",
             Get("GET /sessions"),
-            "ID THIS SIGNED IN RENEWED ADDRESS PROGRAM\nS yes - - 192.0.2.7 plumb/9",
+            "ID CURRENT SIGNED IN REFRESHED ADDRESS CLIENT\nS yes - - 192.0.2.7 plumb/9",
         ),
-        ("session end S", "DELETE /sessions/S", Nothing, "The session is ended."),
+        ("session end S", "DELETE /sessions/S", Nothing, "Ended the session."),
     ]
 }
 
@@ -79,7 +79,7 @@ fn keys() -> Vec<Row> {
             "api-key list",
             "GET /api-keys",
             Get("GET /api-keys"),
-            "ID NAME TOKEN CAPABILITY LAST USED STATUS\nK ci plb_abcdefgh… plan - good",
+            "ID NAME TOKEN CAPABILITY LAST USED STATUS\nK ci plb_abcdefgh… plan - active",
         ),
         (
             "api-key create ci --capability plan --workspace W",
@@ -91,7 +91,7 @@ fn keys() -> Vec<Row> {
             "api-key show K",
             "GET /api-keys/K",
             Get("GET /api-keys/K"),
-            "K ci (plb_abcdefgh…)\ncapability plan, good\nonly workspaces: W",
+            "K ci (plb_abcdefgh…)\ncapability plan, active\nrestricted to workspaces: W",
         ),
         (
             "api-key regenerate K --yes",
@@ -122,15 +122,15 @@ fn users() -> Vec<Row> {
             "user create bob@example.com --name Bob --member default=operator",
             r#"POST /users {"display_name":"Bob","email":"bob@example.com","is_superadmin":false,"memberships":[{"business_unit_id":"U","role":"operator"}],"password":"close please"}"#,
             Get("POST /users"),
-            "Made ada@example.com, id P.",
+            "Created ada@example.com, id P.",
         ),
         (
             "user invite ada@example.com",
             "POST /users/P/invite",
             Get("POST /users/P/invite"),
-            "Invited ada@example.com. The token, shown only now:\npli_2",
+            "Invited ada@example.com. The token is shown only once:\npli_2",
         ),
-        ("user invite P --revoke", "DELETE /users/P/invite", Nothing, "The invitation is void."),
+        ("user invite P --revoke", "DELETE /users/P/invite", Nothing, "Revoked the invitation."),
         (
             "user disable P",
             "POST /users/P/disable",
@@ -143,7 +143,7 @@ fn users() -> Vec<Row> {
             Get("POST /users/P/enable"),
             "Enabled ada@example.com, id P.",
         ),
-        ("user delete ada@example.com --yes", "DELETE /users/P", Nothing, "Removed ada@example.com."),
+        ("user delete ada@example.com --yes", "DELETE /users/P", Nothing, "Deleted ada@example.com."),
         (
             "user set-password ada@example.com",
             r#"PUT /users/P/password {"password":"close please"}"#,
@@ -154,7 +154,7 @@ fn users() -> Vec<Row> {
             "user end-sessions ada@example.com",
             "DELETE /users/P/sessions",
             Nothing,
-            "Every session of ada@example.com is ended.",
+            "Ended all sessions of ada@example.com.",
         ),
     ]
 }

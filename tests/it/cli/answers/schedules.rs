@@ -34,7 +34,7 @@ pub(super) fn rows() -> Vec<Row> {
             "schedule list --workspace W",
             "GET /workspaces/W/schedules",
             Get("GET /workspaces/W/schedules"),
-            "ID NAME WORKSPACE RUN TIMES NEXT LAST\nL nightly W drift @daily UTC paused -",
+            "ID NAME WORKSPACE RUN CRON NEXT LAST\nL nightly W drift @daily UTC paused -",
         ),
         (
             "schedule create W nightly --run drift --cron @daily",
@@ -50,19 +50,19 @@ pub(super) fn rows() -> Vec<Row> {
         ),
         ("schedule pause L", r#"PATCH /schedules/L {"enabled":false}"#, Get("PATCH /schedules/L"), PAUSED),
         ("schedule resume L", r#"PATCH /schedules/L {"enabled":true}"#, Get("PATCH /schedules/L"), PAUSED),
-        ("schedule delete L", "DELETE /schedules/L", Nothing, "The schedule is gone."),
+        ("schedule delete L", "DELETE /schedules/L", Nothing, "Deleted the schedule."),
         (
             "run comments R --limit 7",
             "GET /runs/R/comments?limit=7",
             Get("GET /runs/R/comments"),
-            "Nobody has said anything.",
+            "No comments.",
         ),
         (
             "run comment R why?",
             r#"POST /runs/R/comments {"text":"why?"}"#,
             Get("POST /runs/R/comments"),
-            "Said, id L.",
+            "Added comment L.",
         ),
-        ("run uncomment R L", "DELETE /runs/R/comments/L", Nothing, "The comment is gone."),
+        ("run uncomment R L", "DELETE /runs/R/comments/L", Nothing, "Deleted the comment."),
     ]
 }

@@ -39,9 +39,9 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     ]
 }
 
-const CHANGED: &str = "SERVICE CHANGE UPGRADES WHAT\nweb changed 7 helm.version";
+const CHANGED: &str = "SERVICE CHANGE UPGRADES FIELDS\nweb changed 7 helm.version";
 const READY: &str = "Instance L\nService web, small\nStatus ready\nEndpoint http://web\n\
-    Version 1.0.0, the catalog has a newer one\nRelease services-blue/blue-web-1\nExpires 2027-01-31 00:00 UTC\nOrdered 2020-01-31 12:00 UTC";
+    Version 1.0.0, upgrade available\nRelease services-blue/blue-web-1\nExpires 2027-01-31 00:00 UTC\nOrdered 2020-01-31 12:00 UTC";
 
 pub(super) fn rows() -> Vec<Row> {
     vec![
@@ -49,7 +49,7 @@ pub(super) fn rows() -> Vec<Row> {
             "catalog show",
             "GET /catalog",
             Get("GET /catalog"),
-            "SERVICE SIZES VERSION LIVES QUOTA DESCRIPTION\nweb small 1.0.0 7d 5 A web server",
+            "SERVICE SIZES VERSION TTL QUOTA DESCRIPTION\nweb small 1.0.0 7d 5 A web server",
         ),
         (
             // A file that is the same on every machine.
@@ -80,7 +80,7 @@ pub(super) fn rows() -> Vec<Row> {
             "fleet status",
             "GET /fleet",
             Get("GET /fleet"),
-            "SERVICE ROLLOUT READY BEHIND IN FLIGHT OTHERS REASON\nweb halted 9 7 0 1 failed it does not start",
+            "SERVICE ROLLOUT READY OUTDATED IN FLIGHT OTHER REASON\nweb halted 9 7 0 1 failed it does not start",
         ),
         (
             "fleet pause web --reason holidays",
@@ -98,7 +98,7 @@ pub(super) fn rows() -> Vec<Row> {
             "instance list --service web",
             "GET /instances?service_type=web",
             Get("GET /instances"),
-            "ID SERVICE SIZE STATUS VERSION EXPIRES ENDPOINT\nL web small ready 1.0.0 (old) 2027-01-31 00:00 UTC http://web",
+            "ID SERVICE SIZE STATUS VERSION EXPIRES ENDPOINT\nL web small ready 1.0.0 (outdated) 2027-01-31 00:00 UTC http://web",
         ),
         (
             "instance order web --size small --ttl 7d --input storage.size=10",

@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 use super::Scripts::{Get, Nothing};
 use super::{Row, id};
 
-const COST: &str = "key auth.bcrypt_cost\nvalue 12\ndefault 12\ntype integer\nmay be 10 to 15\nwhat Cost.";
+const COST: &str =
+    "key auth.bcrypt_cost\nvalue 12\ndefault 12\ntype integer\nallowed 10 to 15\ndescription Cost.";
 
 pub(super) fn rows() -> Vec<Row> {
     vec![
@@ -13,7 +14,7 @@ pub(super) fn rows() -> Vec<Row> {
             "config list",
             "GET /runtime-config",
             Get("GET /runtime-config"),
-            "KEY VALUE DEFAULT WHAT\nauth.bcrypt_cost 12 12 Cost.",
+            "KEY VALUE DEFAULT DESCRIPTION\nauth.bcrypt_cost 12 12 Cost.",
         ),
         (
             "config get auth.bcrypt_cost",
@@ -31,7 +32,7 @@ pub(super) fn rows() -> Vec<Row> {
             "config unset auth.bcrypt_cost",
             "DELETE /runtime-config/auth.bcrypt_cost",
             Nothing,
-            "The default of auth.bcrypt_cost holds.",
+            "Reset auth.bcrypt_cost to its default.",
         ),
         (
             "config history auth.bcrypt_cost",
@@ -51,12 +52,17 @@ pub(super) fn rows() -> Vec<Row> {
             Get("PUT /integrations/checkov"),
             "mode warn",
         ),
-        ("integration unset checkov --yes", "DELETE /integrations/checkov", Nothing, "Every default holds."),
+        (
+            "integration unset checkov --yes",
+            "DELETE /integrations/checkov",
+            Nothing,
+            "Reset all fields to their defaults.",
+        ),
         (
             "integration test slack",
             "POST /integrations/slack/test",
             Get("GET /tasks/T"),
-            "It works: the bot is plumbline of Acme.",
+            "Test passed: connected as plumbline in Acme.",
         ),
         (
             "integration history checkov",
@@ -68,19 +74,19 @@ pub(super) fn rows() -> Vec<Row> {
             "admin rotate-jwt-secret",
             r#"POST /auth/jwt-secrets {"overlap_minutes":null}"#,
             Get("POST /auth/jwt-secrets"),
-            "Access tokens are signed with the secret K from now on.",
+            "Access tokens are now signed with secret K.",
         ),
         (
             "admin issuer-keys",
             "GET /auth/issuer-keys",
             Get("GET /auth/issuer-keys"),
-            "KEY STATUS MADE PUBLISHED\nK signing - yes",
+            "KEY STATUS CREATED PUBLISHED\nK signing - yes",
         ),
         (
             "admin rotate-issuer-key",
             r#"POST /auth/issuer-keys {"at_once":false}"#,
             Get("POST /auth/issuer-keys"),
-            "Tokens for clouds are signed with the key K from now on.",
+            "OIDC tokens are now signed with key K.",
         ),
     ]
 }

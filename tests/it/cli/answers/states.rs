@@ -42,7 +42,7 @@ pub(super) fn rows() -> Vec<Row> {
             "state rollback V --yes",
             "POST /state-versions/V/rollback",
             Get("POST /state-versions/V/rollback"),
-            "The state is back; its new version is V (serial 4).",
+            "Rolled back. The new state version is V (serial 4).",
         ),
         (
             "state quarantine list W",
@@ -54,27 +54,27 @@ pub(super) fn rows() -> Vec<Row> {
             "state quarantine promote Q",
             "POST /quarantined-states/Q/promote",
             Get("POST /quarantined-states/Q/promote"),
-            "The quarantined state is the current one now.",
+            "The quarantined state is now the current state.",
         ),
         (
             "state quarantine discard Q --yes",
             "POST /quarantined-states/Q/discard",
             Get("POST /quarantined-states/Q/discard"),
-            "The quarantined state is put away.",
+            "Discarded the quarantined state.",
         ),
         (
             "state accept-next-lineage W --yes",
             "POST /workspaces/W/accept-next-lineage",
             Nothing,
-            "The next write may start another lineage.",
+            "The next state upload may change the lineage.",
         ),
         (
             "lock show W",
             "GET /workspaces/W/state-lock",
             Get("GET /workspaces/W/state-lock"),
-            "locked -\nby ada@laptop\nfor OperationTypeApply\nrun R\nlock id l1",
+            "locked -\nby ada@laptop\noperation OperationTypeApply\nrun R\nlock id l1",
         ),
-        ("state rm-lock W --yes", "DELETE /workspaces/W/state-lock", Nothing, "The lock is released."),
-        ("lock release W --force", "DELETE /workspaces/W/state-lock", Nothing, "The lock is released."),
+        ("state rm-lock W --yes", "DELETE /workspaces/W/state-lock", Nothing, "Released the lock."),
+        ("lock release W --force", "DELETE /workspaces/W/state-lock", Nothing, "Released the lock."),
     ]
 }

@@ -3,7 +3,7 @@
 use super::{Get, Nothing, Row};
 
 pub(super) fn rows() -> Vec<Row> {
-    let merged = "KEY VALUE KIND SOURCE WINS OVER\nregion eu workspace variable_set shared";
+    let merged = "KEY VALUE KIND SOURCE OVERRIDES\nregion eu workspace variable_set shared";
     vec![
         (
             "var list --limit 2",
@@ -15,7 +15,7 @@ pub(super) fn rows() -> Vec<Row> {
             "var set region us --no-hcl",
             r#"PATCH /variables/A {"is_hcl":false,"value":"us"}"#,
             Get("PATCH /variables/A"),
-            "Changed the variable region, id A.",
+            "Updated the variable region, id A.",
         ),
         ("var delete region --yes", "DELETE /variables/A", Nothing, "Deleted the variable region."),
         (
@@ -47,19 +47,19 @@ pub(super) fn rows() -> Vec<Row> {
             "variable-set update shared --priority 6",
             r#"PATCH /variable-sets/S {"priority":6}"#,
             Get("PATCH /variable-sets/S"),
-            "Changed variable set shared.",
+            "Updated variable set shared.",
         ),
         (
             "variable-set attach shared W",
             "PUT /variable-sets/S/workspaces/W",
             Nothing,
-            "The workspace W gets the variables of shared.",
+            "Attached shared to workspace W.",
         ),
         (
             "variable-set detach shared W",
             "DELETE /variable-sets/S/workspaces/W",
             Nothing,
-            "shared is not attached to the workspace W any more.",
+            "Detached shared from workspace W.",
         ),
         (
             "variable-set delete S --yes",
