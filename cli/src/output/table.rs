@@ -1,5 +1,7 @@
 //! Aligned columns that never wrap: at a terminal the column that may shrink is cut, ids never are.
 
+use unicode_width::UnicodeWidthStr as _;
+
 use super::{Screen, Tone, clean};
 
 const GAP: &str = "  ";
@@ -82,28 +84,20 @@ fn line(cells: impl Iterator<Item = String>, widths: &[usize]) -> String {
     out.trim_end().into()
 }
 
-/// Columns that the text takes; colours take none.
+/// Terminal columns that the text occupies: two for a wide character, none for a color sequence.
 fn width(text: &str) -> usize {
-    let mut columns = 0;
-    let mut in_color = false;
-    for character in text.chars() {
-        match (in_color, character) {
-            (false, '\u{1b}') => in_color = true,
-            (true, 'm') => in_color = false,
-            (true, _) => {}
-            (false, _) => columns += 1,
-        }
-    }
-    columns
+    let mut parts = text.split('\u{1b}');
+    let first = parts.next().unwrap_or_default().width();
+    first + parts.map(|part| part.split_once('m').map_or(0, |(_, rest)| rest.width())).sum::<usize>()
 }
 
 fn fit(cell: String, column: usize) -> String {
     if width(&cell) <= column {
         return cell;
     }
-    let mut cut: String = cell.chars().take(column.saturating_sub(1)).collect();
-    cut.push('…');
-    cut
+    let ends = cell.char_indices().map(|(index, _)| index);
+    let end = ends.take_while(|end| width(&cell[..*end]) < column).last().unwrap_or(0);
+    format!("{}…", &cell[..end])
 }
 
 /// Names and values, one pair a line, values aligned; pairs without a value are left out.
@@ -150,6 +144,18 @@ mod tests {
              0190-22  short name     failed"
         );
         assert!(table.render(&screen(None)).contains("a-very-long-name-of-a-thing"));
+    }
+
+    #[test]
+    fn wide_and_combining_characters_align_and_are_cut_by_display_width() {
+        let mut table = Table::new(&["NAME", "ID"]).shrinking("NAME");
+        for name in ["本番", "cafe\u{301}", "本番環境の設定"] {
+            table.row([name.into(), "1".into()]);
+        }
+        assert_eq!(
+            table.render(&screen(Some(12))),
+            "NAME      ID\n本番      1\ncafe\u{301}      1\n本番環…   1"
+        );
     }
 
     #[test]
