@@ -10,6 +10,7 @@ pub mod args;
 pub mod commands;
 pub mod config;
 pub mod failure;
+mod help;
 pub mod loopback;
 pub mod outcome;
 pub mod output;
@@ -17,13 +18,14 @@ pub mod session;
 
 use std::process::ExitCode;
 
-use clap::Parser;
+use clap::FromArgMatches as _;
 
 /// The whole program: parses the arguments, runs one command, says how it went.
 pub fn main() -> ExitCode {
     // An error here means that a provider is installed already, which serves as well.
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let args = args::Args::parse();
+    let args = args::Args::from_arg_matches(&help::command().get_matches());
+    let args = args.unwrap_or_else(|error| error.exit());
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return failure::report(&error.into(), args.global.no_color),

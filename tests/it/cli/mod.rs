@@ -10,6 +10,7 @@ mod config;
 mod contract;
 mod downloads;
 mod git_credentials;
+mod help;
 mod logins;
 mod problems;
 mod runs;
