@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
-use crate::api::{Client, Document, Server};
+use serde::de::DeserializeOwned;
+
+use crate::api::{Client, Document, Page, Server};
 use crate::args::GlobalArgs;
 use crate::config;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
-use crate::output::Screen;
+use crate::output::{Screen, Table, confirm};
 use crate::session::SessionStore;
 
 /// The wiring of one call of the program.
@@ -41,7 +43,7 @@ impl App {
     /// Prints an answer: the document itself for scripts, what `render` makes of it for people.
     pub fn show<T, F>(&self, document: &Document, render: F) -> anyhow::Result<Outcome>
     where
-        T: serde::de::DeserializeOwned,
+        T: DeserializeOwned,
         F: FnOnce(&Screen, T) -> anyhow::Result<()>,
     {
         if self.screen.json {
@@ -50,6 +52,37 @@ impl App {
             render(&self.screen, document.read()?)?;
         }
         Ok(Outcome::Done)
+    }
+
+    /// Prints a page of a list as a table with one row per item, or `empty` if it has no items.
+    pub fn table<T: DeserializeOwned, const N: usize>(
+        &self,
+        document: &Document,
+        mut table: Table,
+        empty: &str,
+        row: impl Fn(T) -> [String; N],
+    ) -> anyhow::Result<Outcome> {
+        self.show(document, |screen, page: Page<T>| {
+            page.items.into_iter().for_each(|item| table.row(row(item)));
+            table.print(screen, empty, page.next_cursor.as_deref())
+        })
+    }
+
+    /// Prints `text`, or with `--json` the response, which may be empty.
+    pub fn report(&self, document: &Document, text: &str) -> anyhow::Result<Outcome> {
+        if self.screen.json {
+            self.screen.document(document)?;
+        }
+        self.say(text)
+    }
+
+    /// Whether the user declined a deletion. Does not prompt if `yes` is set.
+    pub async fn declines_deletion(&self, yes: bool, question: &str) -> anyhow::Result<bool> {
+        let is_declined = !yes && !confirm(question, "--yes").await?;
+        if is_declined {
+            self.screen.note("Nothing was deleted.");
+        }
+        Ok(is_declined)
     }
 
     /// Says what was done where the server answered without a document; scripts get nothing.

@@ -3,36 +3,12 @@
 use clap::{Args as ClapArgs, Parser, Subcommand};
 
 use crate::api::Server;
-use crate::commands::admin::AdminCommand;
-use crate::commands::api_keys::ApiKeyCommand;
-use crate::commands::approval_rules::ApprovalRuleCommand;
-use crate::commands::approvals::{ApproveArgs, RejectArgs};
-use crate::commands::audit::AuditCommand;
-use crate::commands::backends::BackendConfigArgs;
-use crate::commands::business_units::BusinessUnitCommand;
-use crate::commands::catalog::{CatalogCommand, FleetCommand};
-use crate::commands::ci_logins::CiTrustCommand;
-use crate::commands::cloud_accounts::{AccountCommand, ClusterCommand};
-use crate::commands::completions::CompletionsArgs;
-use crate::commands::config::ConfigCommand;
-use crate::commands::git_credentials::GitCredentialCommand;
-use crate::commands::instances::InstanceCommand;
-use crate::commands::integrations::IntegrationCommand;
-use crate::commands::logins::LoginArgs;
-use crate::commands::passwords::{AcceptInviteArgs, PasswordArgs};
-use crate::commands::policies::PolicyCommand;
-use crate::commands::runs::RunCommand;
-use crate::commands::schedules::ScheduleCommand;
-use crate::commands::sessions::{LogoutArgs, SessionCommand};
-use crate::commands::state_locks::LockCommand;
-use crate::commands::tasks::TaskCommand;
-use crate::commands::terraform::TerraformArgs;
-use crate::commands::tfstates::StateCommand;
-use crate::commands::users::UserCommand;
-use crate::commands::variable_sets::VariableSetCommand;
-use crate::commands::variables::VariableCommand;
-use crate::commands::waivers::WaiverCommand;
-use crate::commands::workspaces::WorkspaceCommand;
+use crate::commands::{
+    admin, api_keys, approval_rules, approvals, audit, backends, business_units, catalog, ci_logins,
+    cloud_accounts, completions, config, git_credentials, instances, integrations, logins, passwords,
+    policies, runs, schedules, sessions, state_locks, tasks, terraform, tfstates, users, variable_sets,
+    variables, waivers, workspaces,
+};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -83,103 +59,103 @@ pub struct GlobalArgs {
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Sign in to a Plumbline server.
-    Login(LoginArgs),
+    Login(logins::LoginArgs),
     /// Sign out and remove the saved credentials.
-    Logout(LogoutArgs),
+    Logout(sessions::LogoutArgs),
     /// Show the signed-in user and their roles.
     Whoami,
     /// Change your password.
-    Password(PasswordArgs),
+    Password(passwords::PasswordArgs),
     /// Accept an invitation and set your password.
-    AcceptInvite(AcceptInviteArgs),
+    AcceptInvite(passwords::AcceptInviteArgs),
     /// List and end your sign-in sessions.
     #[command(subcommand)]
-    Session(SessionCommand),
+    Session(sessions::SessionCommand),
     /// Create, import and manage workspaces.
     #[command(subcommand, visible_alias = "ws")]
-    Workspace(WorkspaceCommand),
+    Workspace(workspaces::WorkspaceCommand),
     /// Manage Terraform and environment variables.
     #[command(subcommand, visible_alias = "variable")]
-    Var(VariableCommand),
+    Var(variables::VariableCommand),
     /// Manage sets of variables shared between workspaces.
     #[command(subcommand)]
-    VariableSet(VariableSetCommand),
+    VariableSet(variable_sets::VariableSetCommand),
     /// Start and inspect plan, apply, destroy and drift runs.
     #[command(subcommand)]
-    Run(RunCommand),
+    Run(runs::RunCommand),
     /// Schedule recurring plans, drift checks and destroy plans.
     #[command(subcommand)]
-    Schedule(ScheduleCommand),
+    Schedule(schedules::ScheduleCommand),
     /// Review a run's plan and approve it.
-    Approve(ApproveArgs),
+    Approve(approvals::ApproveArgs),
     /// Reject a run's plan.
-    Reject(RejectArgs),
+    Reject(approvals::RejectArgs),
     /// Manage rules for who must approve plans.
     #[command(subcommand)]
-    ApprovalRule(ApprovalRuleCommand),
+    ApprovalRule(approval_rules::ApprovalRuleCommand),
     /// Manage and test Rego policies that check plans.
     #[command(subcommand)]
-    Policy(PolicyCommand),
+    Policy(policies::PolicyCommand),
     /// Temporarily waive security scan or policy findings.
     #[command(subcommand)]
-    Waiver(WaiverCommand),
+    Waiver(waivers::WaiverCommand),
     /// Order and manage instances of catalog services.
     #[command(subcommand)]
-    Instance(InstanceCommand),
+    Instance(instances::InstanceCommand),
     /// View and update the service catalog.
     #[command(subcommand)]
-    Catalog(CatalogCommand),
+    Catalog(catalog::CatalogCommand),
     /// Monitor and pause instance upgrades (superadmin only).
     #[command(subcommand)]
-    Fleet(FleetCommand),
+    Fleet(catalog::FleetCommand),
     /// Inspect, download, upload and roll back Terraform state.
     #[command(subcommand)]
-    State(StateCommand),
+    State(tfstates::StateCommand),
     /// Show or force-release a Terraform state lock.
     #[command(subcommand)]
-    Lock(LockCommand),
+    Lock(state_locks::LockCommand),
     /// Run Terraform or OpenTofu locally with a workspace's state.
-    Tf(TerraformArgs),
+    Tf(terraform::TerraformArgs),
     /// Print the Terraform backend configuration for a workspace.
-    BackendConfig(BackendConfigArgs),
+    BackendConfig(backends::BackendConfigArgs),
     /// List, export and verify the audit log.
     #[command(subcommand)]
-    Audit(AuditCommand),
+    Audit(audit::AuditCommand),
     /// Inspect and replay background tasks.
     #[command(subcommand, visible_alias = "task")]
-    Tasks(TaskCommand),
+    Tasks(tasks::TaskCommand),
     /// Manage credentials for private Git repositories.
     #[command(subcommand)]
-    GitCredential(GitCredentialCommand),
+    GitCredential(git_credentials::GitCredentialCommand),
     /// Manage API keys for scripts and automation.
     #[command(subcommand, visible_alias = "key")]
-    ApiKey(ApiKeyCommand),
+    ApiKey(api_keys::ApiKeyCommand),
     /// Manage rules that let CI jobs exchange OIDC tokens for API keys.
     #[command(subcommand)]
-    CiTrust(CiTrustCommand),
+    CiTrust(ci_logins::CiTrustCommand),
     /// Manage business units (tenants).
     #[command(subcommand, visible_aliases = ["unit", "bu"])]
-    BusinessUnit(BusinessUnitCommand),
+    BusinessUnit(business_units::BusinessUnitCommand),
     /// Manage users and their roles.
     #[command(subcommand)]
-    User(UserCommand),
+    User(users::UserCommand),
     /// Configure scans, cost estimates, notifications and webhooks.
     #[command(subcommand)]
-    Integration(IntegrationCommand),
+    Integration(integrations::IntegrationCommand),
     /// View and change server settings.
     #[command(subcommand)]
-    Config(ConfigCommand),
+    Config(config::ConfigCommand),
     /// Rotate encryption and signing keys (superadmin only).
     #[command(subcommand)]
-    Admin(AdminCommand),
+    Admin(admin::AdminCommand),
     /// Manage AWS, Azure and GCP credentials for runs.
     #[command(subcommand)]
-    Account(AccountCommand),
+    Account(cloud_accounts::AccountCommand),
     /// Manage Kubernetes clusters and their credentials.
     #[command(subcommand)]
-    Cluster(ClusterCommand),
+    Cluster(cloud_accounts::ClusterCommand),
     /// Print a shell completion script.
-    Completions(CompletionsArgs),
+    Completions(completions::CompletionsArgs),
 }
 
 /// The part of a list to show.

@@ -87,7 +87,7 @@ async fn serve(mut stream: TcpStream, port: u16, nonce: &str) -> Option<Answer> 
     let request = read(&mut stream).await?;
     let answer = understand(&request, port, nonce);
     let (status, words) = match &answer {
-        Some(Answer::Code(_)) => ("200 OK", "Return to your terminal to continue. You can close this page."),
+        Some(Answer::Code(_)) => ("200 OK", "Continue in your terminal. You can close this page."),
         Some(Answer::Refused(_)) => ("200 OK", "Sign-in failed. See your terminal for details."),
         None => ("404 Not Found", "Not found."),
     };

@@ -20,6 +20,11 @@ pub enum Outcome {
 }
 
 impl Outcome {
+    /// `Done` if a check passed, otherwise `Failed`.
+    pub fn of(is_ok: bool) -> Self {
+        if is_ok { Self::Done } else { Self::Failed }
+    }
+
     /// The process's exit code. 2 is usage, and belongs to [`crate::failure::Usage`].
     pub fn exit_code(self) -> ExitCode {
         ExitCode::from(match self {

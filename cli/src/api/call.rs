@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
+use super::{Document, Page};
+use crate::args::PageArgs;
 use reqwest::{Response, StatusCode};
-use serde_json::Value;
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value};
 use uuid::Uuid;
 
-use super::Document;
 use super::client::Client;
 use super::problem::{ApiError, retry_after};
 use super::routes::Method;
@@ -16,7 +18,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(500);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 
 /// A call under construction.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 #[must_use = "a call does nothing until it is sent"]
 pub struct Call<'c> {
     pub(super) client: &'c Client,
@@ -49,10 +51,20 @@ impl<'c> Call<'c> {
         self
     }
 
+    /// Requests one page of a list.
+    pub fn page(self, page: &PageArgs) -> Self {
+        self.query("limit", page.limit).query("cursor", page.cursor.as_ref())
+    }
+
     /// The JSON body.
     pub fn body(mut self, body: Value) -> Self {
         self.body = Some(body);
         self
+    }
+
+    /// A JSON body without its `null` fields; see [`given`].
+    pub fn fields(self, fields: Value) -> Self {
+        self.body(given(fields).into())
     }
 
     /// Says that the call creates something: the server answers the same key once, so the call may be repeated.
@@ -85,6 +97,28 @@ impl<'c> Call<'c> {
         let etag = etag.and_then(|value| value.to_str().ok()).map(str::to_owned);
         let text = response.text().await.map_err(|error| self.unreachable(&error))?;
         Ok(Document::new(text, etag))
+    }
+
+    /// The first matching item of a list. Later pages are not requested.
+    pub async fn find<T: DeserializeOwned>(self, is_match: impl Fn(&T) -> bool) -> anyhow::Result<Option<T>> {
+        Ok(self.read_until(&is_match).await?.into_iter().find(is_match))
+    }
+
+    /// The items of every page of a list.
+    pub async fn all<T: DeserializeOwned>(self) -> anyhow::Result<Vec<T>> {
+        self.read_until(|_| false).await
+    }
+
+    async fn read_until<T: DeserializeOwned>(self, stop: impl Fn(&T) -> bool) -> anyhow::Result<Vec<T>> {
+        let (mut items, mut cursor) = (Vec::new(), None);
+        loop {
+            let page: Page<T> = self.clone().query("cursor", cursor).send().await?.read()?;
+            cursor = page.next_cursor.filter(|_| !page.items.iter().any(&stop));
+            items.extend(page.items);
+            if cursor.is_none() {
+                return Ok(items);
+            }
+        }
     }
 
     /// Sends it until there is an answer that is a success or a redirect. Boxed: renewing the session is a call too.
@@ -198,6 +232,13 @@ impl<'c> Call<'c> {
     pub(super) fn unreachable(&self, error: &reqwest::Error) -> ApiError {
         ApiError::unreachable(&self.client.server.to_string(), error)
     }
+}
+
+/// The fields of a JSON object that are not `null`. An option that the user did not pass must be omitted: `null` clears
+/// a value in an update, and an older server rejects fields that it does not know.
+pub fn given(fields: Value) -> Map<String, Value> {
+    let Value::Object(fields) = fields else { return Map::new() };
+    fields.into_iter().filter(|(_, value)| !value.is_null()).collect()
 }
 
 fn needs_unit(error: &anyhow::Error) -> bool {

@@ -14,7 +14,7 @@ mod server;
 mod state_upstream;
 pub mod views;
 
-pub use call::Call;
+pub use call::{Call, given};
 pub use client::Client;
 pub use document::{Document, Page};
 pub use download::save;

@@ -16,6 +16,8 @@ pub use administration::{
     GitCredentialUsage, Invite, IssuerKey, JwtSecret, MaskedSecret, Me, Membership, MintedApiKey,
     RotatedIssuerKey, Session, Tunable, User, UsingWorkspace,
 };
+pub use plumbline_core::delivery::runs::Waiting;
+pub use plumbline_core::formats::plans::AttributeChange;
 pub use policies::{Policy, PolicyTest, PolicyVerification};
 pub use states::{
     LockWaiter, QuarantinedState, Resource, StateConsumer, StateConsumers, StateDiff, StateLock, StateOutput,
@@ -150,15 +152,6 @@ pub struct Promotion {
     pub variable_sets_not_attached: Vec<String>,
 }
 
-/// What a run waits for.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-pub struct Waiting {
-    #[serde(default)]
-    pub position: i64,
-    #[serde(default)]
-    pub reason: String,
-}
-
 /// What a plan would do, in numbers.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
@@ -211,19 +204,6 @@ pub struct PlanChange {
     pub attributes: Vec<AttributeChange>,
     #[serde(default)]
     pub attributes_left_out: i64,
-}
-
-/// What happens to one attribute.
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default)]
-pub struct AttributeChange {
-    pub path: String,
-    pub before: Option<Value>,
-    pub after: Option<Value>,
-    pub lines: Vec<String>,
-    pub known_after_apply: bool,
-    pub sensitive: bool,
-    pub forces_replacement: bool,
 }
 
 /// One step of a run.

@@ -2,11 +2,11 @@
 
 use chrono::{TimeDelta, Utc};
 use clap::{Args, Subcommand, ValueEnum};
-use serde_json::{Value, json};
+use serde_json::json;
 use uuid::Uuid;
 
 use crate::api::views::{ApiKey, MintedApiKey};
-use crate::api::{Document, Page, routes};
+use crate::api::{Document, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::commands::workspaces;
@@ -105,17 +105,13 @@ impl Capability {
 pub async fn run(app: &App, command: ApiKeyCommand) -> anyhow::Result<Outcome> {
     match command {
         ApiKeyCommand::List { page } => {
-            let call = app.client.call(routes::LIST_API_KEYS, []);
-            let keys = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
-            app.show(&keys, |screen, page: Page<ApiKey>| {
-                let mut table = Table::new(&["ID", "NAME", "TOKEN", "CAPABILITY", "LAST USED", "STATUS"])
-                    .shrinking("NAME");
-                for key in page.items {
-                    let used = ago(key.last_used_at, Utc::now());
-                    let status = status(&key);
-                    table.row([key.id, key.name, key.token_prefix + "…", key.capability, used, status]);
-                }
-                table.print(screen, "No API keys.", page.next_cursor.as_deref())
+            let keys = app.client.call(routes::LIST_API_KEYS, []).page(&page).send().await?;
+            let table =
+                Table::new(&["ID", "NAME", "TOKEN", "CAPABILITY", "LAST USED", "STATUS"]).shrinking("NAME");
+            app.table(&keys, table, "No API keys.", |key: ApiKey| {
+                let used = ago(key.last_used_at, Utc::now());
+                let status = status(&key);
+                [key.id, key.name, key.token_prefix + "…", key.capability, used, status]
             })
         }
         ApiKeyCommand::Create(args) => create(app, args).await,
@@ -156,18 +152,12 @@ pub async fn run(app: &App, command: ApiKeyCommand) -> anyhow::Result<Outcome> {
 }
 
 async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
-    let mut body = json!({ "name": args.name, "capability": args.capability.word() });
-    if !args.workspaces.is_empty() {
-        let mut ids = Vec::new();
-        for workspace in &args.workspaces {
-            ids.push(Value::String(workspaces::find_id(app, workspace).await?));
-        }
-        body["workspace_ids"] = Value::Array(ids);
-    }
-    if let Some(days) = args.expires_in_days {
-        body["expires_at"] = json!(Utc::now() + TimeDelta::days(days.into()));
-    }
-    let made = app.client.call(routes::CREATE_API_KEY, []).body(body).send().await?;
+    let body = json!({
+        "name": args.name, "capability": args.capability.word(),
+        "workspace_ids": workspaces::find_ids(app, &args.workspaces).await?,
+        "expires_at": args.expires_in_days.map(|days| Utc::now() + TimeDelta::days(days.into())),
+    });
+    let made = app.client.call(routes::CREATE_API_KEY, []).fields(body).send().await?;
     tell(app, &made)
 }
 

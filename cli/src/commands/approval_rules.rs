@@ -5,7 +5,7 @@ use serde::Deserialize;
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::api::{Page, routes};
+use crate::api::routes;
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::commands::workspaces;
@@ -110,52 +110,38 @@ impl ApprovalRule {
 pub async fn run(app: &App, command: ApprovalRuleCommand) -> anyhow::Result<Outcome> {
     match command {
         ApprovalRuleCommand::List { page } => {
-            let call = app.client.call(routes::LIST_APPROVAL_RULES, []);
-            let rules = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
-            app.show(&rules, |screen, page: Page<ApprovalRule>| {
-                let mut table = Table::new(&["ID", "NAME", "MIN RISK", "APPROVERS", "SCOPE", "WINDOW"]);
-                for rule in page.items {
+            let rules = app.client.call(routes::LIST_APPROVAL_RULES, []).page(&page).send().await?;
+            let table = Table::new(&["ID", "NAME", "MIN RISK", "APPROVERS", "SCOPE", "WINDOW"]);
+            app.table(
+                &rules,
+                table,
+                "No approval rules; one operator's approval is enough.",
+                |rule: ApprovalRule| {
                     let people = rule.approvers_min.to_string()
                         + if rule.not_author { ", not the author" } else { "" };
                     let (place, hours) = (rule.place(), rule.hours());
-                    table.row([rule.id, rule.name, rule.risk_min, people, place, hours]);
-                }
-                table.print(
-                    screen,
-                    "No approval rules; one operator's approval is enough.",
-                    page.next_cursor.as_deref(),
-                )
-            })
+                    [rule.id, rule.name, rule.risk_min, people, place, hours]
+                },
+            )
         }
         ApprovalRuleCommand::Create(args) => create(app, *args).await,
         ApprovalRuleCommand::Delete { id } => {
             app.client.call(routes::DELETE_APPROVAL_RULE, [&id.to_string()]).send().await?;
-            if !app.screen.json {
-                app.screen.print("Deleted the approval rule.")?;
-            }
-            Ok(Outcome::Done)
+            app.say("Deleted the approval rule.")
         }
     }
 }
 
 async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
-    let mut body = json!({ "name": args.name, "risk_min": args.risk, "approvers_min": args.approvers });
-    if args.not_author {
-        body["not_author"] = true.into();
-    }
-    if !args.people.is_empty() {
-        body["approvers"] = json!(args.people);
-    }
-    if let Some(workspace) = &args.workspace {
-        body["workspace_id"] = workspaces::find_id(app, workspace).await?.into();
-    }
-    if let Some(environment) = args.environment {
-        body["environment"] = environment.into();
-    }
-    if !args.days.is_empty() {
-        body["window"] = json!({ "days": args.days, "from": args.from, "to": args.to, "zone": args.zone });
-    }
-    let made = app.client.call(routes::CREATE_APPROVAL_RULE, []).body(body).creates(None).send().await?;
+    let window = json!({ "days": args.days, "from": args.from, "to": args.to, "zone": args.zone });
+    let body = json!({
+        "name": args.name, "risk_min": args.risk, "approvers_min": args.approvers,
+        "not_author": args.not_author.then_some(true), "environment": args.environment,
+        "approvers": (!args.people.is_empty()).then_some(&args.people),
+        "workspace_id": workspaces::find_optional_id(app, args.workspace.as_deref()).await?,
+        "window": (!args.days.is_empty()).then_some(window),
+    });
+    let made = app.client.call(routes::CREATE_APPROVAL_RULE, []).fields(body).creates(None).send().await?;
     app.show(&made, |screen, rule: ApprovalRule| {
         screen.print(&format!("Created approval rule {}, id {}.", rule.name, rule.id))
     })

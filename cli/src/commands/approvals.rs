@@ -68,16 +68,9 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
         return Ok(Outcome::WaitsForApproval);
     }
     let follow = Follow::from_now(app, &id, Logs::beside(&app.screen)).await?;
-    let mut body = json!({});
-    if let Some(digest) = &run.approval_digest {
-        body["digest"] = digest.clone().into();
-    }
-    for (name, value) in [("comment", &args.comment), ("break_glass", &args.break_glass)] {
-        if let Some(value) = value {
-            body[name] = value.clone().into();
-        }
-    }
-    let approved = app.client.call(routes::APPROVE_RUN, [&id]).body(body).send().await?;
+    let body =
+        json!({ "digest": run.approval_digest, "comment": args.comment, "break_glass": args.break_glass });
+    let approved = app.client.call(routes::APPROVE_RUN, [&id]).fields(body).send().await?;
     if approved.read::<Run>()?.status == "awaiting_approval" {
         app.show(&approved, |screen, run: Run| {
             screen.print(&format!("More approvals are required. Details: plumb run approvals {}", run.id))
@@ -95,11 +88,8 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
 
 /// Turns the plan down.
 pub async fn reject(app: &App, args: &RejectArgs) -> anyhow::Result<Outcome> {
-    let body = match &args.comment {
-        Some(comment) => json!({ "comment": comment }),
-        None => json!({}),
-    };
-    let rejected = app.client.call(routes::REJECT_RUN, [&args.run.to_string()]).body(body).send().await?;
+    let body = json!({ "comment": args.comment });
+    let rejected = app.client.call(routes::REJECT_RUN, [&args.run.to_string()]).fields(body).send().await?;
     app.show(&rejected, |screen, run: Run| {
         screen.print(&format!("Rejected run {}; its status is {}.", run.id, run.status))
     })

@@ -10,8 +10,8 @@ use clap::{Args as ClapArgs, Subcommand};
 use uuid::Uuid;
 
 use super::workspaces;
+use crate::api::routes;
 use crate::api::views::{AuditEntry, AuditVerdict};
-use crate::api::{Page, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
@@ -90,10 +90,7 @@ pub async fn run(app: &App, command: AuditCommand) -> anyhow::Result<Outcome> {
 }
 
 async fn list(app: &App, list: ListArgs) -> anyhow::Result<Outcome> {
-    let workspace = match list.workspace {
-        Some(text) => Some(workspaces::find_id(app, &text).await?),
-        None => None,
-    };
+    let workspace = workspaces::find_optional_id(app, list.workspace.as_deref()).await?;
     let call = app.client.call(routes::LIST_AUDIT_ENTRIES, []);
     let call = call.query("workspace_id", workspace).query("run_id", list.run).query("action", list.action);
     let call = call.query("user_id", list.user).query("resource_type", list.resource_type);
@@ -101,16 +98,13 @@ async fn list(app: &App, list: ListArgs) -> anyhow::Result<Outcome> {
     let call = call
         .query("from", list.from.map(|at| at.to_rfc3339()))
         .query("to", list.to.map(|at| at.to_rfc3339()));
-    let entries = call.query("limit", list.page.limit).query("cursor", list.page.cursor).send().await?;
-    app.show(&entries, |screen, page: Page<AuditEntry>| {
-        let now = Utc::now();
-        let mut table = Table::new(&["SEQ", "WHEN", "ACTION", "RESOURCE", "BY"]);
-        for entry in page.items {
-            let resource = format!("{} {}", entry.resource_type, entry.resource_id.unwrap_or_default());
-            let by = entry.user_id.unwrap_or_else(|| "system".into());
-            table.row([entry.sequence.to_string(), ago(entry.created_at, now), entry.action, resource, by]);
-        }
-        table.print(screen, "No entries.", page.next_cursor.as_deref())
+    let entries = call.page(&list.page).send().await?;
+    let now = Utc::now();
+    let table = Table::new(&["SEQ", "WHEN", "ACTION", "RESOURCE", "BY"]);
+    app.table(&entries, table, "No entries.", |entry: AuditEntry| {
+        let resource = format!("{} {}", entry.resource_type, entry.resource_id.unwrap_or_default());
+        let by = entry.user_id.unwrap_or_else(|| "system".into());
+        [entry.sequence.to_string(), ago(entry.created_at, now), entry.action, resource, by]
     })
 }
 
@@ -121,7 +115,7 @@ async fn verify(app: &App) -> anyhow::Result<Outcome> {
     drop(progress);
     let verdict: AuditVerdict = answer.read()?;
     app.show(&answer, show)?;
-    Ok(if verdict.ok { Outcome::Done } else { Outcome::Failed })
+    Ok(Outcome::of(verdict.ok))
 }
 
 fn show(screen: &Screen, verdict: AuditVerdict) -> anyhow::Result<()> {

@@ -4,7 +4,7 @@ use clap::Subcommand;
 use serde_json::json;
 
 use crate::api::views::BusinessUnit;
-use crate::api::{Document, Page, routes};
+use crate::api::{Document, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
@@ -58,13 +58,10 @@ pub async fn run(app: &App, command: BusinessUnitCommand) -> anyhow::Result<Outc
         BusinessUnitCommand::List { archived, page } => {
             let call =
                 app.client.call(routes::LIST_BUSINESS_UNITS, []).query("archived", archived.then_some(true));
-            let units = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
-            app.show(&units, |screen, page: Page<BusinessUnit>| {
-                let mut table = Table::new(&["ID", "SLUG", "NAME"]).shrinking("NAME");
-                for unit in page.items {
-                    table.row([unit.id, unit.slug, unit.name]);
-                }
-                table.print(screen, "No business units.", page.next_cursor.as_deref())
+            let units = call.page(&page).send().await?;
+            let table = Table::new(&["ID", "SLUG", "NAME"]).shrinking("NAME");
+            app.table(&units, table, "No business units.", |unit: BusinessUnit| {
+                [unit.id, unit.slug, unit.name]
             })
         }
         BusinessUnitCommand::Create { slug, name } => {
@@ -118,16 +115,8 @@ pub(super) async fn find_or_only(app: &App, text: Option<&str>) -> anyhow::Resul
 }
 
 async fn find_in(app: &App, text: &str, archived: bool) -> anyhow::Result<BusinessUnit> {
-    let mut cursor = None;
-    loop {
-        let call =
-            app.client.call(routes::LIST_BUSINESS_UNITS, []).query("archived", archived.then_some(true));
-        let page: Page<BusinessUnit> = call.query("cursor", cursor).send().await?.read()?;
-        if let Some(unit) = page.items.into_iter().find(|unit| unit.slug == text || unit.id == text) {
-            return Ok(unit);
-        }
-        cursor = page.next_cursor;
-        let kind = if archived { "archived business unit" } else { "business unit" };
-        anyhow::ensure!(cursor.is_some(), "{kind} `{text}` not found; see plumb business-unit list");
-    }
+    let call = app.client.call(routes::LIST_BUSINESS_UNITS, []).query("archived", archived.then_some(true));
+    let found = call.find(|unit: &BusinessUnit| unit.slug == text || unit.id == text).await?;
+    let kind = if archived { "archived business unit" } else { "business unit" };
+    found.ok_or_else(|| anyhow::anyhow!("{kind} `{text}` not found; see plumb business-unit list"))
 }

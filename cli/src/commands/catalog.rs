@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use chrono::{DateTime, Utc};
+use chrono::Utc;
 use clap::Subcommand;
-use plumbline_core::provisioning::catalog;
+use plumbline_core::provisioning::catalog::{self, CatalogChange};
+use plumbline_core::provisioning::instances::{UnknownRelease, UnseenCluster};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::read_text;
 use super::watch::Watch;
 use crate::api::{Document, routes};
 use crate::app::App;
@@ -108,20 +110,6 @@ struct Lifetime {
     default: Option<String>,
 }
 
-#[derive(Deserialize)]
-struct Change {
-    version: i32,
-    services: Vec<ServiceChange>,
-}
-
-#[derive(Deserialize)]
-struct ServiceChange {
-    name: String,
-    change: String,
-    fields: Vec<String>,
-    upgrades: i64,
-}
-
 /// Runs one of them.
 pub async fn run(app: &App, command: CatalogCommand) -> anyhow::Result<Outcome> {
     match command {
@@ -130,22 +118,18 @@ pub async fn run(app: &App, command: CatalogCommand) -> anyhow::Result<Outcome> 
             app.show(&catalog, show)
         }
         CatalogCommand::Validate { file } => {
-            let found = catalog::parse(&read(&file)?).map_err(|error| anyhow::anyhow!(error.reason))?;
+            let found = catalog::parse(&read_text(&file)?).map_err(|error| anyhow::anyhow!(error.reason))?;
             app.say(&format!("The catalog is valid: {} services.", found.services.len()))
         }
-        CatalogCommand::Diff { file, fleet: true } => super::previews::run(app, &read(&file)?).await,
+        CatalogCommand::Diff { file, fleet: true } => super::previews::run(app, &read_text(&file)?).await,
         CatalogCommand::Diff { file, fleet: false } => {
-            let body = json!({ "catalog": read(&file)? });
+            let body = json!({ "catalog": read_text(&file)? });
             let change = app.client.call(routes::DIFF_CATALOG, []).body(body).send().await?;
             tell(app, &change)
         }
         CatalogCommand::Apply { file, yes } => apply(app, &file, yes).await,
         CatalogCommand::Export { version } => export(app, version).await,
     }
-}
-
-fn read(file: &Path) -> anyhow::Result<String> {
-    std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))
 }
 
 fn show(screen: &Screen, catalog: Catalog) -> anyhow::Result<()> {
@@ -167,9 +151,9 @@ fn show(screen: &Screen, catalog: Catalog) -> anyhow::Result<()> {
 }
 
 async fn apply(app: &App, file: &Path, yes: bool) -> anyhow::Result<Outcome> {
-    let text = read(file)?;
+    let text = read_text(file)?;
     let looked = app.client.call(routes::DIFF_CATALOG, []).body(json!({ "catalog": text })).send().await?;
-    let change: Change = looked.read()?;
+    let change: CatalogChange = looked.read()?;
     if !yes {
         tell(app, &looked)?;
         if change.services.is_empty() || !confirm("Apply these changes?", "--yes").await? {
@@ -183,7 +167,7 @@ async fn apply(app: &App, file: &Path, yes: bool) -> anyhow::Result<Outcome> {
 }
 
 fn tell(app: &App, change: &Document) -> anyhow::Result<Outcome> {
-    app.show(change, |screen, change: Change| {
+    app.show(change, |screen, change: CatalogChange| {
         let mut table = Table::new(&["SERVICE", "CHANGE", "UPGRADES", "FIELDS"]);
         for service in change.services {
             let upgrades = service.upgrades.to_string();
@@ -226,20 +210,6 @@ struct FleetService {
 struct Rollout {
     state: String,
     reason: Option<String>,
-}
-
-#[derive(Deserialize)]
-struct UnknownRelease {
-    cluster: String,
-    namespace: String,
-    release_name: String,
-    first_seen_at: DateTime<Utc>,
-}
-
-#[derive(Deserialize)]
-struct UnseenCluster {
-    cluster: String,
-    error: String,
 }
 
 /// Runs one of them.

@@ -4,8 +4,8 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::api::routes;
 use crate::api::views::CiTrustRule;
-use crate::api::{Page, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::commands::api_keys::Capability;
@@ -79,14 +79,10 @@ fn claim(text: &str) -> Result<(String, String), String> {
 pub async fn run(app: &App, command: CiTrustCommand) -> anyhow::Result<Outcome> {
     match command {
         CiTrustCommand::List { page } => {
-            let call = app.client.call(routes::LIST_CI_TRUST_RULES, []);
-            let rules = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
-            app.show(&rules, |screen, page: Page<CiTrustRule>| {
-                let mut table = Table::new(&["ID", "NAME", "CAPABILITY", "SUBJECT"]).shrinking("SUBJECT");
-                for rule in page.items {
-                    table.row([rule.id, rule.name, rule.capability, rule.subject]);
-                }
-                table.print(screen, "No trust rules.", page.next_cursor.as_deref())
+            let rules = app.client.call(routes::LIST_CI_TRUST_RULES, []).page(&page).send().await?;
+            let table = Table::new(&["ID", "NAME", "CAPABILITY", "SUBJECT"]).shrinking("SUBJECT");
+            app.table(&rules, table, "No trust rules.", |rule: CiTrustRule| {
+                [rule.id, rule.name, rule.capability, rule.subject]
             })
         }
         CiTrustCommand::Create(args) => create(app, args).await,
@@ -114,29 +110,18 @@ pub async fn run(app: &App, command: CiTrustCommand) -> anyhow::Result<Outcome> 
                 return Ok(Outcome::Failed);
             }
             app.client.call(routes::DELETE_CI_TRUST_RULE, [&id.to_string()]).send().await?;
-            if !app.screen.json {
-                app.screen.print(&format!("Deleted trust rule {id}."))?;
-            }
-            Ok(Outcome::Done)
+            app.say(&format!("Deleted trust rule {id}."))
         }
     }
 }
 
 async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
-    let claims: serde_json::Map<String, Value> =
-        args.claims.into_iter().map(|(name, text)| (name, Value::String(text))).collect();
-    let mut body = json!({
+    let body = json!({
         "name": args.name, "issuer": args.issuer, "audience": args.audience, "subject": args.subject,
-        "claims": claims, "capability": args.capability.word(), "key_minutes": args.key_minutes,
+        "claims": Value::from_iter(args.claims), "capability": args.capability.word(),
+        "key_minutes": args.key_minutes, "workspace_ids": workspaces::find_ids(app, &args.workspaces).await?,
     });
-    if !args.workspaces.is_empty() {
-        let mut ids = Vec::new();
-        for workspace in &args.workspaces {
-            ids.push(Value::String(workspaces::find_id(app, workspace).await?));
-        }
-        body["workspace_ids"] = Value::Array(ids);
-    }
-    let rule = app.client.call(routes::CREATE_CI_TRUST_RULE, []).body(body).creates(None).send().await?;
+    let rule = app.client.call(routes::CREATE_CI_TRUST_RULE, []).fields(body).creates(None).send().await?;
     app.show(&rule, |screen, rule: CiTrustRule| {
         screen.print(&format!("Created trust rule {}, id {}.", rule.name, rule.id))
     })

@@ -8,7 +8,7 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 
 use crate::api::views::{ConfigChange, Tunable};
-use crate::api::{Document, Page, routes};
+use crate::api::{Document, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::failure::Usage;
@@ -79,11 +79,10 @@ pub async fn run(app: &App, command: ConfigCommand) -> anyhow::Result<Outcome> {
         ConfigCommand::Unset { key } => {
             let seen = app.client.call(routes::GET_TUNABLE, [&key]).send().await?;
             app.client.call(routes::UNSET_TUNABLE, [&key]).if_match(&seen).send().await?;
-            done(app, &format!("Reset {key} to its default."))
+            app.say(&format!("Reset {key} to its default."))
         }
         ConfigCommand::History { key, page } => {
-            let call = app.client.call(routes::TUNABLE_HISTORY, [&key]);
-            let changes = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
+            let changes = app.client.call(routes::TUNABLE_HISTORY, [&key]).page(&page).send().await?;
             history(app, &changes)
         }
     }
@@ -139,14 +138,6 @@ pub(super) fn read_file(path: &std::path::Path) -> anyhow::Result<String> {
     Ok(text.trim_end_matches(['\r', '\n']).to_owned())
 }
 
-/// Says that something without an answer was done.
-pub(super) fn done(app: &App, what: &str) -> anyhow::Result<Outcome> {
-    if !app.screen.json {
-        app.screen.print(what)?;
-    }
-    Ok(Outcome::Done)
-}
-
 /// A value for people.
 pub(super) fn shown(value: &Value) -> String {
     match value {
@@ -167,20 +158,17 @@ pub(super) fn masked(configured: bool, tail: Option<&str>) -> String {
 
 /// Shows who changed what.
 pub(super) fn history(app: &App, changes: &Document) -> anyhow::Result<Outcome> {
-    app.show(changes, |screen, page: Page<ConfigChange>| {
-        let now = Utc::now();
-        let mut table = Table::new(&["WHEN", "KEY", "CHANGE", "FROM", "TO", "BY"]);
-        for change in page.items {
-            table.row([
-                ago(change.changed_at, now),
-                change.key,
-                change.change,
-                shown(&change.old_value),
-                shown(&change.new_value),
-                change.changed_by.unwrap_or_else(|| "system".into()),
-            ]);
-        }
-        table.print(screen, "No changes recorded.", page.next_cursor.as_deref())
+    let now = Utc::now();
+    let table = Table::new(&["WHEN", "KEY", "CHANGE", "FROM", "TO", "BY"]);
+    app.table(changes, table, "No changes recorded.", |change: ConfigChange| {
+        [
+            ago(change.changed_at, now),
+            change.key,
+            change.change,
+            shown(&change.old_value),
+            shown(&change.new_value),
+            change.changed_by.unwrap_or_else(|| "system".into()),
+        ]
     })
 }
 

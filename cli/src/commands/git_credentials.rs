@@ -6,16 +6,17 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use chrono::Utc;
 use clap::{Args, Subcommand, ValueEnum};
+use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use super::tasks;
+use super::{read_text, require_changes, tasks};
 use crate::api::views::{GitCredential, GitCredentialTest, GitCredentialUsage};
-use crate::api::{Document, Page, routes};
+use crate::api::{Document, given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
-use crate::output::{Table, ago, confirm, facts};
+use crate::output::{Table, ago, facts};
 
 /// Longest secret that is read.
 const SECRET_BYTES_MAX: u64 = 64 << 10;
@@ -98,7 +99,8 @@ pub enum GitCredentialCommand {
 }
 
 /// How a credential lets Git in.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
+#[serde(rename_all = "snake_case")]
 pub enum Kind {
     /// Personal access token or password, over HTTPS.
     Token,
@@ -106,16 +108,6 @@ pub enum Kind {
     SshKey,
     /// GitHub App installation, over HTTPS.
     GithubApp,
-}
-
-impl Kind {
-    fn as_str(self) -> &'static str {
-        match self {
-            Self::Token => "token",
-            Self::SshKey => "ssh_key",
-            Self::GithubApp => "github_app",
-        }
-    }
 }
 
 /// What can be said beside the secret.
@@ -149,20 +141,15 @@ impl Fields {
     fn named(&self) -> anyhow::Result<Map<String, Value>> {
         let mut keys = self.host_keys.clone();
         if let Some(path) = &self.known_hosts {
-            let text =
-                std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
+            let text = read_text(path)?;
             let lines = text.lines().map(str::trim);
             keys.extend(lines.filter(|line| !line.is_empty() && !line.starts_with('#')).map(str::to_owned));
         }
-        let fields = [
-            ("path_prefix", self.path_prefix.clone().map(Value::from)),
-            ("username", self.username.clone().map(Value::from)),
-            ("host_keys", (!keys.is_empty()).then(|| json!(keys))),
-            ("app_id", self.app_id.clone().map(Value::from)),
-            ("installation_id", self.installation_id.map(Value::from)),
-            ("api_url", self.api_url.clone().map(Value::from)),
-        ];
-        Ok(fields.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect())
+        Ok(given(json!({
+            "path_prefix": self.path_prefix, "username": self.username, "app_id": self.app_id,
+            "host_keys": (!keys.is_empty()).then_some(keys), "installation_id": self.installation_id,
+            "api_url": self.api_url,
+        })))
     }
 }
 
@@ -171,20 +158,14 @@ pub async fn run(app: &App, command: GitCredentialCommand) -> anyhow::Result<Out
     use GitCredentialCommand as Do;
     match command {
         Do::List { page } => {
-            let call = app.client.call(routes::LIST_GIT_CREDENTIALS, []);
-            let page = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
+            let page = app.client.call(routes::LIST_GIT_CREDENTIALS, []).page(&page).send().await?;
             list(app, &page)
         }
-        Do::Show { credential } => {
-            let document = get(app, &credential).await?;
-            show(app, &document)
-        }
+        Do::Show { credential } => show(app, &get(app, &credential).await?),
         Do::Create { name, kind, host, fields, secret_file } => {
             let mut body = fields.named()?;
-            body.insert("name".into(), name.into());
-            body.insert("kind".into(), kind.as_str().into());
-            body.insert("host".into(), host.into());
-            body.insert(field_of(kind.as_str()).into(), read_secret(secret_file.as_deref())?.into());
+            body.extend(given(json!({ "name": name, "kind": kind, "host": host })));
+            body.insert(secret_field(kind == Kind::Token), read_secret(secret_file.as_deref())?.into());
             let call = app.client.call(routes::CREATE_GIT_CREDENTIAL, []).body(body.into()).creates(None);
             let made = call.send().await?;
             app.show(&made, |screen, made: GitCredential| {
@@ -218,13 +199,13 @@ async fn update(
 ) -> anyhow::Result<Outcome> {
     let mut body = fields.named()?;
     body.extend(name.map(|name| ("name".to_owned(), name.into())));
-    if body.is_empty() && secret_file.is_none() {
-        return Err(Usage::error("nothing to change: specify at least one option; see --help"));
+    if secret_file.is_none() {
+        require_changes(body.clone())?;
     }
     let document = get(app, text).await?;
     let now: GitCredential = document.read()?;
     if secret_file.is_some() {
-        body.insert(field_of(&now.kind).into(), read_secret(secret_file)?.into());
+        body.insert(secret_field(now.kind == "token"), read_secret(secret_file)?.into());
     }
     let call = app.client.call(routes::UPDATE_GIT_CREDENTIAL, [&now.id]).if_match(&document);
     let updated = call.body(body.into()).send().await?;
@@ -234,49 +215,33 @@ async fn update(
 async fn delete(app: &App, text: &str, force: bool, yes: bool) -> anyhow::Result<Outcome> {
     let credential: GitCredential = get(app, text).await?.read()?;
     let question = format!("Delete Git credential {} for {}?", credential.name, credential.host);
-    if !yes && !confirm(&question, "--yes").await? {
-        app.screen.note("Nothing was deleted.");
+    if app.declines_deletion(yes, &question).await? {
         return Ok(Outcome::Failed);
     }
     let call = app.client.call(routes::DELETE_GIT_CREDENTIAL, [&credential.id]);
     let answer = call.query("force", force.then_some(true)).send().await?;
-    if app.screen.json {
-        app.screen.document(&answer)?;
-    } else {
-        app.screen.print(&format!("Deleted Git credential {}.", credential.name))?;
-    }
-    Ok(Outcome::Done)
+    app.report(&answer, &format!("Deleted Git credential {}.", credential.name))
 }
 
 async fn test(app: &App, text: &str, repo_url: Option<String>, no_wait: bool) -> anyhow::Result<Outcome> {
     let credential: GitCredential = get(app, text).await?.read()?;
-    let body = repo_url.map_or_else(|| json!({}), |url| json!({ "repo_url": url }));
-    let call = app.client.call(routes::TEST_GIT_CREDENTIAL, [&credential.id]).body(body).creates(None);
-    let started = call.send().await?;
+    let call = app.client.call(routes::TEST_GIT_CREDENTIAL, [&credential.id]);
+    let started = call.fields(json!({ "repo_url": repo_url })).creates(None).send().await?;
     if no_wait {
-        return app.show(&started, |screen, task: tasks::Started| {
-            screen.print(&format!("Started task {}. Result: plumb tasks show {}", task.id(), task.id()))
-        });
+        return tasks::show_started(app, &started);
     }
     let (document, task) = tasks::wait(app, &started, "testing access to the repository").await?;
     let result: GitCredentialTest = serde_json::from_value(task.result.unwrap_or_default())?;
-    if app.screen.json {
-        app.screen.document(&document)?;
-    } else {
-        app.screen.print(&format!("{}: {}: {}", result.repo_url, result.outcome, result.detail))?;
-    }
-    Ok(if result.outcome == "ok" { Outcome::Done } else { Outcome::Failed })
+    app.report(&document, &format!("{}: {}: {}", result.repo_url, result.outcome, result.detail))?;
+    Ok(Outcome::of(result.outcome == "ok"))
 }
 
 fn list(app: &App, page: &Document) -> anyhow::Result<Outcome> {
-    app.show(page, |screen, page: Page<GitCredential>| {
-        let now = Utc::now();
-        let mut table = Table::new(&["ID", "NAME", "KIND", "HOST", "PATH", "LAST USED"]).shrinking("PATH");
-        for one in page.items {
-            let used = one.last_used_at.map_or_else(|| "never".into(), |at| ago(Some(at), now));
-            table.row([one.id, one.name, one.kind, one.host, one.path_prefix, used]);
-        }
-        table.print(screen, "No Git credentials.", page.next_cursor.as_deref())
+    let now = Utc::now();
+    let table = Table::new(&["ID", "NAME", "KIND", "HOST", "PATH", "LAST USED"]).shrinking("PATH");
+    app.table(page, table, "No Git credentials.", |one: GitCredential| {
+        let used = one.last_used_at.map_or_else(|| "never".into(), |at| ago(Some(at), now));
+        [one.id, one.name, one.kind, one.host, one.path_prefix, used]
     })
 }
 
@@ -327,21 +292,14 @@ async fn get(app: &App, text: &str) -> anyhow::Result<Document> {
 }
 
 async fn find_id(app: &App, name: &str) -> anyhow::Result<String> {
-    let mut cursor = None;
-    loop {
-        let call = app.client.call(routes::LIST_GIT_CREDENTIALS, []).query("cursor", cursor);
-        let page: Page<GitCredential> = call.send().await?.read()?;
-        if let Some(found) = page.items.into_iter().find(|one| one.name == name) {
-            return Ok(found.id);
-        }
-        cursor = page.next_cursor;
-        anyhow::ensure!(cursor.is_some(), "Git credential `{name}` not found; see plumb git-credential list");
-    }
+    let call = app.client.call(routes::LIST_GIT_CREDENTIALS, []);
+    let found = call.find(|credential: &GitCredential| credential.name == name).await?;
+    Ok(found.with_context(|| format!("Git credential `{name}` not found; see plumb git-credential list"))?.id)
 }
 
 /// Under which name the API takes the secret of a kind.
-fn field_of(kind: &str) -> &'static str {
-    if kind == Kind::Token.as_str() { "token" } else { "private_key" }
+fn secret_field(is_token: bool) -> String {
+    if is_token { "token" } else { "private_key" }.into()
 }
 
 /// The secret without line ends around it.

@@ -145,7 +145,7 @@ pub async fn run(app: &App, command: InstanceCommand) -> anyhow::Result<Outcome>
             let look = async || {
                 let call = app.client.call(routes::LIST_INSTANCES, []);
                 let call = call.query("service_type", service.as_ref()).query("status", status.as_ref());
-                call.query("limit", page.limit).query("cursor", page.cursor.as_ref()).send().await
+                call.page(&page).send().await
             };
             watch.show(app, look, list).await
         }
@@ -182,11 +182,8 @@ async fn order(app: &App, args: OrderArgs) -> anyhow::Result<Outcome> {
         let value = serde_json::from_str(value).unwrap_or_else(|_| Value::from(value));
         place(&mut inputs, name, value);
     }
-    let mut body = json!({ "service_type": args.service, "size": args.size, "inputs": inputs });
-    if let Some(ttl) = args.ttl {
-        body["ttl"] = ttl.into();
-    }
-    let ordered = app.client.call(routes::CREATE_INSTANCE, []).body(body).creates(None).send().await?;
+    let body = json!({ "service_type": args.service, "size": args.size, "inputs": inputs, "ttl": args.ttl });
+    let ordered = app.client.call(routes::CREATE_INSTANCE, []).fields(body).creates(None).send().await?;
     if args.wait {
         return until(app, ordered, "ready").await;
     }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Map, Value};
 
-use super::config::{boolean, done, history, masked, number, on_the_command_line, read_file, shown};
+use super::config::{boolean, history, masked, number, on_the_command_line, read_file, shown};
 use super::trials;
 use super::workspaces::pair;
 use crate::api::Document;
@@ -130,38 +130,25 @@ struct Calls {
     history: Route<0>,
 }
 
-macro_rules! calls {
-    ($get:ident, $update:ident, $delete:ident, $history:ident) => {
-        Calls {
-            get: routes::$get,
-            update: routes::$update,
-            delete: routes::$delete,
-            history: routes::$history,
-        }
-    };
-}
-
 impl Name {
     fn calls(self) -> Calls {
-        match self {
-            Self::Checkov => calls!(GET_CHECKOV, UPDATE_CHECKOV, DELETE_CHECKOV, CHECKOV_HISTORY),
-            Self::Opa => calls!(GET_OPA, UPDATE_OPA, DELETE_OPA, OPA_HISTORY),
-            Self::Infracost => calls!(GET_INFRACOST, UPDATE_INFRACOST, DELETE_INFRACOST, INFRACOST_HISTORY),
-            Self::Budget => calls!(GET_BUDGET, UPDATE_BUDGET, DELETE_BUDGET, BUDGET_HISTORY),
-            Self::Promotion => {
-                calls!(GET_PROMOTION, UPDATE_PROMOTION, DELETE_PROMOTION, PROMOTION_HISTORY)
-            }
-            Self::Slack => calls!(GET_SLACK, UPDATE_SLACK, DELETE_SLACK, SLACK_HISTORY),
-            Self::Teams => calls!(GET_TEAMS, UPDATE_TEAMS, DELETE_TEAMS, TEAMS_HISTORY),
-            Self::Smtp => calls!(GET_SMTP, UPDATE_SMTP, DELETE_SMTP, SMTP_HISTORY),
-            Self::Webhook => calls!(GET_WEBHOOK, UPDATE_WEBHOOK, DELETE_WEBHOOK, WEBHOOK_HISTORY),
-            Self::InfraRepo => {
-                calls!(GET_INFRA_REPO, UPDATE_INFRA_REPO, DELETE_INFRA_REPO, INFRA_REPO_HISTORY)
-            }
+        use routes::*;
+        let [get, update, delete, history] = match self {
+            Self::Checkov => [GET_CHECKOV, UPDATE_CHECKOV, DELETE_CHECKOV, CHECKOV_HISTORY],
+            Self::Opa => [GET_OPA, UPDATE_OPA, DELETE_OPA, OPA_HISTORY],
+            Self::Infracost => [GET_INFRACOST, UPDATE_INFRACOST, DELETE_INFRACOST, INFRACOST_HISTORY],
+            Self::Budget => [GET_BUDGET, UPDATE_BUDGET, DELETE_BUDGET, BUDGET_HISTORY],
+            Self::Promotion => [GET_PROMOTION, UPDATE_PROMOTION, DELETE_PROMOTION, PROMOTION_HISTORY],
+            Self::Slack => [GET_SLACK, UPDATE_SLACK, DELETE_SLACK, SLACK_HISTORY],
+            Self::Teams => [GET_TEAMS, UPDATE_TEAMS, DELETE_TEAMS, TEAMS_HISTORY],
+            Self::Smtp => [GET_SMTP, UPDATE_SMTP, DELETE_SMTP, SMTP_HISTORY],
+            Self::Webhook => [GET_WEBHOOK, UPDATE_WEBHOOK, DELETE_WEBHOOK, WEBHOOK_HISTORY],
+            Self::InfraRepo => [GET_INFRA_REPO, UPDATE_INFRA_REPO, DELETE_INFRA_REPO, INFRA_REPO_HISTORY],
             Self::Notification => {
-                calls!(GET_NOTIFICATION, UPDATE_NOTIFICATION, DELETE_NOTIFICATION, NOTIFICATION_HISTORY)
+                [GET_NOTIFICATION, UPDATE_NOTIFICATION, DELETE_NOTIFICATION, NOTIFICATION_HISTORY]
             }
-        }
+        };
+        Calls { get, update, delete, history }
     }
 }
 
@@ -211,8 +198,7 @@ pub async fn run(app: &App, command: IntegrationCommand) -> anyhow::Result<Outco
             unset(app, &integration.calls(), fields, yes).await
         }
         IntegrationCommand::History { integration, page } => {
-            let call = app.client.call(integration.calls().history, []);
-            let changes = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
+            let changes = app.client.call(integration.calls().history, []).page(&page).send().await?;
             history(app, &changes)
         }
     }
@@ -229,7 +215,7 @@ async fn unset(app: &App, calls: &Calls, fields: Vec<String>, yes: bool) -> anyh
         return Err(Usage::error("nothing was changed"));
     }
     app.client.call(calls.delete, []).if_match(&seen).send().await?;
-    done(app, "Reset all fields to their defaults.")
+    app.say("Reset all fields to their defaults.")
 }
 
 /// The fields to send. What a field holds now tells what its values are.

@@ -3,8 +3,8 @@
 use chrono::Utc;
 use serde_json::json;
 
+use crate::api::routes;
 use crate::api::views::{IssuerKey, RotatedIssuerKey};
-use crate::api::{Page, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
@@ -12,24 +12,17 @@ use crate::output::{Table, ago};
 
 /// `plumb admin issuer-keys`
 pub async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
-    let call = app.client.call(routes::LIST_ISSUER_KEYS, []);
-    let keys = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
-    app.show(&keys, |screen, page: Page<IssuerKey>| {
-        let now = Utc::now();
-        let mut table = Table::new(&["KEY", "STATUS", "CREATED", "PUBLISHED"]);
-        for key in page.items {
-            let published = match key.published_until {
-                None => "yes".to_owned(),
-                Some(until) if until > now => format!("until {}", until.format("%Y-%m-%d %H:%M UTC")),
-                Some(_) => "no".to_owned(),
-            };
-            table.row([key.kid, screen.status(&key.status), ago(key.created_at, now), published]);
-        }
-        table.print(
-            screen,
-            "No issuer keys. The first is created when a run needs a token.",
-            page.next_cursor.as_deref(),
-        )
+    let keys = app.client.call(routes::LIST_ISSUER_KEYS, []).page(&page).send().await?;
+    let now = Utc::now();
+    let table = Table::new(&["KEY", "STATUS", "CREATED", "PUBLISHED"]);
+    let empty = "No issuer keys. The first is created when a run needs a token.";
+    app.table(&keys, table, empty, |key: IssuerKey| {
+        let published = match key.published_until {
+            None => "yes".to_owned(),
+            Some(until) if until > now => format!("until {}", until.format("%Y-%m-%d %H:%M UTC")),
+            Some(_) => "no".to_owned(),
+        };
+        [key.kid, app.screen.status(&key.status), ago(key.created_at, now), published]
     })
 }
 

@@ -37,8 +37,15 @@ pub mod waivers;
 mod watch;
 pub mod workspaces;
 
+use std::path::Path;
+
+use anyhow::Context as _;
+use serde_json::{Map, Value};
+
+use crate::api::given;
 use crate::app::App;
 use crate::args::{Args, Command};
+use crate::failure::Usage;
 use crate::outcome::Outcome;
 
 /// Runs one command.
@@ -89,4 +96,21 @@ pub async fn run(args: Args) -> anyhow::Result<Outcome> {
         Command::Account(command) => cloud_accounts::run(&app, command).await,
         Command::Cluster(command) => cloud_accounts::run_cluster(&app, command).await,
     }
+}
+
+fn read_text(path: &Path) -> anyhow::Result<String> {
+    std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))
+}
+
+/// Like [`given`], for options whose value `none` clears the field.
+fn clearable(fields: Value) -> impl Iterator<Item = (String, Value)> {
+    given(fields).into_iter().map(|(name, value)| (name, if value == "none" { Value::Null } else { value }))
+}
+
+/// The body of an update, which must change at least one field.
+fn require_changes(fields: Map<String, Value>) -> anyhow::Result<Value> {
+    if fields.is_empty() {
+        return Err(Usage::error("nothing to change: specify at least one option; see --help"));
+    }
+    Ok(fields.into())
 }

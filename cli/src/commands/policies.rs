@@ -6,16 +6,16 @@ use std::time::Duration;
 use anyhow::Context as _;
 use chrono::Utc;
 use clap::{Args, Subcommand};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::tasks;
+use super::{read_text, tasks};
 use crate::api::views::{Policy, PolicyTest, PolicyVerification};
-use crate::api::{Document, Page, routes};
+use crate::api::{Document, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
-use crate::output::{Table, ago, confirm};
+use crate::output::{Table, ago};
 
 const PAUSE: Duration = Duration::from_millis(300);
 
@@ -129,27 +129,17 @@ pub async fn run(app: &App, command: PolicyCommand) -> anyhow::Result<Outcome> {
 }
 
 async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
-    let call = app.client.call(routes::LIST_POLICIES, []);
-    let policies = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
-    app.show(&policies, |screen, page: Page<Policy>| {
-        let mut table = Table::new(&["ID", "NAME", "SEVERITY", "VERSION", "IN USE", "DESCRIPTION"]);
-        for policy in page.items {
-            let in_use = match policy.version_in_use {
-                _ if !policy.enabled => "disabled".into(),
-                Some(version) => version.to_string(),
-                None => policy.check.status,
-            };
-            let description = policy.description.unwrap_or_default();
-            table.row([
-                policy.id,
-                policy.name,
-                policy.severity,
-                policy.version.to_string(),
-                in_use,
-                description,
-            ]);
-        }
-        table.shrinking("DESCRIPTION").print(screen, "No policies.", page.next_cursor.as_deref())
+    let policies = app.client.call(routes::LIST_POLICIES, []).page(&page).send().await?;
+    let table =
+        Table::new(&["ID", "NAME", "SEVERITY", "VERSION", "IN USE", "DESCRIPTION"]).shrinking("DESCRIPTION");
+    app.table(&policies, table, "No policies.", |policy: Policy| {
+        let in_use = match policy.version_in_use {
+            _ if !policy.enabled => "disabled".into(),
+            Some(version) => version.to_string(),
+            None => policy.check.status,
+        };
+        let description = policy.description.unwrap_or_default();
+        [policy.id, policy.name, policy.severity, policy.version.to_string(), in_use, description]
     })
 }
 
@@ -182,31 +172,21 @@ fn described(status: &str) -> &str {
 }
 
 async fn save(app: &App, name: &str, file: &Path, fields: &Fields) -> anyhow::Result<Outcome> {
-    let mut body = Map::new();
-    body.insert("rego".into(), read(file)?.into());
-    let tests = fields.tests.as_deref().map(read).transpose()?;
-    let named = [
-        ("tests_rego", tests.map(Value::from)),
-        ("severity", fields.severity.clone().map(Value::from)),
-        ("description", fields.description.clone().map(Value::from)),
-        ("enabled", fields.enabled.map(Value::from)),
-    ];
-    body.extend(named.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))));
-    let saved = match find(app, name).await? {
+    let mut body = json!({
+        "rego": read_text(file)?, "tests_rego": fields.tests.as_deref().map(read_text).transpose()?,
+        "severity": fields.severity, "description": fields.description, "enabled": fields.enabled,
+    });
+    let call = match find(app, name).await? {
         Some(known) => {
             let seen = app.client.call(routes::GET_POLICY, [&known.id]).send().await?;
-            app.client
-                .call(routes::UPDATE_POLICY, [&known.id])
-                .if_match(&seen)
-                .body(body.into())
-                .send()
-                .await?
+            app.client.call(routes::UPDATE_POLICY, [&known.id]).if_match(&seen)
         }
         None => {
-            body.insert("name".into(), name.into());
-            app.client.call(routes::CREATE_POLICY, []).body(body.into()).creates(None).send().await?
+            body["name"] = name.into();
+            app.client.call(routes::CREATE_POLICY, []).creates(None)
         }
     };
+    let saved = call.fields(body).send().await?;
     tell_check(app, saved).await
 }
 
@@ -258,8 +238,7 @@ async fn versions(app: &App, policy: &str) -> anyhow::Result<Outcome> {
 
 async fn delete(app: &App, text: &str, yes: bool) -> anyhow::Result<Outcome> {
     let id = find_id(app, text).await?;
-    if !yes && !confirm(&format!("Delete the policy {text}?"), "--yes").await? {
-        app.screen.note("Nothing was deleted.");
+    if app.declines_deletion(yes, &format!("Delete the policy {text}?")).await? {
         return Ok(Outcome::Failed);
     }
     app.client.call(routes::DELETE_POLICY, [&id]).send().await?;
@@ -268,24 +247,20 @@ async fn delete(app: &App, text: &str, yes: bool) -> anyhow::Result<Outcome> {
 }
 
 async fn test(app: &App, args: &TestArgs) -> anyhow::Result<Outcome> {
-    let mut body = json!({ "bundled": args.bundled });
-    if let Some(run) = args.run {
-        body["run_id"] = json!(run);
-    }
-    if let Some(plan) = &args.plan {
-        let text = read(plan)?;
-        body["plan_json"] = serde_json::from_str(&text)
-            .with_context(|| format!("{} is not valid JSON; use `terraform show -json`", plan.display()))?;
-    }
-    if let Some(file) = &args.file {
-        body["rego"] = read(file)?.into();
-    }
-    let started = app.client.call(routes::TEST_POLICIES, []).body(body).creates(None).send().await?;
+    let parse = |path: &Path| {
+        let invalid = || format!("{} is not valid JSON; use `terraform show -json`", path.display());
+        serde_json::from_str::<Value>(&read_text(path)?).with_context(invalid)
+    };
+    let body = json!({
+        "bundled": args.bundled, "run_id": args.run, "plan_json": args.plan.as_deref().map(parse).transpose()?,
+        "rego": args.file.as_deref().map(read_text).transpose()?,
+    });
+    let started = app.client.call(routes::TEST_POLICIES, []).fields(body).creates(None).send().await?;
     let (document, task) = tasks::wait(app, &started, "evaluating the policies").await?;
     let tested: PolicyTest = serde_json::from_value(task.result.unwrap_or_default())?;
     if app.screen.json {
         app.screen.document(&document)?;
-        return Ok(outcome(tested.ok));
+        return Ok(Outcome::of(tested.ok));
     }
     for error in &tested.errors {
         let policy = error.policy.as_deref().unwrap_or("all policies");
@@ -303,17 +278,17 @@ async fn test(app: &App, args: &TestArgs) -> anyhow::Result<Outcome> {
     if left_out > 0 {
         app.screen.print(&format!("And {left_out} more."))?;
     }
-    Ok(outcome(tested.ok))
+    Ok(Outcome::of(tested.ok))
 }
 
 async fn verify(app: &App, file: &Path, tests: &Path) -> anyhow::Result<Outcome> {
-    let body = json!({ "rego": read(file)?, "tests_rego": read(tests)? });
+    let body = json!({ "rego": read_text(file)?, "tests_rego": read_text(tests)? });
     let started = app.client.call(routes::VERIFY_POLICY, []).body(body).creates(None).send().await?;
     let (document, task) = tasks::wait(app, &started, "running the unit tests").await?;
     let verified: PolicyVerification = serde_json::from_value(task.result.unwrap_or_default())?;
     if app.screen.json {
         app.screen.document(&document)?;
-        return Ok(outcome(verified.ok));
+        return Ok(Outcome::of(verified.ok));
     }
     if let Some(reason) = &verified.reason {
         app.screen.print(&format!("Cannot run the tests: {reason}"))?;
@@ -322,15 +297,7 @@ async fn verify(app: &App, file: &Path, tests: &Path) -> anyhow::Result<Outcome>
         let reason = test.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
         app.screen.print(&format!("{} {}{reason}", test.outcome, test.name))?;
     }
-    Ok(outcome(verified.ok))
-}
-
-fn outcome(ok: bool) -> Outcome {
-    if ok { Outcome::Done } else { Outcome::Failed }
-}
-
-fn read(file: &Path) -> anyhow::Result<String> {
-    std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))
+    Ok(Outcome::of(verified.ok))
 }
 
 async fn find_id(app: &App, text: &str) -> anyhow::Result<String> {
@@ -343,16 +310,5 @@ async fn find_id(app: &App, text: &str) -> anyhow::Result<String> {
 
 /// The policy with this name.
 async fn find(app: &App, name: &str) -> anyhow::Result<Option<Policy>> {
-    let mut cursor = None;
-    loop {
-        let page = app.client.call(routes::LIST_POLICIES, []).query("cursor", cursor).send().await?;
-        let page: Page<Policy> = page.read()?;
-        if let Some(policy) = page.items.into_iter().find(|policy| policy.name == name) {
-            return Ok(Some(policy));
-        }
-        cursor = page.next_cursor;
-        if cursor.is_none() {
-            return Ok(None);
-        }
-    }
+    app.client.call(routes::LIST_POLICIES, []).find(|policy: &Policy| policy.name == name).await
 }

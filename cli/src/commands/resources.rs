@@ -5,8 +5,8 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::workspaces;
+use crate::api::routes;
 use crate::api::views::{Resource, StateOutputs};
-use crate::api::{Page, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
@@ -45,22 +45,16 @@ pub struct OutputsArgs {
 
 /// Searches the newest states.
 pub(super) async fn search(app: &App, args: SearchArgs) -> anyhow::Result<Outcome> {
-    let workspace_id = match &args.workspace {
-        Some(workspace) => Some(workspaces::find_id(app, workspace).await?),
-        None => None,
-    };
+    let workspace_id = workspaces::find_optional_id(app, args.workspace.as_deref()).await?;
     let words = args.query.join(" ");
     let call = app.client.call(routes::SEARCH_RESOURCES, []);
     let call = call.query("q", (!words.is_empty()).then_some(words)).query("type", args.kind);
     let call = call.query("provider", args.provider).query("workspace_id", workspace_id);
-    let found = call.query("limit", args.page.limit).query("cursor", args.page.cursor).send().await?;
-    app.show(&found, |screen, page: Page<Resource>| {
-        let mut table = Table::new(&["WORKSPACE", "ADDRESS", "ID"]).shrinking("ID");
-        for resource in page.items {
-            let id = resource.arn.or(resource.resource_id).unwrap_or_default();
-            table.row([resource.workspace_name, resource.address, id]);
-        }
-        table.print(screen, "No matching resources.", page.next_cursor.as_deref())
+    let found = call.page(&args.page).send().await?;
+    let table = Table::new(&["WORKSPACE", "ADDRESS", "ID"]).shrinking("ID");
+    app.table(&found, table, "No matching resources.", |resource: Resource| {
+        let id = resource.arn.or(resource.resource_id).unwrap_or_default();
+        [resource.workspace_name, resource.address, id]
     })
 }
 

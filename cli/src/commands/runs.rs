@@ -189,19 +189,13 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
         RunCommand::Uncomment { run, comment } => comments::delete(app, run, comment).await,
         RunCommand::List(args) => list(app, args).await,
         RunCommand::Cancel { run, reason } => {
-            let body = reason.map_or_else(|| json!({}), |reason| json!({ "reason": reason }));
-            let run = app.client.call(routes::CANCEL_RUN, [&run.to_string()]).body(body).send().await?;
+            let call = app.client.call(routes::CANCEL_RUN, [&run.to_string()]);
+            let run = call.fields(json!({ "reason": reason })).send().await?;
             app.show(&run, |screen, run: Run| screen.print(&view::cancelled(&run)))
         }
         RunCommand::Promote { run, no_wait } => {
-            let promoted = app
-                .client
-                .call(routes::PROMOTE_RUN, [&run.to_string()])
-                .body(json!({}))
-                .creates(None)
-                .send()
-                .await?;
-            trigger::started(app, &promoted, no_wait).await
+            let call = app.client.call(routes::PROMOTE_RUN, [&run.to_string()]).body(json!({}));
+            trigger::started(app, &call.creates(None).send().await?, no_wait).await
         }
         RunCommand::Repeat { run, same_commit, no_wait } => {
             let body = json!({ "at_same_commit": same_commit });
@@ -236,12 +230,8 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
 }
 
 async fn show(app: &App, id: &str, plan: bool) -> anyhow::Result<Outcome> {
-    if plan && app.screen.json {
-        let document = app.client.call(routes::GET_PLAN, [id]).send().await?;
-        app.screen.document(&document)?;
-        return Ok(Outcome::Done);
-    }
-    let document = app.client.call(routes::GET_RUN, [id]).send().await?;
+    let route = if plan && app.screen.json { routes::GET_PLAN } else { routes::GET_RUN };
+    let document = app.client.call(route, [id]).send().await?;
     if app.screen.json {
         app.screen.document(&document)?;
         return Ok(Outcome::Done);
@@ -257,12 +247,9 @@ async fn show(app: &App, id: &str, plan: bool) -> anyhow::Result<Outcome> {
 }
 
 async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
-    let workspace = match &args.workspace {
-        Some(text) => Some(workspaces::find_id(app, text).await?),
-        None => None,
-    };
+    let workspace = workspaces::find_optional_id(app, args.workspace.as_deref()).await?;
     let call = app.client.call(routes::LIST_RUNS, []).query("workspace_id", workspace);
     let call = call.query("status", args.status).query("command", args.command);
-    let runs = call.query("limit", args.page.limit).query("cursor", args.page.cursor).send().await?;
+    let runs = call.page(&args.page).send().await?;
     app.show(&runs, view::table)
 }

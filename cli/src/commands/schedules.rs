@@ -1,18 +1,15 @@
 //! Schedules: runs that begin by themselves.
 
-use std::collections::BTreeMap;
-
 use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand, ValueEnum};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::api::{Document, Page, routes};
+use crate::api::{Document, given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
-use crate::commands::workspaces;
-use crate::failure::Usage;
+use crate::commands::{require_changes, workspaces};
 use crate::outcome::Outcome;
 use crate::output::{Table, ago};
 
@@ -52,7 +49,8 @@ pub enum ScheduleCommand {
 }
 
 /// What may begin by itself.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
+#[serde(rename_all = "snake_case")]
 pub enum Scheduled {
     /// Preview changes with a plan-only run.
     Plan,
@@ -60,16 +58,6 @@ pub enum Scheduled {
     Drift,
     /// Plan the destruction of all resources. Applying it requires approval.
     Destroy,
-}
-
-impl Scheduled {
-    fn word(self) -> &'static str {
-        match self {
-            Self::Plan => "plan",
-            Self::Drift => "drift",
-            Self::Destroy => "destroy",
-        }
-    }
 }
 
 /// A new schedule.
@@ -150,29 +138,21 @@ pub async fn run(app: &App, command: ScheduleCommand) -> anyhow::Result<Outcome>
         ScheduleCommand::List { workspace, page } => list(app, workspace, page).await,
         ScheduleCommand::Create(args) => {
             let workspace = workspaces::find_id(app, &args.workspace).await?;
-            let body = json!({ "name": args.name, "command": args.run.word(), "cron": args.cron,
-                "time_zone": args.zone });
+            let body =
+                json!({ "name": args.name, "command": args.run, "cron": args.cron, "time_zone": args.zone });
             let call = app.client.call(routes::CREATE_SCHEDULE, [&workspace]).body(body);
             tell(app, &call.creates(None).send().await?)
         }
         ScheduleCommand::Edit(args) => {
-            let fields = [
-                ("name", args.name),
-                ("command", args.run.map(|run| run.word().to_owned())),
-                ("cron", args.cron),
-                ("time_zone", args.zone),
-            ];
-            let named = fields.into_iter().filter_map(|(name, value)| Some((name, value?)));
-            edit(app, args.id, json!(named.collect::<BTreeMap<_, _>>())).await
+            let body =
+                json!({ "name": args.name, "command": args.run, "cron": args.cron, "time_zone": args.zone });
+            edit(app, args.id, require_changes(given(body))?).await
         }
         ScheduleCommand::Pause { id } => edit(app, id, json!({ "enabled": false })).await,
         ScheduleCommand::Resume { id } => edit(app, id, json!({ "enabled": true })).await,
         ScheduleCommand::Delete { id } => {
             app.client.call(routes::DELETE_SCHEDULE, [&id.to_string()]).send().await?;
-            if !app.screen.json {
-                app.screen.print("Deleted the schedule.")?;
-            }
-            Ok(Outcome::Done)
+            app.say("Deleted the schedule.")
         }
     }
 }
@@ -185,23 +165,16 @@ async fn list(app: &App, workspace: Option<String>, page: PageArgs) -> anyhow::R
         }
         None => app.client.call(routes::LIST_SCHEDULES, []),
     };
-    let schedules = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
-    app.show(&schedules, |screen, page: Page<Schedule>| {
-        let mut table =
-            Table::new(&["ID", "NAME", "WORKSPACE", "RUN", "CRON", "NEXT", "LAST"]).shrinking("LAST");
-        for one in page.items {
-            let (next, last) = (one.next(), one.last());
-            let times = format!("{} {}", one.cron, one.time_zone);
-            table.row([one.id, one.name, one.workspace_id, one.command, times, next, last]);
-        }
-        table.print(screen, "No schedules.", page.next_cursor.as_deref())
+    let schedules = call.page(&page).send().await?;
+    let table = Table::new(&["ID", "NAME", "WORKSPACE", "RUN", "CRON", "NEXT", "LAST"]).shrinking("LAST");
+    app.table(&schedules, table, "No schedules.", |one: Schedule| {
+        let (next, last) = (one.next(), one.last());
+        let times = format!("{} {}", one.cron, one.time_zone);
+        [one.id, one.name, one.workspace_id, one.command, times, next, last]
     })
 }
 
 async fn edit(app: &App, id: Uuid, body: Value) -> anyhow::Result<Outcome> {
-    if body == json!({}) {
-        return Err(Usage::error("nothing to change: specify at least one option; see --help"));
-    }
     let id = id.to_string();
     let seen = app.client.call(routes::GET_SCHEDULE, [&id]).send().await?;
     let call = app.client.call(routes::UPDATE_SCHEDULE, [&id]).if_match(&seen).body(body);

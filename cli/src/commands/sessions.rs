@@ -4,8 +4,8 @@ use chrono::Utc;
 use clap::{Args, Subcommand};
 use uuid::Uuid;
 
+use crate::api::routes;
 use crate::api::views::{Me, Session};
-use crate::api::{Page, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
@@ -38,23 +38,19 @@ pub enum SessionCommand {
 pub async fn run(app: &App, command: SessionCommand) -> anyhow::Result<Outcome> {
     match command {
         SessionCommand::List { page } => {
-            let call = app.client.call(routes::LIST_SESSIONS, []);
-            let sessions = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
-            app.show(&sessions, |screen, page: Page<Session>| {
-                let headers = ["ID", "CURRENT", "SIGNED IN", "REFRESHED", "ADDRESS", "CLIENT"];
-                let mut table = Table::new(&headers).shrinking("CLIENT");
-                let now = Utc::now();
-                for session in page.items {
-                    table.row([
-                        session.id,
-                        if session.current { "yes" } else { "" }.into(),
-                        ago(session.created_at, now),
-                        ago(session.refreshed_at, now),
-                        session.address.unwrap_or_default(),
-                        session.user_agent.unwrap_or_default(),
-                    ]);
-                }
-                table.print(screen, "No sessions.", page.next_cursor.as_deref())
+            let sessions = app.client.call(routes::LIST_SESSIONS, []).page(&page).send().await?;
+            let headers = ["ID", "CURRENT", "SIGNED IN", "REFRESHED", "ADDRESS", "CLIENT"];
+            let table = Table::new(&headers).shrinking("CLIENT");
+            let now = Utc::now();
+            app.table(&sessions, table, "No sessions.", |session: Session| {
+                [
+                    session.id,
+                    if session.current { "yes" } else { "" }.into(),
+                    ago(session.created_at, now),
+                    ago(session.refreshed_at, now),
+                    session.address.unwrap_or_default(),
+                    session.user_agent.unwrap_or_default(),
+                ]
             })
         }
         SessionCommand::End { session } => {

@@ -60,10 +60,7 @@ pub(super) async fn release(app: &App, workspace: &str, force: bool, flag: &str)
         }
     }
     app.client.call(routes::RELEASE_STATE_LOCK, [&id]).send().await?;
-    if !app.screen.json {
-        app.screen.print("Released the lock.")?;
-    }
-    Ok(Outcome::Done)
+    app.say("Released the lock.")
 }
 
 fn describe(lock: &StateLock) -> String {

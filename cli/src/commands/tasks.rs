@@ -8,7 +8,7 @@ use serde::Deserialize;
 use uuid::Uuid;
 
 use crate::api::views::Task;
-use crate::api::{Document, Page, routes};
+use crate::api::{Document, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
@@ -52,7 +52,7 @@ pub async fn run(app: &App, command: TaskCommand) -> anyhow::Result<Outcome> {
         TaskCommand::List { status, kind, subject, page } => {
             let call = app.client.call(routes::LIST_TASKS, []);
             let call = call.query("status", status).query("kind", kind).query("subject_id", subject);
-            let tasks = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
+            let tasks = call.page(&page).send().await?;
             list(app, &tasks)
         }
         TaskCommand::Show { task } => {
@@ -81,6 +81,13 @@ impl Started {
     pub fn id(&self) -> &str {
         self.task_id.as_deref().or(self.id.as_deref()).unwrap_or_default()
     }
+}
+
+/// Prints the ID of a task that the command does not wait for.
+pub(super) fn show_started(app: &App, started: &Document) -> anyhow::Result<Outcome> {
+    app.show(started, |screen, task: Started| {
+        screen.print(&format!("Started task {0}. Result: plumb tasks show {0}", task.id()))
+    })
 }
 
 /// Waits for a short task and gives the document of its end; a task that did not work is an error.
@@ -127,21 +134,17 @@ async fn poll(
 }
 
 fn list(app: &App, tasks: &Document) -> anyhow::Result<Outcome> {
-    app.show(tasks, |screen, page: Page<Task>| {
-        let now = Utc::now();
-        let mut table =
-            Table::new(&["ID", "KIND", "STATUS", "ATTEMPTS", "CREATED", "ERROR"]).shrinking("ERROR");
-        for task in page.items {
-            table.row([
-                task.id.clone(),
-                task.kind.clone(),
-                screen.status(&task.status),
-                format!("{}/{}", task.attempts, task.attempts_max),
-                ago(task.created_at, now),
-                task.last_error.unwrap_or_default(),
-            ]);
-        }
-        table.print(screen, "No tasks.", page.next_cursor.as_deref())
+    let now = Utc::now();
+    let table = Table::new(&["ID", "KIND", "STATUS", "ATTEMPTS", "CREATED", "ERROR"]).shrinking("ERROR");
+    app.table(tasks, table, "No tasks.", |task: Task| {
+        [
+            task.id,
+            task.kind,
+            app.screen.status(&task.status),
+            format!("{}/{}", task.attempts, task.attempts_max),
+            ago(task.created_at, now),
+            task.last_error.unwrap_or_default(),
+        ]
     })
 }
 

@@ -124,8 +124,7 @@ pub async fn run(app: &App, command: StateCommand) -> anyhow::Result<Outcome> {
     match command {
         StateCommand::List { workspace, page } => {
             let id = workspaces::find_id(app, &workspace).await?;
-            let call = app.client.call(routes::LIST_STATE_VERSIONS, [&id]);
-            let versions = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
+            let versions = app.client.call(routes::LIST_STATE_VERSIONS, [&id]).page(&page).send().await?;
             app.show(&versions, table)
         }
         StateCommand::Show { version } => {
@@ -150,7 +149,7 @@ pub async fn run(app: &App, command: StateCommand) -> anyhow::Result<Outcome> {
                 return Ok(Outcome::Failed);
             }
             let answer = app.client.call(routes::ACCEPT_NEXT_LINEAGE, [&id]).send().await?;
-            done(app, &answer, "The next state upload may change the lineage.")
+            app.report(&answer, "The next state upload may change the lineage.")
         }
     }
 }
@@ -203,22 +202,18 @@ async fn quarantine(app: &App, command: QuarantineCommand) -> anyhow::Result<Out
         QuarantineCommand::List { workspace } => {
             let id = workspaces::find_id(app, &workspace).await?;
             let states = app.client.call(routes::LIST_QUARANTINED_STATES, [&id]).send().await?;
-            app.show(&states, |screen, page: Page<QuarantinedState>| {
-                let mut table =
-                    Table::new(&["ID", "SERIAL", "SIZE", "WHEN", "RUN", "REASON"]).shrinking("REASON");
-                for state in page.items {
-                    let serial = state.serial.map(|serial| serial.to_string()).unwrap_or_default();
-                    let when = ago(state.created_at, Utc::now());
-                    let run = state.run_id.unwrap_or_default();
-                    table.row([state.id, serial, bytes(state.size_bytes), when, run, state.reason]);
-                }
-                table.print(screen, "No quarantined states.", page.next_cursor.as_deref())
+            let table = Table::new(&["ID", "SERIAL", "SIZE", "WHEN", "RUN", "REASON"]).shrinking("REASON");
+            app.table(&states, table, "No quarantined states.", |state: QuarantinedState| {
+                let serial = state.serial.map(|serial| serial.to_string()).unwrap_or_default();
+                let when = ago(state.created_at, Utc::now());
+                let run = state.run_id.unwrap_or_default();
+                [state.id, serial, bytes(state.size_bytes), when, run, state.reason]
             })
         }
         QuarantineCommand::Promote { quarantined } => {
             let call = app.client.call(routes::PROMOTE_QUARANTINED_STATE, [&quarantined.to_string()]);
             let answer = call.send().await?;
-            done(app, &answer, "The quarantined state is now the current state.")
+            app.report(&answer, "The quarantined state is now the current state.")
         }
         QuarantineCommand::Discard { quarantined, yes } => {
             if !yes && !confirm("Discard this state permanently?", "--yes").await? {
@@ -226,18 +221,9 @@ async fn quarantine(app: &App, command: QuarantineCommand) -> anyhow::Result<Out
             }
             let call = app.client.call(routes::DISCARD_QUARANTINED_STATE, [&quarantined.to_string()]);
             let answer = call.send().await?;
-            done(app, &answer, "Discarded the quarantined state.")
+            app.report(&answer, "Discarded the quarantined state.")
         }
     }
-}
-
-fn done(app: &App, answer: &crate::api::Document, text: &str) -> anyhow::Result<Outcome> {
-    if app.screen.json {
-        app.screen.document(answer)?;
-    } else {
-        app.screen.print(text)?;
-    }
-    Ok(Outcome::Done)
 }
 
 fn table(screen: &Screen, page: Page<StateVersion>) -> anyhow::Result<()> {

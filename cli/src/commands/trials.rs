@@ -16,9 +16,7 @@ pub async fn tell(
     fine: impl Fn(&Value) -> Vec<String>,
 ) -> anyhow::Result<Outcome> {
     if no_wait {
-        return app.show(started, |screen, task: tasks::Started| {
-            screen.print(&format!("Started task {}. Result: plumb tasks show {}", task.id(), task.id()))
-        });
+        return tasks::show_started(app, started);
     }
     let (document, task) = tasks::wait(app, started, asking).await?;
     let result = task.result.unwrap_or_default();
@@ -33,5 +31,5 @@ pub async fn tell(
         let detail = result["detail"].as_str().unwrap_or_default();
         app.screen.print(&format!("Test failed: {detail}"))?;
     }
-    Ok(if is_fine { Outcome::Done } else { Outcome::Failed })
+    Ok(Outcome::of(is_fine))
 }

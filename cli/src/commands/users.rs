@@ -5,6 +5,7 @@ use std::str::FromStr;
 use anyhow::Context as _;
 use chrono::Utc;
 use clap::{Args, Subcommand, ValueEnum};
+use serde::Serialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -139,7 +140,8 @@ pub struct NewUserArgs {
 }
 
 /// What somebody may do in a business unit.
-#[derive(Clone, Copy, Debug, ValueEnum)]
+#[derive(Clone, Copy, Debug, Serialize, ValueEnum)]
+#[serde(rename_all = "snake_case")]
 pub enum Role {
     /// Read-only access.
     Viewer,
@@ -147,16 +149,6 @@ pub enum Role {
     Operator,
     /// Manage settings and users.
     Admin,
-}
-
-impl Role {
-    fn as_str(self) -> &'static str {
-        match self {
-            Self::Viewer => "viewer",
-            Self::Operator => "operator",
-            Self::Admin => "admin",
-        }
-    }
 }
 
 /// A unit and a role in it.
@@ -243,14 +235,11 @@ async fn list(
         None => None,
     };
     let call = app.client.call(routes::LIST_USERS, []).query("email", email).query("business_unit_id", unit);
-    let users = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
-    app.show(&users, |screen, page: Page<User>| {
-        let mut table = Table::new(&["ID", "EMAIL", "NAME", "STATUS", "ROLES"]).shrinking("ROLES");
-        for user in page.items {
-            let (status, roles) = (status(&user), roles(&user));
-            table.row([user.id, user.email, user.display_name.unwrap_or_default(), status.into(), roles]);
-        }
-        table.print(screen, "No users.", page.next_cursor.as_deref())
+    let users = call.page(&page).send().await?;
+    let table = Table::new(&["ID", "EMAIL", "NAME", "STATUS", "ROLES"]).shrinking("ROLES");
+    app.table(&users, table, "No users.", |user: User| {
+        let (status, roles) = (status(&user), roles(&user));
+        [user.id, user.email, user.display_name.unwrap_or_default(), status.into(), roles]
     })
 }
 
@@ -264,14 +253,11 @@ async fn create(
     for member in &new.members {
         memberships.push(membership(app, member.unit.as_deref(), member.role).await?);
     }
-    let mut body = json!({ "email": email, "memberships": memberships, "is_superadmin": new.superadmin });
-    if let Some(name) = &new.name {
-        body["display_name"] = json!(name);
-    }
-    if let Some(password) = password {
-        body["password"] = json!(password);
-    }
-    app.client.call(routes::CREATE_USER, []).body(body).creates(None).send().await
+    let body = json!({
+        "email": email, "memberships": memberships, "is_superadmin": new.superadmin,
+        "display_name": new.name, "password": password,
+    });
+    app.client.call(routes::CREATE_USER, []).fields(body).creates(None).send().await
 }
 
 async fn invite(app: &App, text: &str, new: &NewUserArgs) -> anyhow::Result<Outcome> {
@@ -300,10 +286,7 @@ async fn grant(
     role: Option<Role>,
     superadmin: bool,
 ) -> anyhow::Result<Outcome> {
-    let mut body = json!({});
-    if superadmin {
-        body["is_superadmin"] = json!(true);
-    }
+    let mut body = json!({ "is_superadmin": superadmin.then_some(true) });
     let member = match (unit, role) {
         (unit, Some(role)) => Some(Member { unit, role }),
         (Some(role), None) => {
@@ -319,10 +302,7 @@ async fn grant(
 }
 
 async fn revoke(app: &App, user: &str, unit: Option<String>, superadmin: bool) -> anyhow::Result<Outcome> {
-    let mut body = json!({});
-    if superadmin {
-        body["is_superadmin"] = json!(false);
-    }
+    let mut body = json!({ "is_superadmin": superadmin.then_some(false) });
     if unit.is_some() || !superadmin {
         body["remove_memberships"] = json!([business_units::find_or_only(app, unit.as_deref()).await?.id]);
     }
@@ -331,13 +311,13 @@ async fn revoke(app: &App, user: &str, unit: Option<String>, superadmin: bool) -
 
 async fn update(app: &App, user: &str, body: Value) -> anyhow::Result<Outcome> {
     let id = find_id(app, user).await?;
-    let after = app.client.call(routes::UPDATE_USER, [&id]).body(body).send().await?;
+    let after = app.client.call(routes::UPDATE_USER, [&id]).fields(body).send().await?;
     app.show(&after, |screen, user: User| screen.print(&card(&user)))
 }
 
 async fn membership(app: &App, unit: Option<&str>, role: Role) -> anyhow::Result<Value> {
     let unit = business_units::find_or_only(app, unit).await?;
-    Ok(json!({ "business_unit_id": unit.id, "role": role.as_str() }))
+    Ok(json!({ "business_unit_id": unit.id, "role": role }))
 }
 
 /// The id of somebody who is named by id or e-mail.

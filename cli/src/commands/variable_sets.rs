@@ -1,17 +1,16 @@
 //! Variable sets.
 
 use clap::{Args, Subcommand};
-use serde_json::{Map, Value};
+use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::workspaces;
+use super::{require_changes, workspaces};
 use crate::api::views::{Attachment, VariableSet};
-use crate::api::{Page, routes};
+use crate::api::{Page, given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
-use crate::failure::Usage;
 use crate::outcome::Outcome;
-use crate::output::{Table, confirm, facts};
+use crate::output::{Table, facts};
 
 /// `plumb variable-set …`
 #[derive(Debug, Subcommand)]
@@ -82,13 +81,11 @@ pub struct Fields {
 }
 
 impl Fields {
-    fn named(&self) -> Map<String, Value> {
-        let fields = [
-            ("description", self.description.clone().map(Value::from)),
-            ("priority", self.priority.map(Value::from)),
-            ("all_workspaces", self.all_workspaces.map(Value::from)),
-        ];
-        fields.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
+    fn named(&self, name: Option<String>) -> Value {
+        json!({
+            "name": name, "description": self.description, "priority": self.priority,
+            "all_workspaces": self.all_workspaces,
+        })
     }
 }
 
@@ -98,9 +95,8 @@ pub async fn run(app: &App, command: VariableSetCommand) -> anyhow::Result<Outco
         VariableSetCommand::List { page } => list(app, page).await,
         VariableSetCommand::Show { set } => show(app, &set).await,
         VariableSetCommand::Create { name, fields } => {
-            let mut body = fields.named();
-            body.insert("name".into(), name.into());
-            let call = app.client.call(routes::CREATE_VARIABLE_SET, []).body(body.into()).creates(None);
+            let body = fields.named(Some(name));
+            let call = app.client.call(routes::CREATE_VARIABLE_SET, []).fields(body).creates(None);
             app.show(&call.send().await?, |screen, set: VariableSet| {
                 screen.print(&format!("Created variable set {}, id {}.", set.name, set.id))?;
                 screen.note(&format!("Next: plumb var set KEY VALUE --variable-set {}", set.name));
@@ -112,34 +108,23 @@ pub async fn run(app: &App, command: VariableSetCommand) -> anyhow::Result<Outco
         VariableSetCommand::Attach { set, workspace } => {
             let (set, id) = (find(app, &set).await?, workspaces::find_id(app, &workspace).await?);
             app.client.call(routes::ATTACH_VARIABLE_SET, [&set.id, &id]).send().await?;
-            done(app, &format!("Attached {} to workspace {workspace}.", set.name))
+            app.say(&format!("Attached {} to workspace {workspace}.", set.name))
         }
         VariableSetCommand::Detach { set, workspace } => {
             let (set, id) = (find(app, &set).await?, workspaces::find_id(app, &workspace).await?);
             app.client.call(routes::DETACH_VARIABLE_SET, [&set.id, &id]).send().await?;
-            done(app, &format!("Detached {} from workspace {workspace}.", set.name))
+            app.say(&format!("Detached {} from workspace {workspace}.", set.name))
         }
     }
-}
-
-fn done(app: &App, sentence: &str) -> anyhow::Result<Outcome> {
-    if !app.screen.json {
-        app.screen.print(sentence)?;
-    }
-    Ok(Outcome::Done)
 }
 
 async fn list(app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
-    let call = app.client.call(routes::LIST_VARIABLE_SETS, []);
-    let sets = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
-    app.show(&sets, |screen, page: Page<VariableSet>| {
-        let mut table = Table::new(&["ID", "NAME", "PRIORITY", "WORKSPACES", "DESCRIPTION"]);
-        for set in page.items {
-            let reach = if set.all_workspaces { "all" } else { "attached" };
-            let description = set.description.unwrap_or_default();
-            table.row([set.id, set.name, set.priority.to_string(), reach.into(), description]);
-        }
-        table.shrinking("DESCRIPTION").print(screen, "No variable sets.", page.next_cursor.as_deref())
+    let sets = app.client.call(routes::LIST_VARIABLE_SETS, []).page(&page).send().await?;
+    let table = Table::new(&["ID", "NAME", "PRIORITY", "WORKSPACES", "DESCRIPTION"]).shrinking("DESCRIPTION");
+    app.table(&sets, table, "No variable sets.", |set: VariableSet| {
+        let reach = if set.all_workspaces { "all" } else { "attached" };
+        let description = set.description.unwrap_or_default();
+        [set.id, set.name, set.priority.to_string(), reach.into(), description]
     })
 }
 
@@ -163,14 +148,10 @@ async fn show(app: &App, text: &str) -> anyhow::Result<Outcome> {
 }
 
 async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) -> anyhow::Result<Outcome> {
-    let mut named = fields.named();
-    named.extend(name.map(|name| ("name".to_owned(), name.into())));
-    if named.is_empty() {
-        return Err(Usage::error("nothing to change: specify at least one option; see --help"));
-    }
+    let body = require_changes(given(fields.named(name)))?;
     let id = find(app, text).await?.id;
     let seen = app.client.call(routes::GET_VARIABLE_SET, [&id]).send().await?;
-    let call = app.client.call(routes::UPDATE_VARIABLE_SET, [&id]).if_match(&seen).body(named.into());
+    let call = app.client.call(routes::UPDATE_VARIABLE_SET, [&id]).if_match(&seen).body(body);
     app.show(&call.send().await?, |screen, set: VariableSet| {
         screen.print(&format!("Updated variable set {}.", set.name))
     })
@@ -179,12 +160,11 @@ async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) ->
 async fn delete(app: &App, text: &str, yes: bool) -> anyhow::Result<Outcome> {
     let set = find(app, text).await?;
     let question = format!("Delete the variable set {} and its variables?", set.name);
-    if !yes && !confirm(&question, "--yes").await? {
-        app.screen.note("Nothing was deleted.");
+    if app.declines_deletion(yes, &question).await? {
         return Ok(Outcome::Failed);
     }
     app.client.call(routes::DELETE_VARIABLE_SET, [&set.id]).send().await?;
-    done(app, &format!("Deleted the variable set {}.", set.name))
+    app.say(&format!("Deleted the variable set {}.", set.name))
 }
 
 /// The set with this name or id.
@@ -192,14 +172,7 @@ pub(super) async fn find(app: &App, text: &str) -> anyhow::Result<VariableSet> {
     if let Ok(id) = text.parse::<Uuid>() {
         return app.client.call(routes::GET_VARIABLE_SET, [&id.to_string()]).send().await?.read();
     }
-    let mut cursor = None;
-    loop {
-        let page = app.client.call(routes::LIST_VARIABLE_SETS, []).query("cursor", cursor).send().await?;
-        let page: Page<VariableSet> = page.read()?;
-        if let Some(set) = page.items.into_iter().find(|set| set.name == text) {
-            return Ok(set);
-        }
-        cursor = page.next_cursor;
-        anyhow::ensure!(cursor.is_some(), "variable set `{text}` not found; see plumb variable-set list");
-    }
+    let call = app.client.call(routes::LIST_VARIABLE_SETS, []);
+    let found = call.find(|set: &VariableSet| set.name == text).await?;
+    found.ok_or_else(|| anyhow::anyhow!("variable set `{text}` not found; see plumb variable-set list"))
 }

@@ -10,12 +10,12 @@ use serde_json::{Map, Value, json};
 use super::{variable_sets, workspaces};
 use crate::api::routes::{self, Route};
 use crate::api::views::{Effective, Variable};
-use crate::api::{Document, Page};
+use crate::api::{Call, Document, Page, given};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
-use crate::output::{Screen, Table, ago, confirm};
+use crate::output::{Screen, Table, ago};
 
 /// Longer values are refused by the server; reading stops there.
 const VALUE_BYTES_MAX: u64 = 64 << 10;
@@ -118,7 +118,7 @@ pub async fn run(app: &App, command: VariableCommand) -> anyhow::Result<Outcome>
     match command {
         VariableCommand::List { owner, page } => {
             let owner = Owner::find(app, &owner).await?;
-            let document = owner.page(app, page.limit, page.cursor).await?;
+            let document = owner.list(app).page(&page).send().await?;
             app.show(&document, table)
         }
         VariableCommand::Set(args) => set(app, &args).await,
@@ -140,6 +140,14 @@ struct Name<'a> {
     is_env: bool,
 }
 
+/// The routes of one operation on a variable of the business unit, of a set and of a workspace.
+type Routes = (Route<1>, Route<2>, Route<2>);
+const GET: Routes = (routes::GET_VARIABLE, routes::GET_SET_VARIABLE, routes::GET_WORKSPACE_VARIABLE);
+const UPDATE: Routes =
+    (routes::UPDATE_VARIABLE, routes::UPDATE_SET_VARIABLE, routes::UPDATE_WORKSPACE_VARIABLE);
+const DELETE: Routes =
+    (routes::DELETE_VARIABLE, routes::DELETE_SET_VARIABLE, routes::DELETE_WORKSPACE_VARIABLE);
+
 /// Whose variables, by id.
 enum Owner {
     Unit,
@@ -156,34 +164,20 @@ impl Owner {
         }
     }
 
-    async fn page(&self, app: &App, limit: Option<u32>, cursor: Option<String>) -> anyhow::Result<Document> {
-        let call = match self {
+    fn list<'a>(&self, app: &'a App) -> Call<'a> {
+        match self {
             Self::Unit => app.client.call(routes::LIST_VARIABLES, []),
             Self::Set(id) => app.client.call(routes::LIST_SET_VARIABLES, [id]),
             Self::Workspace(id) => app.client.call(routes::LIST_WORKSPACE_VARIABLES, [id]),
-        };
-        call.query("limit", limit).query("cursor", cursor).send().await
+        }
     }
 
     /// A call about one variable.
-    async fn send(
-        &self,
-        app: &App,
-        one: [Route<1>; 1],
-        two: [Route<2>; 2],
-        id: &str,
-        edit: Option<(&Document, Value)>,
-    ) -> anyhow::Result<Document> {
-        let [of_unit] = one;
-        let [of_set, of_workspace] = two;
-        let call = match self {
+    fn call<'a>(&self, app: &'a App, (of_unit, of_set, of_workspace): Routes, id: &str) -> Call<'a> {
+        match self {
             Self::Unit => app.client.call(of_unit, [id]),
             Self::Set(set) => app.client.call(of_set, [set, id]),
             Self::Workspace(workspace) => app.client.call(of_workspace, [workspace, id]),
-        };
-        match edit {
-            Some((seen, body)) => call.if_match(seen).body(body).send().await,
-            None => call.send().await,
         }
     }
 
@@ -196,25 +190,10 @@ impl Owner {
         call.body(body).creates(None).send().await
     }
 
-    async fn get(&self, app: &App, id: &str) -> anyhow::Result<Document> {
-        let two = [routes::GET_SET_VARIABLE, routes::GET_WORKSPACE_VARIABLE];
-        self.send(app, [routes::GET_VARIABLE], two, id, None).await
-    }
-
     /// The variable with this name, if there is one.
     async fn find_name(&self, app: &App, name: Name<'_>) -> anyhow::Result<Option<Variable>> {
         let is_named = |one: &Variable| one.key == name.key && is_env(one.category.as_deref()) == name.is_env;
-        let mut cursor = None;
-        loop {
-            let page: Page<Variable> = self.page(app, None, cursor).await?.read()?;
-            if let Some(found) = page.items.into_iter().find(is_named) {
-                return Ok(Some(found));
-            }
-            cursor = page.next_cursor;
-            if cursor.is_none() {
-                return Ok(None);
-            }
-        }
+        self.list(app).find(is_named).await
     }
 }
 
@@ -238,11 +217,9 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
             if body.is_empty() {
                 return Err(Usage::error("nothing to change: specify a value or an option; see --help"));
             }
-            let seen = owner.get(app, &existing.id).await?;
-            let two = [routes::UPDATE_SET_VARIABLE, routes::UPDATE_WORKSPACE_VARIABLE];
-            let edit = Some((&seen, body.into()));
-            let changed = owner.send(app, [routes::UPDATE_VARIABLE], two, &existing.id, edit).await?;
-            tell(app, &changed, "Updated")?
+            let seen = owner.call(app, GET, &existing.id).send().await?;
+            let call = owner.call(app, UPDATE, &existing.id).if_match(&seen).body(body.into());
+            tell(app, &call.send().await?, "Updated")?
         }
         None => {
             if !body.contains_key("value") {
@@ -250,10 +227,7 @@ async fn set(app: &App, args: &SetArgs) -> anyhow::Result<Outcome> {
                     "a new variable requires a value: pass it as an argument, or with --value-file or --value-stdin",
                 ));
             }
-            body.insert("key".into(), args.key.clone().into());
-            if args.env {
-                body.insert("category".into(), ENV.into());
-            }
+            body.extend(given(json!({ "key": args.key, "category": args.env.then_some(ENV) })));
             tell(app, &owner.create(app, body.into()).await?, "Created")?
         }
     };
@@ -283,14 +257,11 @@ fn noun(is_env: bool) -> &'static str {
 
 /// The fields that were named, under the API's names.
 fn named(args: &SetArgs, value: Option<String>) -> Map<String, Value> {
-    let flag = |yes: bool, no: bool| (yes || no).then(|| json!(yes));
-    let fields = [
-        ("value", value.map(Value::from)),
-        ("is_secret", flag(args.secret, args.no_secret)),
-        ("is_hcl", flag(args.hcl, args.no_hcl)),
-        ("description", args.description.clone().map(Value::from)),
-    ];
-    fields.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
+    let flag = |yes: bool, no: bool| (yes || no).then_some(yes);
+    given(json!({
+        "value": value, "is_secret": flag(args.secret, args.no_secret), "is_hcl": flag(args.hcl, args.no_hcl),
+        "description": args.description,
+    }))
 }
 
 fn value(app: &App, args: &SetArgs) -> anyhow::Result<Option<String>> {
@@ -323,16 +294,11 @@ async fn delete(app: &App, name: Name<'_>, args: &OwnerArgs, yes: bool) -> anyho
     let hint = if name.is_env { "" } else { ", and add --env for an environment variable" };
     let found = owner.find_name(app, name).await?;
     let found = found.ok_or_else(|| anyhow::anyhow!("{noun} `{key}` not found; see plumb var list{hint}"))?;
-    if !yes && !confirm(&format!("Delete the {noun} {key}?"), "--yes").await? {
-        app.screen.note("Nothing was deleted.");
+    if app.declines_deletion(yes, &format!("Delete the {noun} {key}?")).await? {
         return Ok(Outcome::Failed);
     }
-    let two = [routes::DELETE_SET_VARIABLE, routes::DELETE_WORKSPACE_VARIABLE];
-    owner.send(app, [routes::DELETE_VARIABLE], two, &found.id, None).await?;
-    if !app.screen.json {
-        app.screen.print(&format!("Deleted the {noun} {key}."))?;
-    }
-    Ok(Outcome::Done)
+    owner.call(app, DELETE, &found.id).send().await?;
+    app.say(&format!("Deleted the {noun} {key}."))
 }
 
 fn tell(app: &App, document: &Document, done: &str) -> anyhow::Result<Outcome> {

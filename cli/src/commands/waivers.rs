@@ -2,11 +2,11 @@
 
 use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand, ValueEnum};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::api::{Page, routes};
+use crate::api::routes;
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::commands::workspaces;
@@ -56,7 +56,8 @@ pub struct CreateArgs {
 }
 
 /// A gate with rules.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
+#[serde(rename_all = "snake_case")]
 pub enum Gate {
     /// Checkov security scan of the code.
     Scan,
@@ -82,43 +83,29 @@ fn day(at: DateTime<Utc>) -> String {
 pub async fn run(app: &App, command: WaiverCommand) -> anyhow::Result<Outcome> {
     match command {
         WaiverCommand::List { page } => {
-            let call = app.client.call(routes::LIST_WAIVERS, []);
-            let waivers = call.query("limit", page.limit).query("cursor", page.cursor).send().await?;
-            app.show(&waivers, |screen, page: Page<Waiver>| {
-                let mut table =
-                    Table::new(&["ID", "GATE", "RULE", "RESOURCE", "EXPIRES", "REASON"]).shrinking("REASON");
-                for waiver in page.items {
-                    let resource = waiver.resource.unwrap_or_else(|| "*".into());
-                    let ends = day(waiver.expires_at);
-                    table.row([waiver.id, waiver.gate, waiver.rule, resource, ends, waiver.reason]);
-                }
-                table.print(screen, "No active waivers.", page.next_cursor.as_deref())
+            let waivers = app.client.call(routes::LIST_WAIVERS, []).page(&page).send().await?;
+            let table =
+                Table::new(&["ID", "GATE", "RULE", "RESOURCE", "EXPIRES", "REASON"]).shrinking("REASON");
+            app.table(&waivers, table, "No active waivers.", |waiver: Waiver| {
+                let resource = waiver.resource.unwrap_or_else(|| "*".into());
+                let ends = day(waiver.expires_at);
+                [waiver.id, waiver.gate, waiver.rule, resource, ends, waiver.reason]
             })
         }
         WaiverCommand::Create(args) => create(app, args).await,
         WaiverCommand::End { id } => {
             app.client.call(routes::END_WAIVER, [&id.to_string()]).send().await?;
-            if !app.screen.json {
-                app.screen.print("Ended the waiver, starting with the next plan.")?;
-            }
-            Ok(Outcome::Done)
+            app.say("Ended the waiver, starting with the next plan.")
         }
     }
 }
 
 async fn create(app: &App, args: CreateArgs) -> anyhow::Result<Outcome> {
-    let gate = match args.gate {
-        Gate::Scan => "scan",
-        Gate::Policy => "policy",
-    };
-    let mut body = json!({ "gate": gate, "rule": args.rule, "reason": args.reason, "days": args.days });
-    if let Some(address) = args.resource {
-        body["resource"] = address.into();
-    }
-    if let Some(workspace) = &args.workspace {
-        body["workspace_id"] = workspaces::find_id(app, workspace).await?.into();
-    }
-    let made = app.client.call(routes::CREATE_WAIVER, []).body(body).creates(None).send().await?;
+    let body = json!({
+        "gate": args.gate, "rule": args.rule, "reason": args.reason, "days": args.days, "resource": args.resource,
+        "workspace_id": workspaces::find_optional_id(app, args.workspace.as_deref()).await?,
+    });
+    let made = app.client.call(routes::CREATE_WAIVER, []).fields(body).creates(None).send().await?;
     app.show(&made, |screen, waiver: Waiver| {
         let ends = day(waiver.expires_at);
         screen.print(&format!("Waived {} until {ends}, starting with the next plan.", waiver.rule))

@@ -12,15 +12,16 @@ mod view;
 use clap::{Args, Subcommand};
 use serde_json::{Map, Value, json};
 
-use crate::api::routes;
+use super::{clearable, require_changes};
 use crate::api::views::Workspace;
+use crate::api::{given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
-use crate::output::confirm;
 
 pub use find::{find_id, get};
+pub(super) use find::{find_ids, find_optional_id};
 
 /// `plumb workspace …`
 #[derive(Debug, Subcommand)]
@@ -194,56 +195,33 @@ struct Inputs {
 
 impl Inputs {
     /// The inputs that were specified, under the API's names.
-    fn named(&self) -> impl Iterator<Item = (String, Value)> {
+    fn named(&self) -> Map<String, Value> {
         let files = match self.var_files.as_slice() {
             [] => None,
             [only] if only == "none" => Some(json!([])),
             files => Some(json!(files)),
         };
-        [("var_files", files), ("terraform_workspace", self.terraform_workspace.clone().map(Value::from))]
-            .into_iter()
-            .filter_map(|(name, value)| Some((name.to_owned(), value?)))
+        given(json!({ "var_files": files, "terraform_workspace": self.terraform_workspace }))
     }
 }
 
 impl Fields {
     /// The fields that were named, under the API's names.
-    fn named(&self) -> Map<String, Value> {
-        let texts = [
-            ("environment", &self.environment),
-            ("repo_url", &self.repo_url),
-            ("repo_ref", &self.repo_ref),
-            ("tf_working_dir", &self.tf_working_dir),
-            ("region", &self.region),
-            ("aws_account_id", &self.aws_account_id),
-            ("tool", &self.tool),
-            ("tool_version", &self.tool_version),
-            ("state_writes", &self.state_writes),
-            ("state_backend", &self.state_backend),
-        ];
-        let mut named: Map<String, Value> = texts
-            .into_iter()
-            .filter_map(|(name, value)| Some((name.to_owned(), value.clone()?.into())))
-            .collect();
+    fn named(&self, name: Option<String>) -> Map<String, Value> {
+        let mut named = given(json!({
+            "name": name, "environment": self.environment, "repo_url": self.repo_url, "repo_ref": self.repo_ref,
+            "tf_working_dir": self.tf_working_dir, "region": self.region, "aws_account_id": self.aws_account_id,
+            "tool": self.tool, "tool_version": self.tool_version, "state_writes": self.state_writes,
+            "state_backend": self.state_backend,
+            "tags": (!self.tags.is_empty()).then(|| Value::from_iter(self.tags.clone())),
+        }));
         named.extend(self.inputs.named());
-        let links = [
-            ("state_aws_account_id", &self.state_aws_account_id),
-            ("azure_subscription_id", &self.azure_subscription_id),
-            ("gcp_project_id", &self.gcp_project_id),
-            ("cluster_id", &self.cluster_id),
-        ];
-        for (name, value) in links {
-            let value =
-                value.as_deref().map(|value| if value == "none" { Value::Null } else { value.into() });
-            named.extend(value.map(|value| (name.to_owned(), value)));
-        }
+        named.extend(clearable(json!({
+            "state_aws_account_id": self.state_aws_account_id, "azure_subscription_id": self.azure_subscription_id,
+            "gcp_project_id": self.gcp_project_id, "cluster_id": self.cluster_id,
+        })));
         if self.tool_version.as_deref() == Some("newest") {
             named.insert("tool_version".into(), Value::Null);
-        }
-        if !self.tags.is_empty() {
-            let tags: Map<String, Value> =
-                self.tags.iter().map(|(key, value)| (key.clone(), value.clone().into())).collect();
-            named.insert("tags".into(), tags.into());
         }
         named
     }
@@ -306,7 +284,7 @@ async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
     let call = call.query("environment", args.environment).query("region", args.region);
     let call = call.query("aws_account_id", args.aws_account_id);
     let call = call.query("tag", args.tag.map(|(key, value)| format!("{key}:{value}")));
-    let page = call.query("limit", args.page.limit).query("cursor", args.page.cursor).send().await?;
+    let page = call.page(&args.page).send().await?;
     app.show(&page, view::table)
 }
 
@@ -314,8 +292,7 @@ async fn create(app: &App, name: String, fields: &Fields) -> anyhow::Result<Outc
     if fields.environment.is_none() || fields.repo_url.is_none() {
         return Err(Usage::error("a new workspace requires --environment and --repo-url"));
     }
-    let mut body = fields.named();
-    body.insert("name".into(), name.into());
+    let body = fields.named(Some(name));
     let call = app.client.call(routes::CREATE_WORKSPACE, []).body(body.into()).creates(None);
     let mut created = call.send().await?;
     if fields.repo_ref.is_none() {
@@ -329,15 +306,11 @@ async fn create(app: &App, name: String, fields: &Fields) -> anyhow::Result<Outc
 }
 
 async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) -> anyhow::Result<Outcome> {
-    let mut named = fields.named();
-    named.extend(name.map(|name| ("name".to_owned(), name.into())));
-    if named.is_empty() {
-        return Err(Usage::error("nothing to change: specify at least one option; see --help"));
-    }
+    let body = require_changes(fields.named(name))?;
     let document = get(app, text).await?;
     let current: Workspace = document.read()?;
     let call = app.client.call(routes::UPDATE_WORKSPACE, [&current.id]).if_match(&document);
-    let updated = call.body(named.into()).send().await?;
+    let updated = call.body(body).send().await?;
     app.show(&updated, |screen, workspace: Workspace| screen.print(&view::describe(screen, &workspace)))
 }
 
@@ -347,16 +320,10 @@ async fn delete(app: &App, text: &str, force: bool, yes: bool) -> anyhow::Result
         "Delete workspace {} ({}, {})?",
         workspace.name, workspace.environment, workspace.tf_working_dir
     );
-    if !yes && !confirm(&question, "--yes").await? {
-        app.screen.note("Nothing was deleted.");
+    if app.declines_deletion(yes, &question).await? {
         return Ok(Outcome::Failed);
     }
     let call = app.client.call(routes::DELETE_WORKSPACE, [&workspace.id]);
     let answer = call.query("force", force.then_some(true)).send().await?;
-    if app.screen.json {
-        app.screen.document(&answer)?;
-    } else {
-        app.screen.print(&format!("Deleted workspace {}.", workspace.name))?;
-    }
-    Ok(Outcome::Done)
+    app.report(&answer, &format!("Deleted workspace {}.", workspace.name))
 }

@@ -19,7 +19,6 @@ pub struct AuthConfig {
 #[derive(Clone, Debug, Deserialize)]
 pub struct Me {
     pub email: String,
-    #[serde(default)]
     pub display_name: Option<String>,
     #[serde(default)]
     pub is_superadmin: bool,
@@ -145,15 +144,10 @@ pub struct ApiKey {
     pub name: String,
     pub token_prefix: String,
     pub capability: String,
-    #[serde(default)]
     pub workspace_ids: Option<Vec<String>>,
-    #[serde(default)]
     pub last_used_at: Option<DateTime<Utc>>,
-    #[serde(default)]
     pub expires_at: Option<DateTime<Utc>>,
-    #[serde(default)]
     pub revoked_at: Option<DateTime<Utc>>,
-    #[serde(default)]
     pub superseded_by_id: Option<String>,
 }
 
@@ -168,7 +162,6 @@ pub struct CiTrustRule {
     #[serde(default)]
     pub claims: BTreeMap<String, String>,
     pub capability: String,
-    #[serde(default)]
     pub workspace_ids: Option<Vec<String>>,
     pub key_minutes: i64,
 }

@@ -48,7 +48,7 @@ pub fn verify_file(global: &GlobalArgs, file: &Path, keys: &[String]) -> anyhow:
     } else {
         super::show(&screen, verdict)?;
     }
-    Ok(if ok { Outcome::Done } else { Outcome::Failed })
+    Ok(Outcome::of(ok))
 }
 
 /// The key itself, or a file that has it.

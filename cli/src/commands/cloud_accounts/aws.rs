@@ -4,13 +4,14 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use serde_json::Value;
+use serde_json::{Map, Value, json};
 
-use super::fields::{Named, SecretSource, read_file};
+use super::fields::{SecretSource, read_file};
 use super::kind::{Kind, text};
-use crate::api::routes;
+use crate::api::{given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
+use crate::commands::clearable;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
 
@@ -136,7 +137,7 @@ pub struct Fields {
 }
 
 impl Fields {
-    fn named(self) -> anyhow::Result<Named> {
+    fn named(self) -> anyhow::Result<Map<String, Value>> {
         let secret = self.secret.read("secret access key")?;
         if self.access_key_id.is_some() != secret.is_some() {
             return Err(Usage::error(
@@ -150,21 +151,20 @@ impl Fields {
                     .with_context(|| format!("{} is not valid JSON", path.display()))?,
             ),
         };
-        let removed = || self.no_keys.then_some(Value::Null);
-        Ok(Named::default()
-            .text("name", self.name)
-            .clearable("description", self.description)
-            .text("default_region", self.region)
-            .value("access_key_id", self.access_key_id.map(Value::from).or_else(removed))
-            .value("secret_access_key", secret.map(Value::from).or_else(removed))
-            .clearable("plan_role_arn", self.plan_role)
-            .clearable("apply_role_arn", self.apply_role)
-            .value("session_duration_seconds", self.session_duration.map(Value::from))
-            .value("session_policy", policy)
-            .clearable("oidc_audience", self.oidc_audience)
-            .clearable("aws_profile_name", self.profile)
-            .clearable("state_bucket", self.state_bucket)
-            .text("state_bucket_region", self.state_bucket_region))
+        let mut named = given(json!({
+            "name": self.name, "default_region": self.region, "access_key_id": self.access_key_id,
+            "secret_access_key": secret, "session_duration_seconds": self.session_duration,
+            "state_bucket_region": self.state_bucket_region,
+        }));
+        named.extend(policy.map(|policy| ("session_policy".into(), policy)));
+        named.extend(clearable(json!({
+            "description": self.description, "plan_role_arn": self.plan_role, "apply_role_arn": self.apply_role,
+            "oidc_audience": self.oidc_audience, "aws_profile_name": self.profile, "state_bucket": self.state_bucket,
+        })));
+        if self.no_keys {
+            named.extend(["access_key_id", "secret_access_key"].map(|name| (name.into(), Value::Null)));
+        }
+        Ok(named)
     }
 }
 
@@ -173,12 +173,8 @@ pub(super) async fn run(app: &App, command: AwsCommand) -> anyhow::Result<Outcom
     match command {
         AwsCommand::List { page } => AWS.list(app, page).await,
         AwsCommand::Show { account } => AWS.show(app, &account).await,
-        AwsCommand::Create { account_id, fields } => {
-            AWS.create(app, fields.named()?.text("account_id", Some(account_id)).into_body()?).await
-        }
-        AwsCommand::Update { account, fields } => {
-            AWS.update(app, &account, fields.named()?.into_body()?).await
-        }
+        AwsCommand::Create { account_id, fields } => AWS.create(app, Some(account_id), fields.named()?).await,
+        AwsCommand::Update { account, fields } => AWS.update(app, &account, fields.named()?).await,
         AwsCommand::Delete { account, yes } => AWS.delete(app, &account, yes).await,
         AwsCommand::Test { account, no_wait } => test(app, &account, no_wait).await,
     }

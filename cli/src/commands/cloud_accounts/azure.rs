@@ -1,13 +1,14 @@
 //! `plumb account azure`.
 
 use clap::{Args, Subcommand};
-use serde_json::Value;
+use serde_json::{Map, Value, json};
 
-use super::fields::{Named, SecretSource};
+use super::fields::SecretSource;
 use super::kind::{Kind, text};
-use crate::api::routes;
+use crate::api::{given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
+use crate::commands::clearable;
 use crate::outcome::Outcome;
 
 const AZURE: Kind = Kind {
@@ -114,18 +115,17 @@ pub struct Fields {
 }
 
 impl Fields {
-    fn named(self) -> anyhow::Result<Named> {
-        let secret = self.secret.read("client secret")?;
-        Ok(Named::default()
-            .text("name", self.name)
-            .clearable("description", self.description)
-            .text("tenant_id", self.tenant_id)
-            .text("client_id", self.client_id)
-            .value("client_secret", secret.map(Value::from).or_else(|| self.no_secret.then_some(Value::Null)))
-            .clearable("oidc_audience", self.oidc_audience)
-            .text("default_location", self.location)
-            .clearable("state_storage_account", self.state_storage_account)
-            .clearable("state_container", self.state_container))
+    fn named(self) -> anyhow::Result<Map<String, Value>> {
+        let mut named = given(json!({
+            "name": self.name, "tenant_id": self.tenant_id, "client_id": self.client_id,
+            "client_secret": self.secret.read("client secret")?, "default_location": self.location,
+        }));
+        named.extend(clearable(json!({
+            "description": self.description, "oidc_audience": self.oidc_audience,
+            "state_storage_account": self.state_storage_account, "state_container": self.state_container,
+        })));
+        named.extend(self.no_secret.then(|| ("client_secret".into(), Value::Null)));
+        Ok(named)
     }
 }
 
@@ -135,12 +135,10 @@ pub(super) async fn run(app: &App, command: AzureCommand) -> anyhow::Result<Outc
         AzureCommand::List { page } => AZURE.list(app, page).await,
         AzureCommand::Show { subscription } => AZURE.show(app, &subscription).await,
         AzureCommand::Create { subscription_id, fields } => {
-            AZURE
-                .create(app, fields.named()?.text("subscription_id", Some(subscription_id)).into_body()?)
-                .await
+            AZURE.create(app, Some(subscription_id), fields.named()?).await
         }
         AzureCommand::Update { subscription, fields } => {
-            AZURE.update(app, &subscription, fields.named()?.into_body()?).await
+            AZURE.update(app, &subscription, fields.named()?).await
         }
         AzureCommand::Delete { subscription, yes } => AZURE.delete(app, &subscription, yes).await,
         AzureCommand::Test { subscription, no_wait } => {

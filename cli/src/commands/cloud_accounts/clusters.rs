@@ -3,12 +3,14 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use serde_json::{Map, Value, json};
 
-use super::fields::{Named, read_file};
+use super::fields::read_file;
 use super::kind::{Kind, text};
-use crate::api::routes;
+use crate::api::{given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
+use crate::commands::clearable;
 use crate::outcome::Outcome;
 
 const CLUSTER: Kind = Kind {
@@ -92,15 +94,15 @@ pub struct Fields {
 }
 
 impl Fields {
-    fn named(self) -> anyhow::Result<Named> {
-        let kubeconfig = self.kubeconfig.as_deref().map(read_file).transpose()?;
-        Ok(Named::default()
-            .text("name", self.name)
-            .clearable("description", self.description)
-            .text("kubeconfig", kubeconfig)
-            .text("default_namespace", self.namespace)
-            .clearable("aws_account_id", self.aws_account_id)
-            .value("allow_insecure_tls", self.allow_insecure_tls.map(Into::into)))
+    fn named(self) -> anyhow::Result<Map<String, Value>> {
+        let mut named = given(json!({
+            "name": self.name, "kubeconfig": self.kubeconfig.as_deref().map(read_file).transpose()?,
+            "default_namespace": self.namespace, "allow_insecure_tls": self.allow_insecure_tls,
+        }));
+        named.extend(clearable(
+            json!({ "description": self.description, "aws_account_id": self.aws_account_id }),
+        ));
+        Ok(named)
     }
 }
 
@@ -109,10 +111,8 @@ pub(super) async fn run(app: &App, command: ClusterCommand) -> anyhow::Result<Ou
     match command {
         ClusterCommand::List { page } => CLUSTER.list(app, page).await,
         ClusterCommand::Show { cluster } => CLUSTER.show(app, &cluster).await,
-        ClusterCommand::Create { fields } => CLUSTER.create(app, fields.named()?.into_body()?).await,
-        ClusterCommand::Update { cluster, fields } => {
-            CLUSTER.update(app, &cluster, fields.named()?.into_body()?).await
-        }
+        ClusterCommand::Create { fields } => CLUSTER.create(app, None, fields.named()?).await,
+        ClusterCommand::Update { cluster, fields } => CLUSTER.update(app, &cluster, fields.named()?).await,
         ClusterCommand::Delete { cluster, yes } => CLUSTER.delete(app, &cluster, yes).await,
         ClusterCommand::Test { cluster, no_wait } => {
             let asked = (routes::TEST_CLUSTER, "testing the cluster connection");

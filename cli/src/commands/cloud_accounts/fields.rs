@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use serde_json::{Map, Value};
 
 use crate::failure::Usage;
 use crate::output::read_secret_line;
@@ -55,37 +54,4 @@ pub(super) fn read_file(path: &Path) -> anyhow::Result<String> {
         file.take(FILE_BYTES_MAX).read_to_string(&mut text).with_context(failed)?;
     }
     Ok(text)
-}
-
-/// Fields for the API. `none` clears one.
-#[derive(Debug, Default)]
-pub(super) struct Named(Map<String, Value>);
-
-impl Named {
-    /// A field that was given, or not.
-    pub(super) fn text(mut self, name: &str, value: Option<String>) -> Self {
-        self.0.extend(value.map(|value| (name.to_owned(), value.into())));
-        self
-    }
-
-    /// A field that may be cleared with the word `none`.
-    pub(super) fn clearable(mut self, name: &str, value: Option<String>) -> Self {
-        let value = value.map(|value| if value == "none" { Value::Null } else { value.into() });
-        self.0.extend(value.map(|value| (name.to_owned(), value)));
-        self
-    }
-
-    /// Any other field.
-    pub(super) fn value(mut self, name: &str, value: Option<Value>) -> Self {
-        self.0.extend(value.map(|value| (name.to_owned(), value)));
-        self
-    }
-
-    /// All of them; an edit needs at least one.
-    pub(super) fn into_body(self) -> anyhow::Result<Value> {
-        if self.0.is_empty() {
-            return Err(Usage::error("nothing to change: specify at least one option; see --help"));
-        }
-        Ok(self.0.into())
-    }
 }

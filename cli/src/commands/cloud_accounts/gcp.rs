@@ -3,13 +3,14 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use serde_json::Value;
+use serde_json::{Map, Value, json};
 
-use super::fields::{Named, read_file};
+use super::fields::read_file;
 use super::kind::{Kind, text};
-use crate::api::routes;
+use crate::api::{given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
+use crate::commands::clearable;
 use crate::outcome::Outcome;
 
 const GCP: Kind = Kind {
@@ -113,20 +114,17 @@ pub struct Fields {
 }
 
 impl Fields {
-    fn named(self) -> anyhow::Result<Named> {
-        let key = self.key_file.as_deref().map(read_file).transpose()?;
-        Ok(Named::default()
-            .text("name", self.name)
-            .clearable("description", self.description)
-            .value(
-                "service_account_json",
-                key.map(Value::from).or_else(|| self.no_key.then_some(Value::Null)),
-            )
-            .clearable("workload_identity_provider", self.workload_identity_provider)
-            .text("client_email", self.service_account)
-            .text("default_region", self.region)
-            .clearable("state_bucket", self.state_bucket)
-            .clearable("state_prefix", self.state_prefix))
+    fn named(self) -> anyhow::Result<Map<String, Value>> {
+        let mut named = given(json!({
+            "name": self.name, "service_account_json": self.key_file.as_deref().map(read_file).transpose()?,
+            "client_email": self.service_account, "default_region": self.region,
+        }));
+        named.extend(clearable(json!({
+            "description": self.description, "workload_identity_provider": self.workload_identity_provider,
+            "state_bucket": self.state_bucket, "state_prefix": self.state_prefix,
+        })));
+        named.extend(self.no_key.then(|| ("service_account_json".into(), Value::Null)));
+        Ok(named)
     }
 }
 
@@ -135,12 +133,8 @@ pub(super) async fn run(app: &App, command: GcpCommand) -> anyhow::Result<Outcom
     match command {
         GcpCommand::List { page } => GCP.list(app, page).await,
         GcpCommand::Show { project } => GCP.show(app, &project).await,
-        GcpCommand::Create { project_id, fields } => {
-            GCP.create(app, fields.named()?.text("project_id", Some(project_id)).into_body()?).await
-        }
-        GcpCommand::Update { project, fields } => {
-            GCP.update(app, &project, fields.named()?.into_body()?).await
-        }
+        GcpCommand::Create { project_id, fields } => GCP.create(app, Some(project_id), fields.named()?).await,
+        GcpCommand::Update { project, fields } => GCP.update(app, &project, fields.named()?).await,
         GcpCommand::Delete { project, yes } => GCP.delete(app, &project, yes).await,
         GcpCommand::Test { project, no_wait } => {
             let asked = (routes::TEST_GCP_PROJECT, "testing the GCP credentials");

@@ -1,14 +1,14 @@
 //! What the commands of every kind of account do alike.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
+use crate::api::Document;
 use crate::api::routes::Route;
-use crate::api::{Document, Page};
 use crate::app::App;
 use crate::args::PageArgs;
-use crate::commands::trials;
+use crate::commands::{require_changes, trials};
 use crate::outcome::Outcome;
-use crate::output::{Screen, Table, confirm, facts};
+use crate::output::{Screen, Table, facts};
 
 /// One kind of account.
 pub(super) struct Kind {
@@ -28,14 +28,11 @@ pub(super) struct Kind {
 
 impl Kind {
     pub(super) async fn list(&self, app: &App, page: PageArgs) -> anyhow::Result<Outcome> {
-        let call = app.client.call(self.list, []).query("limit", page.limit).query("cursor", page.cursor);
-        app.show(&call.send().await?, |screen, page: Page<Value>| {
-            let mut table = Table::new(&["ID", "NAME", "ACCOUNT", "SECRET"]).shrinking("NAME");
-            for one in &page.items {
-                let secret = self.secrets.first().map(|name| mask(&one[*name])).unwrap_or_default();
-                table.row([text(one, "id"), text(one, "name"), text(one, self.known_by), secret]);
-            }
-            table.print(screen, &format!("No {}s are registered.", self.noun), page.next_cursor.as_deref())
+        let page = app.client.call(self.list, []).page(&page).send().await?;
+        let table = Table::new(&["ID", "NAME", "ACCOUNT", "SECRET"]).shrinking("NAME");
+        app.table(&page, table, &format!("No {}s are registered.", self.noun), |one: Value| {
+            let secret = self.secrets.first().map(|name| mask(&one[*name])).unwrap_or_default();
+            [text(&one, "id"), text(&one, "name"), text(&one, self.known_by), secret]
         })
     }
 
@@ -44,15 +41,28 @@ impl Kind {
         app.show(&document, |screen, one: Value| self.describe(screen, &one))
     }
 
-    pub(super) async fn create(&self, app: &App, body: Value) -> anyhow::Result<Outcome> {
-        let made = app.client.call(self.create, []).body(body).creates(None).send().await?;
+    /// `number` is the provider's identifier, for the field `known_by`.
+    pub(super) async fn create(
+        &self,
+        app: &App,
+        number: Option<String>,
+        mut body: Map<String, Value>,
+    ) -> anyhow::Result<Outcome> {
+        body.extend(number.map(|number| (self.known_by.into(), number.into())));
+        let made = app.client.call(self.create, []).body(require_changes(body)?).creates(None).send().await?;
         app.show(&made, |screen, one: Value| {
             screen.note(&format!("Registered {} {}.", self.noun, text(&one, "name")));
             self.describe(screen, &one)
         })
     }
 
-    pub(super) async fn update(&self, app: &App, named: &str, body: Value) -> anyhow::Result<Outcome> {
+    pub(super) async fn update(
+        &self,
+        app: &App,
+        named: &str,
+        body: Map<String, Value>,
+    ) -> anyhow::Result<Outcome> {
+        let body = require_changes(body)?;
         let document = self.find(app, named).await?;
         let id = text(&document.read()?, "id");
         let call = app.client.call(self.update, [&id]).if_match(&document).body(body);
@@ -76,17 +86,11 @@ impl Kind {
     pub(super) async fn delete(&self, app: &App, named: &str, yes: bool) -> anyhow::Result<Outcome> {
         let one: Value = self.find(app, named).await?.read()?;
         let (noun, name) = (self.noun, text(&one, "name"));
-        if !yes && !confirm(&format!("Remove {noun} {name} and its stored secrets?"), "--yes").await? {
-            app.screen.note("Nothing was deleted.");
+        if app.declines_deletion(yes, &format!("Remove {noun} {name} and its stored secrets?")).await? {
             return Ok(Outcome::Failed);
         }
         let answer = app.client.call(self.delete, [&text(&one, "id")]).send().await?;
-        if app.screen.json {
-            app.screen.document(&answer)?;
-        } else {
-            app.screen.print(&format!("Removed {noun} {name}."))?;
-        }
-        Ok(Outcome::Done)
+        app.report(&answer, &format!("Removed {noun} {name}."))
     }
 
     /// The one with this id, number or name.
@@ -94,19 +98,10 @@ impl Kind {
         if named.parse::<uuid::Uuid>().is_ok() && self.known_by != "subscription_id" {
             return app.client.call(self.get, [named]).send().await;
         }
-        let mut cursor = None;
-        let mut found = Vec::new();
-        loop {
-            let call = app.client.call(self.list, []).query("cursor", cursor);
-            let page: Page<Value> = call.send().await?.read()?;
-            let fits =
-                |one: &Value| ["id", "name", self.known_by].iter().any(|field| text(one, field) == named);
-            found.extend(page.items.iter().filter(|one| fits(one)).map(|one| text(one, "id")));
-            cursor = page.next_cursor;
-            if cursor.is_none() {
-                break;
-            }
-        }
+        let all: Vec<Value> = app.client.call(self.list, []).all().await?;
+        let is_match =
+            |one: &&Value| ["id", "name", self.known_by].iter().any(|field| text(one, field) == named);
+        let found: Vec<String> = all.iter().filter(is_match).map(|one| text(one, "id")).collect();
         match &found[..] {
             [id] => app.client.call(self.get, [id]).send().await,
             [] => anyhow::bail!("{} `{named}` not found in this business unit", self.noun),

@@ -33,7 +33,7 @@ struct Comment {
 /// Shows them as people read: the newest last.
 pub(super) async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
     let call = app.client.call(routes::LIST_RUN_COMMENTS, [&args.run.to_string()]);
-    let page = call.query("limit", args.page.limit).query("cursor", args.page.cursor).send().await?;
+    let page = call.page(&args.page).send().await?;
     app.show(&page, |screen, page: Page<Comment>| {
         if page.items.is_empty() {
             return screen.print("No comments.");
@@ -58,8 +58,5 @@ pub(super) async fn create(app: &App, run: Uuid, text: &str) -> anyhow::Result<O
 
 pub(super) async fn delete(app: &App, run: Uuid, comment: Uuid) -> anyhow::Result<Outcome> {
     app.client.call(routes::DELETE_RUN_COMMENT, [&run.to_string(), &comment.to_string()]).send().await?;
-    if !app.screen.json {
-        app.screen.print("Deleted the comment.")?;
-    }
-    Ok(Outcome::Done)
+    app.say("Deleted the comment.")
 }

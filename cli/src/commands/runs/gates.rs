@@ -1,5 +1,6 @@
 //! What gates and people say of a run's plan.
 
+use plumbline_core::delivery::approval_rules::RuleState;
 use serde::Deserialize;
 
 use crate::api::{Page, routes};
@@ -64,14 +65,6 @@ pub(super) async fn findings(app: &App, run: &str) -> anyhow::Result<Outcome> {
 struct Approvals {
     approvals: Vec<serde::de::IgnoredAny>,
     rules: Vec<RuleState>,
-}
-
-#[derive(Deserialize)]
-struct RuleState {
-    name: String,
-    counted: u32,
-    needed: u32,
-    missing: Option<String>,
 }
 
 /// `plumb run approvals`

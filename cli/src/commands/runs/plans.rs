@@ -38,7 +38,7 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
     let id = args.run.to_string();
     let call = app.client.call(routes::LIST_PLAN_CHANGES, [&id]).query("risk", args.risk);
     let call = call.query("action", args.action).query("address", args.address);
-    let changes = call.query("limit", args.page.limit).query("cursor", args.page.cursor).send().await?;
+    let changes = call.page(&args.page).send().await?;
     if !app.screen.json {
         let run: Run = app.client.call(routes::GET_RUN, [&id]).send().await?.read()?;
         let plan: Plan = app.client.call(routes::GET_PLAN, [&id]).send().await?.read()?;

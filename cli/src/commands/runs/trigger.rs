@@ -1,6 +1,7 @@
 //! Asking for a run.
 
 use clap::Args;
+use plumbline_core::delivery::runs::RunOptions;
 use serde_json::{Value, json};
 
 use super::follow::{Follow, Logs, finish};
@@ -80,26 +81,23 @@ pub struct TriggerArgs {
 /// Asks for the run and follows it.
 pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> anyhow::Result<Outcome> {
     let workspace_id = workspaces::find_id(app, &args.workspace).await?;
-    let mut body = json!({
-        "workspace_id": workspace_id,
-        "command": command,
-        "variables": variables(args)?,
+    let options = RunOptions {
+        targets: args.targets.clone(),
+        replace: args.replace.clone(),
+        refresh_only: args.refresh_only,
+        refresh: args.refresh,
+        parallelism: args.parallelism,
+        lock_timeout_seconds: args.lock_timeout,
+    };
+    let body = json!({
+        "workspace_id": workspace_id, "command": command, "variables": variables(args)?,
+        "branch": args.branch, "message": args.message, "break_glass": args.break_glass,
         "auto_approve_if_no_changes": args.auto_approve_if_no_changes,
         "auto_approve_skip_apply": args.skip_apply,
         "allow_destroy": args.allow_destroy || command == "destroy",
+        "options": (options != RunOptions::default()).then_some(options),
     });
-    for (name, value) in
-        [("branch", &args.branch), ("message", &args.message), ("break_glass", &args.break_glass)]
-    {
-        if let Some(value) = value {
-            body[name] = value.clone().into();
-        }
-    }
-    let options = options(args);
-    if options != json!({}) {
-        body["options"] = options;
-    }
-    let call = app.client.call(routes::TRIGGER_RUN, []).body(body).creates(args.idempotency_key.clone());
+    let call = app.client.call(routes::TRIGGER_RUN, []).fields(body).creates(args.idempotency_key.clone());
     let document = call.send().await?;
     started(app, &document, args.no_wait).await
 }
@@ -116,28 +114,6 @@ pub(super) async fn started(app: &App, document: &Document, no_wait: bool) -> an
     let run: Run = document.read()?;
     app.screen.note(&format!("Run {} ({})", run.id, run.command));
     finish(app, Follow::from_beginning(app, &run.id, Logs::beside(&app.screen))).await
-}
-
-fn options(args: &TriggerArgs) -> Value {
-    let mut options = json!({});
-    for (name, addresses) in [("targets", &args.targets), ("replace", &args.replace)] {
-        if !addresses.is_empty() {
-            options[name] = json!(addresses);
-        }
-    }
-    if args.refresh_only {
-        options["refresh_only"] = true.into();
-    }
-    if let Some(refresh) = args.refresh {
-        options["refresh"] = refresh.into();
-    }
-    if let Some(number) = args.parallelism {
-        options["parallelism"] = number.into();
-    }
-    if let Some(seconds) = args.lock_timeout {
-        options["lock_timeout_seconds"] = seconds.into();
-    }
-    options
 }
 
 fn variables(args: &TriggerArgs) -> anyhow::Result<Vec<Value>> {

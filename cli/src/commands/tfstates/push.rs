@@ -47,7 +47,7 @@ pub(super) async fn push(app: &App, args: &PushArgs) -> anyhow::Result<Outcome> 
     let workspace_id = workspaces::find_id(app, &args.workspace).await?;
     let current = find_current(app, &workspace_id).await?;
     if current.as_ref().is_some_and(|current| current.sha256 == found.sha256.to_string()) {
-        return app.say("The file is identical to the current state.");
+        return app.say("The file is already the current state.");
     }
     if !args.yes && !confirm(&question(&facts, &found, current.as_ref()), "--yes").await? {
         app.screen.note("The state was not changed.");

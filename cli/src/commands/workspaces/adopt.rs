@@ -22,7 +22,7 @@ use self::checkouts::Checkouts;
 use self::old_state::{Found, Location};
 use self::report::{Item, Report, Status};
 use crate::api::views::{StateVersion, Workspace};
-use crate::api::{Page, StateUpstream, routes};
+use crate::api::{StateUpstream, routes};
 use crate::app::App;
 use crate::commands::tfstates::find_current;
 use crate::failure::sentence;
@@ -230,15 +230,8 @@ async fn get_named(app: &App, names: &[String]) -> anyhow::Result<Vec<Workspace>
 }
 
 async fn list_terraform(app: &App) -> anyhow::Result<Vec<Workspace>> {
-    let (mut workspaces, mut cursor) = (Vec::new(), None);
-    loop {
-        let call = app.client.call(routes::LIST_WORKSPACES, []).query("cursor", cursor);
-        let page: Page<Workspace> = call.send().await?.read()?;
-        workspaces.extend(page.items.into_iter().filter(|workspace| workspace.kind != "helm"));
-        cursor = page.next_cursor;
-        if cursor.is_none() {
-            workspaces.sort_by(|one, other| one.name.cmp(&other.name));
-            return Ok(workspaces);
-        }
-    }
+    let mut workspaces: Vec<Workspace> = app.client.call(routes::LIST_WORKSPACES, []).all().await?;
+    workspaces.retain(|workspace| workspace.kind != "helm");
+    workspaces.sort_by(|one, other| one.name.cmp(&other.name));
+    Ok(workspaces)
 }

@@ -41,6 +41,21 @@ pub async fn find_id(app: &App, text: &str) -> anyhow::Result<String> {
     }
 }
 
+/// The ID for an optional `--workspace`.
+pub(crate) async fn find_optional_id(app: &App, text: Option<&str>) -> anyhow::Result<Option<String>> {
+    let Some(text) = text else { return Ok(None) };
+    find_id(app, text).await.map(Some)
+}
+
+/// The IDs for a repeatable option; `None` if it was not passed.
+pub(crate) async fn find_ids(app: &App, texts: &[String]) -> anyhow::Result<Option<Vec<String>>> {
+    let mut ids = Vec::new();
+    for text in texts {
+        ids.push(find_id(app, text).await?);
+    }
+    Ok((!ids.is_empty()).then_some(ids))
+}
+
 /// The workspace itself.
 pub async fn get(app: &App, text: &str) -> anyhow::Result<Document> {
     let id = find_id(app, text).await?;

@@ -8,9 +8,9 @@ use serde_json::{Map, Value, json};
 
 use super::candidates::{print_discovered, print_imported};
 use super::find::find_id;
-use crate::api::{Document, routes};
+use crate::api::{Document, given, routes};
 use crate::app::App;
-use crate::commands::tasks;
+use crate::commands::{read_text, tasks};
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, read_secret_line};
 
@@ -89,7 +89,7 @@ pub(super) async fn branches(app: &App, workspace: &str, no_wait: bool) -> anyho
 
 /// The entries in a file, and the ref that they were discovered at if the file has it.
 fn read_entries(path: &Path) -> anyhow::Result<(Value, Option<Value>)> {
-    let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let text = read_text(path)?;
     let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}'))
         .with_context(|| format!("{} is not valid JSON", path.display()))?;
     let result = file.get("result").unwrap_or(&file);
@@ -108,11 +108,8 @@ fn body(repository: &Repository) -> anyhow::Result<Map<String, Value>> {
     } else {
         std::env::var("PLUMB_GIT_TOKEN").ok().filter(|token| !token.is_empty())
     };
-    let mut body = Map::from_iter([("repo_url".to_owned(), json!(repository.repo_url))]);
-    let optional =
-        [("ref", repository.reference.clone()), ("username", repository.username.clone()), ("token", token)];
-    body.extend(optional.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?.into()))));
-    Ok(body)
+    let Repository { repo_url, reference, username, .. } = repository;
+    Ok(given(json!({ "repo_url": repo_url, "ref": reference, "username": username, "token": token })))
 }
 
 async fn finish(
@@ -123,9 +120,7 @@ async fn finish(
     print: fn(&Screen, &Value) -> anyhow::Result<()>,
 ) -> anyhow::Result<Outcome> {
     if no_wait {
-        return app.show(&started, |screen, task: tasks::Started| {
-            screen.print(&format!("Started task {}. Result: plumb tasks show {}", task.id(), task.id()))
-        });
+        return tasks::show_started(app, &started);
     }
     let (document, task) = tasks::wait(app, &started, doing).await?;
     if app.screen.json {

@@ -1,11 +1,11 @@
 //! Taking what was proven to the next environment.
 
 use clap::Args;
-use serde_json::{Map, Value};
+use serde_json::json;
 
 use super::{Inputs, find_id};
-use crate::api::routes;
 use crate::api::views::Promotion;
+use crate::api::{given, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
 
@@ -49,28 +49,15 @@ pub struct PromoteArgs {
     idempotency_key: Option<String>,
 }
 
-impl PromoteArgs {
-    fn named(&self) -> Map<String, Value> {
-        [
-            ("aws_account_id", &self.aws_account_id),
-            ("region", &self.region),
-            ("state_aws_account_id", &self.state_aws_account_id),
-            ("azure_subscription_id", &self.azure_subscription_id),
-            ("gcp_project_id", &self.gcp_project_id),
-            ("cluster_id", &self.cluster_id),
-            ("branch", &self.branch),
-            ("message", &self.message),
-        ]
-        .into_iter()
-        .filter_map(|(name, value)| Some((name.to_owned(), value.clone()?.into())))
-        .chain(self.inputs.named())
-        .collect()
-    }
-}
-
 pub(super) async fn run(app: &App, args: &PromoteArgs) -> anyhow::Result<Outcome> {
     let id = find_id(app, &args.workspace).await?;
-    let call = app.client.call(routes::PROMOTE_WORKSPACE, [&id]).body(args.named().into());
+    let mut body = given(json!({
+        "aws_account_id": args.aws_account_id, "region": args.region, "cluster_id": args.cluster_id,
+        "state_aws_account_id": args.state_aws_account_id, "azure_subscription_id": args.azure_subscription_id,
+        "gcp_project_id": args.gcp_project_id, "branch": args.branch, "message": args.message,
+    }));
+    body.extend(args.inputs.named());
+    let call = app.client.call(routes::PROMOTE_WORKSPACE, [&id]).body(body.into());
     let document = call.creates(args.idempotency_key.clone()).send().await?;
     app.show(&document, |screen, promotion: Promotion| {
         let Promotion { promoted_from: from, promoted_to: to, workspace_id, run_id, .. } = &promotion;

@@ -3,7 +3,7 @@
 use clap::Args;
 use serde_json::json;
 
-use super::find_id;
+use super::{find_id, find_ids};
 use crate::api::routes;
 use crate::api::views::StateConsumers;
 use crate::app::App;
@@ -33,10 +33,7 @@ pub(super) async fn run(app: &App, args: &ShareArgs) -> anyhow::Result<Outcome> 
         let list = app.client.call(routes::LIST_STATE_CONSUMERS, [&id]).send().await?;
         return app.show(&list, show);
     }
-    let mut consumers = Vec::new();
-    for consumer in &args.with {
-        consumers.push(find_id(app, consumer).await?);
-    }
+    let consumers = find_ids(app, &args.with).await?.unwrap_or_default();
     let call = app.client.call(routes::SHARE_STATE, [&id]).body(json!({ "workspace_ids": consumers }));
     app.show(&call.send().await?, show)
 }
