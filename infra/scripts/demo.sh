@@ -108,7 +108,7 @@ export PATH=$BIN:$PATH
 run plumb login --email admin@localhost --password-stdin <"$home/admin-password"
 run plumb workspace import "$repository"
 run plumb workspace list
-expect '[0-9a-f-]{36} +dev +dev .* environments/dev +free'
+expect '[0-9a-f-]{36} +dev +dev .* environments/dev +idle'
 workspace=$(plumb workspace list --json | field name)
 
 # A secret variable comes from the environment: a command line can be read by everybody on the machine.
@@ -168,7 +168,7 @@ step "Runs, and the audit chain"
 run plumb run list
 [ "$(grep -Ec ' apply +applied ' "$said")" -eq 2 ] || die "two runs should be applied"
 run plumb audit verify
-expect 'The audit log is whole: [1-9][0-9]* entries in [12] chains'
+expect 'The audit log is intact: [1-9][0-9]* entries in [12] chains'
 ! grep -qF -- "$admin_token" "$scratch/emulator.log" || die "the emulator's log has a secret variable in it"
 
 took=$((SECONDS - began))

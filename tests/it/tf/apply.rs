@@ -40,7 +40,7 @@ async fn an_empty_http_backend_is_used_as_it_is_and_another_backend_is_refused_b
     for (text, named) in [
         ("terraform {\n  backend \"s3\" {\n    bucket = \"b\"\n  }\n}\n", "backend.tf: s3"),
         ("terraform {\n  cloud {}\n}\n", "backend.tf: cloud"),
-        ("terraform {\n  backend \"http\" {\n    address = \"https://x\"\n  }\n}\n", "settings of its own"),
+        ("terraform {\n  backend \"http\" {\n    address = \"https://x\"\n  }\n}\n", "custom settings"),
     ] {
         std::fs::write(&other, text).unwrap();
         let refused = stage.tf(&["plan"]).await;

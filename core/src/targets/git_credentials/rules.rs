@@ -5,6 +5,7 @@ use url::{Host, Url};
 use super::model::{GitCredential, GitCredentialChange, GitCredentialKind, NewGitCredential};
 use super::places::{own_port, with_port};
 use super::{AppKey, GitSecret, app_keys, ssh_keys};
+use crate::formats::text::secret_tail;
 use crate::platform::secrets::SecretText;
 use crate::targets::workspaces::{InvalidField, Transport};
 
