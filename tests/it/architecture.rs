@@ -60,21 +60,24 @@ fn slugs(source: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_problem_has_a_page_that_says_what_to_do() {
-    let mut files = Vec::new();
-    for function in std::fs::read_dir(root().join("functions")).expect("functions") {
-        sources(&function.expect("a function").path().join("src"), &mut files);
-    }
+fn the_error_reference_has_one_entry_for_each_problem_slug() {
+    let mut files = vec![root().join("local-emulator/src/gateway.rs")];
+    sources(&root().join("functions"), &mut files);
     let used: BTreeSet<String> =
         files.iter().flat_map(|file| slugs(&std::fs::read_to_string(file).expect("a source file"))).collect();
     assert!(used.contains("not-found") && used.len() > 20, "slugs are found: {used:?}");
-    for slug in used {
-        let path = root().join("docs/problems").join(format!("{slug}.md"));
-        let page =
-            std::fs::read_to_string(&path).unwrap_or_else(|_| panic!("docs/problems/{slug}.md is missing"));
-        assert!(page.contains(&format!("urn:plumbline:problem:{slug}")), "{slug}");
-        assert!(page.contains("## What happened") && page.contains("## What to do"), "{slug}");
+    let page = std::fs::read_to_string(root().join("docs/reference/errors.md")).expect("the reference");
+    let mut documented = BTreeSet::new();
+    for entry in page.split("\n## ").skip(1) {
+        let (slug, text) = entry.split_once("\n\n").expect("a heading and its text");
+        assert!(text.starts_with("HTTP "), "{slug} does not start with its status");
+        assert!(text.split(". ").count() > 1 && text.len() > 60, "{slug} needs a cause and a next step");
+        assert!(documented.insert(slug.to_owned()), "{slug} has two entries");
     }
+    let (missing, unused): (Vec<_>, Vec<_>) =
+        (used.difference(&documented).collect(), documented.difference(&used).collect());
+    assert!(missing.is_empty(), "docs/reference/errors.md has no entry for {missing:?}");
+    assert!(unused.is_empty(), "docs/reference/errors.md has entries for unused slugs: {unused:?}");
 }
 
 /// Integration tests that a document names: words with two colons, the first a folder of `tests/it`.
@@ -85,9 +88,11 @@ fn named_tests(document: &str) -> BTreeSet<String> {
         "emulator",
         "executor",
         "faults",
+        "instances",
         "provider",
         "queue",
         "reconcile",
+        "secret_scan",
         "store",
         "architecture",
     ];
@@ -99,14 +104,10 @@ fn named_tests(document: &str) -> BTreeSet<String> {
         .collect()
 }
 
-/// Places that a document names as `path/file.rs::symbol`.
-fn named_places(document: &str) -> BTreeSet<(String, String)> {
-    document
-        .split('`')
-        .filter_map(|word| word.split_once(".rs::"))
-        .filter(|(path, _)| path.contains('/') && !path.contains(' '))
-        .map(|(path, symbol)| (format!("{path}.rs"), symbol.to_owned()))
-        .collect()
+/// The file and the symbol of a code span of the form `path/file.rs::symbol`.
+fn named_place(code: &str) -> Option<(String, &str)> {
+    let (path, symbol) = code.split_once(".rs::")?;
+    (path.contains('/') && !path.contains(' ')).then(|| (format!("{path}.rs"), symbol))
 }
 
 fn defines(source: &str, symbol: &str) -> bool {
@@ -120,19 +121,13 @@ fn defines(source: &str, symbol: &str) -> bool {
 #[test]
 fn every_place_that_a_document_names_exists() {
     assert!(defines("pub async fn claim(", "claim") && !defines("pub fn claims(", "claim"));
-    let mut documents = vec![root().join("ARCHITECTURE.md"), root().join("README.md")];
-    for folder in ["docs", "docs/guides", "docs/adr"] {
-        let entries = std::fs::read_dir(root().join(folder)).expect("a folder");
-        documents.extend(entries.map(|entry| entry.expect("an entry").path()));
-    }
     let mut places = 0;
-    for document in documents.iter().filter(|path| path.extension().is_some_and(|ending| ending == "md")) {
-        let text = std::fs::read_to_string(document).expect("a document");
-        for (path, symbol) in named_places(&text) {
+    for document in documents::documents() {
+        for (path, symbol) in document.code.iter().filter_map(|code| named_place(code)) {
             places += 1;
             let source = std::fs::read_to_string(root().join(&path))
-                .unwrap_or_else(|_| panic!("{} names {path}, which does not exist", document.display()));
-            assert!(defines(&source, &symbol), "{} names {path}::{symbol}", document.display());
+                .unwrap_or_else(|_| panic!("{} names {path}, which does not exist", document.name));
+            assert!(defines(&source, symbol), "{} names {path}::{symbol}", document.name);
         }
     }
     assert!(places > 30, "the walk-throughs name places: {places}");
@@ -146,7 +141,7 @@ fn every_test_that_a_document_names_exists() {
     for file in files {
         known.push_str(&std::fs::read_to_string(file).expect("a source file"));
     }
-    for document in ["ARCHITECTURE.md", "docs/operations/security.md"] {
+    for document in ["ARCHITECTURE.md", "docs/operations/security.md", "docs/operations/faults.md"] {
         let text = std::fs::read_to_string(root().join(document)).expect("a document");
         let named = named_tests(&text);
         assert!(named.len() > 5, "{document} names tests");

@@ -1,81 +1,199 @@
-//! Documents say what is there: commands that `plumb` has, settings that functions read, pages of one shape.
+//! The documents match the product: their commands, flags, make targets and links exist, and no setting is missing.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use clap::CommandFactory as _;
+use clap::{Command, CommandFactory as _};
 
 use super::{root, sources};
 
-/// Every document: the ones at the root, and all below `docs`.
-fn documents() -> Vec<PathBuf> {
-    let mut found =
-        vec![root().join("README.md"), root().join("ARCHITECTURE.md"), root().join("CHANGELOG.md")];
-    let mut folders = vec![root().join("docs")];
+/// A Markdown file, split into the parts that the tests check.
+#[derive(Default)]
+pub(super) struct Document {
+    /// The path from the repository root.
+    pub name: String,
+    /// Code spans, and the lines of code blocks with shell continuations joined.
+    pub code: Vec<String>,
+    /// Link targets, as written.
+    links: Vec<String>,
+    /// The anchors of the headings.
+    anchors: Vec<String>,
+}
+
+impl Document {
+    fn parse(name: &str, text: &str) -> Self {
+        let mut document = Self { name: name.to_owned(), ..Self::default() };
+        let mut prose = String::new();
+        let mut fenced = false;
+        for line in text.replace("\\\n", " ").lines() {
+            if line.trim_start().starts_with("```") {
+                fenced = !fenced;
+            } else if fenced || line.starts_with("    ") {
+                document.code.push(line.to_owned());
+            } else {
+                document.anchors.extend(line.starts_with('#').then(|| anchor(line)));
+                prose.extend([line, "\n"]);
+            }
+        }
+        // A code span can wrap over lines, but not over paragraphs.
+        for paragraph in prose.split("\n\n") {
+            document.code.extend(paragraph.split('`').skip(1).step_by(2).map(|span| span.replace('\n', " ")));
+            let links = paragraph.split('`').step_by(2).flat_map(|text| text.split("](").skip(1));
+            document.links.extend(links.filter_map(|link| Some(link.split_once(')')?.0.to_owned())));
+        }
+        document
+    }
+
+    fn path(&self) -> PathBuf {
+        root().join(&self.name).canonicalize().expect("the document exists")
+    }
+
+    /// The file or folder that a relative link points to, if it exists.
+    fn resolve(&self, link: &str) -> Option<PathBuf> {
+        match link.split('#').next()? {
+            "" => Some(self.path()),
+            file => self.path().parent()?.join(file).canonicalize().ok(),
+        }
+    }
+}
+
+/// The anchor that GitHub generates for a heading.
+fn anchor(heading: &str) -> String {
+    let title = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
+    title.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_')).collect()
+}
+
+/// Every Markdown file in the root folder or below `docs`.
+pub(super) fn documents() -> Vec<Document> {
+    let mut found = Vec::new();
+    let mut folders = vec![PathBuf::new()];
     while let Some(folder) = folders.pop() {
-        for entry in std::fs::read_dir(folder).expect("a folder") {
-            let path = entry.expect("an entry").path();
-            if path.is_dir() {
-                folders.push(path);
-            } else if path.extension().is_some_and(|ending| ending == "md") {
-                found.push(path);
+        for entry in std::fs::read_dir(root().join(&folder)).expect("a folder") {
+            let entry = entry.expect("an entry");
+            let name = folder.join(entry.file_name());
+            if entry.path().is_dir() && name.starts_with("docs") {
+                folders.push(name);
+            } else if name.extension().is_some_and(|ending| ending == "md") {
+                let text = std::fs::read_to_string(entry.path()).expect("a document");
+                found.push(Document::parse(&name.to_string_lossy(), &text));
             }
         }
     }
-    found.sort();
+    found.sort_by(|a, b| a.name.cmp(&b.name));
     found
 }
 
-/// What a document shows as code: between backticks, and lines that are indented or in a fence.
-fn code(document: &str) -> Vec<&str> {
-    let mut found = Vec::new();
-    let mut fenced = false;
-    for line in document.lines() {
-        if line.trim_start().starts_with("```") {
-            fenced = !fenced;
-        } else if fenced || line.starts_with("    ") {
-            found.push(line);
-        } else {
-            found.extend(line.split('`').skip(1).step_by(2));
-        }
-    }
-    found
+#[test]
+fn a_document_is_split_into_code_links_and_anchors() {
+    let text = "# Use `x_y`, too\n\n[`a`](b.md#c), `[d](e)` and `f\ng`.\n\n```\n# h \\\ni\n```\n";
+    let document = Document::parse("example.md", text);
+    assert_eq!(document.code, ["# h  i", "x_y", "a", "[d](e)", "f g"]);
+    assert_eq!(document.links, ["b.md#c"]);
+    assert_eq!(document.anchors, ["use-x_y-too"]);
 }
 
-/// The first word after `plumb` that is no command there, if there is one.
-fn unknown_command(code: &str) -> Option<String> {
-    let (before, after) = code.split_once("plumb ")?;
-    if before.ends_with(|c: char| c.is_ascii_alphanumeric() || c == '-' || c == '/') {
-        return None;
-    }
-    let mut command = plumbline_cli::args::Args::command();
-    command.build();
-    for word in after.split_whitespace() {
-        let is_name = word.chars().all(|c| c.is_ascii_lowercase() || c == '-') && !word.starts_with('-');
-        if !is_name || !command.has_subcommands() {
-            break;
+#[test]
+fn every_relative_link_and_anchor_resolves() {
+    let documents = documents();
+    let mut checked = 0;
+    let mut broken = Vec::new();
+    for document in &documents {
+        for link in document.links.iter().filter(|link| !link.contains("://")) {
+            checked += 1;
+            let resolves = document.resolve(link).is_some_and(|path| {
+                let Some((_, wanted)) = link.split_once('#') else { return true };
+                let target = documents.iter().find(|target| target.path() == path);
+                target.is_some_and(|target| target.anchors.iter().any(|anchor| anchor == wanted))
+            });
+            if !resolves {
+                broken.push(format!("{}: {link}", document.name));
+            }
         }
-        match command.find_subcommand(word) {
-            Some(found) => command = found.clone(),
-            None => return Some(format!("plumb … {word}")),
+    }
+    assert!(broken.is_empty(), "broken links: {broken:#?}");
+    assert!(checked > 100, "only {checked} links were found");
+}
+
+#[test]
+fn the_index_links_every_page() {
+    let documents = documents();
+    let index = documents.iter().find(|document| document.name == "docs/README.md").expect("an index");
+    let linked: BTreeSet<PathBuf> = index.links.iter().filter_map(|link| index.resolve(link)).collect();
+    let exempt = ["docs/README.md", "docs/adr", "docs/examples"];
+    let is_page = |path: &Path| path.starts_with("docs") && !exempt.iter().any(|name| path.starts_with(name));
+    let missing: Vec<&String> = documents
+        .iter()
+        .filter(|document| is_page(Path::new(&document.name)) && !linked.contains(&document.path()))
+        .map(|document| &document.name)
+        .collect();
+    assert!(missing.is_empty(), "docs/README.md does not link {missing:#?}");
+}
+
+/// The arguments of each `plumb` call in a line of shell, up to the end of that call.
+fn calls(code: &str) -> impl Iterator<Item = &str> {
+    code.match_indices("plumb ")
+        .filter(|(at, _)| !code[..*at].ends_with(|c: char| c.is_ascii_alphanumeric() || c == '-' || c == '/'))
+        .map(|(at, name)| &code[at + name.len()..])
+        .filter_map(|rest| rest.split([';', '(', ')', '#', '&']).next()?.split(" | ").next())
+}
+
+/// The first subcommand or flag in `arguments` that `plumb` does not have.
+fn unknown_word<'a>(plumb: &Command, arguments: &'a str) -> Option<&'a str> {
+    let mut command = plumb;
+    let mut words = arguments.split_whitespace().map(|word| word.trim_matches(['[', ']', ',']));
+    while let Some(word) = words.next().filter(|word| !matches!(*word, "--" | "||")) {
+        if let Some(flag) = word.strip_prefix("--") {
+            let name = flag.split(['=', '|']).next()?;
+            let Some(argument) = command.get_arguments().find(|argument| {
+                argument.get_long() == Some(name)
+                    || argument.get_all_aliases().unwrap_or_default().contains(&name)
+            }) else {
+                return Some(word);
+            };
+            // The value of a global flag is not a subcommand.
+            if command.has_subcommands() && argument.get_action().takes_values() && !flag.contains('=') {
+                words.next();
+            }
+        } else if let [b'-', letter @ (b'a'..=b'z' | b'A'..=b'Z')] = word.as_bytes() {
+            if !command.get_arguments().any(|argument| argument.get_short() == Some(char::from(*letter))) {
+                return Some(word);
+            }
+        } else if command.has_subcommands() {
+            // After a placeholder or a list of alternatives, the command is unknown.
+            if !word.chars().all(|c| c.is_ascii_lowercase() || c == '-') {
+                return None;
+            }
+            let Some(subcommand) = command.find_subcommand(word) else { return Some(word) };
+            command = subcommand;
         }
     }
     None
 }
 
 #[test]
-fn every_command_that_a_document_shows_exists() {
-    assert_eq!(unknown_command("plumb state quarantine list WORKSPACE"), None);
-    assert_eq!(unknown_command("plumb state burn"), Some("plumb … burn".to_owned()));
+fn every_command_and_flag_that_a_document_shows_exists() {
+    let mut plumb = plumbline_cli::args::Args::command();
+    plumb.build();
+    let unknown = |code: &str| calls(code).find_map(|call| unknown_word(&plumb, call)).map(str::to_owned);
+    for (code, expected) in [
+        ("plumb --business-unit all state quarantine list WORKSPACE --json -q | jq --raw-output", None),
+        ("plumb tf WORKSPACE -- plan --anything", None),
+        ("plumb state burn", Some("burn")),
+        ("plumb whoami && plumb run list --burn=1", Some("--burn=1")),
+        ("plumb run list -Z", Some("-Z")),
+    ] {
+        assert_eq!(unknown(code).as_deref(), expected, "{code}");
+    }
     let mut shown = 0;
+    let mut wrong = Vec::new();
     for document in documents() {
-        let text = std::fs::read_to_string(&document).expect("a document");
-        for code in code(&text) {
-            shown += usize::from(code.contains("plumb "));
-            assert_eq!(unknown_command(code), None, "{}: {code}", document.display());
+        for code in &document.code {
+            shown += calls(code).count();
+            wrong.extend(unknown(code).map(|word| format!("{}: {word} in {code}", document.name)));
         }
     }
-    assert!(shown > 20, "documents show commands: {shown}");
+    assert!(wrong.is_empty(), "unknown commands or flags: {wrong:#?}");
+    assert!(shown > 100, "only {shown} commands were found");
 }
 
 #[test]
@@ -85,11 +203,10 @@ fn every_target_of_make_that_a_document_shows_exists() {
         makefile.lines().filter_map(|line| line.split_once(": ##")).map(|(target, _)| target).collect();
     assert!(targets.contains("test"));
     for document in documents() {
-        let text = std::fs::read_to_string(&document).expect("a document");
-        for code in code(&text) {
+        for code in &document.code {
             let Some(target) = code.trim_start().strip_prefix("make ") else { continue };
             let target = target.split_whitespace().next().unwrap_or_default();
-            assert!(targets.contains(target), "{}: make {target}", document.display());
+            assert!(targets.contains(target), "{}: make {target}", document.name);
         }
     }
 }
@@ -145,20 +262,4 @@ fn every_limit_is_documented_with_its_name() {
         let row = format!("| `{}` |", name.to_uppercase());
         assert!(page.contains(&row), "docs/reference/configuration.md has no row {row}");
     }
-}
-
-#[test]
-fn every_problem_page_has_the_same_shape() {
-    let mut pages = 0;
-    for entry in std::fs::read_dir(root().join("docs/problems")).expect("a folder") {
-        let path = entry.expect("an entry").path();
-        let text = std::fs::read_to_string(&path).expect("a page");
-        let slug = path.file_stem().expect("a name").to_string_lossy().into_owned();
-        let head = format!("`urn:plumbline:problem:{slug}` · HTTP ");
-        for part in [head.as_str(), "## What happened", "## What to do"] {
-            assert!(text.contains(part), "{} does not have {part:?}", path.display());
-        }
-        pages += 1;
-    }
-    assert!(pages > 40, "there are pages: {pages}");
 }

@@ -54,29 +54,31 @@ fn every_part_of_the_tree_and_every_function_is_in_the_map() {
             "docs/reference/configuration.md has no `{function}`"
         );
     }
-    for document in
-        ["ARCHITECTURE.md", "docs/reference/cli.md", "docs/reference/configuration.md", "docs/guides/"]
-    {
-        assert!(readme.contains(&format!("`{document}`")), "README.md does not lead to {document}");
+    for document in ["docs/README.md", "ARCHITECTURE.md", "CONTRIBUTING.md"] {
+        assert!(readme.contains(&format!("]({document})")), "README.md does not link {document}");
     }
 }
 
 #[test]
 fn the_documents_that_everybody_looks_for_exist_and_are_about_something() {
+    assert!(read("LICENSE").contains("Version 2.0, January 2004"), "LICENSE is the declared Apache-2.0");
+    assert!(read("SKILL.md").contains("plumb "), "SKILL.md shows commands");
     for document in [
         "README.md",
         "ARCHITECTURE.md",
         "CHANGELOG.md",
+        "CONTRIBUTING.md",
+        "SECURITY.md",
+        "docs/README.md",
+        "docs/getting-started.md",
+        "docs/guides/state-backend.md",
         "docs/reference/cli.md",
         "docs/reference/configuration.md",
+        "docs/reference/errors.md",
         "docs/operations/faults.md",
-        "docs/guides/add-an-endpoint.md",
-        "docs/contributing/extending.md",
-        "docs/guides/add-a-migration.md",
-        "docs/guides/add-a-run-step.md",
-        "docs/contributing/extending.md",
-        "docs/guides/state-backend.md",
         "docs/operations/runbook.md",
+        "docs/contributing/extending.md",
+        "docs/contributing/testing.md",
     ] {
         let text = read(document);
         assert!(
@@ -106,7 +108,7 @@ fn every_target_of_make_says_what_it_does() {
         .map(|(name, _)| name)
         .filter(is_name)
         .collect();
-    for wanted in ["demo", "up", "test", "ci", "bench", "soak", "clean", "help"] {
+    for wanted in ["demo", "up", "test", "test-all", "dist", "ci", "bench", "soak", "clean", "help"] {
         assert!(targets.contains(wanted), "make has no {wanted}");
     }
     let help = Command::new("make").arg("help").current_dir(root()).output().expect("make runs");
