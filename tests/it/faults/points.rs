@@ -49,9 +49,9 @@ impl Becomes {
     /// As the document says it.
     pub fn words(self) -> &'static str {
         match self {
-            Self::GivenBack => "queued again, the attempt does not count",
-            Self::TriedAgain => "tried again, the attempt counts",
-            Self::GoesOn => "goes on",
+            Self::GivenBack => "requeued; the attempt does not count",
+            Self::TriedAgain => "retried; the attempt counts",
+            Self::GoesOn => "continues",
             Self::LostAndBlocked => "`failed` (`lost`), workspace blocked",
         }
     }
@@ -96,23 +96,28 @@ pub const POINTS: &[Point] = {
     &[
         worker("plan claimed, not launched", Plan, PrepareLaunch, GivenBack),
         worker("plan launched, not recorded", Plan, RecordLaunched, GoesOn),
-        executor("plan launched, ticket not traded", Plan, request("POST", "/trade", Before), GivenBack),
-        executor("plan's ticket traded, answer lost", Plan, request("POST", "/trade", After), TriedAgain),
+        executor("plan launched, ticket not redeemed", Plan, request("POST", "/trade", Before), GivenBack),
+        executor("plan ticket redeemed, response lost", Plan, request("POST", "/trade", After), TriedAgain),
         executor("cloned", Plan, step("/steps/1", "succeeded", After), TriedAgain),
-        executor("terraform plans", Plan, Stop::Request(SLOW_STATE_READ), TriedAgain),
+        executor("during terraform plan", Plan, Stop::Request(SLOW_STATE_READ), TriedAgain),
         executor("plan uploaded, not reported", Plan, request("POST", "/plan/complete", Before), TriedAgain),
-        executor("plan reported, answer lost", Plan, request("POST", "/plan/complete", After), GoesOn),
+        executor("plan reported, response lost", Plan, request("POST", "/plan/complete", After), GoesOn),
         worker("apply claimed, not launched", Apply, PrepareLaunch, GivenBack),
         worker("apply launched, not recorded", Apply, RecordLaunched, GoesOn),
-        executor("apply launched, ticket not traded", Apply, request("POST", "/trade", Before), GivenBack),
-        executor("apply's ticket traded, answer lost", Apply, request("POST", "/trade", After), TriedAgain),
-        executor("apply not begun", Apply, request("POST", "/apply/begin", Before), TriedAgain),
-        executor("apply begun, answer lost", Apply, request("POST", "/apply/begin", After), LostAndBlocked),
-        executor("first resource made", Apply, Stop::SecondResource, LostAndBlocked),
-        executor("state arrives", Apply, request("PUT", "/state", Before), LostAndBlocked),
-        executor("state written, answer lost", Apply, request("PUT", "/state", After), LostAndBlocked),
-        executor("state lock given back", Apply, request("DELETE", "/state/lock", After), LostAndBlocked),
+        executor("apply launched, ticket not redeemed", Apply, request("POST", "/trade", Before), GivenBack),
+        executor("apply ticket redeemed, response lost", Apply, request("POST", "/trade", After), TriedAgain),
+        executor("apply not started", Apply, request("POST", "/apply/begin", Before), TriedAgain),
+        executor(
+            "apply started, response lost",
+            Apply,
+            request("POST", "/apply/begin", After),
+            LostAndBlocked,
+        ),
+        executor("first resource created", Apply, Stop::SecondResource, LostAndBlocked),
+        executor("state being written", Apply, request("PUT", "/state", Before), LostAndBlocked),
+        executor("state written, response lost", Apply, request("PUT", "/state", After), LostAndBlocked),
+        executor("state lock released", Apply, request("DELETE", "/state/lock", After), LostAndBlocked),
         executor("apply not reported", Apply, request("POST", "/apply/complete", Before), LostAndBlocked),
-        executor("apply reported, answer lost", Apply, request("POST", "/apply/complete", After), GoesOn),
+        executor("apply reported, response lost", Apply, request("POST", "/apply/complete", After), GoesOn),
     ]
 };

@@ -56,7 +56,7 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
     Ok(())
 }
 
-const UNIT_OF_RATIO: &str = "× without the log";
+const UNIT_OF_RATIO: &str = "× without the audit log";
 
 /// Edits per second.
 async fn round(server: &Server, units: usize, audited: bool) -> anyhow::Result<f64> {

@@ -51,13 +51,13 @@ type Row = (WorkspaceId, BusinessUnitId);
 pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
     let cluster_url = std::env::var(CLUSTER_URL_VARIABLE).context("run it with `make bench`")?;
     for (what, units, away) in [
-        ("the statements of such an edit alone, over 20 units", UNITS, Duration::ZERO),
-        ("the statements alone, one unit", 1, Duration::ZERO),
-        ("the statements alone, 20 units, the database 1 ms away", UNITS, AWAY),
-        ("the statements alone, one unit, the database 1 ms away", 1, AWAY),
+        ("audited edit, SQL only, 20 units", UNITS, Duration::ZERO),
+        ("audited edit, SQL only, one unit", 1, Duration::ZERO),
+        ("audited edit, SQL only, 20 units, 1 ms database latency", UNITS, AWAY),
+        ("audited edit, SQL only, one unit, 1 ms database latency", 1, AWAY),
     ] {
         let rates = rates(&cluster_url, units, away).await?;
-        report.reported(what, "× without the log", rates.ratio(), rates.beside());
+        report.reported(what, "× without the audit log", rates.ratio(), rates.beside());
     }
     Ok(())
 }

@@ -98,7 +98,7 @@ async fn ticks(server: &Server, report: &mut Report) -> anyhow::Result<()> {
     let cpu = (own_cpu_milliseconds(function.pid()) - before) / TICKS as f64;
     report.holds(
         "reconciler tick, 10,000 instances, 100,000 finished tasks: round trips",
-        "as many as with one instance",
+        "same as with one instance",
         format!("{trips:?}"),
         format!("{few} with one"),
         trips.iter().all(|trips| *trips == few),
@@ -108,10 +108,7 @@ async fn ticks(server: &Server, report: &mut Report) -> anyhow::Result<()> {
         "ms CPU",
         100.0,
         cpu,
-        format!(
-            "the function's process; Postgres {:.0} ms",
-            (server.postgres_cpu() - postgres) / TICKS as f64
-        ),
+        format!("function process; Postgres {:.0} ms", (server.postgres_cpu() - postgres) / TICKS as f64),
     );
     Ok(())
 }

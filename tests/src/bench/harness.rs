@@ -74,10 +74,10 @@ impl Report {
 
     /// The table in Markdown.
     pub(crate) fn table(&self) -> String {
-        let mut table = String::from("| what | budget | measured | beside it | |\n|---|---|---|---|---|\n");
+        let mut table = String::from("| case | budget | measured | details | |\n|---|---|---|---|---|\n");
         for row in &self.rows {
             let verdict = match row.verdict {
-                Verdict::Holds => "holds",
+                Verdict::Holds => "met",
                 Verdict::Over => "**over**",
                 Verdict::Reported | Verdict::NotMeasured => "–",
             };

@@ -29,7 +29,7 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
     }
     let (quiet, busy) = (median(quiet), median(busy));
     report.at_most(
-        "a login in progress delays another request",
+        "latency that a concurrent login adds to a request",
         "ms at the 99th percentile",
         5.0,
         (busy - quiet).max(0.0),

@@ -38,9 +38,9 @@ pub(crate) fn run(report: &mut Report) -> anyhow::Result<()> {
     let kilobytes = getrusage(UsageWho::RUSAGE_CHILDREN)?.max_rss();
     report.reported(
         "150 policies over a plan of 14 MB: memory",
-        "MB at its highest",
+        "MB at peak",
         kilobytes as f64 / 1024.0,
-        "the worker's process".into(),
+        "policy worker process".into(),
     );
     Ok(())
 }

@@ -82,7 +82,7 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
         fair_batches / plain,
         beside(fair_batches),
     );
-    let what = "fair claim + complete, one at a time, beside an established queue";
+    let what = "fair claim + complete, one at a time, compared with graphile-worker";
     if established.is_empty() {
         report.not_measured(what, "none", "graphile-worker is not installed");
     } else {

@@ -59,7 +59,7 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
     }
     let [alone, beside] = waits.map(|waits| (quantile(waits.clone(), 0.99), median(waits)));
     report.at_most(
-        "p99 enqueue → executor started, beside a unit with 10,000 queued tasks",
+        "p99 enqueue → executor started, while another unit has 10,000 queued tasks",
         "× quiet",
         2.0,
         beside.0 / alone.0,
@@ -80,7 +80,7 @@ async fn recovery(server: &Server, report: &mut Report) -> anyhow::Result<()> {
     }
     // A sweep, the first backoff, and a second for the wake-up.
     let budget = 2.0 + Limits::default().backoff_base.as_secs_f64();
-    let beside = "sweeps each second, and 2.5 to 5 s of backoff; sweeps each minute add up to that".into();
+    let beside = "1 s sweep period, 2.5 to 5 s backoff; a 1 min period adds up to 1 min".into();
     report.at_most("SIGKILL of an executor → the next one started", "s", budget, median(taken), beside);
     Ok(())
 }
