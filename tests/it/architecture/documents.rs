@@ -132,8 +132,10 @@ fn the_index_links_every_page() {
 /// The arguments of each `plumb` call in a line of shell, up to the end of that call.
 fn calls(code: &str) -> impl Iterator<Item = &str> {
     code.match_indices("plumb ")
-        .filter(|(at, _)| !code[..*at].ends_with(|c: char| c.is_ascii_alphanumeric() || c == '-' || c == '/'))
-        .map(|(at, name)| &code[at + name.len()..])
+        .filter(move |(at, _)| {
+            !code[..*at].ends_with(|c: char| c.is_ascii_alphanumeric() || c == '-' || c == '/')
+        })
+        .map(move |(at, name)| &code[at + name.len()..])
         .filter_map(|rest| rest.split([';', '(', ')', '#', '&']).next()?.split(" | ").next())
 }
 
