@@ -3,40 +3,40 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-/// A root module of Terraform. It runs with the credentials and through the gates of the unit that runs the catalog.
+/// Terraform root module of a service. It runs with the credentials and gates of the business unit that operates the catalog.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Module {
-    /// The Git repository.
+    /// Git repository URL.
     pub repo: String,
-    /// The directory in it.
+    /// Module directory in the repository.
     #[serde(default = "root")]
     pub path: String,
-    /// A tag.
+    /// Git tag.
     pub version: String,
-    /// What approval rules and policies take it for.
+    /// Environment name that approval rules and policies see.
     #[serde(default = "environment")]
     pub environment: String,
-    /// The AWS account that new instances go to.
+    /// AWS account for new instances.
     #[serde(default = "global")]
     pub aws_account_id: String,
-    /// Their region.
+    /// Region for new instances.
     #[serde(default = "global")]
     pub region: String,
-    /// The Azure subscription that they go to.
+    /// Azure subscription for new instances.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub azure_subscription_id: Option<String>,
-    /// The GCP project that they go to.
+    /// GCP project for new instances.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gcp_project_id: Option<String>,
-    /// Variables of every size.
+    /// Terraform variables that apply to all sizes.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub values: Map<String, Value>,
-    /// The output that says where an instance can be reached; not a sensitive one.
+    /// Name of the non-sensitive output that contains the instance's endpoint.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub endpoint_output: Option<String>,
-    /// The outputs that one needs to get in. Nobody who orders sees any other.
+    /// Outputs that contain connection details. Users who order the service cannot see other outputs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outputs: Vec<String>,
 }

@@ -70,7 +70,7 @@ impl Serialize for Sha256Digest {
 impl<'de> Deserialize<'de> for Sha256Digest {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = <std::borrow::Cow<'de, str>>::deserialize(deserializer)?;
-        text.parse().map_err(|_| serde::de::Error::custom("expected 64 hex digits of a SHA-256"))
+        text.parse().map_err(|_| serde::de::Error::custom("expected a SHA-256 of 64 hex digits"))
     }
 }
 

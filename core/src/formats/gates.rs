@@ -7,7 +7,7 @@ use crate::formats::ids::{GateWaiverId, UserId, WorkspaceId};
 use crate::formats::text::words;
 
 words! {
-    /// One gate.
+    /// Type of gate: a check that a run must pass before it can be applied.
     GateKind {
         /// Known mistakes in the code.
         Scan => "scan",
@@ -24,7 +24,7 @@ impl GateKind {
 }
 
 words! {
-    /// How a gate takes what it finds.
+    /// Enforcement mode of a gate.
     GateMode {
         /// It is not asked.
         Off => "off",
@@ -36,7 +36,7 @@ words! {
 }
 
 words! {
-    /// How much a finding weighs.
+    /// Severity of a finding.
     Severity {
         /// It closes the gate.
         Block => "block",
@@ -48,7 +48,7 @@ words! {
 }
 
 words! {
-    /// What a gate says of a run.
+    /// Outcome of a gate for a run.
     Verdict {
         /// Nobody asked it.
         Off => "off",
@@ -70,14 +70,14 @@ impl Default for Severity {
     }
 }
 
-/// The modes of all gates, as one attempt was given them.
+/// Gate modes in effect for an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct GateModes {
-    /// Of the scan.
+    /// Mode of the security scan gate.
     pub scan: GateMode,
-    /// Of the policies.
+    /// Mode of the policy gate.
     pub policy: GateMode,
-    /// Of the budget.
+    /// Mode of the budget gate.
     pub budget: GateMode,
 }
 
@@ -95,66 +95,66 @@ impl GateModes {
     }
 }
 
-/// Why a finding does not count.
+/// Waiver that applies to a finding.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Waived {
-    /// In the words of whoever waived it.
+    /// Justification given for the waiver.
     pub reason: String,
-    /// The waiver; `None` if the code itself says so.
+    /// Waiver ID; absent if the finding is suppressed by a comment in the code.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiver_id: Option<GateWaiverId>,
 }
 
-/// Something that a gate found.
+/// Issue reported by a gate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Finding {
-    /// What was broken: the id of a check, or a policy and its rule.
+    /// Violated rule: a check ID, or a policy and its rule.
     pub rule: String,
-    /// How much it weighs.
+    /// Severity of the finding.
     pub severity: Severity,
-    /// In a sentence.
+    /// Description of the issue.
     pub message: String,
-    /// The address of the resource, where it is about one.
+    /// Address of the affected resource, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
-    /// The file in the repository, with the line if it is known: `main.tf:12`.
+    /// File in the repository, with the line number if known, such as `main.tf:12`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<String>,
-    /// Where to read more.
+    /// Link to the rule's documentation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guideline: Option<String>,
-    /// Set if it does not count.
+    /// Present if the finding is waived.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waived: Option<Waived>,
 }
 
-/// How many findings there are of each weight. Waived ones stand apart.
+/// Number of findings by severity. Waived findings are counted separately.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FindingCounts {
-    /// Those that close the gate.
+    /// Number of blocking findings.
     pub block: u32,
-    /// Those that people should see.
+    /// Number of warnings.
     pub warn: u32,
-    /// Those for the record.
+    /// Number of informational findings.
     pub info: u32,
-    /// Those that do not count.
+    /// Number of waived findings.
     pub waived: u32,
 }
 
-/// What one gate says, without its findings.
+/// Result of a gate, without its findings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GateResult {
-    /// Which gate.
+    /// Gate type.
     pub gate: GateKind,
-    /// How it was asked.
+    /// Mode in which the gate ran.
     pub mode: GateMode,
-    /// What it says.
+    /// Outcome of the gate.
     pub verdict: Verdict,
-    /// What it found.
+    /// Number of findings by severity.
     pub counts: FindingCounts,
-    /// Why it could not look, or what it wants people to know; at most 300 characters.
+    /// Reason that the check did not complete, or an additional note; at most 300 characters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
 }
@@ -183,37 +183,37 @@ impl GateResult {
     }
 }
 
-/// One gate's result with its findings: an element of the artifact `gate_results`.
+/// Result of a gate with its findings. The `gate_results` artifact is a list of these.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct GateReport {
-    /// The result.
+    /// Gate result.
     #[serde(flatten)]
     pub result: GateResult,
-    /// What was found, the heaviest first.
+    /// Findings, highest severity first.
     pub findings: Vec<Finding>,
-    /// How many more there are.
+    /// Number of findings omitted from the list.
     pub findings_left_out: u32,
 }
 
-/// Findings that do not count for a while, because a person said so.
+/// Temporary exemption from a gate rule.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Waiver {
-    /// Its id.
+    /// Waiver ID.
     pub id: GateWaiverId,
-    /// Where it holds; `None`: in every workspace of the business unit.
+    /// Workspace that the waiver applies to; `null` for all workspaces in the business unit.
     pub workspace_id: Option<WorkspaceId>,
-    /// Of which gate: `scan` or `policy`. A budget is changed, not waived.
+    /// Gate that the waiver applies to: `scan` or `policy`. The budget gate cannot be waived.
     pub gate: GateKind,
-    /// The rule, as findings name it; `*` stands for any characters.
+    /// Rule name as shown in findings; `*` is a wildcard.
     pub rule: String,
-    /// Only for resources with such an address; `*` stands for any characters.
+    /// Limits the waiver to matching resource addresses; `*` is a wildcard.
     pub resource: Option<String>,
-    /// Why.
+    /// Justification for the waiver.
     pub reason: String,
-    /// Until when it holds.
+    /// Expiry time.
     pub expires_at: DateTime<Utc>,
-    /// Who said so.
+    /// User who created the waiver.
     pub created_by: Option<UserId>,
-    /// When.
+    /// Creation time.
     pub created_at: DateTime<Utc>,
 }

@@ -70,69 +70,69 @@ macro_rules! ids {
 }
 
 ids! {
-    /// A tenant.
+    /// ID of a business unit (tenant).
     BusinessUnitId;
-    /// A person.
+    /// ID of a user.
     UserId;
-    /// One Terraform directory of one repository in one place (account, region, environment).
+    /// ID of a workspace: a repository directory deployed to one account, region and environment.
     WorkspaceId;
-    /// One pass of one command over one workspace.
+    /// ID of a run.
     RunId;
-    /// What somebody said about a run.
+    /// ID of a run comment.
     RunCommentId;
-    /// One row of the queue.
+    /// ID of a background task.
     TaskId;
     /// One launched executor: one attempt of one task.
     ExecutorId;
-    /// One accepted version of a workspace's Terraform state.
+    /// ID of a Terraform state version.
     StateVersionId;
-    /// One state body that came with a lost lock and waits for a person.
+    /// ID of a quarantined state: an upload from a writer that lost its lock, held for review.
     QuarantinedStateId;
     /// One large state body on its way into the object store.
     StateUploadId;
     /// One place outside the platform where states lie.
     StateStoreId;
-    /// One resource in the index of what states contain.
+    /// ID of a resource in the state index.
     ResourceId;
     /// One immutable object in the object store.
     BlobId;
     /// One named output of a run.
     ArtifactId;
-    /// One finding, or kind of finding, that does not count for a while.
+    /// ID of a gate waiver.
     GateWaiverId;
-    /// One rule about who must approve what.
+    /// ID of an approval rule.
     ApprovalRuleId;
-    /// One registered AWS account; its number is another thing.
+    /// ID of a registered AWS account (not the 12-digit AWS account number).
     AwsAccountId;
-    /// One registered Azure subscription.
+    /// ID of a registered Azure subscription.
     AzureSubscriptionId;
-    /// One registered GCP project.
+    /// ID of a registered GCP project.
     GcpProjectId;
-    /// One registered Kubernetes cluster.
+    /// ID of a registered Kubernetes cluster.
     ClusterId;
-    /// Something ordered from the catalog.
+    /// ID of a service instance ordered from the catalog.
     InstanceId;
-    /// A look at what a catalog would do to the fleet.
+    /// ID of a preview of a catalog change's effect on existing instances.
     PreviewId;
-    /// One sign-in and all refresh tokens that follow from it.
+    /// ID of a login session, shared by all of its refresh tokens.
     SessionId;
-    /// One way into the repositories of one host, of one tenant.
+    /// ID of a Git credential.
     GitCredentialId;
-    /// A long-lived credential of a program.
+    /// ID of an API key.
     ApiKeyId;
-    /// One secret that access tokens are signed with: `kid` in their header.
+    /// ID of an access token signing secret; the `kid` in the token header.
     JwtSecretId;
-    /// One key of our own issuer: `kid` in the header of its tokens.
+    /// ID of a signing key of Plumbline's OIDC issuer; the `kid` in the token header.
     IssuerKeyId;
-    /// A rule by which a CI system's tokens are taken.
+    /// ID of a CI trust rule.
     TrustRuleId;
-    /// One policy that a business unit wrote.
+    /// ID of a custom policy.
     PolicyId;
-    /// One time after time at which a run begins by itself.
+    /// ID of a run schedule.
     ScheduleId;
-    /// One Terraform variable, or a run's own copy of it.
+    /// ID of a variable, or of a run's snapshot of it.
     VariableId;
-    /// One named list of variables.
+    /// ID of a variable set.
     VariableSetId;
 }
 

@@ -11,7 +11,7 @@ const KEY_BITS: std::ops::RangeInclusive<usize> = 2048..=4096;
 
 /// Some bytes are no RSA key that we publish.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("this is not an RSA key (SubjectPublicKeyInfo) of 2,048 to 4,096 bits")]
+#[error("expected an RSA public key (SubjectPublicKeyInfo) of 2,048 to 4,096 bits")]
 pub struct RsaKeyError;
 
 /// A public key: modulus and exponent in base64url without padding.

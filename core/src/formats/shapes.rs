@@ -10,8 +10,8 @@ use crate::formats::digest::Sha256Digest;
 /// Lines of a shape that are spelled out.
 const LINES_MAX: usize = 200;
 
-/// What an upgrade does, without values and without the instance's own names: sorted lines such as
-/// `update Deployment {namespace}/{release}: spec.replicas`. None: it changes nothing.
+/// Summary of an upgrade without values or instance-specific names: sorted lines such as `update Deployment
+/// {namespace}/{release}: spec.replicas`. Empty if nothing changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Shape(Vec<String>);
 
@@ -45,7 +45,7 @@ impl Shape {
     /// Why an upgrade of this shape is not made.
     pub fn refusal(&self) -> String {
         format!(
-            "no preview has shown this upgrade, so it was not made (plumb catalog diff --fleet shows it): {}",
+            "the upgrade was not applied: preview these changes with `plumb catalog diff --fleet`: {}",
             self.0.join("; ")
         )
     }

@@ -22,10 +22,10 @@ impl PageRequest {
     }
 }
 
-/// One page of a list, newest first unless the list says otherwise.
+/// Page of results, newest first unless the operation specifies otherwise.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Page<T> {
-    /// The rows.
+    /// Items on this page.
     pub items: Vec<T>,
     /// Pass as `cursor` to get the next page; absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -23,10 +23,10 @@ pub(super) const ANY: &str = "*";
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CatalogueError {
     /// No JSON, or not of the shape that a catalogue has. The text names line and column.
-    #[error("the price catalogue cannot be read: {0}")]
+    #[error("cannot parse the price catalogue: {0}")]
     Shape(String),
     /// It says what cannot be right.
-    #[error("the price catalogue is wrong at {path}: {what}")]
+    #[error("the price catalogue is invalid at {path}: {what}")]
     Content {
         /// Where, such as `resources.aws_instance.parts[0].price`.
         path: String,
@@ -103,7 +103,7 @@ impl Catalogue {
     /// Reads a catalogue.
     pub fn parse(json: &[u8]) -> Result<Self, CatalogueError> {
         if json.len() > BYTES_MAX {
-            return Err(CatalogueError::Shape(format!("it has more than {} MiB", BYTES_MAX >> 20)));
+            return Err(CatalogueError::Shape(format!("the file exceeds {} MiB", BYTES_MAX >> 20)));
         }
         let catalogue: Self =
             serde_json::from_slice(json).map_err(|error| CatalogueError::Shape(error.to_string()))?;
@@ -139,7 +139,7 @@ impl Catalogue {
 
     fn check(&self) -> Result<(), CatalogueError> {
         if self.format != FORMAT {
-            return wrong("format", format!("{} is not known; {FORMAT} is", self.format));
+            return wrong("format", format!("unsupported format {}; expected {FORMAT}", self.format));
         }
         if self.currency.len() != 3 || !self.currency.bytes().all(|byte| byte.is_ascii_uppercase()) {
             return wrong("currency", "expected three capital letters, such as USD".into());
@@ -149,10 +149,10 @@ impl Catalogue {
                 let path = format!("{list}[{index}]");
                 let name = pattern.strip_suffix('*').unwrap_or(pattern);
                 if name.is_empty() || name.contains('*') {
-                    return wrong(path, "expected a type, or how types begin followed by *".into());
+                    return wrong(path, "expected a resource type, or a prefix followed by *".into());
                 }
                 if let Some(kind) = self.resources.keys().find(|kind| matches(pattern, kind)) {
-                    return wrong(path, format!("{kind} has prices, too"));
+                    return wrong(path, format!("{kind} is also listed with prices"));
                 }
             }
         }
@@ -163,12 +163,12 @@ impl Catalogue {
 impl ResourcePrices {
     fn check(&self, path: &str) -> Result<(), CatalogueError> {
         if self.parts.is_empty() {
-            return wrong(format!("{path}.parts"), "a type with prices has at least one part".into());
+            return wrong(format!("{path}.parts"), "must contain at least one part".into());
         }
         for (index, part) in self.parts.iter().enumerate() {
             let path = format!("{path}.parts[{index}]");
             if part.name.trim().is_empty() {
-                return wrong(format!("{path}.name"), "a part has a name".into());
+                return wrong(format!("{path}.name"), "must not be empty".into());
             }
             part.price.check(&part.by, &format!("{path}.price"))?;
         }
@@ -193,14 +193,14 @@ impl PriceList {
     /// Whether it has one level for each attribute, and no price below zero.
     fn check(&self, by: &[String], path: &str) -> Result<(), CatalogueError> {
         match (self, by) {
-            (Self::One(price), []) if *price < Decimal::ZERO => wrong(path, "a price is not negative".into()),
+            (Self::One(price), []) if *price < Decimal::ZERO => wrong(path, "must not be negative".into()),
             (Self::One(_), []) => Ok(()),
             (Self::One(_), [attribute, ..]) => {
-                wrong(path, format!("expected an object: prices by {attribute}"))
+                wrong(path, format!("expected an object keyed by {attribute}"))
             }
-            (Self::By(_), []) => wrong(path, "expected one price; `by` names no more attributes".into()),
+            (Self::By(_), []) => wrong(path, "expected a price: nested deeper than `by`".into()),
             (Self::By(prices), [attribute, ..]) if prices.is_empty() => {
-                wrong(path, format!("there is no price for any {attribute}"))
+                wrong(path, format!("expected a price for at least one {attribute}"))
             }
             (Self::By(prices), [_, rest @ ..]) => {
                 prices.iter().try_for_each(|(value, price)| price.check(rest, &format!("{path}.{value}")))
@@ -249,7 +249,7 @@ fn collect<'de, A: MapAccess<'de>, V: Deserialize<'de>>(
     let mut entries = BTreeMap::new();
     while let Some((key, value)) = object.next_entry::<String, V>()? {
         if let Some(twice) = entries.insert(key.clone(), value).map(|_| key) {
-            return Err(A::Error::custom(format_args!("`{twice}` is there twice")));
+            return Err(A::Error::custom(format_args!("duplicate key `{twice}`")));
         }
     }
     Ok(entries)
@@ -263,7 +263,7 @@ impl<'de> Deserialize<'de> for PriceList {
             type Value = PriceList;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a price as text, such as \"0.0104\", or an object with prices")
+                f.write_str("a price string, such as \"0.0104\", or an object of prices")
             }
 
             fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<PriceList, E> {

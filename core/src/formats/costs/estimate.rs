@@ -65,7 +65,7 @@ fn cost(resource: &Planned, price: &impl Fn(&Planned, Side) -> Price) -> Option<
         Fate::Open => match price(resource, Side::Before) {
             Price::Free => (Price::Free, Price::Free),
             Price::Monthly(..) | Price::Missing(_) => {
-                let missing = Price::Missing("the plan does not settle what becomes of it".into());
+                let missing = Price::Missing("the planned action is deferred or unknown".into());
                 (missing.clone(), missing)
             }
         },
@@ -88,7 +88,7 @@ fn cost(resource: &Planned, price: &impl Fn(&Planned, Side) -> Price) -> Option<
         _ => cost.before.zip(cost.after).map(|(before, after)| after - before),
     };
     if matches!(resource.fate, Fate::IsForgotten | Fate::IsForgottenAndMadeAnew) {
-        cost.remarks.push("Terraform forgets it without destroying it: it goes on to cost".into());
+        cost.remarks.push("removed from the state but not destroyed, so it is still billed".into());
     }
     Some(cost)
 }

@@ -110,17 +110,16 @@ pub fn estimate(
 ) -> Result<CostReport, CostError> {
     if exit_code != Some(0) {
         let words = short(&String::from_utf8_lossy(stderr));
-        let how =
-            exit_code.map_or("it was killed".to_owned(), |code| format!("it ended with exit code {code}"));
+        let how = exit_code.map_or("the process was killed".to_owned(), |code| format!("exit code {code}"));
         return Err(CostError::Infracost(if words.is_empty() { how } else { format!("{how}: {words}") }));
     }
     let answer: AnswerJson =
         serde_json::from_slice(stdout).map_err(|error| CostError::Infracost(error.to_string()))?;
     if !answer.version.starts_with("0.") {
-        return Err(CostError::Infracost(format!("its format {} is not known", answer.version)));
+        return Err(CostError::Infracost(format!("unsupported output format {}", answer.version)));
     }
     let [project] = &answer.projects[..] else {
-        return Err(CostError::Infracost(format!("one plan became {} projects", answer.projects.len())));
+        return Err(CostError::Infracost(format!("expected 1 project, found {}", answer.projects.len())));
     };
     if let Some(error) = project.metadata.errors.first() {
         return Err(CostError::Infracost(short(&error.message)));
@@ -150,7 +149,7 @@ fn prices(project: &ProjectJson) -> impl Fn(&Planned, Side) -> Price {
         match prices.get(&resource.address).or_else(former) {
             Some(price) => price.clone(),
             None if free.contains_key(&resource.kind) => Price::Free,
-            None => Price::Missing(format!("Infracost has no price of this {}", resource.kind)),
+            None => Price::Missing(format!("Infracost has no price for this {}", resource.kind)),
         }
     }
 }
@@ -158,7 +157,7 @@ fn prices(project: &ProjectJson) -> impl Fn(&Planned, Side) -> Price {
 impl ResourceJson {
     fn price(&self) -> Price {
         if let Some(component) = self.find(&|component| component.price_not_found) {
-            return Price::Missing(format!("Infracost found no price of its {}", component.name));
+            return Price::Missing(format!("Infracost found no price for {}", component.name));
         }
         let is_by_use = self.find(&|component| component.monthly_cost.is_none()).is_some();
         let remarks = if is_by_use { vec![BILLED_BY_USE.to_owned()] } else { Vec::new() };

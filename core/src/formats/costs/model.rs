@@ -5,41 +5,39 @@ use serde::{Deserialize, Serialize};
 use super::decimal::Decimal;
 use crate::formats::plans::PlanUnreadable;
 
-/// What a plan does to the monthly bill.
-///
-/// `delta` is `after - before`. A resource whose price before or after is missing is in none of the three.
+/// Estimated change in monthly cost. The totals exclude resources that lack a price before or after the apply.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct CostReport {
-    /// The currency of every amount here, such as `USD`.
+    /// Currency of all amounts, such as `USD`.
     pub currency: String,
-    /// Where the prices come from, in words.
+    /// Description of the price source.
     pub source: String,
-    /// What the resources cost in a month before the plan is applied.
+    /// Monthly cost before the apply.
     pub before: Decimal,
-    /// What they cost afterwards.
+    /// Monthly cost after the apply.
     pub after: Decimal,
-    /// The difference.
+    /// `after` minus `before`.
     pub delta: Decimal,
-    /// How many resources have no price.
+    /// Number of resources without a price.
     pub unpriced: usize,
-    /// Every managed resource that is not free, in the plan's order.
+    /// Managed resources that are not free, in plan order.
     pub resources: Vec<ResourceCost>,
 }
 
-/// What one resource costs in a month.
+/// Monthly cost of a resource.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ResourceCost {
     /// Terraform address.
     pub address: String,
-    /// Its cost before the plan is applied; absent if it has no price.
+    /// Monthly cost before the apply; absent if the price is unknown.
     pub before: Option<Decimal>,
-    /// Its cost afterwards; absent if it has no price.
+    /// Monthly cost after the apply; absent if the price is unknown.
     pub after: Option<Decimal>,
-    /// The difference. It is known without a price, too, for what stays as it is.
+    /// `after` minus `before`. Zero for an unchanged resource, even if its price is unknown.
     pub delta: Option<Decimal>,
-    /// Why a price is missing.
+    /// Reason that the price is unknown.
     pub reason: Option<String>,
-    /// What was assumed, and what the amounts leave out.
+    /// Assumptions and exclusions of the estimate.
     pub remarks: Vec<String>,
 }
 
@@ -50,7 +48,7 @@ pub enum CostError {
     #[error(transparent)]
     Plan(#[from] PlanUnreadable),
     /// Infracost failed, or answered what cannot be read.
-    #[error("infracost gave no estimate: {0}")]
+    #[error("the Infracost estimate failed: {0}")]
     Infracost(String),
 }
 
@@ -80,4 +78,4 @@ impl Price {
 }
 
 /// What is said about a price that depends on use.
-pub(super) const BILLED_BY_USE: &str = "billed by use, which a plan does not tell: counted as nothing";
+pub(super) const BILLED_BY_USE: &str = "usage-based charges are not included in the estimate";

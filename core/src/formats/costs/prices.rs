@@ -29,7 +29,7 @@ impl Catalogue {
             return Price::Monthly(Decimal::ZERO, vec![BILLED_BY_USE.into()]);
         }
         let Some(prices) = self.prices_of(kind) else {
-            return Price::Missing(format!("the price catalogue has no {kind}"));
+            return Price::Missing(format!("the price catalogue has no entry for {kind}"));
         };
         let region = values.attributes[REGION].as_str().or(region);
         let mut reader = Reader { catalogue: self, prices, region, values, remarks: Vec::new() };
@@ -45,11 +45,11 @@ impl Catalogue {
 impl Reader<'_> {
     fn monthly(&mut self, part: &Part) -> Result<Decimal, String> {
         let mut amount = self.find(part)?;
-        let too_large = || format!("the price of its {} is too large", part.name);
+        let too_large = || format!("the {} price is too large", part.name);
         for attribute in &part.times {
             let quantity = self.text(attribute)?;
             let quantity = quantity.parse().ok().filter(|quantity| *quantity >= Decimal::ZERO);
-            let quantity = quantity.ok_or_else(|| format!("its {attribute} is no quantity"))?;
+            let quantity = quantity.ok_or_else(|| format!("{attribute} is not a valid quantity"))?;
             amount = amount.times(quantity).ok_or_else(too_large)?;
         }
         match part.per {
@@ -73,8 +73,8 @@ impl Reader<'_> {
             let attribute = attributes.next().expect("catalogues are checked: a level for each attribute");
             let value = self.text(attribute)?;
             list = prices.get(&value).or_else(|| prices.get(ANY)).ok_or_else(|| {
-                let shown = if self.is_sensitive(attribute) { "that it has" } else { &value };
-                format!("the price catalogue has no price of its {} for the {attribute} {shown}", part.name)
+                let shown = if self.is_sensitive(attribute) { "(sensitive value)" } else { &value };
+                format!("the price catalogue has no {} price for {attribute} {shown}", part.name)
             })?;
         }
     }
@@ -96,11 +96,11 @@ impl Reader<'_> {
             Some(default) => Ok(default.clone()),
             None => match &self.catalogue.region {
                 Some(region) if attribute == REGION => {
-                    self.remark(format!("the plan does not tell the region: {region} is assumed"));
+                    self.remark(format!("the plan specifies no region: {region} is assumed"));
                     Ok(region.clone())
                 }
-                _ if is_unknown => Err(format!("its {attribute} is known only after the apply")),
-                _ => Err(format!("its {attribute} is not set, and the price catalogue has no default")),
+                _ if is_unknown => Err(format!("{attribute} is known only after the apply")),
+                _ => Err(format!("{attribute} is not set, and the price catalogue has no default")),
             },
         }
     }
@@ -110,7 +110,7 @@ impl Reader<'_> {
         if let (Some(own), Some(priced)) = (self.region, &self.catalogue.region)
             && own != priced
         {
-            self.remark(format!("it is in {own}, and the prices are those of {priced}"));
+            self.remark(format!("the resource is in {own}, but prices are for {priced}"));
         }
     }
 

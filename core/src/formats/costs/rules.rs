@@ -12,17 +12,17 @@ pub fn findings(report: &CostReport, settings: &CostSettings, enforce: bool) -> 
     let if_unknown = if enforce { Severity::Block } else { Severity::Warn };
     let (currency, delta) = (&report.currency, report.delta);
     if *currency != settings.currency {
-        let message = format!("The prices are in {currency}, and the budget is in {}", settings.currency);
+        let message = format!("Prices are in {currency}, but the budget is in {}", settings.currency);
         return vec![finding("currency", if_unknown, message, None)];
     }
     let mut findings = Vec::new();
     if delta > Decimal::whole(max) {
-        let message = format!("{delta} {currency} a month more than before, and the budget allows {max}");
+        let message = format!("Monthly cost increases by {delta} {currency}, but the budget allows {max}");
         findings.push(finding("monthly-increase", Severity::Block, message, None));
     }
     findings.extend(report.resources.iter().filter(|resource| may_add(resource)).map(|resource| {
-        let reason = resource.reason.as_deref().unwrap_or("nobody knows why");
-        let message = format!("It has no price: {reason}");
+        let reason = resource.reason.as_deref().unwrap_or("unknown reason");
+        let message = format!("The resource has no price: {reason}");
         finding("no-price", if_unknown, message, Some(resource.address.clone()))
     }));
     findings

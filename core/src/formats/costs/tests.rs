@@ -61,9 +61,9 @@ fn every_resource_has_its_cost_before_and_after() {
     assert_eq!((report.currency.as_str(), report.unpriced), ("USD", 1));
     assert!(report.source.contains("2026-08-21: examples"), "{}", report.source);
     let why = of(&report, "aws_msk_cluster.events").reason.as_deref();
-    assert_eq!(why, Some("the price catalogue has no aws_msk_cluster"));
-    assert!(of(&report, "aws_s3_bucket.receipts").remarks[0].starts_with("billed by use"));
-    assert!(of(&report, "aws_ebs_volume.old").remarks[0].contains("goes on to cost"));
+    assert_eq!(why, Some("the price catalogue has no entry for aws_msk_cluster"));
+    assert!(of(&report, "aws_s3_bucket.receipts").remarks[0].starts_with("usage-based charges"));
+    assert!(of(&report, "aws_ebs_volume.old").remarks[0].contains("is still billed"));
 }
 
 #[test]
@@ -89,7 +89,7 @@ fn what_is_assumed_is_said() {
     // 730 h × 0.0416 with 8 GB of gp3.
     assert_eq!(shop.after.map(|after| after.to_string()), Some("31.008".into()));
     for part in
-        ["it is in eu-west-1, and the prices are those of us-east-1", "volume_size is known only after"]
+        ["the resource is in eu-west-1, but prices are for us-east-1", "volume_size is known only after"]
     {
         assert!(shop.remarks.iter().any(|remark| remark.contains(part)), "{part}: {:?}", shop.remarks);
     }
@@ -107,7 +107,7 @@ fn a_type_that_is_known_only_after_the_apply_has_no_price_and_a_sensitive_one_is
     let report = with_example(&unknown);
     let shop = of(&report, "aws_instance.shop");
     assert_eq!(row(shop), ("aws_instance.shop", None, None, None));
-    assert_eq!(shop.reason.as_deref(), Some("its instance_type is known only after the apply"));
+    assert_eq!(shop.reason.as_deref(), Some("instance_type is known only after the apply"));
     assert!(!format!("{report:?}").contains("x9"), "{report:?}");
 }
 
@@ -125,17 +125,17 @@ fn a_wrong_catalogue_is_refused_with_the_place() {
     let good = include_str!("../../../../docs/examples/prices.json");
     assert!(Catalogue::parse(good.as_bytes()).is_ok());
     for (was, is, expected) in [
-        ("\"format\": 1", "\"format\": 2", "wrong at format: 2 is not known"),
-        ("\"USD\"", "\"dollars\"", "wrong at currency"),
-        ("\"aws_iam_*\"", "\"aws_*\"", "wrong at free[0]: aws_db_instance has prices, too"),
-        ("\"0.045\"", "0.045", "expected a price as text"),
-        ("\"0.045\"", "\"-0.045\"", "resources.aws_nat_gateway.parts[0].price: a price is not negative"),
-        ("\"0.045\"", "{}", "resources.aws_nat_gateway.parts[0].price: expected one price"),
-        ("\"t3.large\"", "\"t3.micro\"", "`t3.micro` is there twice"),
+        ("\"format\": 1", "\"format\": 2", "invalid at format: unsupported format 2"),
+        ("\"USD\"", "\"dollars\"", "invalid at currency"),
+        ("\"aws_iam_*\"", "\"aws_*\"", "invalid at free[0]: aws_db_instance is also listed with prices"),
+        ("\"0.045\"", "0.045", "expected a price string"),
+        ("\"0.045\"", "\"-0.045\"", "resources.aws_nat_gateway.parts[0].price: must not be negative"),
+        ("\"0.045\"", "{}", "resources.aws_nat_gateway.parts[0].price: expected a price: nested"),
+        ("\"t3.large\"", "\"t3.micro\"", "duplicate key `t3.micro`"),
         (
             "\"by\": [\"instance_type\"]",
             "\"by\": [\"instance_type\", \"tenancy\"]",
-            "expected an object: prices by tenancy",
+            "expected an object keyed by tenancy",
         ),
         (
             "\"load_balancer_type\": ",
@@ -178,7 +178,7 @@ fn a_budget_blocks_what_costs_more_and_in_enforce_what_has_no_price() {
     assert_eq!(findings(&report, &settings(Some(31)), true), []);
     let over = findings(&report, &settings(Some(30)), true);
     assert_eq!(rules(&over), [("monthly-increase", Severity::Block, None)]);
-    assert_eq!(over[0].message, "30.776 USD a month more than before, and the budget allows 30");
+    assert_eq!(over[0].message, "Monthly cost increases by 30.776 USD, but the budget allows 30");
     let euros = CostSettings { currency: "EUR".into(), ..settings(Some(31)) };
     assert_eq!(rules(&findings(&report, &euros, true)), [("currency", Severity::Block, None)]);
 }
@@ -223,7 +223,7 @@ fn infracost_and_the_catalogue_give_the_same_report() {
     assert_eq!(rows(&asked), rows(&looked_up));
     assert_eq!((asked.delta, asked.unpriced), (looked_up.delta, 1));
     let why = of(&asked, "aws_msk_cluster.events").reason.as_deref();
-    assert_eq!(why, Some("Infracost found no price of its Broker"));
+    assert_eq!(why, Some("Infracost found no price for Broker"));
 }
 
 #[test]
@@ -232,7 +232,7 @@ fn what_infracost_does_not_know_has_no_price() {
     answer["projects"][0]["breakdown"]["resources"].as_array_mut().expect("resources").remove(0);
     let report = ask_infracost(&answer).expect("a report");
     let shop = of(&report, "aws_instance.shop");
-    assert_eq!(shop.reason.as_deref(), Some("Infracost has no price of this aws_instance"));
+    assert_eq!(shop.reason.as_deref(), Some("Infracost has no price for this aws_instance"));
     assert_eq!(shop.delta, None);
 }
 
@@ -241,7 +241,7 @@ fn a_call_of_infracost_that_failed_is_an_error_and_never_free() {
     let said = infracost::estimate(PLAN, Some(1), b"", b"Error: Invalid API Key\n");
     assert_eq!(
         said.expect_err("no report").to_string(),
-        "infracost gave no estimate: it ended with exit code 1: Error: Invalid API Key"
+        "the Infracost estimate failed: exit code 1: Error: Invalid API Key"
     );
     assert!(infracost::estimate(PLAN, None, answer().to_string().as_bytes(), b"").is_err());
 
@@ -256,7 +256,7 @@ fn a_call_of_infracost_that_failed_is_an_error_and_never_free() {
     for (answer, expected) in [
         (left_out, "cannot read the plan"),
         (later, "format 1.0"),
-        (two, "2 projects"),
+        (two, "1 project, found 2"),
         (json!({}), "missing"),
     ] {
         let said = ask_infracost(&answer).expect_err("no report").to_string();

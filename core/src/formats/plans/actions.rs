@@ -3,7 +3,7 @@
 use crate::formats::text::words;
 
 words! {
-    /// One word for Terraform's list of actions.
+    /// Planned action, derived from Terraform's `actions` list.
     PlanAction {
         /// It stays as it is.
         NoOp => "no_op",

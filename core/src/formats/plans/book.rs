@@ -25,7 +25,7 @@ const VERSION_CHARS_MAX: usize = 50;
 
 /// A book that is not one, or the wrong piece of one.
 #[derive(Debug, thiserror::Error)]
-#[error("the views of this plan cannot be read: {0}")]
+#[error("cannot parse the plan index: {0}")]
 pub struct BookUnreadable(#[from] serde_json::Error);
 
 /// The views of one plan.
@@ -60,12 +60,12 @@ pub struct PlanIndex {
     own_bytes: u64,
 }
 
-/// How many changes of a plan have a class as their heaviest.
+/// Number of changes whose highest risk class is `risk`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct RiskCount {
-    /// The class.
+    /// Risk class.
     pub risk: RiskClass,
-    /// At least one.
+    /// Number of changes; at least 1.
     pub changes: usize,
 }
 

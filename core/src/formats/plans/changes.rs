@@ -7,7 +7,7 @@ use super::{PlanAction, RiskClass};
 use crate::formats::text::words;
 
 words! {
-    /// What a change is about.
+    /// Type of plan entry.
     ChangeKind {
         /// A resource that applying the plan changes.
         Resource => "resource",
@@ -22,39 +22,39 @@ words! {
     }
 }
 
-/// One change of a plan, redacted.
+/// Change in a plan, with sensitive values redacted.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct PlanChange {
     /// Terraform address; `output.<name>` for an output.
     pub address: String,
-    /// What it is about.
+    /// Type of plan entry.
     pub kind: ChangeKind,
-    /// What happens.
+    /// Planned action.
     pub action: PlanAction,
-    /// How dangerous that is, heaviest first.
+    /// Risk classes, highest first.
     pub risk: Vec<RiskClass>,
-    /// The resource's type.
+    /// Resource type.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource_type: Option<String>,
-    /// The module that it lives in.
+    /// Address of the containing module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub module: Option<String>,
-    /// Where it was before, if it moves.
+    /// Previous address, if the resource is moved.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_address: Option<String>,
-    /// The real thing that is imported.
+    /// ID of the remote object to import.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub import_id: Option<String>,
-    /// The old object that a failed replacement left behind, if the change is about that.
+    /// Key of the deposed object, if the change affects an object left by a failed replacement.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deposed: Option<String>,
-    /// Why Terraform does it, in its words, such as `replace_because_tainted`.
+    /// Terraform's reason for the action, such as `replace_because_tainted`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// What differs: first what forces a replacement, then by path.
+    /// Changed attributes, sorted by path; those that force replacement come first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attributes: Vec<AttributeChange>,
-    /// How many more attributes differ.
+    /// Number of changed attributes omitted from the list.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub attributes_left_out: u32,
 }
@@ -68,27 +68,27 @@ impl PlanChange {
     }
 }
 
-/// One attribute that differs.
+/// Changed attribute of a resource or output.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct AttributeChange {
-    /// Where it is, such as `tags.Owner` or `ingress[0].from_port`; it leads on into texts that are JSON.
+    /// Attribute path, such as `tags.Owner` or `ingress[0].from_port`. Paths extend into JSON-encoded strings.
     pub path: String,
-    /// What it was; absent if it was not set.
+    /// Previous value; absent if it was not set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<Value>,
-    /// What it will be; absent if it will not be set, or is not known yet.
+    /// Planned value; absent if it is unset or not yet known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<Value>,
-    /// For texts of several lines, instead of the two: lines that go (`- `), come (`+ `) and stand around them.
+    /// Line diff that replaces `before` and `after` for multi-line strings: removed (`- `), added (`+ `) and context lines.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lines: Vec<String>,
-    /// Whether it is only known once the plan is applied.
+    /// Whether the value is known only after apply.
     #[serde(default, skip_serializing_if = "is_false")]
     pub known_after_apply: bool,
-    /// Whether its value is hidden.
+    /// Whether the value is redacted.
     #[serde(default, skip_serializing_if = "is_false")]
     pub sensitive: bool,
-    /// Whether the resource is replaced because of it.
+    /// Whether this change forces replacement of the resource.
     #[serde(default, skip_serializing_if = "is_false")]
     pub forces_replacement: bool,
 }

@@ -13,10 +13,10 @@ use serde_json::value::RawValue;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PlanUnreadable {
     /// Not JSON, or not the JSON of a plan.
-    #[error("this is not the JSON of a Terraform plan: {0}")]
+    #[error("the input is not a Terraform JSON plan: {0}")]
     NotAPlan(String),
     /// A format that we do not know.
-    #[error("plan format {0} is not supported; formats 0.1 to 1.x are")]
+    #[error("plan format {0} is not supported; expected 0.1 to 1.x")]
     Format(String),
 }
 
@@ -43,16 +43,13 @@ const KEYS_OF_PLANS: [&str; 11] = [
 
 /// What else has been taken for a plan: a key that gives it away, and what it is.
 const OTHERS: [(&str, &str); 9] = [
-    (
-        "@level",
-        "these are log lines of `terraform plan -json`; the plan itself comes from `terraform show -json`",
-    ),
+    ("@level", "it is log output from `terraform plan -json`; export the plan with `terraform show -json`"),
     ("lineage", "it is a state file"),
     ("values", "it is a state, shown as JSON"),
-    ("provider_schemas", "it is the schemas of providers"),
+    ("provider_schemas", "it contains provider schemas"),
     ("valid", "it is the result of `terraform validate`"),
     ("terraform_version", "it is an empty state, shown as JSON"),
-    ("format_version", "it has a format version and nothing else of a plan"),
+    ("format_version", "it has a format version but no plan content"),
     ("violations", "it is the result of a policy check"),
     ("resources", "it is an object with resources but without a format version"),
 ];
@@ -64,7 +61,7 @@ impl PlanUnreadable {
         let text = error.to_string();
         let text = text.split(" at line ").next().unwrap_or_default();
         let is_harmless = text.starts_with("missing field");
-        not_a_plan(if is_harmless { text } else { "a value has another type than in plans" })
+        not_a_plan(if is_harmless { text } else { "a value has an unexpected type" })
     }
 }
 
@@ -84,11 +81,11 @@ fn not_a_plan(why: impl Into<String>) -> PlanUnreadable {
 fn text_of(bytes: &[u8]) -> Result<Cow<'_, str>, PlanUnreadable> {
     match bytes {
         [] => Err(not_a_plan("it is empty")),
-        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => Err(not_a_plan("it is UTF-32; UTF-8 is needed")),
+        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => Err(not_a_plan("it is UTF-32; convert to UTF-8")),
         [0xff, 0xfe, rest @ ..] | rest @ [1..=255, 0, ..] => utf16(rest, u16::from_le_bytes),
         [0xfe, 0xff, rest @ ..] | rest @ [0, 1..=255, ..] => utf16(rest, u16::from_be_bytes),
         [b'P', b'K', 3, 4, ..] => {
-            Err(not_a_plan("it is the plan file itself; `terraform show -json` makes JSON of it"))
+            Err(not_a_plan("it is a binary plan file; convert it with `terraform show -json`"))
         }
         [0x1f, 0x8b, ..] => Err(not_a_plan("it is compressed")),
         [0xef, 0xbb, 0xbf, rest @ ..] | rest => match std::str::from_utf8(rest) {
@@ -105,7 +102,7 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<Cow<'_, str>, PlanUnr
     let text = char::decode_utf16(pairs.iter().map(|pair| unit(*pair))).collect::<Result<String, _>>();
     match text {
         Ok(text) if rest.is_empty() => Ok(Cow::Owned(text)),
-        Ok(_) | Err(_) => Err(not_a_plan("it is broken UTF-16")),
+        Ok(_) | Err(_) => Err(not_a_plan("it is invalid UTF-16")),
     }
 }
 
@@ -125,9 +122,9 @@ fn find_plan(text: &str) -> Result<&str, PlanUnreadable> {
         let length = match documents.next() {
             Some(Ok(document)) => {
                 match (check(document.get()), found) {
-                    (Ok(()), Some(_)) => return Err(not_a_plan("there is more than one plan in it")),
+                    (Ok(()), Some(_)) => return Err(not_a_plan("it contains more than one plan")),
                     (Ok(()), None) if is_continued(&rest[documents.byte_offset()..]) => {
-                        return Err(not_a_plan("the JSON is broken: more of it follows the closing brace"));
+                        return Err(not_a_plan("invalid JSON: unexpected data after the closing brace"));
                     }
                     (Ok(()), None) => found = Some(document.get()),
                     (Err(error), _) => refusal = refusal.or(Some(error)),
@@ -146,7 +143,7 @@ fn find_plan(text: &str) -> Result<&str, PlanUnreadable> {
         };
         at += brace + length;
     }
-    found.ok_or_else(|| refusal.unwrap_or_else(|| not_a_plan("there is no JSON object in it")))
+    found.ok_or_else(|| refusal.unwrap_or_else(|| not_a_plan("it contains no JSON object")))
 }
 
 fn is_continued(after_plan: &str) -> bool {
@@ -167,7 +164,7 @@ impl<'de> Visitor<'de> for UniqueKeys {
         let mut members = BTreeMap::new();
         while let Some((key, value)) = map.next_entry()? {
             if members.insert(key, value).is_some() {
-                return Err(A::Error::custom("the JSON is broken: a top-level key is repeated"));
+                return Err(A::Error::custom("invalid JSON: duplicate top-level key"));
             }
         }
         Ok(members)
@@ -179,9 +176,9 @@ fn check(document: &str) -> Result<(), PlanUnreadable> {
     match document.as_bytes().first() {
         Some(b'{') => {}
         Some(b'[') => return Err(not_a_plan("it is a list")),
-        Some(b'"') => return Err(not_a_plan("it is a text")),
+        Some(b'"') => return Err(not_a_plan("it is a string")),
         Some(b'n') => return Err(not_a_plan("it is null")),
-        Some(_) | None => return Err(not_a_plan("it is a number or a truth value")),
+        Some(_) | None => return Err(not_a_plan("it is a number or a boolean")),
     }
     let keys = serde_json::Deserializer::from_str(document)
         .deserialize_map(UniqueKeys)
@@ -193,7 +190,7 @@ fn check(document: &str) -> Result<(), PlanUnreadable> {
             Err(PlanUnreadable::Format(version.chars().take(VERSION_CHARS_MAX).collect()))
         }
         Some(Ok(_)) if is_plan => Ok(()),
-        Some(Err(_)) => Err(not_a_plan("its format version is no text")),
+        Some(Err(_)) => Err(not_a_plan("format_version is not a string")),
         Some(Ok(_)) | None => {
             let other = OTHERS.iter().find(|(key, _)| keys.contains_key(*key));
             Err(not_a_plan(match other {

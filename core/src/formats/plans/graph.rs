@@ -20,52 +20,52 @@ const EDGES_MAX: usize = 10_000;
 /// What stands before the names of the providers that everybody knows.
 const WELL_KNOWN_PROVIDERS: &str = "registry.terraform.io/hashicorp/";
 
-/// What needs what.
+/// Resource dependency graph of a plan.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct PlanGraph {
-    /// First what the plan names, in its order; then what it leaves alone.
+    /// Resources in the plan, in plan order, followed by the remaining resources in the state.
     pub nodes: Vec<GraphNode>,
-    /// Each once.
+    /// Dependencies, without duplicates.
     pub edges: Vec<GraphEdge>,
-    /// Whether there were more than 2,000 nodes or 10,000 edges.
+    /// Whether the graph was truncated at 2,000 nodes or 10,000 edges.
     pub truncated: bool,
 }
 
-/// One resource.
+/// Resource in the dependency graph.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct GraphNode {
-    /// What edges call it.
+    /// Node ID, referenced by edges.
     pub id: String,
     /// Terraform address.
     pub address: String,
-    /// The resource's type.
+    /// Resource type.
     #[serde(rename = "type")]
     pub resource_type: String,
-    /// Its name in the configuration.
+    /// Resource name in the configuration.
     pub name: String,
-    /// Its provider; well-known ones by their last name.
+    /// Provider source address; HashiCorp providers use their short name, such as `aws`.
     pub provider: String,
-    /// The module that it lives in.
+    /// Address of the containing module.
     pub module: Option<String>,
-    /// What happens to it.
+    /// Planned action.
     pub change: PlanAction,
     /// `managed` or `data`.
     pub mode: String,
 }
 
-/// One resource needs another one.
+/// Dependency between two resources.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct GraphEdge {
-    /// The node that needs the other one.
+    /// ID of the dependent node.
     pub from: String,
-    /// The node that is needed.
+    /// ID of the node that it depends on.
     pub to: String,
-    /// How the configuration says so.
+    /// How the dependency is declared.
     pub kind: EdgeKind,
 }
 
 words! {
-    /// How a configuration says that one thing needs another one.
+    /// How a dependency is declared in the configuration.
     EdgeKind {
         /// By `depends_on`.
         DependsOn => "depends_on",

@@ -13,7 +13,7 @@ use super::actions::PlanAction;
 use super::decode::{PlanUnreadable, decode};
 use super::drift;
 
-/// Counts of a plan. Source: `resource_changes`, `output_changes` and friends of `terraform show -json`.
+/// Change counts of a plan, derived from `terraform show -json`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct PlanSummary {
     /// Resources to create; a replacement counts here and in `destroy`.
@@ -22,35 +22,35 @@ pub struct PlanSummary {
     pub change: u32,
     /// Resources to destroy.
     pub destroy: u32,
-    /// How many of the former are replacements.
+    /// Resources to replace.
     pub replace: u32,
     /// Resources to import.
     pub import: u32,
     /// Resources whose address changes.
     #[serde(rename = "move")]
     pub moved: u32,
-    /// Resources to forget without destroying them.
+    /// Resources to remove from the state without destroying them.
     pub forget: u32,
     /// Data sources to read.
     pub read: u32,
-    /// Resources that stay as they are.
+    /// Unchanged resources.
     pub no_op: u32,
     /// Outputs that change.
     pub outputs: u32,
-    /// Resources that were changed outside of Terraform, not counting differences that the plan leaves alone.
+    /// Resources changed outside of Terraform, excluding differences that do not affect the plan.
     pub drift: u32,
-    /// Changes that Terraform put off.
+    /// Changes that Terraform deferred.
     pub deferred: u32,
-    /// Changes with an action that we do not know.
+    /// Changes with an unrecognised action.
     pub unknown: u32,
-    /// Providers' own actions (such as calling a function) that applying invokes.
+    /// Provider actions, such as function calls, that the apply invokes.
     #[serde(default)]
     pub invoke: u32,
     /// Whether planning ended with an error.
     pub errored: bool,
-    /// Whether applying this plan gives all that the configuration asks for.
+    /// Whether applying the plan fully converges on the configuration, with no further plan needed.
     pub complete: bool,
-    /// Whether Terraform sees a reason to apply it; that may be drift alone. Absent in formats that do not say.
+    /// Whether Terraform considers the plan applyable, which drift alone can cause. Absent in older plan formats.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub applyable: Option<bool>,
 }

@@ -120,27 +120,27 @@ impl std::fmt::Debug for Bundle {
     }
 }
 
-/// Which half of a run an executor does.
+/// Phase of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RunPhase {
-    /// Reads only.
+    /// Creates the plan without changing infrastructure.
     Plan,
-    /// Changes things.
+    /// Applies the approved plan.
     Apply,
 }
 
-/// What a run is for.
+/// Operation that a run performs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RunCommand {
-    /// Only look.
+    /// Plan without applying.
     Plan,
     /// Plan, then apply once approved.
     Apply,
-    /// Plan the destruction of everything, then apply it once approved.
+    /// Plan the destruction of all resources, then apply once approved.
     Destroy,
-    /// Only look whether the real world still is as the state says.
+    /// Check whether the infrastructure has drifted from the state.
     Drift,
 }
 

@@ -29,17 +29,17 @@ pub enum CancelMode {
     Interrupt,
 }
 
-/// The state of one step.
+/// Status of a run step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum StepStatus {
-    /// Not begun.
+    /// Not started.
     Pending,
-    /// Under way.
+    /// In progress.
     Running,
-    /// Done.
+    /// Completed successfully.
     Succeeded,
-    /// Did not work.
+    /// Ended with an error.
     Failed,
     /// Not needed.
     Skipped,
@@ -93,7 +93,7 @@ pub struct LogAnswer {
     pub next_offset: u64,
 }
 
-/// What can be uploaded.
+/// Type of run artifact.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema,
 )]
@@ -107,7 +107,7 @@ pub enum ArtifactKind {
     PlanJson,
     /// The plan as JSON without sensitive values.
     PlanJsonRedacted,
-    /// What people see of the plan: counts, risk, changes, graph; see `plans::PlanIndex`.
+    /// Plan index: summary, risk classes, changes and dependency graph.
     PlanViews,
     /// `.terraform.lock.hcl`.
     LockFile,
@@ -115,11 +115,11 @@ pub enum ArtifactKind {
     Outputs,
     /// The state that Terraform could not write.
     ErroredState,
-    /// What each gate says, with its findings.
+    /// Gate results with their findings.
     GateResults,
-    /// What the plan does to the monthly bill.
+    /// Monthly cost estimate.
     Costs,
-    /// A gzipped tar archive of the checkout as the plan left it; only apply phases read it.
+    /// Gzipped tar archive of the checkout after planning; only apply phases read it.
     WorkingDirectory,
 }
 
@@ -264,15 +264,15 @@ impl TouchedReport {
     pub const RESOURCES_MAX: usize = 500;
 }
 
-/// A resource that an apply touched, as `terraform apply -json` reports it.
+/// Resource that an apply modified or started to modify, as reported by `terraform apply -json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TouchedResource {
     /// Terraform address.
     pub address: String,
-    /// `create`, `update`, `delete`, …
+    /// Action, such as `create`, `update` or `delete`.
     pub action: String,
-    /// The id that the provider gave, if the log had one.
+    /// Resource ID assigned by the provider, if it was logged.
     pub id: Option<String>,
 }
 

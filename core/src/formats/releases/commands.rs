@@ -20,7 +20,7 @@ pub struct Helm {
 
 /// A `helm` whose command line we do not know.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("helm {0} is not supported; 3.13 to 4.x are")]
+#[error("Helm {0} is not supported; use version 3.13 to 4.x")]
 pub struct HelmUnsupported(Version);
 
 /// What a cluster says of itself.

@@ -74,7 +74,7 @@ impl std::fmt::Display for Revision {
 
 /// The history could not be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("helm's history of the release cannot be read: {0}")]
+#[error("cannot parse the Helm release history: {0}")]
 pub struct HistoryUnreadable(String);
 
 /// Every revision that Helm remembers, the oldest first. Empty for a release that is not there.

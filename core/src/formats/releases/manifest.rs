@@ -23,7 +23,7 @@ const SOURCE: &str = "# Source: ";
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ManifestError {
     /// Over a limit.
-    #[error("the manifest is too large: at most 32 MiB and 10,000 objects are read")]
+    #[error("the manifest is too large: the limit is 32 MiB and 10,000 objects")]
     TooLarge,
     /// Not text.
     #[error("the manifest is not UTF-8")]
@@ -40,7 +40,7 @@ pub enum ManifestError {
     #[error("{0} has an object without apiVersion, kind or metadata.name")]
     Nameless(String),
     /// Two objects that are the same one.
-    #[error("{key} is there twice: in {first} and in {second}")]
+    #[error("{key} is defined twice: in {first} and in {second}")]
     Twice {
         /// Which one.
         key: Box<ObjectKey>,
@@ -185,7 +185,7 @@ fn read(document: &str, place: &str) -> Result<Value, ManifestError> {
         // The message itself may quote a value.
         invalid(error.location().map_or_else(String::new, |at| format!(" (line {})", at.line())))
     })?;
-    merged(value, MERGES_MAX).ok_or_else(|| invalid(" (its merge keys)".into()))
+    merged(value, MERGES_MAX).ok_or_else(|| invalid(" (invalid merge keys)".into()))
 }
 
 /// Resolves `<<`: what an object names itself wins.

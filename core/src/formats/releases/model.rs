@@ -103,7 +103,7 @@ pub struct ReleasePlan {
 
 /// Objects that are in the cluster and belong to somebody else: Helm would refuse to take them over.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("Helm would refuse: {} in the cluster already and not of this release", list(.0))]
+#[error("Helm ownership conflict: {} already in the cluster but not managed by this release", list(.0))]
 pub struct Conflicts(pub Vec<ObjectKey>);
 
 fn list(keys: &[ObjectKey]) -> String {

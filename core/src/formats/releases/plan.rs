@@ -200,7 +200,7 @@ fn hooks(wanted: &Manifest, live: Option<&Manifest>, operation: Operation) -> Ve
         let mut known = live.into_iter().flat_map(Manifest::objects).filter(|known| known.key == object.key);
         let before = match known.next() {
             Some(known) if known.body == object.body => Some(runs.clone()),
-            Some(_) => Some("another one".to_owned()),
+            Some(_) => Some("previous definition".to_owned()),
             None => None,
         };
         found.push(Fact { name: format!("hook {}", object.key), before, after: Some(runs) });

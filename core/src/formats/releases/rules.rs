@@ -21,16 +21,12 @@ fn is_label(text: &str) -> bool {
 pub(super) fn check_release_name(name: &str) -> Result<(), &'static str> {
     // Helm keeps ten characters for what it adds.
     let ok = name.len() <= RELEASE_NAME_CHARS_MAX && name.split('.').all(is_label);
-    if ok {
-        Ok(())
-    } else {
-        Err("must be 1 to 53 lower-case letters, digits, dashes and dots, no dash at an end")
-    }
+    if ok { Ok(()) } else { Err("must be a DNS name of 1 to 53 lowercase letters, digits, hyphens and dots") }
 }
 
 pub(crate) fn check_namespace(name: &str) -> Result<(), &'static str> {
     let ok = is_label(name);
-    if ok { Ok(()) } else { Err("must be 1 to 63 lower-case letters, digits and dashes, no dash at an end") }
+    if ok { Ok(()) } else { Err("must be a DNS label of 1 to 63 lowercase letters, digits and hyphens") }
 }
 
 pub(super) fn check_chart_name(name: &str) -> Result<(), &'static str> {
@@ -39,11 +35,7 @@ pub(super) fn check_chart_name(name: &str) -> Result<(), &'static str> {
             && part.bytes().all(|b| b.is_ascii_alphanumeric() || b"._-".contains(&b))
     };
     let ok = name.len() <= PATH_BYTES_MAX && name.split('/').all(is_part);
-    if ok {
-        Ok(())
-    } else {
-        Err("must be a chart's name: letters, digits and . _ -, a letter or digit first")
-    }
+    if ok { Ok(()) } else { Err("must start with a letter or digit and use only letters, digits and . _ -") }
 }
 
 /// A version or a range of versions, as Helm reads them.
@@ -57,10 +49,10 @@ pub(super) fn check_version(version: &str) -> Result<(), &'static str> {
 /// The path of a file or directory from the repository's root, for one that was written in `working_dir`.
 pub(super) fn resolve(working_dir: &str, path: &str) -> Result<String, &'static str> {
     if path.is_empty() || path.len() > PATH_BYTES_MAX {
-        return Err("paths have 1 to 512 bytes");
+        return Err("paths must be 1 to 512 bytes long");
     }
     if path.starts_with('/') || path.contains("://") {
-        return Err("must lie in the repository: give a path from where this file is");
+        return Err("must be a path in the repository, relative to this file");
     }
     if path.contains('\\') || path.chars().any(char::is_control) {
         return Err("paths must not contain backslashes or control characters");
@@ -72,7 +64,7 @@ pub(super) fn resolve(working_dir: &str, path: &str) -> Result<String, &'static 
             ".." => {
                 parts.pop().ok_or("must not leave the repository")?;
             }
-            part if part.eq_ignore_ascii_case(".git") => return Err("must not lie in .git"),
+            part if part.eq_ignore_ascii_case(".git") => return Err("must not be inside .git"),
             part => parts.push(part),
         }
     }
@@ -84,6 +76,6 @@ pub(super) fn resolve(working_dir: &str, path: &str) -> Result<String, &'static 
 
 /// Seconds of a text like `90s`, `5m` or `1h30m`.
 pub(crate) fn parse_timeout(text: &str) -> Result<u64, &'static str> {
-    let seconds = parse_seconds(text).ok_or("must be a time like 90s, 5m or 1h30m")?;
-    if (1..=TIMEOUT_SECONDS_MAX).contains(&seconds) { Ok(seconds) } else { Err("must be 1s to 2h") }
+    let seconds = parse_seconds(text).ok_or("must be a duration like 90s, 5m or 1h30m")?;
+    if (1..=TIMEOUT_SECONDS_MAX).contains(&seconds) { Ok(seconds) } else { Err("must be from 1s to 2h") }
 }

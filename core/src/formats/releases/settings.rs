@@ -105,14 +105,14 @@ impl HelmBlock {
         check_release_name(&self.release_name).map_err(|why| InvalidField::new("helm.release_name", why))?;
         check_namespace(&namespace).map_err(|why| InvalidField::new("helm.namespace", why))?;
         if self.values.len() > VALUE_FILES_MAX {
-            return Err(InvalidField::new("helm.values", "at most 50 files"));
+            return Err(InvalidField::new("helm.values", "must list at most 50 files"));
         }
         let values = self.values.iter().map(|path| resolve(working_dir, path)).collect::<Result<_, _>>();
         let chart = chart_source(working_dir, &self.chart, self.repo.as_deref())?;
         if let Some(version) = &self.version {
             check_version(version).map_err(|why| InvalidField::new("helm.version", why))?;
             if matches!(chart, ChartSource::Directory(_)) {
-                return Err(InvalidField::new("helm.version", "a chart in a directory has its own version"));
+                return Err(InvalidField::new("helm.version", "cannot be set for a local chart directory"));
             }
         }
         let timeout_seconds = match &self.timeout {
@@ -138,7 +138,7 @@ pub(crate) fn chart_source(
     let wrong_chart = |why| InvalidField::new("helm.chart", why);
     if chart.starts_with("oci://") {
         if repo.is_some() {
-            return Err(InvalidField::new("helm.repo", "an oci:// chart already says where it is"));
+            return Err(InvalidField::new("helm.repo", "cannot be set for an oci:// chart"));
         }
         return check_address(chart, &["oci"]).map(ChartSource::Oci).map_err(wrong_chart);
     }
@@ -162,7 +162,7 @@ pub(crate) fn chart_source(
 }
 
 fn check_address(address: &str, schemes: &[&str]) -> Result<String, &'static str> {
-    let url = Url::parse(address).map_err(|_| "is not an address")?;
+    let url = Url::parse(address).map_err(|_| "is not a valid URL")?;
     if !schemes.contains(&url.scheme()) {
         return Err("must begin with https://, http:// or oci://");
     }
@@ -170,7 +170,7 @@ fn check_address(address: &str, schemes: &[&str]) -> Result<String, &'static str
         return Err("has no host");
     }
     if !url.username().is_empty() || url.password().is_some() {
-        return Err("must not hold credentials");
+        return Err("must not contain credentials");
     }
     if url.query().is_some() || url.fragment().is_some() {
         return Err("must not have a query or a fragment");

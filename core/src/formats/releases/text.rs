@@ -38,7 +38,7 @@ impl ReleasePlan {
         for change in &self.changes {
             let Some(given) = &change.given else { continue };
             let word = if change.before.is_some() { "changed" } else { "removed" };
-            writeln!(out, "\n  ! {} was {word} by others", change.key)?;
+            writeln!(out, "\n  ! {} was {word} outside of Helm", change.key)?;
             if change.before.is_some() {
                 write_changes(out, Some(given), change.before.as_ref())?;
             }
@@ -46,7 +46,7 @@ impl ReleasePlan {
         let count = |action: Action| self.changes.iter().filter(|change| change.action == action).count();
         write!(out, "\nPlan: {} to create, ", count(Action::Create))?;
         write!(out, "{} to change, {} to delete", count(Action::Update), count(Action::Delete))?;
-        let others = [(Action::Adopt, "to adopt"), (Action::Forget, "to leave behind")];
+        let others = [(Action::Adopt, "to adopt"), (Action::Forget, "to orphan")];
         for (action, word) in others.into_iter().filter(|(action, _)| count(*action) > 0) {
             write!(out, ", {} {word}", count(action))?;
         }
@@ -59,9 +59,9 @@ fn words(action: Action) -> (char, &'static str) {
         Action::Create => ('+', "will be created"),
         Action::Update => ('~', "will be changed"),
         Action::Delete => ('-', "will be deleted"),
-        Action::Forget => ('.', "will leave the release and stay in the cluster"),
-        Action::Adopt => ('~', "is there and will be taken into the release"),
-        Action::Keep => (' ', "stays as it is"),
+        Action::Forget => ('.', "will be removed from the release but kept in the cluster"),
+        Action::Adopt => ('~', "already exists and will be adopted by the release"),
+        Action::Keep => (' ', "is unchanged"),
     }
 }
 
@@ -92,8 +92,8 @@ fn write_attribute(out: &mut String, change: &AttributeChange<'_>) -> std::fmt::
     match (change.before, change.after) {
         (Some(before), Some(after)) => writeln!(out, "      {path}: {} -> {}", short(before), short(after)),
         (None, Some(after)) => writeln!(out, "      {path}: {}", short(after)),
-        (Some(before), None) => writeln!(out, "      {path}: {} -> nothing", short(before)),
-        (None, None) => writeln!(out, "      {path}: in another order"),
+        (Some(before), None) => writeln!(out, "      {path}: {} -> null", short(before)),
+        (None, None) => writeln!(out, "      {path}: reordered"),
     }
 }
 

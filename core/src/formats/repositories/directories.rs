@@ -5,7 +5,7 @@ const WORKING_DIR_BYTES_MAX: usize = 512;
 /// A directory of a repository in its one spelling: relative, `/` between parts, `.` for the root.
 pub fn check_working_dir(path: &str) -> Result<String, &'static str> {
     if path.len() > WORKING_DIR_BYTES_MAX {
-        return Err("must have at most 512 bytes");
+        return Err("must be at most 512 bytes long");
     }
     if path.starts_with('/') {
         return Err("must be relative to the root of the repository");
@@ -21,7 +21,7 @@ pub fn check_working_dir(path: &str) -> Result<String, &'static str> {
         return Err("must not begin with a dash");
     }
     if parts.iter().any(|part| part.eq_ignore_ascii_case(".git")) {
-        return Err("must not lie in .git");
+        return Err("must not be inside .git");
     }
     Ok(if parts.is_empty() { ".".into() } else { parts.join("/") })
 }

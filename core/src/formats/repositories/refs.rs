@@ -6,13 +6,13 @@ const REF_BYTES_MAX: usize = 244;
 /// Refuses names that Git would refuse, and those that Git could take for an option. Slashes are allowed.
 pub fn check_branch(name: &str) -> Result<(), &'static str> {
     if name.is_empty() || name.len() > REF_BYTES_MAX {
-        return Err("must have 1 to 244 bytes");
+        return Err("must be 1 to 244 bytes long");
     }
     if name.starts_with('-') {
         return Err("must not begin with a dash");
     }
     if name.chars().any(|c| c.is_control() || " ~^:?*[\\".contains(c)) {
-        return Err("must not contain control characters, blanks or any of ~ ^ : ? * [ \\");
+        return Err("must not contain control characters, spaces or any of ~ ^ : ? * [ \\");
     }
     if name.contains("..") || name.contains("@{") || name == "@" || name.ends_with('.') {
         return Err("must not contain .. or @{, be @, or end with a dot");

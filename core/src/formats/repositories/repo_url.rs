@@ -41,10 +41,10 @@ impl RepoUrl {
     /// has one spelling.
     pub fn parse(text: &str, local: LocalRepos) -> Result<Self, &'static str> {
         if text.is_empty() || text.len() > URL_BYTES_MAX {
-            return Err("must have 1 to 2,048 bytes");
+            return Err("must be 1 to 2,048 bytes long");
         }
         if text.chars().any(|c| c.is_control() || c.is_whitespace()) {
-            return Err("must not contain blanks or control characters");
+            return Err("must not contain whitespace or control characters");
         }
         if text.starts_with('-') {
             return Err("must not begin with a dash");
@@ -55,7 +55,7 @@ impl RepoUrl {
         }
         // `ext::command` and its like hand the rest to a program of that name.
         if text.split_once("::").is_some_and(|(before, _)| !before.contains(['/', '[', '@'])) {
-            return Err("transport helpers (name::address) are refused");
+            return Err("Git remote helpers (name::address) are not allowed");
         }
         if text.contains("://") { Self::url(text) } else { Self::scp_like(text) }
     }
@@ -97,7 +97,7 @@ impl RepoUrl {
 
     fn local(path: &str, local: LocalRepos) -> Result<Self, &'static str> {
         if local == LocalRepos::Refused {
-            return Err("paths on this machine are not allowed here: use https, http or ssh");
+            return Err("local paths are not allowed on this server; use an https, http or ssh URL");
         }
         if !path.starts_with('/') || path.split('/').any(|part| part == "..") || path.contains('\\') {
             return Err("a local path must be absolute, without .. or backslashes");
@@ -117,17 +117,17 @@ impl RepoUrl {
             _ => return Err("only https, http and ssh are allowed"),
         };
         if url.password().is_some() || (transport == Transport::Http && !url.username().is_empty()) {
-            return Err("must not contain a user name or password: send them apart");
+            return Err("must not contain a username or password; provide credentials separately");
         }
         if url.username().starts_with('-') || url.username().contains('%') {
-            return Err("has a user name that ssh could misread");
+            return Err("the SSH username must not start with a dash or contain %");
         }
         if url.query().is_some() || url.fragment().is_some() {
             return Err("must not have a query or a fragment");
         }
         let host = host_of(&url)?;
         if url.path().trim_matches('/').is_empty() {
-            return Err("names no repository");
+            return Err("must include a repository path");
         }
         let default_port = if transport == Transport::Ssh { 22 } else { 443 };
         let port = url.port_or_known_default().unwrap_or(default_port);
@@ -152,7 +152,7 @@ impl RepoUrl {
         }
         let path = path.trim_end_matches('/');
         if path.is_empty() || path.starts_with('-') {
-            return Err("names no repository");
+            return Err("must include a repository path");
         }
         let host = host.to_ascii_lowercase();
         let text = [user, "@", &host, ":", path].concat();
@@ -162,10 +162,10 @@ impl RepoUrl {
 
 fn host_of(url: &Url) -> Result<String, &'static str> {
     match url.host() {
-        Some(Host::Domain(name)) if name.starts_with('-') || name.contains('%') => Err("has a bad host"),
+        Some(Host::Domain(name)) if name.starts_with('-') || name.contains('%') => Err("has an invalid host"),
         Some(Host::Domain(name)) => Ok(name.to_owned()),
         Some(Host::Ipv4(address)) => Ok(address.to_string()),
         Some(Host::Ipv6(address)) => Ok(address.to_string()),
-        None => Err("names no host"),
+        None => Err("must include a host"),
     }
 }

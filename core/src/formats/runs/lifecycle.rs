@@ -2,27 +2,27 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Where a run stands.
+/// Status of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RunStatus {
-    /// Asked for; waits for its workspace or for an executor.
+    /// Queued until the workspace and an executor are available.
     Pending,
-    /// An executor prepares.
+    /// An executor is preparing the run.
     Running,
-    /// The plan is being made.
+    /// The plan is in progress.
     Planning,
-    /// The plan is there. A plan-only run rests here.
+    /// The plan is complete. This is the final status of a plan-only run.
     Planned,
-    /// A person must decide.
+    /// The plan must be approved or rejected.
     AwaitingApproval,
-    /// The approved plan is being carried out.
+    /// The approved plan is being applied.
     Applying,
-    /// Done.
+    /// The apply completed successfully.
     Applied,
-    /// Did not work.
+    /// Ended with an error.
     Failed,
-    /// Withdrawn before it changed anything.
+    /// Cancelled before any changes were applied.
     Cancelled,
 }
 

@@ -12,26 +12,26 @@ const ADDRESS_CHARS_MAX: usize = 500;
 const PARALLELISM_MAX: u16 = 256;
 const LOCK_SECONDS_MAX: u32 = 3_600;
 
-/// What a person may ask terraform for.
+/// Terraform options for a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RunOptions {
-    /// Only these resources and what they need, by address.
+    /// Limit the run to these resource addresses and their dependencies (`-target`).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub targets: Vec<String>,
-    /// Resources to destroy and create anew, by address.
+    /// Force replacement of these resource addresses (`-replace`).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub replace: Vec<String>,
-    /// Change the state alone: bring it to what is there.
+    /// Update the state to match the infrastructure without changing resources (`-refresh-only`).
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub refresh_only: bool,
     /// `false` plans against the stored state without refreshing it first (`-refresh=false`). Default: `true`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refresh: Option<bool>,
-    /// Operations at once; absent: terraform's own 10.
+    /// Maximum concurrent operations (Terraform's default: 10).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub parallelism: Option<u16>,
-    /// How long an apply waits for the state's lock, in seconds; absent: not at all.
+    /// Seconds that an apply waits for the state lock. Default: no waiting.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lock_timeout_seconds: Option<u32>,
 }
@@ -42,20 +42,17 @@ impl RunOptions {
         let invalid = |field, reason| Err((field, reason));
         for (field, addresses) in [("options.targets", &self.targets), ("options.replace", &self.replace)] {
             if addresses.len() > ADDRESSES_MAX {
-                return invalid(field, "at most 100 addresses");
+                return invalid(field, "must list at most 100 addresses");
             }
             if !addresses.iter().all(|address| is_line(address, ADDRESS_CHARS_MAX)) {
-                return invalid(field, "an address is one line of 1 to 500 characters");
+                return invalid(field, "each address must be a single line of 1 to 500 characters");
             }
         }
         if command == RunCommand::Drift && !(self.targets.is_empty() && self.replace.is_empty()) {
-            return invalid("options", "a look for drift is at everything, and changes nothing");
+            return invalid("options", "a drift check cannot target or replace resources");
         }
         if self.refresh_only && (command == RunCommand::Destroy || !self.replace.is_empty()) {
-            return invalid(
-                "options.refresh_only",
-                "changes nothing but the state, so nothing can be destroyed or replaced",
-            );
+            return invalid("options.refresh_only", "cannot be combined with destroy or replace");
         }
         if self.refresh == Some(false) && (self.refresh_only || command == RunCommand::Drift) {
             return invalid("options.refresh", "a drift check or refresh-only run cannot skip the refresh");
@@ -64,7 +61,7 @@ impl RunOptions {
             return invalid("options.parallelism", "must be between 1 and 256");
         }
         if self.lock_timeout_seconds.is_some_and(|seconds| seconds > LOCK_SECONDS_MAX) {
-            return invalid("options.lock_timeout_seconds", "must be an hour at most");
+            return invalid("options.lock_timeout_seconds", "must be at most 3600");
         }
         Ok(())
     }

@@ -81,12 +81,12 @@ struct CheckResultJson {
 fn findings(ended: &Ended<'_>, root: &str) -> Result<Vec<Finding>, String> {
     let said = || {
         let text = String::from_utf8_lossy(ended.stderr);
-        let last = text.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("it said nothing");
+        let last = text.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("no error output");
         last.trim().chars().take(ERROR_CHARS_MAX).collect::<String>()
     };
     match ended.exit_code {
         Some(0 | 1) => {}
-        Some(code) => return Err(format!("checkov ended with exit code {code}: {}", said())),
+        Some(code) => return Err(format!("checkov exited with code {code}: {}", said())),
         None => return Err("checkov was killed".into()),
     }
     // Python ends with 1 after a crash, as Checkov does after a finding, and with 0 if there is no such directory.
@@ -106,11 +106,11 @@ fn findings(ended: &Ended<'_>, root: &str) -> Result<Vec<Finding>, String> {
         findings.extend(results.parsing_errors.iter().map(|file| unreadable(file, root)));
     }
     if ended.exit_code == Some(1) && findings.iter().all(|finding| finding.waived.is_some()) {
-        return Err(format!("checkov failed, and names no mistake: {}", said()));
+        return Err(format!("checkov failed without reporting a finding: {}", said()));
     }
     findings.extend(String::from_utf8_lossy(ended.stderr).lines().filter_map(logged_error));
     if checks == 0 && findings.is_empty() {
-        findings.push(finding("nothing-checked", Severity::Info, "Checkov has no check for anything here"));
+        findings.push(finding("nothing-checked", Severity::Info, "No Checkov checks apply to this code"));
     }
     Ok(findings)
 }
@@ -132,11 +132,11 @@ fn reports(stdout: &[u8]) -> Result<Vec<ReportJson>, String> {
     };
     // The parser's text may quote what it read.
     let reports: Vec<ReportJson> = reports.map_err(|error| {
-        format!("the report of checkov cannot be read at line {}, column {}", error.line(), error.column())
+        format!("cannot parse the checkov report at line {}, column {}", error.line(), error.column())
     })?;
     let is_report = |report: &ReportJson| report.results.is_some() || report.checkov_version.is_some();
     if reports.is_empty() || !reports.iter().all(is_report) {
-        return Err("checkov wrote JSON that is no report".into());
+        return Err("the checkov JSON output contains no report".into());
     }
     Ok(reports)
 }

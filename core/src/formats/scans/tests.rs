@@ -57,12 +57,12 @@ fn a_scanner_that_has_not_looked_is_an_error_and_never_a_pass() {
         (Some(2), NONE, "usage: checkov", "exit code 2: usage: checkov"),
         (Some(1), b"", traceback, "crashed: ModuleNotFoundError: No module named 'checkov.common'"),
         (Some(0), b"\n", "Directory /code does not exist; skipping it", "does not exist"),
-        (Some(1), NONE, "", "names no mistake"),
+        (Some(1), NONE, "", "without reporting a finding"),
         (Some(0), b"all is well\n", "", "no report"),
         (Some(0), b"{}", "", "no report"),
         (Some(0), b"[]", "", "no report"),
         // As with `--quiet`: it does not say what was skipped.
-        (Some(0), br#"{"results": {"failed_checks": []}, "summary": {}}"#, "", "cannot be read"),
+        (Some(0), br#"{"results": {"failed_checks": []}, "summary": {}}"#, "", "cannot parse"),
     ];
     for (exit_code, stdout, stderr, expected) in ends {
         let said = (CHECKOV.findings)(&Ended { exit_code, stdout, stderr: stderr.as_bytes() }, "/code");

@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::formats::ids::{ApiKeyId, BusinessUnitId, SessionId, UserId, WorkspaceId};
 
-/// What a member may do in one business unit. Ordered: a higher role can do all that a lower one can.
+/// Role of a member in a business unit. Each role includes the permissions of the lower roles.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, utoipa::ToSchema,
 )]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
-    /// Reads.
+    /// Has read-only access.
     Viewer,
     /// Triggers, approves, rejects and cancels runs.
     Operator,
@@ -37,19 +37,19 @@ impl Role {
     }
 }
 
-/// How far an API key goes, within what its owner may do. Ordered: a higher capability can do all that a lower one can.
+/// Permission level of an API key, limited by its owner's role. Each capability includes the lower ones.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, utoipa::ToSchema,
 )]
 #[serde(rename_all = "snake_case")]
 pub enum Capability {
-    /// Reads what a viewer reads.
+    /// Has the read access of a viewer.
     Read,
-    /// Plans, but applies nothing.
+    /// Can start plans but cannot apply them.
     Plan,
     /// Plans, approves and applies.
     Apply,
-    /// All that an admin of the unit does, but for people, keys and units.
+    /// Has business unit admin permissions, except managing users, API keys and business units.
     Admin,
 }
 

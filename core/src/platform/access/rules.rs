@@ -174,7 +174,7 @@ impl Permission {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AccessError {
     /// The caller's role is too low.
-    #[error("this needs the role {}, and you have {}", .needs.map_or("superadmin", Role::as_str), .has.as_str())]
+    #[error("this action requires the {} role; your role is {}", .needs.map_or("superadmin", Role::as_str), .has.as_str())]
     Forbidden {
         /// The least role that would do; `None` is superadmin.
         needs: Option<Role>,
@@ -182,7 +182,7 @@ pub enum AccessError {
         has: Role,
     },
     /// The API key does not go so far.
-    #[error("this needs an API key with the capability {}, and this one has {}", .needs.as_str(), .has.as_str())]
+    #[error("this action requires an API key with the {} capability; this key has {}", .needs.as_str(), .has.as_str())]
     KeyForbidden {
         /// The least capability that would do.
         needs: Capability,
@@ -190,23 +190,19 @@ pub enum AccessError {
         has: Capability,
     },
     /// No API key does this.
-    #[error("no API key can do this: sign in as a person")]
+    #[error("API keys cannot perform this action; sign in as a user")]
     KeysForbidden,
     /// The API key reaches only some workspaces, and this concerns more than one of them.
-    #[error(
-        "this API key reaches only the workspaces on its list, and this is about the whole business unit"
-    )]
+    #[error("a workspace-scoped API key cannot perform actions on the whole business unit")]
     KeyConfined,
     /// Creating something needs exactly one business unit.
-    #[error(
-        "name one business unit in the header X-Business-Unit: this cannot be done in all of them at once"
-    )]
+    #[error("this action requires a single business unit; specify it in the X-Business-Unit header")]
     UnitRequired,
     /// Only a person can do this.
-    #[error("only a person can do this")]
+    #[error("this action requires a user account")]
     PersonRequired,
     /// Nothing is written in an archived unit.
-    #[error("the business unit is archived: it can be read, and nothing can be changed or started in it")]
+    #[error("the business unit is archived and read-only; a superadmin can unarchive it")]
     UnitArchived,
 }
 

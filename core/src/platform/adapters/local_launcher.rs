@@ -146,7 +146,7 @@ impl LocalLauncher {
         tokio::spawn(async move {
             let reason = match child.wait().await {
                 Ok(status) => status.to_string(),
-                Err(error) => format!("it cannot be awaited: {error}"),
+                Err(error) => format!("cannot wait for the process: {error}"),
             };
             exits.lock().unwrap_or_else(PoisonError::into_inner).insert(handle, Some(reason));
             // A killed executor does not clean up; nothing in there is needed any more.
@@ -156,7 +156,7 @@ impl LocalLauncher {
             };
             let pruned = tokio::task::spawn_blocking(tidied).await;
             if let Ok(Err(error)) = pruned {
-                tracing::warn!(%error, "old directories of executors could not be removed");
+                tracing::warn!(%error, "failed to remove old executor directories");
             }
         });
     }
@@ -180,7 +180,7 @@ impl Launcher for LocalLauncher {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
                 let found = self.find(request.task_id, request.lease_token).await?;
                 return found
-                    .ok_or_else(|| LaunchError::Unavailable("an earlier launch died half-way".into()));
+                    .ok_or_else(|| LaunchError::Unavailable("a previous launch was interrupted".into()));
             }
             Err(error) => return Err(unavailable(error)),
         }
@@ -191,7 +191,7 @@ impl Launcher for LocalLauncher {
             unavailable(error)
         })?;
         let handle = read_birth(&directory)
-            .ok_or_else(|| LaunchError::Unavailable("the executor did not say who it is".into()))?;
+            .ok_or_else(|| LaunchError::Unavailable("cannot read the executor's process ID".into()))?;
         self.watch(child, handle.clone(), directory);
         Ok(handle)
     }
@@ -217,7 +217,7 @@ impl Launcher for LocalLauncher {
                 // It has ended, but how is not collected yet: that takes a moment, and the reason is kept for good.
                 Some(None) => ExecutorFate::Running,
                 Some(Some(reason)) => ExecutorFate::Stopped { reason: reason.clone() },
-                None => ExecutorFate::Stopped { reason: "the process is gone".into() },
+                None => ExecutorFate::Stopped { reason: "the process no longer exists".into() },
             },
         };
         Ok(handles.iter().map(fate).collect())

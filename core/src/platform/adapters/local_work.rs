@@ -31,7 +31,7 @@ pub(super) fn remove(attempt: &Path) {
     for place in [Some(attempt.join(BELOW)), elsewhere.filter(is_ours)].into_iter().flatten() {
         match std::fs::remove_dir_all(&place) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                tracing::error!(%error, place = %place.display(), "files of an executor could not be removed");
+                tracing::error!(%error, place = %place.display(), "failed to remove an executor's files");
             }
             Ok(()) | Err(_) => {}
         }

@@ -36,7 +36,7 @@ pub enum WebError {
 
 /// The address of something below another one. Parts are escaped.
 pub fn below(base: &str, parts: &[&str]) -> Result<Url, WebError> {
-    let wrong = || WebError::Refused("the address of the service is none".into());
+    let wrong = || WebError::Refused("the service URL is invalid".into());
     let mut url = Url::parse(base).map_err(|_| wrong())?;
     url.path_segments_mut().map_err(|()| wrong())?.pop_if_empty().extend(parts);
     Ok(url)
@@ -132,7 +132,7 @@ pub async fn get(
     let host = url.host_str().unwrap_or_default();
     match ask(Question::get(url), Bounds { allow_private, timeout, bytes_max }).await? {
         Answer { status, body } if status.is_success() => Ok(body),
-        Answer { status, .. } => Err(WebError::Refused(format!("{host} says {status}"))),
+        Answer { status, .. } => Err(WebError::Refused(format!("{host} returned {status}"))),
     }
 }
 
@@ -141,7 +141,7 @@ pub async fn ask(question: Question<'_>, bounds: Bounds) -> Result<Answer, WebEr
     let url = question.url;
     let host = url.host_str().unwrap_or_default();
     if url.scheme() != "https" && !(bounds.allow_private && url.scheme() == "http") {
-        return Err(WebError::Refused(format!("{host} is not asked without encryption")));
+        return Err(WebError::Refused(format!("the URL for {host} must use HTTPS")));
     }
     let port = url.port_or_known_default().unwrap_or(443);
     let addresses = addresses_of(host, port, bounds).await?;
@@ -156,12 +156,10 @@ pub async fn ask(question: Question<'_>, bounds: Bounds) -> Result<Answer, WebEr
     let mut answer = send(client, &question, address).await.map_err(|error| said(host, &error))?;
     match answer.status() {
         status if status.is_redirection() => {
-            return Err(WebError::Refused(format!(
-                "{host} sends callers elsewhere ({status}), and is not followed"
-            )));
+            return Err(WebError::Refused(format!("{host} returned {status}; redirects are not followed")));
         }
         status if status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS => {
-            let why = format!("{host} says {status}");
+            let why = format!("{host} returned {status}");
             return Err(match retry_after(&answer) {
                 None => WebError::Unavailable(why),
                 Some(wait) => WebError::Busy(why, wait),
@@ -173,7 +171,7 @@ pub async fn ask(question: Question<'_>, bounds: Bounds) -> Result<Answer, WebEr
     while let Some(chunk) = answer.chunk().await.map_err(|error| said(host, &error))? {
         bytes.extend_from_slice(&chunk);
         if bytes.len() > bounds.bytes_max {
-            return Err(WebError::Refused(format!("{host} answers more than {} bytes", bounds.bytes_max)));
+            return Err(WebError::Refused(format!("{host} returned more than {} bytes", bounds.bytes_max)));
         }
     }
     Ok(Answer { status: answer.status(), body: bytes.into() })
@@ -219,7 +217,7 @@ pub async fn addresses_of(host: &str, port: u16, bounds: Bounds) -> Result<Vec<S
     if addresses.iter().all(|address| may_reach(address.ip(), bounds.allow_private)) {
         Ok(addresses)
     } else {
-        Err(WebError::Refused(format!("the host {host} is at an address that may not be reached")))
+        Err(WebError::Refused(format!("the host {host} resolves to a blocked IP address")))
     }
 }
 
@@ -230,14 +228,14 @@ pub fn away(host: &str) -> WebError {
 
 fn said(host: &str, error: &reqwest::Error) -> WebError {
     if error.is_timeout() {
-        return WebError::Unavailable(format!("{host} does not answer in time"));
+        return WebError::Unavailable(format!("the request to {host} timed out"));
     }
     if is_distrust(error) { distrusted(host) } else { away(host) }
 }
 
 /// What is said of a host whose certificate nobody vouches for.
 pub fn distrusted(host: &str) -> WebError {
-    WebError::Refused(format!("{host} shows a certificate that is not trusted"))
+    WebError::Refused(format!("the TLS certificate of {host} is not trusted"))
 }
 
 /// Whether a call failed because of the host's certificate, however deep that stands among the causes.

@@ -19,25 +19,25 @@ pub enum Signed {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CheckpointFault {
     /// A number is missing or repeated.
-    #[error("a checkpoint is missing before this one")]
+    #[error("a preceding checkpoint is missing")]
     Gap,
     /// It was chained to something else.
-    #[error("the checkpoint does not follow the one before it")]
+    #[error("the checkpoint does not link to the previous checkpoint's hash")]
     Link,
     /// It was rewritten.
     #[error("the checkpoint does not match its digest, or cannot be read")]
     Content,
     /// It takes back what an earlier one stated.
-    #[error("a chain is shorter in this checkpoint than in the one before it")]
+    #[error("an audit chain is shorter than in the previous checkpoint")]
     Backwards,
     /// Somebody made it up, or changed it.
-    #[error("the checkpoint is forged: its signature does not hold")]
+    #[error("the checkpoint signature is invalid and may be forged")]
     Signature,
     /// No trusted key vouches for it.
-    #[error("the checkpoint is signed by a key that is not trusted, and no later one vouches for it")]
+    #[error("the checkpoint's signing key is not trusted, and no later trusted checkpoint covers it")]
     Signer,
     /// Only its copy is left.
-    #[error("the object store has this checkpoint, and the database has lost it")]
+    #[error("the checkpoint is in the object store but missing from the database")]
     Lost,
 }
 

@@ -42,16 +42,16 @@ pub enum ExportLine {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ExportError {
     /// It is something else, or was cut in the middle of a line.
-    #[error("it is not a line of an exported audit log")]
+    #[error("not a valid audit export record")]
     Line,
     /// The first line is missing.
-    #[error("an exported audit log begins with a line that says so")]
+    #[error("the audit export header record is missing")]
     Start,
     /// A later version wrote it.
-    #[error("this version of plumb does not know the format of the file")]
+    #[error("unsupported audit export format; upgrade plumb")]
     Format,
     /// Lines are not in the order in which they are written.
-    #[error("this line cannot stand here")]
+    #[error("unexpected record at this position in the audit export")]
     Order,
 }
 

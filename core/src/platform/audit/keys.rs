@@ -21,7 +21,7 @@ const PEM_END: &str = "-----END PUBLIC KEY-----";
 
 /// A text or some bytes are no public key that we know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("this is not a public key (SubjectPublicKeyInfo) of Ed25519 or ECDSA P-256")]
+#[error("expected an Ed25519 or ECDSA P-256 public key (SubjectPublicKeyInfo)")]
 pub struct PublicKeyError;
 
 /// A public key. Its form names its algorithm.

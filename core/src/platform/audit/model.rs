@@ -201,7 +201,7 @@ pub struct Entry {
     pub details: Value,
 }
 
-/// Names a chain: a business unit's id, or all zeros for the platform.
+/// ID of an audit hash chain: the business unit ID, or the nil UUID for the platform chain.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, utoipa::ToSchema,
 )]

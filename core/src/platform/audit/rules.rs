@@ -40,25 +40,25 @@ pub struct Link<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
     /// A sequence number is missing or repeated.
-    #[error("an entry is missing before this one")]
+    #[error("a preceding entry is missing")]
     Gap,
     /// The entry was chained to something else.
-    #[error("the entry does not follow the one before it")]
+    #[error("the entry does not link to the previous entry's hash")]
     Link,
     /// The content was changed.
     #[error("the content does not match its hash")]
     Content,
     /// The bytes belong to another place.
-    #[error("the hashed bytes name another chain or sequence")]
+    #[error("the hashed content has a different chain ID or sequence number")]
     Place,
     /// The columns that are searched say something else than the bytes that were hashed.
-    #[error("the searchable columns differ from the hashed bytes")]
+    #[error("the entry's database columns differ from its hashed content")]
     Columns,
     /// The chain ends elsewhere than its head says.
-    #[error("the chain does not end where its head says")]
+    #[error("the last entry does not match the recorded chain head")]
     Head,
     /// A signed checkpoint names an entry that is not there, or is another one.
-    #[error("a signed checkpoint names an entry that is gone or different")]
+    #[error("an entry referenced by a signed checkpoint is missing or modified")]
     Checkpoint,
 }
 

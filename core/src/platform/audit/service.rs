@@ -47,7 +47,7 @@ pub async fn list(
 ) -> Result<EntryPage, AuditError> {
     ctx.require(Permission::ReadAudit)?;
     let before: Option<Cursor> = cursor
-        .map(|text| text.parse().map_err(|()| invalid("cursor", "it is not one of this list's")))
+        .map(|text| text.parse().map_err(|()| invalid("cursor", "is not valid for this list")))
         .transpose()?;
     check_times(filter)?;
     let limit = PageRequest::new(limit, None, &deps.limits).limit;
@@ -72,7 +72,7 @@ pub async fn list(
 fn check_times(filter: &Filter) -> Result<(), AuditError> {
     let odd = |at: &DateTime<Utc>| !(1..=9999).contains(&at.year());
     if filter.from.iter().chain(&filter.to).any(odd) {
-        return Err(invalid("from", "from and to must lie between the years 1 and 9999"));
+        return Err(invalid("from", "from and to must be between the years 1 and 9999"));
     }
     if filter.from.zip(filter.to).is_some_and(|(from, to)| from > to) {
         return Err(invalid("from", "must not be later than to"));

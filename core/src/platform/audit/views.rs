@@ -8,57 +8,57 @@ use super::model::ChainId;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, RunId, UserId, WorkspaceId};
 
-/// One recorded entry, as people read it.
+/// Audit log entry.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct EntryView {
-    /// Its place in its chain; starts at 1.
+    /// Position in the hash chain, starting at 1.
     pub sequence: i64,
-    /// Its chain: the business unit's id, or all zeros for the platform.
+    /// Hash chain ID: the business unit ID, or the nil UUID for the platform chain.
     pub chain_id: ChainId,
-    /// The business unit; absent for what concerns the whole platform.
+    /// Business unit ID; absent for platform-wide events.
     pub business_unit_id: Option<BusinessUnitId>,
-    /// Who did it; absent for Plumbline itself.
+    /// User who performed the action; absent for system actions.
     pub user_id: Option<UserId>,
-    /// `resource.verb`.
+    /// Action in the form `resource.verb`, such as `run.approve`.
     pub action: String,
-    /// The kind of thing it was done to.
+    /// Type of the affected resource.
     pub resource_type: String,
-    /// Which one.
+    /// ID of the affected resource.
     pub resource_id: String,
-    /// In which workspace.
+    /// Related workspace, if any.
     pub workspace_id: Option<WorkspaceId>,
-    /// In which run.
+    /// Related run, if any.
     pub run_id: Option<RunId>,
-    /// More, by action.
+    /// Action-specific details.
     pub details: Value,
-    /// When, by the database's clock.
+    /// Time of the event, from the database clock.
     pub created_at: DateTime<Utc>,
-    /// SHA-256 over the hash before and the entry's bytes.
+    /// SHA-256 of the previous entry's hash followed by this entry's canonical JSON.
     pub hash: Sha256Digest,
 }
 
-/// One page of entries, newest first.
+/// Page of audit log entries, newest first.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct EntryPage {
-    /// The entries.
+    /// Audit log entries.
     pub items: Vec<EntryView>,
     /// Pass as `cursor` to get the next page; absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_cursor: Option<String>,
 }
 
-/// Where a chain ends.
+/// Head (latest entry) of an audit hash chain.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct HeadView {
-    /// The chain.
+    /// Hash chain ID.
     pub chain_id: ChainId,
-    /// Its last entry.
+    /// Sequence number of the latest entry.
     pub sequence: i64,
-    /// That entry's hash.
+    /// Hash of the latest entry.
     pub hash: Sha256Digest,
 }
 
-/// How a checkpoint is signed.
+/// Signature algorithm of an audit checkpoint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SignatureAlgorithm {
@@ -78,44 +78,44 @@ impl SignatureAlgorithm {
     }
 }
 
-/// What a checkpoint states. Its canonical JSON is what is signed.
+/// Content of an audit checkpoint. The signature covers its canonical JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct CheckpointBody {
-    /// The layout.
+    /// Format version.
     pub format: u32,
-    /// How it is signed.
+    /// Signature algorithm.
     pub algorithm: SignatureAlgorithm,
-    /// Names the public key that it is checked with.
+    /// ID of the public key that verifies the signature.
     pub key_id: String,
-    /// Rises by one.
+    /// Checkpoint sequence number, starting at 1.
     pub sequence: i64,
-    /// SHA-256 of the body of the checkpoint before; zeros for the first.
+    /// SHA-256 of the previous checkpoint's body; all zeros for the first checkpoint.
     pub previous_hash: Sha256Digest,
-    /// When, by the database's clock, in RFC 3339.
+    /// Creation time from the database clock, in RFC 3339 format.
     pub created_at: String,
-    /// Every chain's head, ordered by chain.
+    /// Head of every hash chain, ordered by chain ID.
     pub heads: Vec<HeadView>,
 }
 
-/// One place where the log is not what was written.
+/// Audit log entry that failed verification.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct Broken {
-    /// The chain.
+    /// Hash chain ID.
     pub chain_id: ChainId,
-    /// The first entry concerned.
+    /// Sequence number of the first affected entry.
     pub sequence: i64,
-    /// What is wrong, as a sentence.
+    /// Description of the failure.
     pub reason: String,
 }
 
-/// The newest checkpoint, as verification found it.
+/// Verification result for the latest audit checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct CheckpointView {
-    /// Its number.
+    /// Checkpoint sequence number.
     pub sequence: i64,
-    /// Whether it follows its predecessors, its signature holds, and every entry it names is there.
+    /// Whether the checkpoint chain is intact, the signature is valid and all referenced entries exist.
     pub ok: bool,
-    /// What is wrong with checkpoints, at most [`CheckpointView::FAULTS_MAX`] places.
+    /// Checkpoint verification failures; at most 100.
     pub faults: Vec<BrokenCheckpoint>,
 }
 
@@ -124,27 +124,27 @@ impl CheckpointView {
     pub const FAULTS_MAX: usize = 100;
 }
 
-/// One checkpoint that is not what was written.
+/// Audit checkpoint that failed verification.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct BrokenCheckpoint {
-    /// Its number; 0 if it does not even say that.
+    /// Checkpoint sequence number; 0 if it cannot be read.
     pub sequence: i64,
-    /// What is wrong, as a sentence.
+    /// Description of the failure.
     pub reason: String,
 }
 
-/// The outcome of a verification.
+/// Result of an audit log verification.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct Verification {
-    /// Nothing is broken.
+    /// Whether the audit log passed verification.
     pub ok: bool,
-    /// Chains looked at.
+    /// Number of hash chains checked.
     pub chains: i64,
-    /// Entries looked at.
+    /// Number of entries checked.
     pub entries: i64,
-    /// What is broken, at most [`Verification::BROKEN_MAX`] places.
+    /// Entry verification failures; at most 100.
     pub broken: Vec<Broken>,
-    /// The newest checkpoint; absent while there is none.
+    /// Result for the latest checkpoint; absent if no checkpoint exists.
     pub checkpoint: Option<CheckpointView>,
 }
 
@@ -153,58 +153,58 @@ impl Verification {
     pub const BROKEN_MAX: usize = 100;
 }
 
-/// One entry as an offline verifier needs it.
+/// Audit log entry in the format used for offline verification.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ExportedEntry {
-    /// The chain.
+    /// Hash chain ID.
     pub chain_id: ChainId,
-    /// Its place.
+    /// Position in the hash chain.
     pub sequence: i64,
-    /// The hash before.
+    /// Hash of the previous entry.
     pub previous_hash: Sha256Digest,
-    /// Its hash.
+    /// Hash of this entry.
     pub hash: Sha256Digest,
-    /// The hashed bytes, which are text.
+    /// Canonical JSON of the entry, exactly as it was hashed.
     pub canonical: String,
 }
 
-/// One page of an export, oldest first, with the newest checkpoint.
+/// Page of an audit log export, oldest first, with the latest checkpoint.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Export {
-    /// Entries of one chain.
+    /// Entries of a single hash chain.
     pub items: Vec<ExportedEntry>,
     /// Pass as `after` to get the next page; absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_after: Option<i64>,
-    /// The newest checkpoint as it lies in the object store; absent while there is none.
+    /// Latest signed checkpoint; absent if no checkpoint exists.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checkpoint: Option<SignedCheckpoint>,
 }
 
-/// A checkpoint as it lies in the object store.
+/// Signed audit checkpoint, as stored in the object store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct SignedCheckpoint {
-    /// The signed bytes: the canonical JSON of a [`CheckpointBody`].
+    /// Canonical JSON of the checkpoint content, exactly as it was signed.
     pub body: String,
     /// SHA-256 of the body.
     pub hash: Sha256Digest,
-    /// The signature of the body, by the algorithm that the body names, in base64.
+    /// Base64-encoded signature of the body, using the algorithm specified in the body.
     pub signature: String,
-    /// Names the public key.
+    /// ID of the public key.
     pub key_id: String,
-    /// The public key (SubjectPublicKeyInfo) in base64: compare it with the one you noted, do not trust it from here.
+    /// Base64-encoded public key (SubjectPublicKeyInfo). Compare it with an independently stored copy before trusting it.
     pub public_key: String,
 }
 
-/// One page of chains, with the newest checkpoint: what an export begins with.
+/// Page of audit hash chains with the latest checkpoint. Request this first when exporting the audit log.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Chains {
-    /// Where each chain of the caller's scope ends, ordered by chain.
+    /// Head of each hash chain in the caller's scope, ordered by chain ID.
     pub items: Vec<HeadView>,
     /// Pass as `cursor` to get the next page; absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_cursor: Option<ChainId>,
-    /// The newest checkpoint as it lies in the object store, not newer than these heads; absent while there is none.
+    /// Latest signed checkpoint, never newer than the listed heads; absent if no checkpoint exists.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checkpoint: Option<SignedCheckpoint>,
 }

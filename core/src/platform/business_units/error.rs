@@ -9,18 +9,16 @@ pub enum BusinessUnitError {
     #[error(transparent)]
     Access(#[from] AccessError),
     /// There is none the caller can see.
-    #[error("there is no such business unit")]
+    #[error("the business unit was not found")]
     NotFound,
     /// Another unit has the slug.
-    #[error("a business unit with this slug exists")]
+    #[error("a business unit with this slug already exists")]
     Duplicate,
     /// Nothing of an archived unit is changed.
     #[error("the business unit is archived; unarchive it first")]
     Archived,
     /// People work on states of the unit.
-    #[error(
-        "people hold the lock of {locks} Terraform states of this business unit: archive it when they are done"
-    )]
+    #[error("users hold {locks} Terraform state lock(s) in this business unit; archive it after they unlock")]
     InUse {
         /// How many locks.
         locks: i64,

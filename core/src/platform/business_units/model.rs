@@ -5,40 +5,40 @@ use serde::{Deserialize, Serialize};
 
 use crate::formats::ids::BusinessUnitId;
 
-/// A business unit as people see it.
+/// Business unit (tenant).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct BusinessUnitView {
-    /// Its id.
+    /// Business unit ID.
     pub id: BusinessUnitId,
-    /// Its short name: what `X-Business-Unit` takes.
+    /// Short name, used in the `X-Business-Unit` header.
     pub slug: String,
-    /// Its name.
+    /// Display name.
     pub name: String,
-    /// Since when it is archived: nothing new is done in it, and only superadmins look at what it has.
+    /// Time of archiving, if archived. An archived business unit is read-only and accessible only to superadmins.
     pub archived_at: Option<DateTime<Utc>>,
-    /// When it was made.
+    /// Creation time.
     pub created_at: DateTime<Utc>,
-    /// When it was changed last.
+    /// Time of the last update.
     pub updated_at: DateTime<Utc>,
 }
 
-/// What a unit is called.
+/// Request to create a business unit.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewBusinessUnit {
-    /// 3 to 64 lower-case letters, digits and dashes; not `all`.
+    /// Short name: 3 to 64 lowercase letters, digits and hyphens. `all` is reserved.
     #[schema(pattern = "^[a-z0-9][a-z0-9-]{1,62}[a-z0-9]$", min_length = 3, max_length = 64)]
     pub slug: String,
-    /// 1 to 255 characters.
+    /// Display name, 1 to 255 characters.
     #[schema(min_length = 1, max_length = 255)]
     pub name: String,
 }
 
-/// What can be changed of a unit. Its slug is part of headers, settings and release names, and stays.
+/// Request to rename a business unit. The slug cannot be changed: headers, settings and release names use it.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BusinessUnitChange {
-    /// 1 to 255 characters.
+    /// Display name, 1 to 255 characters.
     #[schema(min_length = 1, max_length = 255)]
     pub name: String,
 }

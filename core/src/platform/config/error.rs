@@ -9,7 +9,7 @@ pub enum ConfigError {
     #[error(transparent)]
     Access(#[from] AccessError),
     /// The platform has no setting with this name.
-    #[error("there is no such setting")]
+    #[error("the setting was not found")]
     NotFound,
     /// A value cannot be, or a field is unknown. Never holds the value.
     #[error("{field}: {reason}")]
@@ -20,7 +20,7 @@ pub enum ConfigError {
         reason: String,
     },
     /// The edit was made to an older version.
-    #[error("it was changed meanwhile: it is at version {actual}")]
+    #[error("the setting was modified concurrently (now version {actual}); reload it and retry")]
     VersionMismatch {
         /// The version now.
         actual: i32,

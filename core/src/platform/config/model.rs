@@ -185,16 +185,16 @@ pub enum Fallback {
     Word(fn(&Limits) -> &'static str),
 }
 
-/// A value that is no secret.
+/// Value of a non-secret setting.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 #[serde(untagged)]
 #[schema(as = ConfigValue)]
 pub enum Value {
-    /// Of a `bool`.
+    /// Value of a `bool` setting.
     Bool(bool),
-    /// Of an `integer` or a `duration`.
+    /// Value of an `integer` or `duration` setting.
     Integer(i64),
-    /// Of anything else.
+    /// Value of any other setting.
     Text(String),
 }
 

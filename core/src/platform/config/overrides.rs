@@ -12,7 +12,7 @@ use crate::platform::secrets::SecretText;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OverrideError {
     /// No setting that may come from there has this name.
-    #[error("no setting has this name")]
+    #[error("unknown setting")]
     Unknown,
     /// What it must be.
     #[error("{0}")]

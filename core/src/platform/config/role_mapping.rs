@@ -23,15 +23,15 @@ const SUPERADMIN: &str = "superadmin";
 pub enum MappingError {
     /// Not of the form that is asked for.
     #[error(
-        "must be a JSON object whose names are groups, each with \"superadmin\" or an object from slugs of business \
-         units to \"viewer\", \"operator\" or \"admin\""
+        "must be a JSON object that maps each group to \"superadmin\" or to an object that maps business unit \
+         slugs to \"viewer\", \"operator\" or \"admin\""
     )]
     Shape,
     /// Upper and lower case are the same in a group's name.
-    #[error("must name each group once, whatever its case, and each business unit once in a group")]
+    #[error("must not repeat a group (case-insensitive), or a business unit within a group")]
     Repeated,
     /// More than anybody needs.
-    #[error("must name at most 500 groups, and at most 100 business units in each")]
+    #[error("must contain at most 500 groups, with at most 100 business units each")]
     TooMany,
 }
 
@@ -136,7 +136,7 @@ impl<'de> Deserialize<'de> for Node {
             type Value = Node;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a word or an object")
+                f.write_str("a string or an object")
             }
 
             fn visit_str<E>(self, word: &str) -> Result<Node, E> {

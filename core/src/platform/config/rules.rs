@@ -87,7 +87,7 @@ fn plain_text(text: &str) -> Given {
 }
 
 fn text_of(given: &Json) -> Result<&str, String> {
-    given.as_str().ok_or_else(|| "must be a text".into())
+    given.as_str().ok_or_else(|| "must be a string".into())
 }
 
 fn text(shape: TextShape, text: &str, local: LocalRepos) -> Result<String, String> {
@@ -104,26 +104,26 @@ fn text(shape: TextShape, text: &str, local: LocalRepos) -> Result<String, Strin
         return Ok(check_working_dir(text)?);
     }
     if !is_line(text, TEXT_CHARS_MAX) {
-        return Err("must have 1 to 255 characters, not all blank, without control characters".into());
+        return Err("must be 1 to 255 characters, not blank, without control characters".into());
     }
     let (fits, expected) = match shape {
         TextShape::Line => (true, ""),
         TextShape::Branch => return check_branch(text).map(|()| text.to_owned()).map_err(Into::into),
-        TextShape::Host => (is_host(text), "must be the name or address of a host, without a port"),
-        TextShape::Email => (is_email(text), "must be one e-mail address"),
+        TextShape::Host => (is_host(text), "must be a hostname or IP address, without a port"),
+        TextShape::Email => (is_email(text), "must be a single email address"),
         TextShape::Emails => {
-            (text.split(',').all(|one| is_email(one.trim())), "must be e-mail addresses, separated by commas")
+            (text.split(',').all(|one| is_email(one.trim())), "must be comma-separated email addresses")
         }
         TextShape::Currency => (
             text.len() == 3 && text.bytes().all(|b| b.is_ascii_uppercase()),
             "must be three capital letters, such as USD",
         ),
         TextShape::Organisation => {
-            (is_organisation(text), "must be the name of an organisation: letters, digits and single dashes")
+            (is_organisation(text), "must be an organisation name: letters, digits and . _ -")
         }
         TextShape::Slug => (check_slug(text).is_ok(), "must be the slug of a business unit"),
         TextShape::Environments => {
-            (Chain::parse(text).is_some(), "must be two environments or more, each once, separated by commas")
+            (Chain::parse(text).is_some(), "must be two or more distinct, comma-separated environments")
         }
         TextShape::Repository | TextShape::Directory | TextShape::RoleMapping | TextShape::Certificates => {
             (true, "")
@@ -134,7 +134,7 @@ fn text(shape: TextShape, text: &str, local: LocalRepos) -> Result<String, Strin
 
 fn role_mapping(text: &str) -> Result<String, String> {
     if text.len() > LONG_BYTES_MAX || text.contains('\0') {
-        return Err("must be a JSON object as a text, of at most 16 KiB".into());
+        return Err("must be a JSON object encoded as a string of at most 16 KiB".into());
     }
     RoleMapping::parse(text).map(|_| text.to_owned()).map_err(|error| error.to_string())
 }
@@ -143,7 +143,7 @@ fn role_mapping(text: &str) -> Result<String, String> {
 fn certificates(text: &str) -> Result<String, String> {
     let is_pem = text.trim_start().starts_with("-----BEGIN CERTIFICATE-----");
     if !is_pem || text.contains("PRIVATE KEY") || text.len() > LONG_BYTES_MAX || text.contains('\0') {
-        return Err("must be certificates in PEM, without a key, of at most 16 KiB".into());
+        return Err("must be PEM certificates of at most 16 KiB, without a private key".into());
     }
     Ok(text.to_owned())
 }
@@ -153,7 +153,7 @@ fn some_of<'t>(words: &[&str], text: &'t str) -> Result<&'t str, String> {
     let given: Vec<&str> = text.split(',').map(str::trim).collect();
     let is_repeated = |at: usize| given[..at].contains(&given[at]);
     if given.iter().any(|word| !words.contains(word)) || (0..given.len()).any(is_repeated) {
-        return Err(format!("must be some of these words, separated by commas: {}", words.join(", ")));
+        return Err(format!("must be a comma-separated list, without duplicates, of: {}", words.join(", ")));
     }
     Ok(text)
 }
@@ -180,16 +180,16 @@ fn is_organisation(text: &str) -> bool {
 }
 
 fn url<'t>(text: &'t str, schemes: &[&str]) -> Result<&'t str, String> {
-    let expected = || format!("must be an address beginning with {}://", schemes.join(":// or "));
+    let expected = || format!("must be a URL starting with {}://", schemes.join(":// or "));
     if text.len() > URL_BYTES_MAX || text.chars().any(|c| c.is_control() || c.is_whitespace()) {
-        return Err("must be an address of at most 2,048 bytes, without blanks".into());
+        return Err("must be a URL of at most 2,048 bytes, without whitespace".into());
     }
     let url = Url::parse(text).map_err(|_| expected())?;
     if !schemes.contains(&url.scheme()) || matches!(url.host(), None | Some(Host::Domain(""))) {
         return Err(expected());
     }
     if !url.username().is_empty() || url.password().is_some() {
-        return Err("must not contain a user name or password".into());
+        return Err("must not contain a username or password".into());
     }
     Ok(text)
 }
@@ -200,8 +200,8 @@ fn secret(shape: SecretShape, text: &str, nearby: Nearby) -> Result<&str, String
             let long_enough = text.chars().count() >= chars_min && text.len() <= SECRET_BYTES_MAX;
             if !long_enough || text.chars().any(char::is_control) || text.trim() != text {
                 return Err(format!(
-                    "must have {chars_min} characters to {SECRET_BYTES_MAX} bytes, without control characters and \
-                     without blanks at its ends"
+                    "must be at least {chars_min} characters and at most {SECRET_BYTES_MAX} bytes, without control \
+                     characters or surrounding whitespace"
                 ));
             }
             Ok(text)

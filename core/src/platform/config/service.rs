@@ -336,7 +336,7 @@ fn unknown_field(integration: &Integration, field: &str) -> ConfigError {
     let known: Vec<&str> = integration.fields.iter().map(|(name, _)| *name).collect();
     ConfigError::Invalid {
         field: field.to_owned(),
-        reason: format!("is unknown here; there are: {}", known.join(", ")),
+        reason: format!("unknown field; expected one of: {}", known.join(", ")),
     }
 }
 
@@ -382,7 +382,7 @@ fn masked(deps: &Deps, values: &Values, setting: &'static Setting) -> SecretView
         },
         Err(error) => {
             // It is there and can be replaced, which is what its reader has to know.
-            tracing::error!(config.key = setting.name, error = %error, "a sealed setting cannot be opened");
+            tracing::error!(config.key = setting.name, error = %error, "cannot decrypt a secret setting");
             SecretView { configured: true, masked_tail: None }
         }
     }

@@ -197,7 +197,7 @@ fn entry(row: &Row) -> Result<HistoryEntry, DbError> {
     Ok(HistoryEntry {
         id: row.get("id"),
         key: row.get("key"),
-        change: Changed::parse(row.get("change")).ok_or_else(|| DbError::Row("an unknown change".into()))?,
+        change: Changed::parse(row.get("change")).ok_or_else(|| DbError::Row("unknown change".into()))?,
         old_value: row.get("old_value"),
         new_value: row.get("new_value"),
         version: row.get("version"),

@@ -35,7 +35,7 @@ async fn open(
         Ok(Some(secret)) => Ok(Ok(secret)),
         Ok(None) => Ok(Err(missing.to_owned())),
         Err(SealError::Unreadable(why)) => {
-            Ok(Err(format!("what is set cannot be opened ({why}): set it again")))
+            Ok(Err(format!("the stored secret cannot be decrypted ({why}); set it again")))
         }
         Err(SealError::Key(error)) => Err(FailedAttempt::Permanent(error.to_string())),
     }

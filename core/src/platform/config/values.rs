@@ -37,7 +37,7 @@ impl Values {
             // An older version of the program allowed it.
             tracing::warn!(
                 config.key = setting.name,
-                "a stored value is no longer allowed; its default holds"
+                "a stored setting is no longer valid; using its default"
             );
         }
         value.or_else(|| setting.default_value(limits))

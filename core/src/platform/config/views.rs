@@ -9,46 +9,46 @@ use uuid::Uuid;
 use super::model::{Setting, Value};
 use crate::formats::ids::UserId;
 
-/// All that is told of a secret.
+/// Masked view of a secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct SecretView {
-    /// Whether there is one.
+    /// Whether the secret is set.
     pub configured: bool,
-    /// Its last four characters after `...`; absent if it is shorter than twelve.
+    /// `...` followed by the last 4 characters; absent if the secret is shorter than 12 characters.
     pub masked_tail: Option<String>,
 }
 
-/// One tunable of the platform.
+/// Platform setting.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct SettingView {
-    /// What holds; `null` if nothing does, and for secrets.
+    /// Effective value; `null` for secrets and for unset settings without a default.
     pub value: Option<Value>,
-    /// What holds while nobody has set it.
+    /// Default value.
     pub default: Option<Value>,
-    /// `bool`, `integer`, `duration`, `word`, `words`, `text`, `url` or `secret`.
+    /// Value type: `bool`, `integer`, `duration`, `word` (one choice), `words` (several), `text`, `url` or `secret`.
     #[serde(rename = "type")]
     pub kind: &'static str,
-    /// The least number.
+    /// Minimum allowed value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub min: Option<i64>,
-    /// The greatest number.
+    /// Maximum allowed value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max: Option<i64>,
-    /// The words that it may be, or be made of.
+    /// Allowed values of a `word` or `words` setting.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub words: Option<&'static [&'static str]>,
-    /// What it does.
+    /// Description of the setting.
     pub description: String,
-    /// Whether somebody has set it.
+    /// Whether a value is explicitly set.
     pub configured: bool,
-    /// Of a secret: its last four characters after `...`, for superadmins.
+    /// `...` followed by the last 4 characters of a secret; returned only to superadmins.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub masked_tail: Option<String>,
-    /// Rises with every change; 0 if there was none. `"v<version>"` is the `ETag` to edit with.
+    /// Incremented on every change; 0 if never changed. The `ETag` for updates is `"v<version>"`.
     pub version: i32,
-    /// Who changed it last.
+    /// User who last changed the setting.
     pub updated_by: Option<UserId>,
-    /// When.
+    /// Time of the last change.
     pub updated_at: Option<DateTime<Utc>>,
 }
 
@@ -68,24 +68,24 @@ pub struct IntegrationView {
     /// Its fields, by their names on the wire.
     #[serde(flatten)]
     pub fields: BTreeMap<&'static str, FieldView>,
-    /// Who changed one of them last.
+    /// User who last changed a setting of the integration.
     pub updated_by: Option<UserId>,
-    /// When.
+    /// Time of the last change.
     pub updated_at: Option<DateTime<Utc>>,
     /// Rises with every change; sent as `ETag`.
     #[serde(skip)]
     pub version: i32,
 }
 
-/// What was done to a setting.
+/// Type of change to a setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Changed {
-    /// It had no value.
+    /// A value was set where none existed.
     Set,
-    /// It had another one.
+    /// An existing value was replaced.
     Replaced,
-    /// Its value was taken away.
+    /// The value was removed.
     Deleted,
 }
 
@@ -105,28 +105,28 @@ impl Changed {
     }
 }
 
-/// One change of a setting.
+/// Entry in a setting's change history.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct HistoryEntry {
-    /// Its id.
+    /// History entry ID.
     pub id: Uuid,
-    /// The setting.
+    /// Setting key.
     pub key: String,
-    /// What was done.
+    /// Type of change.
     pub change: Changed,
-    /// What it was; absent for secrets.
+    /// Previous value; absent for secrets.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Value>)]
     pub old_value: Option<serde_json::Value>,
-    /// What it became; absent for secrets.
+    /// New value; absent for secrets.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Value>)]
     pub new_value: Option<serde_json::Value>,
-    /// The version that it became.
+    /// Version of the setting after the change.
     pub version: i32,
-    /// Who did it.
+    /// User who made the change.
     pub changed_by: Option<UserId>,
-    /// When.
+    /// Time of the change.
     pub changed_at: DateTime<Utc>,
 }
 
@@ -152,33 +152,33 @@ pub(super) fn describe(setting: &Setting) -> SettingView {
     }
 }
 
-/// What a test found: the result of its task.
+/// Result of a Slack connection test task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct SlackTest {
-    /// Whether all of it works.
+    /// Whether the test succeeded.
     pub ok: bool,
-    /// What does not.
+    /// Reason for the failure.
     pub detail: Option<String>,
-    /// What people call the workspace that the bot belongs to.
+    /// Name of the bot's Slack workspace.
     pub team_name: Option<String>,
-    /// What the bot is called there.
+    /// Name of the bot in Slack.
     pub bot_name: Option<String>,
 }
 
-/// What a test found: the result of its task.
+/// Result of an Infracost connection test task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct InfracostTest {
-    /// Whether all of it works.
+    /// Whether the test succeeded.
     pub ok: bool,
-    /// What does not.
+    /// Reason for the failure.
     pub detail: Option<String>,
 }
 
-/// What a test message met: the result of its task.
+/// Result of a test notification task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ChannelTest {
-    /// Whether the message was taken.
+    /// Whether the destination accepted the message.
     pub ok: bool,
-    /// Why not.
+    /// Reason for the failure.
     pub detail: Option<String>,
 }

@@ -101,7 +101,7 @@ impl Db {
                     let check = tokio::time::timeout(CHECK_TIMEOUT, client.simple_query("SELECT 1")).await;
                     match check {
                         Ok(Ok(_)) => Ok(()),
-                        _ => Err(HookError::message("the connection did not answer in time")),
+                        _ => Err(HookError::message("the connection health check failed")),
                     }
                 })
             }))

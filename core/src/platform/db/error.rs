@@ -10,16 +10,16 @@ pub enum DbError {
     Unavailable(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// The server gave up on the statement for the sake of others (deadlock, lock timeout, serialization,
     /// shutdown): trying the whole transaction again may work.
-    #[error("the database asked to try again")]
+    #[error("a transient database error occurred; retry the request")]
     TryAgain(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// A unique constraint refused the row.
-    #[error("a row with the same {constraint} exists")]
+    #[error("a duplicate row violates the unique constraint {constraint}")]
     Duplicate {
         /// The constraint's name.
         constraint: String,
     },
     /// A foreign key refused the row: what it points to is not there.
-    #[error("the row refers to something that does not exist ({constraint})")]
+    #[error("a referenced row does not exist (constraint {constraint})")]
     Missing {
         /// The constraint's name.
         constraint: String,

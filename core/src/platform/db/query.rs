@@ -37,7 +37,7 @@ pub trait Query: Sync {
         async move {
             self.query_opt(sql, params)
                 .await?
-                .ok_or_else(|| DbError::Row("a statement that always gives a row gave none".into()))
+                .ok_or_else(|| DbError::Row("the query unexpectedly returned no rows".into()))
         }
     }
 }

@@ -4,10 +4,10 @@
 #[derive(Debug, thiserror::Error)]
 pub enum IdempotencyError {
     /// The key was used for another request.
-    #[error("this Idempotency-Key was used for another request; use a new key for a new request")]
+    #[error("this Idempotency-Key was already used for a different request; use a new key")]
     OtherRequest,
     /// The first request with this key is still under way.
-    #[error("the first request with this Idempotency-Key is still under way")]
+    #[error("a request with this Idempotency-Key is still in progress; retry later")]
     InProgress,
     /// The database.
     #[cfg(feature = "store")]

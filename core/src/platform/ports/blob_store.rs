@@ -34,7 +34,7 @@ pub struct BlobHead {
 #[derive(Debug, thiserror::Error)]
 pub enum BlobError {
     /// No object has this key.
-    #[error("no object {0}")]
+    #[error("the object {0} was not found")]
     NotFound(String),
     /// The bucket or directory itself is missing: a set-up fault, and never the same as "no object".
     #[error("the object store {name} is missing: {reason}")]
@@ -45,10 +45,10 @@ pub enum BlobError {
         reason: String,
     },
     /// An object with this key and other content exists.
-    #[error("an object {0} with other content exists")]
+    #[error("the object {0} already exists with different content")]
     Conflict(String),
     /// The store refuses us for good: credentials, permissions.
-    #[error("the object store refused: {0}")]
+    #[error("the object store rejected the request: {0}")]
     Refused(String),
     /// The store is somebody's own and cannot be used as they have set it up: a fault that they can mend.
     #[error("{name} cannot be used: {reason}")]
@@ -168,7 +168,7 @@ pub fn check_key(key: &str) -> Result<(), BlobError> {
     if key.len() <= KEY_BYTES_MAX && key.bytes().all(plain) && key.split('/').all(segment_ok) {
         return Ok(());
     }
-    Err(BlobError::Refused(format!("{key:?} is not a key")))
+    Err(BlobError::Refused(format!("{key:?} is not a valid object key")))
 }
 
 /// Where in a bucket a store keeps its objects. Stores of one bucket do not see each other's, unless the prefix of one lies
@@ -182,7 +182,7 @@ impl BlobPrefix {
         let Some(path) = prefix.map(|prefix| prefix.strip_suffix('/').unwrap_or(prefix)) else {
             return Ok(Self(None));
         };
-        check_key(path).map_err(|_| BlobError::Refused(format!("{path:?} is not a prefix")))?;
+        check_key(path).map_err(|_| BlobError::Refused(format!("{path:?} is not a valid key prefix")))?;
         Ok(Self(Some(format!("{path}/"))))
     }
 

@@ -16,7 +16,7 @@ pub enum IdentityError {
     #[error("{0}")]
     Refused(String),
     /// Passes by itself.
-    #[error("the cloud's identity service cannot be asked: {0}")]
+    #[error("the cloud identity service is unavailable: {0}")]
     Unavailable(String),
 }
 

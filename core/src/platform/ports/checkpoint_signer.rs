@@ -8,10 +8,10 @@ use crate::platform::audit::PublicKey;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SignerError {
     /// Passes by itself.
-    #[error("the signing service cannot be asked: {0}")]
+    #[error("the signing service is unavailable: {0}")]
     Unavailable(String),
     /// It will not sign, now or later, until somebody changes its settings.
-    #[error("the signing service refuses: {0}")]
+    #[error("the signing service rejected the request: {0}")]
     Refused(String),
 }
 

@@ -33,13 +33,13 @@ impl std::fmt::Debug for LaunchRequest {
 #[derive(Debug, thiserror::Error)]
 pub enum LaunchError {
     /// Too many launches: give the attempt back and try later.
-    #[error("the platform asks to launch fewer executors: {0}")]
+    #[error("the executor launch was throttled: {0}")]
     Throttled(String),
     /// The platform cannot be reached or has no room: a failed attempt.
     #[error("the executor could not be launched: {0}")]
     Unavailable(String),
     /// Will never work: wrong set-up.
-    #[error("the executor can never be launched so: {0}")]
+    #[error("the executor launch failed permanently: {0}")]
     Refused(String),
 }
 

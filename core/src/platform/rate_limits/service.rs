@@ -17,7 +17,7 @@ pub async fn admit(deps: &Deps, principal: Uuid) -> bool {
     let taken =
         async { store::take(&deps.db.conn().await?, principal, request_seconds, burst_seconds).await };
     taken.await.unwrap_or_else(|error| {
-        tracing::warn!(%error, "a request was served without being counted");
+        tracing::warn!(%error, "the rate limit check failed; allowing the request");
         true
     })
 }

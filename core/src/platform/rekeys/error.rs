@@ -10,12 +10,12 @@ pub enum RekeyError {
     #[error(transparent)]
     Access(#[from] AccessError),
     /// Nobody has asked for one yet.
-    #[error("no root key has been replaced here yet")]
+    #[error("no rekey job has been started")]
     NotFound,
     /// A root key was taken away too early.
     #[error(
-        "values are sealed under a root key that is not given: {}; give that root as a previous one and run `plumb admin \
-         rekey`, or name it as lost",
+        "values are encrypted with a root key that is not configured: {}; configure it as a previous root key and \
+         run `plumb admin rekey`, or declare it lost",
         .0.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     )]
     Strangers(Vec<Stranger>),

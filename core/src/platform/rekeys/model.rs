@@ -6,17 +6,17 @@ use uuid::Uuid;
 
 use crate::formats::ids::UserId;
 
-/// How a job stands.
+/// Status of a rekey job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RekeyStatus {
-    /// Sweeps seal values again.
+    /// Values are being re-encrypted.
     Running,
-    /// No row names another root key: the others can be taken away.
+    /// All values use the current root key. Previous root keys can be removed.
     Done,
-    /// Everything was sealed again but for values that no key opens. They must be replaced or deleted.
+    /// Some values could not be decrypted and must be replaced or deleted. All others were re-encrypted.
     Failed,
-    /// The root key was replaced once more meanwhile.
+    /// The root key was rotated again before the job finished.
     Superseded,
 }
 
@@ -39,24 +39,24 @@ impl RekeyStatus {
     }
 }
 
-/// One job: everything that is sealed is sealed again under the current root key.
+/// Job that re-encrypts all stored secrets with the current root key.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct Rekey {
-    /// Its id.
+    /// Job ID.
     pub id: Uuid,
-    /// Names the root key under which everything is sealed in the end.
+    /// ID of the root key that values are re-encrypted with.
     pub key_id: String,
-    /// How it stands.
+    /// Job status.
     pub status: RekeyStatus,
-    /// Who asked for it.
+    /// User who started the job.
     pub requested_by: Option<UserId>,
-    /// Why it does not move, as a sentence.
+    /// Reason that the job is not progressing, if any.
     pub note: Option<String>,
-    /// When it was asked for.
+    /// Start time.
     pub created_at: DateTime<Utc>,
-    /// When it ended.
+    /// Completion time.
     pub finished_at: Option<DateTime<Utc>>,
-    /// How far each sealed column is.
+    /// Progress for each encrypted database column.
     pub columns: Vec<ColumnProgress>,
 }
 
@@ -76,23 +76,23 @@ pub struct Stranger {
 impl std::fmt::Display for Stranger {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { table, column, key_id, values } = self;
-        write!(f, "{values} in {table}.{column} under {key_id}")
+        write!(f, "{values} in {table}.{column} with key {key_id}")
     }
 }
 
-/// How far one sealed column is.
+/// Re-encryption progress of a database column.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct ColumnProgress {
-    /// The table.
+    /// Table name.
     pub table: String,
-    /// The column.
+    /// Column name.
     pub column: String,
-    /// Values that were sealed again.
+    /// Number of values re-encrypted.
     pub resealed: i64,
-    /// Values under other roots when they were last counted; absent until then.
+    /// Number of values still encrypted with other root keys at the last count; absent before the first count.
     pub remaining: Option<i64>,
-    /// Values that no key opens.
+    /// Number of values that no configured key can decrypt.
     pub unreadable: i64,
-    /// Rows that hold them, the first ones.
+    /// IDs of the first 20 rows that cannot be decrypted.
     pub unreadable_rows: Vec<Uuid>,
 }

@@ -100,7 +100,7 @@ pub(super) async fn take_turn(query: &impl Query, id: Uuid) -> Result<Option<Tur
     let column = SEALED_COLUMNS
         .iter()
         .find(|known| known.table == table && known.column == column)
-        .ok_or_else(|| DbError::Row(format!("{table}.{column} is no sealed column of this version")))?;
+        .ok_or_else(|| DbError::Row(format!("{table}.{column} is not a known encrypted column")))?;
     Ok(Some(Turn { column, position: row.get::<_, Option<Uuid>>("position").unwrap_or_default() }))
 }
 

@@ -26,7 +26,7 @@ pub async fn reseal(deps: &Deps) -> Result<usize, RekeyError> {
     let mut conn = deps.db.conn().await?;
     let Some(job) = store::find_running(&conn).await? else { return Ok(0) };
     if job.key_id != deps.keys.key_id() {
-        let why = "the reconciler was not given the current root's keys yet: deploy it with them";
+        let why = "the reconciler does not have the current root key; redeploy it with the new keys";
         store::note(&conn, job.id, why).await?;
         return Ok(0);
     }

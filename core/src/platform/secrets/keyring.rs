@@ -116,16 +116,16 @@ pub enum KeyringError {
     #[error(transparent)]
     Root(#[from] RootKeyError),
     /// A derived key is not 64 hex digits.
-    #[error("the key of the domain {0} is not 64 hex digits")]
+    #[error("the {0} domain key must be 64 hex digits")]
     Malformed(&'static str),
     /// A derived key of another root is not named.
-    #[error("the previous keys of the domain {0} are not written as <key id>:<64 hex digits>")]
+    #[error("each previous {0} domain key must have the format <key id>:<64 hex digits>")]
     MalformedPrevious(&'static str),
     /// This function was not given the key.
-    #[error("this function has no key for the domain {0}")]
+    #[error("the {0} domain key is not configured for this function")]
     Missing(&'static str),
     /// No root key in the ring has this id.
-    #[error("it was sealed under another root key")]
+    #[error("it was encrypted with another root key")]
     OtherRoot,
 }
 

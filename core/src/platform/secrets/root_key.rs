@@ -22,21 +22,19 @@ const PLACEHOLDERS: [&str; 9] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RootKeyError {
     /// It could be guessed.
-    #[error("a root key has at least 32 characters; there is no default")]
+    #[error("the root key must be at least 32 characters long; there is no default")]
     TooShort,
     /// Usually the line break of a file, which the next reader of the file leaves out.
-    #[error("a root key neither begins nor ends with white space")]
+    #[error("the root key must not have leading or trailing whitespace")]
     WhiteSpace,
     /// Somebody forgot to set it.
-    #[error("this is a placeholder, not a root key: make one, for example with `openssl rand -hex 32`")]
+    #[error("the root key is a placeholder; generate a key with `openssl rand -hex 32`")]
     Placeholder,
     /// The same few characters again and again.
-    #[error(
-        "a root key has more than a few different characters: make one, for example with `openssl rand -hex 32`"
-    )]
+    #[error("the root key has too few distinct characters; generate a key with `openssl rand -hex 32`")]
     Monotonous,
     /// The same key twice in the ring.
-    #[error("a previous root key is another one than the current")]
+    #[error("a previous root key must differ from the current root key")]
     Repeated,
 }
 

@@ -31,14 +31,14 @@ pub enum SealError {
     #[error(transparent)]
     Key(KeyringError),
     /// Sealed under a root key that is not in the ring, damaged, or moved from another row.
-    #[error("a sealed value cannot be opened: {0}")]
+    #[error("a stored secret cannot be decrypted: {0}")]
     Unreadable(&'static str),
 }
 
 impl From<KeyringError> for SealError {
     fn from(error: KeyringError) -> Self {
         match error {
-            KeyringError::OtherRoot => Self::Unreadable("it was sealed under another root key"),
+            KeyringError::OtherRoot => Self::Unreadable("it was encrypted with another root key"),
             other => Self::Key(other),
         }
     }
@@ -58,11 +58,11 @@ impl Keyring {
 
     /// Opens a value that belongs to one place, whichever root of the ring has sealed it.
     pub fn open(&self, domain: Domain, place: Place, sealed: &str) -> Result<SecretText, SealError> {
-        let (key_id, token) = sealed.split_once(':').ok_or(SealError::Unreadable("it names no key"))?;
+        let (key_id, token) = sealed.split_once(':').ok_or(SealError::Unreadable("it has no key ID"))?;
         let fernet = fernet(self.key_of(key_id, domain)?)?;
-        let bound = fernet.decrypt(token).map_err(|_| SealError::Unreadable("it is damaged"))?;
+        let bound = fernet.decrypt(token).map_err(|_| SealError::Unreadable("it is corrupted"))?;
         let bound = Zeroizing::new(bound);
-        let bound = std::str::from_utf8(&bound).map_err(|_| SealError::Unreadable("it is not text"))?;
+        let bound = std::str::from_utf8(&bound).map_err(|_| SealError::Unreadable("it is not UTF-8"))?;
         let plaintext = bound.strip_prefix(&place.header());
         plaintext.map(SecretText::new).ok_or(SealError::Unreadable("it belongs to another row"))
     }
@@ -70,7 +70,7 @@ impl Keyring {
 
 fn fernet(key: &[u8; 32]) -> Result<fernet::Fernet, SealError> {
     let key = Zeroizing::new(URL_SAFE.encode(key));
-    fernet::Fernet::new(&key).ok_or(SealError::Unreadable("the key has a wrong length"))
+    fernet::Fernet::new(&key).ok_or(SealError::Unreadable("the key length is invalid"))
 }
 
 #[cfg(test)]
@@ -106,7 +106,7 @@ mod tests {
         let sealed = ring.seal(Domain::Git, place(1), "s3cr3t").expect("sealed");
         let refused = |domain, place| ring.open(domain, place, &sealed).expect_err("refused").to_string();
         assert!(refused(Domain::Git, place(2)).contains("another row"));
-        assert!(refused(Domain::Variables, place(1)).contains("damaged"));
+        assert!(refused(Domain::Variables, place(1)).contains("corrupted"));
         assert!(ring.open(Domain::Git, place(1), "nothing").is_err());
     }
 }

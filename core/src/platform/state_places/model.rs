@@ -6,20 +6,20 @@ use crate::formats::ids::{AwsAccountId, AzureSubscriptionId, GcpProjectId};
 use crate::formats::protocol::{AwsKeys, AwsRole};
 use crate::platform::secrets::SecretText;
 
-/// Which kind of store a workspace's state goes to.
+/// Storage backend for a workspace's Terraform state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum StateBackend {
-    /// That of the first of its accounts that has one: AWS before Azure before GCP. The platform's own where none has.
+    /// The first state store configured on the workspace's AWS, Azure or GCP account, in that order; else the platform's.
     #[default]
     Automatic,
-    /// The platform's own, whatever its accounts have.
+    /// The platform's object store, even if the workspace's cloud accounts have state stores.
     Platform,
-    /// The bucket of its AWS account.
+    /// The S3 bucket of the workspace's AWS account.
     S3,
-    /// The container of its Azure subscription.
+    /// The blob container of the workspace's Azure subscription.
     Azureblob,
-    /// The bucket of its GCP project.
+    /// The Cloud Storage bucket of the workspace's GCP project.
     Gcs,
 }
 

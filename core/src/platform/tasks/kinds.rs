@@ -6,7 +6,7 @@ use super::TaskClass;
 
 macro_rules! kinds {
     ($($(#[$doc:meta])* $kind:ident => $word:literal, $class:ident;)*) => {
-        /// What a task does. Adding a kind: `docs/contributing/extending.md`.
+        /// Type of background task.
         #[derive(
             Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema,
         )]

@@ -10,7 +10,7 @@ use super::TaskKind;
 use crate::formats::ids::{BusinessUnitId, TaskId, UserId};
 use crate::platform::access::TraceParent;
 
-/// Who runs a task.
+/// Where a task runs: in a dedicated executor, or as a short task inside a function.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TaskClass {
@@ -30,21 +30,21 @@ impl TaskClass {
     }
 }
 
-/// Whether a live task waits or is held.
+/// Status of a background task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TaskStatus {
-    /// Waits to be claimed.
+    /// Waiting to be claimed.
     Queued,
-    /// Held by an attempt.
+    /// Claimed by a worker.
     Running,
-    /// Finished well.
+    /// Completed successfully.
     Done,
-    /// Spent its attempts, or can never work.
+    /// Dead-lettered after a permanent failure or too many attempts.
     Dead,
-    /// Withdrawn.
+    /// Cancelled before completion.
     Cancelled,
-    /// Replaced by a newer one.
+    /// Replaced by a newer task.
     Superseded,
 }
 
@@ -97,15 +97,15 @@ impl FinishedOutcome {
     }
 }
 
-/// Where a held task stands.
+/// Phase of a running task's lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum LeasePhase {
-    /// Claimed; the executor has not traded its ticket yet, so it provably has not begun.
+    /// Claimed, but the executor has not redeemed its ticket, so no work has started.
     Launching,
-    /// The executor reports.
+    /// The executor is sending heartbeats.
     Live,
-    /// A started apply stopped reporting; it may still be changing things.
+    /// An apply in progress missed its heartbeat and may still be changing infrastructure.
     Unresponsive,
 }
 
@@ -267,42 +267,42 @@ pub enum Backoff {
     DeadLettered,
 }
 
-/// A task as operators see it.
+/// Background task.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct TaskView {
-    /// Its id.
+    /// Task ID.
     pub id: TaskId,
-    /// For whom.
+    /// Business unit that owns the task.
     pub business_unit_id: BusinessUnitId,
-    /// What it does.
+    /// Task type.
     pub kind: TaskKind,
-    /// Which cap it counts against.
+    /// Task class, which determines the concurrency limit that applies.
     pub class: TaskClass,
-    /// The row that it is about.
+    /// ID of the object that the task operates on, such as a run or an instance.
     pub subject_id: uuid::Uuid,
-    /// Where it stands.
+    /// Task status.
     pub status: TaskStatus,
-    /// Where its attempt stands; only while running.
+    /// Lease phase of the current attempt; set only while the task is running.
     pub lease_phase: Option<LeasePhase>,
-    /// Attempts so far.
+    /// Number of attempts so far.
     pub attempts: i32,
-    /// Attempts at most.
+    /// Maximum number of attempts.
     pub attempts_max: i32,
-    /// Due from then on.
+    /// Earliest time at which the task can run.
     pub run_after: Option<DateTime<Utc>>,
-    /// Who holds it.
+    /// Worker that claimed the task.
     pub claimed_by: Option<String>,
-    /// The last attempt's error.
+    /// Error from the last attempt.
     pub last_error: Option<String>,
-    /// What a finished short task found; absent in lists.
+    /// Result of a finished short task; omitted in lists.
     pub result: Option<Value>,
-    /// The dead letter that this one repeats.
+    /// ID of the dead-lettered task that this task replays.
     pub replay_of: Option<TaskId>,
-    /// The person who asked; `None` for the system.
+    /// User who requested the task; `null` for system tasks.
     pub requested_by: Option<UserId>,
-    /// When it was asked for.
+    /// Creation time.
     pub created_at: DateTime<Utc>,
-    /// When it left the queue.
+    /// Completion time.
     pub finished_at: Option<DateTime<Utc>>,
 }
 
@@ -310,10 +310,10 @@ pub struct TaskView {
 #[derive(Debug, thiserror::Error)]
 pub enum TaskError {
     /// Another attempt owns the task, or it has ended: the caller must stop.
-    #[error("the lease on this task was lost: another attempt owns it, or it has ended")]
+    #[error("the task lease was lost: the task has ended or another attempt claimed it")]
     LeaseLost,
     /// No such task in this scope.
-    #[error("no such task")]
+    #[error("the task was not found")]
     NotFound,
     /// Only a dead letter whose subject has not ended with it can be replayed.
     #[error("this task cannot be replayed: {0}")]

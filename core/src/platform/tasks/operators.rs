@@ -44,17 +44,17 @@ pub async fn replay(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: TaskId) -> Result<T
     let unit = ctx.scope.unit();
     let old = store::find(tx, unit, id).await?.ok_or(TaskError::NotFound)?;
     if old.status != TaskStatus::Dead {
-        return Err(TaskError::NotReplayable("it is not a dead letter"));
+        return Err(TaskError::NotReplayable("it is not dead-lettered"));
     }
     let Some(permission) = replay_needs(old.kind) else {
-        return Err(TaskError::NotReplayable("its run has ended with it; start a new run"));
+        return Err(TaskError::NotReplayable("its run has already ended; start a new run"));
     };
     ctx.require(permission)?;
     business_units::service::require_in_use::<TaskError>(tx, ctx, old.business_unit_id).await?;
     let mut again = store::find_dead(tx, unit, id).await?.ok_or(TaskError::NotFound)?;
     let has_login = again.payload.get("login_sealed").is_some_and(|sealed| !sealed.is_null());
     if has_login && old.requested_by != ctx.actor.user_id() {
-        return Err(TaskError::NotReplayable("it was asked for with somebody else's login; ask for it anew"));
+        return Err(TaskError::NotReplayable("it uses another user's credentials; submit a new request"));
     }
     again.requested_by = ctx.actor.user_id();
     // Whoever asks again is who does it.

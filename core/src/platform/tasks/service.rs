@@ -222,6 +222,6 @@ fn held(still: bool) -> Result<(), TaskError> {
 
 /// A task's error is shown to whoever asked: the cause goes to the log alone.
 pub(crate) fn database(error: DbError) -> FailedAttempt {
-    tracing::warn!(error = %error, "a short task could not use the database");
-    FailedAttempt::Retry("the database could not be used".into())
+    tracing::warn!(error = %error, "a database error interrupted a short task");
+    FailedAttempt::Retry("a database operation failed".into())
 }

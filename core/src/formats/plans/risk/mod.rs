@@ -15,7 +15,7 @@ use super::PlanAction;
 use crate::formats::text::words;
 
 words! {
-    /// Classes of danger, lightest first: a greater one weighs more.
+    /// Risk class of a change, listed from lowest to highest.
     RiskClass {
         /// Nothing changes.
         NoOp => "no_op",
@@ -50,12 +50,12 @@ impl RiskClass {
     ];
 }
 
-/// The classes of a whole plan.
+/// Risk classification of a plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct PlanRisk {
-    /// The heaviest class.
+    /// Highest risk class in the plan.
     pub highest: RiskClass,
-    /// Every class that the plan contains, heaviest first.
+    /// All risk classes in the plan, highest first.
     pub classes: Vec<RiskClass>,
 }
 

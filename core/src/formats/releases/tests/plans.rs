@@ -151,7 +151,7 @@ fn a_change_shows_the_fields_that_change_and_no_others() {
     let text = There::deployed(CHART, &[LIVE]).upgrade(&next).unwrap().text();
     let container = "spec.template.spec.containers[web]";
     for line in [
-        format!("      {container}.env[A].name: \"A\" -> nothing"),
+        format!("      {container}.env[A].name: \"A\" -> null"),
         format!("      {container}.image: \"web:1\" -> \"web:2\""),
         format!("      {container}.resources.limits.cpu: \"1\" -> \"500m\""),
     ] {
@@ -168,14 +168,14 @@ fn what_others_changed_is_told_and_set_right() {
     let text = plan.text();
     assert!(text.contains("~ Deployment team/web will be changed\n      spec.replicas: 5 -> 2"), "{text}");
     assert!(
-        text.contains("! Deployment team/web was changed by others\n      spec.replicas: 2 -> 5"),
+        text.contains("! Deployment team/web was changed outside of Helm\n      spec.replicas: 2 -> 5"),
         "{text}"
     );
     assert_eq!((summary(&plan).change, summary(&plan).drift), (1, 1));
 
     let removed = There::deployed(CHART, &[]).upgrade(CHART).unwrap();
     assert_eq!(actions(&removed), [Action::Create]);
-    assert!(removed.text().contains("! Deployment team/web was removed by others"));
+    assert!(removed.text().contains("! Deployment team/web was removed outside of Helm"));
 }
 
 #[test]
@@ -223,7 +223,7 @@ fn what_belongs_to_somebody_else_is_refused_and_what_carries_the_marks_is_taken_
     let there =
         |live: &str| There { objects: vec![serde_norway::from_str(live).unwrap()], ..There::nothing() };
     let refused = there(&foreign).upgrade(CHART).unwrap_err().to_string();
-    assert!(refused.contains("Deployment team/web is in the cluster already"), "{refused}");
+    assert!(refused.contains("Deployment team/web is already in the cluster"), "{refused}");
     let taken = there(LIVE).upgrade(CHART).unwrap();
     assert_eq!((actions(&taken), summary(&taken).import), (vec![Action::Adopt], 1));
 }

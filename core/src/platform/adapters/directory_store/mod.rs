@@ -70,7 +70,7 @@ async fn blocking<T: Send + 'static>(
 ) -> Result<T, BlobError> {
     tokio::task::spawn_blocking(work)
         .await
-        .unwrap_or_else(|error| Err(BlobError::Unavailable(format!("the file task ended early: {error}"))))
+        .unwrap_or_else(|error| Err(BlobError::Unavailable(format!("file I/O was interrupted: {error}"))))
 }
 
 #[async_trait]
@@ -137,7 +137,7 @@ struct Parts(Option<files::Incoming>);
 
 impl Parts {
     fn take(&mut self) -> Result<files::Incoming, BlobError> {
-        self.0.take().ok_or_else(|| BlobError::Refused("a piece before this one was not written".into()))
+        self.0.take().ok_or_else(|| BlobError::Refused("an earlier part of the upload failed".into()))
     }
 }
 

@@ -27,13 +27,13 @@ pub struct Grant {
 #[derive(Debug, thiserror::Error)]
 pub enum GrantError {
     /// The query is not one that we made for this method and object.
-    #[error("the signature does not fit this request")]
+    #[error("the URL signature does not match the request")]
     BadSignature,
     /// Too late.
     #[error("the signed URL has expired")]
     Expired,
     /// The bytes are not the ones that were signed.
-    #[error("the bytes are not the ones that this URL was made for")]
+    #[error("the upload does not match the size or checksum in the signed URL")]
     OtherBytes,
     /// The store.
     #[error(transparent)]

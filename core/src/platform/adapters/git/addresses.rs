@@ -21,16 +21,14 @@ pub(super) async fn resolve(host: &str, port: u16, allow_private: bool) -> Resul
     let mut addresses: Vec<IpAddr> = Vec::new();
     for address in found.map(|socket| socket.ip().to_canonical()) {
         if !may_reach(address, allow_private) {
-            return Err(GitError::Refused(format!(
-                "the host {host} is at an address that may not be reached"
-            )));
+            return Err(GitError::Refused(format!("the host {host} resolves to a blocked IP address")));
         }
         if !addresses.contains(&address) {
             addresses.push(address);
         }
     }
     if addresses.is_empty() {
-        return Err(GitError::Unavailable(format!("the host {host} has no address")));
+        return Err(GitError::Unavailable(format!("the host {host} has no IP address")));
     }
     Ok(addresses)
 }

@@ -34,7 +34,7 @@ pub(super) struct Scratch(tempfile::TempDir);
 
 impl Scratch {
     pub(super) fn new() -> Result<Self, GitError> {
-        let failed = |_| GitError::Unavailable("no scratch directory could be made".into());
+        let failed = |_| GitError::Unavailable("cannot create a temporary directory".into());
         let scratch = Self(tempfile::Builder::new().prefix("plumbline-git-").tempdir().map_err(failed)?);
         std::fs::write(scratch.configuration(), "").map_err(failed)?;
         Ok(scratch)
@@ -48,7 +48,7 @@ impl Scratch {
     pub(super) fn trust(&self, repository: &Path) -> Result<(), GitError> {
         let quoted = repository.display().to_string().replace('\\', "\\\\").replace('"', "\\\"");
         std::fs::write(self.configuration(), format!("[safe]\n\tdirectory = \"{quoted}\"\n"))
-            .map_err(|_| GitError::Unavailable("the scratch directory cannot be written".into()))
+            .map_err(|_| GitError::Unavailable("cannot write to the temporary directory".into()))
     }
 
     fn configuration(&self) -> std::path::PathBuf {
@@ -127,7 +127,7 @@ impl Command {
         let path = scratch.path().join("input");
         let file = std::fs::write(&path, text)
             .and_then(|()| std::fs::File::open(&path))
-            .map_err(|_| GitError::Unavailable("the scratch directory cannot be written".into()))?;
+            .map_err(|_| GitError::Unavailable("cannot write to the temporary directory".into()))?;
         self.process.stdin(file);
         Ok(())
     }
@@ -140,7 +140,7 @@ impl Command {
     ) -> Result<(), GitError> {
         let login = scratch
             .write_login(username, token)
-            .map_err(|_| GitError::Unavailable("the scratch directory cannot be written".into()))?;
+            .map_err(|_| GitError::Unavailable("cannot write to the temporary directory".into()))?;
         self.configure("credential.helper", CREDENTIAL_HELPER);
         self.process.env("PLUMBLINE_GIT_LOGIN_FILE", login);
         self.secret = Some(SecretText::new(token));
@@ -157,7 +157,7 @@ impl Command {
         addresses: &[IpAddr],
     ) -> Result<(), GitError> {
         let files = ssh::Files::write(scratch.path(), private_key, host_keys, addresses.first().copied())
-            .map_err(|_| GitError::Unavailable("the scratch directory cannot be written".into()))?;
+            .map_err(|_| GitError::Unavailable("cannot write to the temporary directory".into()))?;
         self.env("GIT_SSH_COMMAND", &files.command());
         self.env("GIT_SSH_VARIANT", "ssh");
         Ok(())
@@ -202,7 +202,7 @@ impl Command {
         let finished = tokio::time::timeout(self.time_max, work).await;
         let (status, output, errors) = finished.map_err(|_| {
             let seconds = self.time_max.as_secs();
-            GitError::Unavailable(format!("the repository did not answer within {seconds} seconds"))
+            GitError::Unavailable(format!("the repository did not respond within {seconds} seconds"))
         })??;
         group.0 = None;
         if status.success() {
@@ -229,7 +229,7 @@ impl Drop for ProcessGroup {
 }
 
 fn broken() -> GitError {
-    GitError::Unavailable("git broke off".into())
+    GitError::Unavailable("git terminated unexpectedly".into())
 }
 
 async fn read_all(from: Option<impl AsyncRead + Unpin>, bytes_max: u64) -> Result<Vec<u8>, GitError> {
@@ -237,7 +237,7 @@ async fn read_all(from: Option<impl AsyncRead + Unpin>, bytes_max: u64) -> Resul
     let Some(from) = from else { return Ok(bytes) };
     from.take(bytes_max + 1).read_to_end(&mut bytes).await.map_err(|_| broken())?;
     if bytes.len() as u64 > bytes_max {
-        return Err(GitError::Refused("the repository has more branches or files than can be listed".into()));
+        return Err(GitError::Refused("the repository has too many branches or files to list".into()));
     }
     Ok(bytes)
 }
@@ -257,19 +257,19 @@ fn explain(errors: &[u8], secret: Option<&str>) -> GitError {
     let says = |needles: &[&str]| needles.iter().any(|needle| text.contains(needle));
     let refused = |sentence: &str| GitError::Refused(sentence.into());
     if says(&["Authentication failed", "could not read Username", "could not read Password", "error: 401"]) {
-        refused("the repository refused the login, or needs one")
+        refused("authentication to the repository failed; check the Git credential")
     } else if says(&["Host key verification failed", "REMOTE HOST IDENTIFICATION HAS CHANGED"]) {
-        GitError::HostKey("the host shows a key that is not one of those that are pinned".into())
+        GitError::HostKey("the SSH host key does not match any pinned host key".into())
     } else if says(&["error: 403", "Permission denied"]) {
-        refused("the repository refused access")
+        refused("access to the repository was denied")
     } else if says(&["error: 301", "error: 302", "error: 307", "error: 308"]) {
-        refused("the server redirects to another address: use the repository's exact address")
+        refused("the Git server returned a redirect; use the repository's canonical URL")
     } else if says(&["Remote branch", "couldn't find remote ref"]) {
         refused("the repository has no such branch or tag")
     } else if says(&["signal 25", "File size limit", "file too large"]) {
-        refused("the repository is larger than can be looked at")
+        refused("the repository exceeds the size limit for scanning")
     } else if says(&["not found", "does not appear to be a git repository", "does not exist"]) {
-        refused("there is no repository at this address, or it needs a login")
+        refused("the repository was not found or requires authentication")
     } else {
         GitError::Unavailable(format!("git failed: {text}"))
     }

@@ -134,7 +134,7 @@ impl<'a> Git<'a> {
             return Ok((command, format!("file://{}", path.display())));
         }
         let (host, port) =
-            repository.endpoint().ok_or_else(|| GitError::Refused("the address names no host".into()))?;
+            repository.endpoint().ok_or_else(|| GitError::Refused("the URL has no host".into()))?;
         let addresses = resolve(host, port, self.allow_private_addresses).await?;
         match (repository.transport(), login) {
             (Transport::Ssh, Some(GitLogin::Key { private_key, host_keys })) => {
@@ -144,7 +144,7 @@ impl<'a> Git<'a> {
             // Without one, ssh would look for the machine's own keys, which are no unit's.
             (Transport::Ssh, _) => {
                 return Err(GitError::Refused(
-                    "an ssh address needs a Git credential of the kind ssh_key for its host".into(),
+                    "an SSH URL requires an ssh_key Git credential for its host".into(),
                 ));
             }
             (Transport::Http | Transport::Local, login) => {
@@ -161,7 +161,7 @@ impl<'a> Git<'a> {
     /// The repository's real path, which must lie below the configured root after every link is followed.
     fn local_repository(&self, repository: &RepoUrl) -> Result<PathBuf, GitError> {
         let refused =
-            || GitError::Refused("there is no repository at this path below the allowed root".into());
+            || GitError::Refused("the repository was not found under the allowed local root".into());
         let root = self.local_root.and_then(|root| root.canonicalize().ok()).ok_or_else(refused)?;
         let path = repository.local_path().and_then(|path| Path::new(path).canonicalize().ok());
         path.filter(|path| path.starts_with(&root)).ok_or_else(refused)

@@ -32,7 +32,7 @@ impl Trust {
         let refused = |why: &str| WebError::Refused(why.to_owned());
         if let Some(pem) = &self.authorities {
             let authorities = Certificate::from_pem_bundle(pem)
-                .map_err(|_| refused("the certificate of the authority cannot be read"))?;
+                .map_err(|_| refused("the CA certificate cannot be parsed"))?;
             client = client.tls_certs_only(authorities);
         }
         if self.is_unchecked {
@@ -47,7 +47,7 @@ impl Trust {
         if let Some(name) = &self.server_name {
             address
                 .set_host(Some(name))
-                .map_err(|_| refused("the name in the certificate is not the name of a host"))?;
+                .map_err(|_| refused("the TLS server name is not a valid hostname"))?;
         }
         let host = address.host_str().unwrap_or_default().to_owned();
         Ok((client.resolve_to_addrs(&host, addresses), address))
