@@ -9,7 +9,7 @@ pub enum ApiKeyError {
     #[error(transparent)]
     Access(#[from] AccessError),
     /// Not there, or of another unit.
-    #[error("there is no such API key here")]
+    #[error("API key not found")]
     NotFound,
     /// A field has a wrong value.
     #[error("{field} {reason}")]
@@ -20,10 +20,10 @@ pub enum ApiKeyError {
         reason: &'static str,
     },
     /// A dead key gets no new token.
-    #[error("the API key {0}, so it gets no new token; make a new key")]
+    #[error("the API key {0} and cannot be given a new token; create a new key")]
     Dead(&'static str),
     /// A key is rotated once.
-    #[error("the API key was rotated before; rotate its successor")]
+    #[error("the API key has already been rotated; rotate its successor instead")]
     Rotated,
     /// The database.
     #[cfg(feature = "store")]

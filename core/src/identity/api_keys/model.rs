@@ -8,54 +8,54 @@ use serde::{Deserialize, Serialize};
 use crate::formats::ids::{ApiKeyId, BusinessUnitId, TrustRuleId, UserId, WorkspaceId};
 use crate::platform::access::{Capability, Role};
 
-/// A key as people see it: everything but the token.
+/// An API key, without its token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ApiKeyView {
-    /// Its id.
+    /// API key ID.
     pub id: ApiKeyId,
-    /// What it is for.
+    /// Name of the key.
     pub name: String,
-    /// The first characters of its token.
+    /// First characters of the token, to help identify it.
     pub token_prefix: String,
-    /// How far it goes.
+    /// Access level of the key.
     pub capability: Capability,
-    /// The only workspaces that it reaches; absent for all of the unit.
+    /// Workspaces the key is restricted to. Absent if it can access the whole business unit.
     pub workspace_ids: Option<Vec<WorkspaceId>>,
-    /// Its unit.
+    /// Business unit that owns the key.
     pub business_unit_id: BusinessUnitId,
-    /// Whose power it borrows; absent for a key of a CI system.
+    /// User whose permissions the key acts with. Absent for keys issued to CI jobs.
     pub user_id: Option<UserId>,
-    /// The trust rule that gave it to a CI system.
+    /// Trust rule that issued the key to a CI job.
     pub trust_rule_id: Option<TrustRuleId>,
-    /// Who made it.
+    /// User who created the key.
     pub created_by: Option<UserId>,
-    /// When.
+    /// Creation time.
     pub created_at: DateTime<Utc>,
-    /// When it was last used, at most a minute behind.
+    /// Time of last use, accurate to one minute.
     pub last_used_at: Option<DateTime<Utc>>,
-    /// From when on it is void.
+    /// Time at which the key expires.
     pub expires_at: Option<DateTime<Utc>>,
-    /// When it was revoked.
+    /// Time at which the key was revoked.
     pub revoked_at: Option<DateTime<Utc>>,
-    /// When a successor was made.
+    /// Time at which the key was rotated.
     pub rotated_at: Option<DateTime<Utc>>,
-    /// The successor.
+    /// Key that replaced this key when it was rotated.
     pub superseded_by_id: Option<ApiKeyId>,
 }
 
-/// A key to make.
+/// Request to create an API key.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewApiKey {
-    /// What it is for, 1 to 255 characters.
+    /// Name of the key, 1 to 255 characters.
     pub name: String,
-    /// How far it goes; `read` unless given.
+    /// Access level of the key. Default: `read`.
     #[serde(default = "read")]
     pub capability: Capability,
-    /// The only workspaces that it reaches; all of the unit unless given.
+    /// Workspaces to restrict the key to. Default: all workspaces in the business unit.
     #[serde(default)]
     pub workspace_ids: Option<Vec<WorkspaceId>>,
-    /// From when on it is void; never unless given.
+    /// Time at which the key expires. Default: never.
     #[serde(default)]
     pub expires_at: Option<DateTime<Utc>>,
 }
@@ -64,25 +64,25 @@ fn read() -> Capability {
     Capability::Read
 }
 
-/// How to replace a key while its users move to the new one.
+/// Request to rotate an API key. The old and new keys are both valid during an overlap period.
 #[derive(Clone, Copy, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Rotation {
-    /// How long the old token stays good, in hours: 24 unless given, at most 168. It never outlives its own expiry.
+    /// Hours the old token stays valid, but never past its own expiry. Default: 24. Maximum: 168.
     #[serde(default)]
     pub overlap_hours: Option<u32>,
-    /// From when on the successor is void; as the old key unless given.
+    /// Time at which the new key expires. Default: the old key's expiry.
     #[serde(default)]
     pub expires_at: Option<DateTime<Utc>>,
 }
 
-/// A key that has just got a token.
+/// An API key with its newly issued token.
 #[derive(Clone, Serialize, utoipa::ToSchema)]
 pub struct MintedKey {
-    /// The key.
+    /// The API key.
     #[serde(flatten)]
     pub key: ApiKeyView,
-    /// Its token, shown this once.
+    /// The key's token. It is returned only once.
     pub token: String,
 }
 

@@ -32,10 +32,10 @@ pub(super) fn judge(standing: &Standing) -> Result<Role, SessionError> {
         return refuse("the API key has expired");
     }
     if standing.outdated {
-        return refuse("the API key was made before this installation was restored; regenerate it");
+        return refuse("the API key was created before this installation was restored; regenerate it");
     }
     let Some(owner) = standing.owner_role else {
-        return refuse("the API key's owner may not act in its business unit any more");
+        return refuse("the API key's owner no longer has access to its business unit");
     };
     if standing.unit_archived {
         return Err(SessionError::KeyUnitArchived);
@@ -51,9 +51,9 @@ pub(super) fn check(new: &NewApiKey) -> Result<(), ApiKeyError> {
     }
     check_expiry(new.expires_at)?;
     match new.workspace_ids.as_deref() {
-        Some([]) => invalid("workspace_ids", "must name a workspace; leave it out for all of the unit"),
+        Some([]) => invalid("workspace_ids", "must not be empty; omit it to allow all workspaces"),
         Some(ids) if ids.len() > WORKSPACES_MAX => {
-            invalid("workspace_ids", "must name at most 500 workspaces")
+            invalid("workspace_ids", "must list at most 500 workspaces")
         }
         _ => Ok(()),
     }
@@ -66,7 +66,7 @@ pub(super) fn check_expiry(expires_at: Option<DateTime<Utc>>) -> Result<(), ApiK
     }
     Err(ApiKeyError::Invalid {
         field: "expires_at",
-        reason: "must be in the future, in the year 9999 at the latest",
+        reason: "must be in the future and no later than the year 9999",
     })
 }
 

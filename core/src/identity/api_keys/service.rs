@@ -21,9 +21,9 @@ use crate::platform::page::{Page, PageRequest};
 /// header names.
 pub async fn authenticate(deps: &Deps, token: &str) -> Result<Ctx, SessionError> {
     let conn = deps.db.conn().await?;
-    let standing = store::standing(&conn, Sha256Digest::of(token.as_bytes()))
-        .await?
-        .ok_or(SessionError::Unauthenticated("there is no such API key; it may have been regenerated"))?;
+    let standing = store::standing(&conn, Sha256Digest::of(token.as_bytes())).await?.ok_or(
+        SessionError::Unauthenticated("the API key is not recognized; it may have been regenerated"),
+    )?;
     let role = rules::judge(&standing)?;
     Ok(Ctx {
         actor: Actor::Key { id: standing.id, name: standing.name, owner: standing.owner },
@@ -219,7 +219,7 @@ async fn insert(
         if store::confine(tx, unit, id, wanted).await? != count {
             return Err(ApiKeyError::Invalid {
                 field: "workspace_ids",
-                reason: "names a workspace that is not in this business unit",
+                reason: "contains a workspace that is not in this business unit",
             });
         }
     }

@@ -9,10 +9,10 @@ pub enum CiLoginError {
     #[error(transparent)]
     Access(#[from] AccessError),
     /// Not there, or of another unit.
-    #[error("there is no such trust rule here")]
+    #[error("trust rule not found")]
     NotFound,
     /// A rule of the unit has this name.
-    #[error("a trust rule of this business unit has this name")]
+    #[error("a trust rule with this name already exists in this business unit")]
     Duplicate,
     /// A field has a wrong value.
     #[error("{field} {reason}")]
@@ -23,25 +23,25 @@ pub enum CiLoginError {
         reason: &'static str,
     },
     /// The token is not believed, or nobody trusts it.
-    #[error("the CI system's token was not taken: {0}")]
+    #[error("the CI token was rejected: {0}")]
     Refused(&'static str),
     /// About throttling.
     #[error(transparent)]
     Session(#[from] crate::identity::sessions::SessionError),
     /// The unit has as many rules as it may have.
-    #[error("a business unit has at most {max} trust rules; remove one that is no longer needed")]
+    #[error("a business unit can have at most {max} trust rules; remove an unused rule first")]
     TooMany {
         /// How many it may have.
         max: i64,
     },
     /// The issuer's keys are on their way.
-    #[error("the keys of the token's issuer are being fetched; send the same request again")]
+    #[error("the token issuer's signing keys are being fetched; retry the request")]
     KeysPending {
         /// When they are probably there.
         retry_after_seconds: u64,
     },
     /// More than one rule takes the token.
-    #[error("several trust rules take this token; name one as trust_rule_id")]
+    #[error("several trust rules match this token; select one with trust_rule_id")]
     Ambiguous,
     /// The database.
     #[cfg(feature = "store")]

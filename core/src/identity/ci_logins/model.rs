@@ -8,57 +8,58 @@ use serde::{Deserialize, Serialize};
 use crate::formats::ids::{BusinessUnitId, TrustRuleId, UserId, WorkspaceId};
 use crate::platform::access::Capability;
 
-/// A rule as people see it.
+/// A trust rule, which lets CI jobs exchange an OIDC token for a short-lived API key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct TrustRuleView {
-    /// Its id.
+    /// Trust rule ID.
     pub id: TrustRuleId,
-    /// Its unit.
+    /// Business unit that owns the rule.
     pub business_unit_id: BusinessUnitId,
-    /// What it is for.
+    /// Name of the rule.
     pub name: String,
-    /// Who must have made the token.
+    /// Required issuer (`iss` claim) of the token.
     pub issuer: String,
-    /// Whom it must be for.
+    /// Required audience (`aud` claim) of the token.
     pub audience: String,
-    /// Whom it must be about; `*` stands for anything without a colon.
+    /// Required subject (`sub` claim) of the token. `*` matches any text without a colon.
     pub subject: String,
-    /// More claims that must have exactly these texts.
+    /// Additional claims that must match exactly.
     pub claims: BTreeMap<String, String>,
-    /// How far the key goes.
+    /// Access level of issued keys.
     pub capability: Capability,
-    /// The only workspaces that it reaches; absent for all of the unit.
+    /// Workspaces that issued keys are restricted to. Absent if they can access the whole business unit.
     pub workspace_ids: Option<Vec<WorkspaceId>>,
-    /// How long the key is good, in minutes.
+    /// Lifetime of issued keys, in minutes.
     pub key_minutes: i32,
-    /// Who made the rule.
+    /// User who created the rule.
     pub created_by: Option<UserId>,
-    /// When.
+    /// Creation time.
     pub created_at: DateTime<Utc>,
 }
 
-/// A rule to make.
+/// Request to create a trust rule.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewTrustRule {
-    /// What it is for, 1 to 255 characters.
+    /// Name of the rule, 1 to 255 characters.
     pub name: String,
-    /// Who must have made the token, such as `https://token.actions.githubusercontent.com`.
+    /// Required issuer (`iss` claim), such as `https://token.actions.githubusercontent.com`.
     pub issuer: String,
-    /// Whom it must be for.
+    /// Required audience (`aud` claim) of the token.
     pub audience: String,
-    /// Whom it must be about, such as `repo:acme/infra:ref:refs/heads/main`; `*` stands for anything without a colon.
+    /// Required subject (`sub` claim), such as `repo:acme/infra:ref:refs/heads/main`. `*` matches any text without a
+    /// colon.
     pub subject: String,
-    /// More claims that must have exactly these texts, such as `environment`.
+    /// Additional claims that must match exactly, such as `environment`.
     #[serde(default)]
     pub claims: BTreeMap<String, String>,
-    /// How far the key goes; `plan` unless given.
+    /// Access level of issued keys. Default: `plan`.
     #[serde(default = "plan")]
     pub capability: Capability,
-    /// The only workspaces that it reaches; all of the unit unless given.
+    /// Workspaces to restrict issued keys to. Default: all workspaces in the business unit.
     #[serde(default)]
     pub workspace_ids: Option<Vec<WorkspaceId>>,
-    /// How long the key is good, 5 to 120 minutes; 15 unless given.
+    /// Lifetime of issued keys, 5 to 120 minutes. Default: 15.
     #[serde(default = "quarter_of_an_hour")]
     pub key_minutes: i32,
 }
@@ -71,18 +72,18 @@ fn quarter_of_an_hour() -> i32 {
     15
 }
 
-/// A CI system's wish for a key.
+/// Request to exchange a CI job's OIDC token for an API key.
 #[derive(Clone, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CiLogin {
-    /// The identity token of the job.
+    /// The CI job's OIDC token.
     #[schema(format = Password)]
     pub token: String,
-    /// The slug of the unit whose rules are meant. This or `trust_rule_id` is needed: otherwise another unit could make a
-    /// rule for the same token, and get what the job sends.
+    /// Slug of the business unit whose trust rules apply. Either this or `trust_rule_id` is required, so that another
+    /// business unit cannot capture the job's requests by creating a rule for the same token.
     #[serde(default)]
     pub business_unit: Option<String>,
-    /// The rule that is meant, where several of the unit take the token.
+    /// Trust rule to use. Required if several rules in the business unit match the token.
     #[serde(default)]
     pub trust_rule_id: Option<TrustRuleId>,
 }
@@ -93,20 +94,20 @@ impl std::fmt::Debug for CiLogin {
     }
 }
 
-/// The key that a CI system gets.
+/// A short-lived API key issued to a CI job.
 #[derive(Clone, Serialize, utoipa::ToSchema)]
 pub struct CiKey {
-    /// An API key's token, good for some minutes.
+    /// Token of the short-lived API key.
     pub token: String,
-    /// `bearer`.
+    /// Always `bearer`.
     pub token_type: &'static str,
-    /// When it ends.
+    /// Time at which the key expires.
     pub expires_at: DateTime<Utc>,
-    /// How far it goes.
+    /// Access level of the key.
     pub capability: Capability,
-    /// The unit that it acts in.
+    /// Business unit the key can access.
     pub business_unit_id: BusinessUnitId,
-    /// The rule that gave it.
+    /// Trust rule that issued the key.
     pub trust_rule_id: TrustRuleId,
 }
 

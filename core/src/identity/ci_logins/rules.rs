@@ -33,15 +33,15 @@ pub(super) fn check(new: &NewTrustRule, allow_private: bool) -> Result<(), CiLog
     if new.claims.len() > CLAIMS_MAX
         || new.claims.iter().any(|(name, text)| !is_line(name, 64) || !is_line(text, TEXT_CHARS_MAX))
     {
-        return invalid("claims", "must be at most 20 names and texts of at most 255 characters");
+        return invalid("claims", "must be at most 20, with names and values of at most 255 characters");
     }
     if !(5..=120).contains(&new.key_minutes) {
-        return invalid("key_minutes", "must be 5 to 120");
+        return invalid("key_minutes", "must be between 5 and 120");
     }
     match new.workspace_ids.as_deref() {
-        Some([]) => invalid("workspace_ids", "must name a workspace; leave it out for all of the unit"),
+        Some([]) => invalid("workspace_ids", "must not be empty; omit it to allow all workspaces"),
         Some(ids) if ids.len() > WORKSPACES_MAX => {
-            invalid("workspace_ids", "must name at most 500 workspaces")
+            invalid("workspace_ids", "must list at most 500 workspaces")
         }
         _ => Ok(()),
     }
@@ -50,7 +50,7 @@ pub(super) fn check(new: &NewTrustRule, allow_private: bool) -> Result<(), CiLog
 fn check_issuer(issuer: &str, allow_private: bool) -> Result<(), CiLoginError> {
     let wrong = CiLoginError::Invalid {
         field: "issuer",
-        reason: "must be the address of an issuer, https://…, in lower case, without query, fragment, name or password",
+        reason: "must be a lowercase https:// URL without a query, fragment, username or password",
     };
     let Ok(url) = Url::parse(issuer) else { return Err(wrong) };
     let is_encrypted = url.scheme() == "https" || (allow_private && url.scheme() == "http");
@@ -79,7 +79,7 @@ fn check_subject(subject: &str) -> Result<(), CiLoginError> {
     }
     Err(CiLoginError::Invalid {
         field: "subject",
-        reason: "must be 1 to 500 characters; before the first `*` it must name the owner, as in repo:acme/*",
+        reason: "must be 1 to 500 characters and include the owner before the first `*`, as in repo:acme/*",
     })
 }
 
@@ -90,7 +90,7 @@ pub(super) fn check_time(claims: &CiClaims, now: DateTime<Utc>) -> Result<(), Ci
         return Err(CiLoginError::Refused("it has expired"));
     }
     if claims.nbf.is_some_and(|from| from > late) || claims.iat.is_some_and(|made| made > late) {
-        return Err(CiLoginError::Refused("it is not good yet"));
+        return Err(CiLoginError::Refused("it is not valid yet"));
     }
     Ok(())
 }
@@ -104,9 +104,7 @@ pub(super) fn choose<'r>(
     match (taking.next(), taking.next()) {
         (Some(rule), None) => Ok(rule),
         (Some(_), Some(_)) => Err(CiLoginError::Ambiguous),
-        (None, _) => {
-            Err(CiLoginError::Refused("no trust rule takes its audience, subject and claims together"))
-        }
+        (None, _) => Err(CiLoginError::Refused("no trust rule matches its audience, subject and claims")),
     }
 }
 

@@ -48,7 +48,7 @@ pub async fn create(
         if store::confine(tx, unit, id, wanted).await? != count {
             return Err(CiLoginError::Invalid {
                 field: "workspace_ids",
-                reason: "names a workspace that is not in this business unit",
+                reason: "contains a workspace that is not in this business unit",
             });
         }
     }
@@ -98,7 +98,7 @@ pub async fn login(deps: &Deps, wish: &CiLogin, origin: &Origin) -> Result<CiKey
     if wish.business_unit.is_none() && wish.trust_rule_id.is_none() {
         return Err(CiLoginError::Invalid {
             field: "business_unit",
-            reason: "or trust_rule_id must say whose trust rules are meant",
+            reason: "is required unless trust_rule_id is set",
         });
     }
     let attempt = throttle::admit_ci(deps, origin).await?;
@@ -208,7 +208,7 @@ fn usable_keys(issuer: &Issuer, presented: &Presented) -> Option<JwkSet> {
         Ok(keys) => keys,
         Err(error) => {
             // Checked when they were stored, perhaps by an older version of us.
-            tracing::warn!(%error, issuer = presented.issuer, "stored keys cannot be read; they are fetched again");
+            tracing::warn!(%error, issuer = presented.issuer, "stored issuer keys are unreadable; fetching them again");
             return None;
         }
     };

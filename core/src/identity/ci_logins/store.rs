@@ -24,9 +24,9 @@ macro_rules! select {
 fn view(row: &Row) -> Result<TrustRuleView, DbError> {
     // No claims, or another capability, would be another rule.
     let claims = serde_json::from_value::<BTreeMap<_, _>>(row.get("claims"));
-    let claims = claims.map_err(|_| DbError::Row("the claims of a trust rule are not texts".into()))?;
+    let claims = claims.map_err(|_| DbError::Row("the claims of a trust rule are not strings".into()))?;
     let capability = Capability::parse(row.get("capability"));
-    let capability = capability.ok_or_else(|| DbError::Row("a trust rule has no known capability".into()))?;
+    let capability = capability.ok_or_else(|| DbError::Row("unknown capability in a trust rule".into()))?;
     Ok(TrustRuleView {
         id: row.get("id"),
         business_unit_id: row.get("business_unit_id"),

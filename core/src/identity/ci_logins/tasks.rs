@@ -36,12 +36,12 @@ struct Discovery {
 /// Fetches and keeps the keys. The result says how many there are.
 pub async fn fetch_keys(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let Payload { issuer } = serde_json::from_value(task.payload.clone())
-        .map_err(|_| FailedAttempt::Permanent("the task names no issuer".into()))?;
+        .map_err(|_| FailedAttempt::Permanent("the task payload has no issuer".into()))?;
     let allow_private = deps.allow_private_addresses;
     let address = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
     let discovery: Discovery = read(&address, allow_private).await?;
     if discovery.issuer != issuer {
-        return Err(FailedAttempt::Permanent("the issuer's document names another issuer".into()));
+        return Err(FailedAttempt::Permanent("the OIDC discovery document is for a different issuer".into()));
     }
     let keys: Value = read(&discovery.jwks_uri, allow_private).await?;
     let count = serde_json::from_value::<JwkSet>(keys.clone()).map(|keys| keys.keys.len());
@@ -55,7 +55,7 @@ pub async fn fetch_keys(deps: &Deps, task: &ClaimedTask) -> Result<Value, Failed
                 .map_err(|error| FailedAttempt::Retry(error.to_string()))?;
             Ok(json!({ "issuer": issuer, "keys": count }))
         }
-        _ => Err(FailedAttempt::Permanent("the issuer publishes no keys, or none that can be read".into())),
+        _ => Err(FailedAttempt::Permanent("the issuer publishes no usable signing keys".into())),
     }
 }
 
@@ -68,8 +68,8 @@ async fn read<T: serde::de::DeserializeOwned>(
         WebError::Unavailable(why) | WebError::Busy(why, _) => FailedAttempt::Retry(why),
     };
     let url = Url::parse(address)
-        .map_err(|_| FailedAttempt::Permanent("the issuer names an address that is none".into()))?;
+        .map_err(|_| FailedAttempt::Permanent("the issuer's discovery or JWKS URL is invalid".into()))?;
     let bytes = web::get(&url, allow_private, TIMEOUT, ANSWER_BYTES_MAX).await.map_err(failed)?;
     serde_json::from_slice(&bytes)
-        .map_err(|_| FailedAttempt::Permanent(format!("what lies at {address} cannot be read")))
+        .map_err(|_| FailedAttempt::Permanent(format!("the response from {address} cannot be parsed")))
 }

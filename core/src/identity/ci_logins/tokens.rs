@@ -12,7 +12,7 @@ const TOKEN_BYTES_MAX: usize = 16 << 10;
 
 /// Said of every token before its signature was found good: a stranger learns nothing about whom a unit trusts.
 pub(super) const UNPROVEN: CiLoginError =
-    CiLoginError::Refused("no trust rule there names its issuer, or its signature is not that of its issuer");
+    CiLoginError::Refused("no trust rule matches its issuer, or its signature is invalid");
 
 /// Algorithms with a public key. One with a shared secret would let whoever knows the public key sign.
 const ALGORITHMS: [Algorithm; 9] = [
@@ -48,7 +48,7 @@ pub(super) fn presented(token: &str) -> Result<Presented, CiLoginError> {
     }
     let Ok(header) = jsonwebtoken::decode_header(token) else { return Err(malformed) };
     if !ALGORITHMS.contains(&header.alg) {
-        return Err(CiLoginError::Refused("its algorithm has no public key"));
+        return Err(CiLoginError::Refused("it is not signed with a supported asymmetric algorithm"));
     }
     let Ok(unverified) = jsonwebtoken::dangerous::insecure_decode::<Issued>(token) else {
         return Err(malformed);
@@ -56,7 +56,7 @@ pub(super) fn presented(token: &str) -> Result<Presented, CiLoginError> {
     if unverified.claims.iss.chars().any(char::is_control) {
         return Err(malformed);
     }
-    let key_id = header.kid.ok_or(CiLoginError::Refused("it names no key"))?;
+    let key_id = header.kid.ok_or(CiLoginError::Refused("its header has no key ID (kid)"))?;
     Ok(Presented { issuer: unverified.claims.iss, key_id, algorithm: header.alg })
 }
 

@@ -15,7 +15,7 @@ const GROUPS_MAX: usize = 5000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ClaimsError {
     /// Without it nobody could be found again.
-    #[error("the provider's answer has no subject")]
+    #[error("the identity provider's response has no subject")]
     NoSubject,
 }
 

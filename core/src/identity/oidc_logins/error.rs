@@ -4,31 +4,31 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// The browser does not bring what it was given at the start, or brings another one's.
-    #[error("this browser has no sign-in under way; start again")]
+    #[error("no sign-in is in progress in this browser; sign in again")]
     NotBegun,
     /// It took too long.
-    #[error("the sign-in took too long; start again")]
+    #[error("the sign-in timed out; sign in again")]
     Expired,
     /// The same return came before.
-    #[error("this sign-in has been used already; start again")]
+    #[error("this sign-in response has already been used; sign in again")]
     Replayed,
     /// The installation was connected to another provider meanwhile.
-    #[error("the identity provider was changed meanwhile; start again")]
+    #[error("the identity provider settings changed during sign-in; sign in again")]
     ProviderChanged,
     /// The provider says that nobody signed in.
-    #[error("the identity provider did not let you in")]
+    #[error("the identity provider denied the sign-in")]
     Denied,
     /// What the provider says is not genuine, not for us, or not for this sign-in.
-    #[error("the identity provider's answer was not accepted: {0}")]
+    #[error("the identity provider's response was rejected: {0}")]
     Answer(&'static str),
     /// There is nobody to make without one.
-    #[error("the identity provider names no e-mail address of yours")]
+    #[error("the identity provider did not return your email address")]
     EmailMissing,
     /// Whoever writes an address into a form does not own it.
-    #[error("the identity provider does not say that your e-mail address is verified")]
+    #[error("the identity provider has not verified your email address")]
     EmailUnverified,
     /// The e-mail belongs to somebody else at the same provider.
-    #[error("an account with your e-mail address belongs to another identity at the provider")]
+    #[error("the account with your email address is linked to a different identity at the provider")]
     AccountLinked,
     /// They may not sign in.
     #[error("this account is disabled")]
@@ -57,13 +57,13 @@ impl Refusal {
 #[derive(Debug, thiserror::Error)]
 pub enum OidcError {
     /// Nobody signs in that way here.
-    #[error("this installation signs people in with e-mail and password")]
+    #[error("single sign-on is not enabled; sign in with your email and password")]
     Off,
     /// Settings are missing, or the provider is not what they say.
-    #[error("sign-in through the identity provider is not set up: {0}")]
+    #[error("single sign-on is not configured correctly: {0}")]
     Misconfigured(String),
     /// Passes by itself.
-    #[error("the identity provider does not answer at the moment")]
+    #[error("the identity provider is unavailable; try again later")]
     Away,
     /// This person, this time.
     #[error(transparent)]
@@ -72,7 +72,7 @@ pub enum OidcError {
     #[error(transparent)]
     Cli(#[from] super::CliError),
     /// A code is not good, or no longer.
-    #[error("the sign-in code was used, has expired, or belongs to another program; sign in again")]
+    #[error("the sign-in code has been used, has expired, or was issued to another client; sign in again")]
     CodeInvalid,
     /// About sessions and throttling.
     #[error(transparent)]

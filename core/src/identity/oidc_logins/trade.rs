@@ -14,14 +14,14 @@ use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::secrets::SecretText;
 
-/// A code, and what proves whose it is.
+/// Request to exchange a single-use sign-in code for tokens.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CodeTrade {
-    /// As it came to the page, or to the command line.
+    /// The sign-in code that was delivered to the browser or the CLI.
     #[schema(format = Password, value_type = String)]
     pub code: SecretText,
-    /// The secret whose digest was the command line's `cli_nonce`. Absent for a browser.
+    /// The secret whose SHA-256 digest the CLI sent as `cli_nonce`. Browsers omit it.
     #[serde(default)]
     #[schema(format = Password, value_type = Option<String>)]
     pub cli_secret: Option<SecretText>,

@@ -10,7 +10,7 @@ pub enum PresenceError {
     #[error(transparent)]
     Access(#[from] AccessError),
     /// The unit that they look at is none that they see.
-    #[error("there is no such business unit")]
+    #[error("business unit not found")]
     UnitNotFound,
     /// About the unit.
     #[error(transparent)]

@@ -12,17 +12,17 @@ pub(super) const SEEN_FOR: Duration = Duration::from_secs(60);
 /// How long a row is kept.
 pub(super) const KEPT_FOR: Duration = Duration::from_secs(600);
 
-/// Somebody who is there.
+/// A user who is currently online.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct PresenceView {
-    /// Who.
+    /// User ID.
     pub user_id: UserId,
-    /// Their e-mail.
+    /// Email address.
     pub email: String,
-    /// Their name, if they have one.
+    /// Display name, if set.
     pub display_name: Option<String>,
-    /// The slug of the unit that they look at; absent for a superadmin who looks at all.
+    /// Slug of the business unit the user is viewing. Absent for a superadmin viewing all business units.
     pub bu_slug: Option<String>,
-    /// When they last said so.
+    /// Time of the user's last heartbeat.
     pub last_seen_at: DateTime<Utc>,
 }

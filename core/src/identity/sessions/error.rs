@@ -4,12 +4,10 @@
 #[derive(Debug, thiserror::Error)]
 pub enum SessionError {
     /// E-mail and password do not belong together. Never says which of them is wrong.
-    #[error("e-mail or password is wrong")]
+    #[error("incorrect email or password")]
     WrongCredentials,
     /// The password is right, and people sign in through the identity provider.
-    #[error(
-        "people sign in through the identity provider here; a password is for superadmins in an emergency"
-    )]
+    #[error("sign in with single sign-on; password sign-in is reserved for superadmin break-glass access")]
     PasswordsOff,
     /// Too many attempts.
     #[error("too many sign-in attempts; try again in {retry_after_seconds} seconds")]
@@ -21,42 +19,40 @@ pub enum SessionError {
     #[error("{0}")]
     Unauthenticated(&'static str),
     /// The refresh token was used a moment ago by somebody else who holds it, most likely the same program.
-    #[error(
-        "the refresh token was used by another request at the same time; use the tokens which that one got"
-    )]
+    #[error("a concurrent request already used the refresh token; use the tokens returned to that request")]
     RefreshRaced,
     /// An old refresh token was used: the session has been ended.
-    #[error("the refresh token had been used before, so the session was ended; sign in again")]
+    #[error("the refresh token was reused, so the session was revoked; sign in again")]
     RefreshReused,
     /// No business unit has the slug in the header.
-    #[error("no business unit has the slug that X-Business-Unit names")]
+    #[error("the business unit in the X-Business-Unit header was not found")]
     UnitNotFound,
     /// The caller may not act in the unit, or there is none: they cannot tell which.
-    #[error("you are not a member of the business unit that X-Business-Unit names")]
+    #[error("you are not a member of the business unit in the X-Business-Unit header")]
     NotAMember,
     /// Only superadmins act in all units at once.
-    #[error("only superadmins may act in all business units at once; name one in X-Business-Unit")]
+    #[error("only superadmins can access all business units at once; specify one in X-Business-Unit")]
     AllForbidden,
     /// The caller is a member of the unit, and it is archived.
     #[error("the business unit is archived; ask a superadmin if you still need it")]
     UnitArchived,
     /// The caller signed in with a password that is not theirs to keep.
-    #[error("the password must be changed first; until then nothing else can be done with this session")]
+    #[error("you must change your password before you can use this session")]
     PasswordChangeRequired,
     /// The caller has no such session.
-    #[error("there is no such session")]
+    #[error("session not found")]
     NotFound,
     /// The caller is a program, and this is for people.
-    #[error("no API key can do this: sign in as a person")]
+    #[error("this operation is not available to API keys; sign in as a user")]
     KeyForbidden,
     /// The caller belongs to no unit.
     #[error("you are not a member of any business unit; ask a superadmin to add you to one")]
     NoMemberships,
     /// The unit of an API key is archived.
-    #[error("the business unit of this API key is archived")]
+    #[error("the API key's business unit is archived")]
     KeyUnitArchived,
     /// Tokens of a replaced secret would be accepted for longer than any of them lives.
-    #[error("overlap_minutes: must be 0 to {minutes_max}, the life of an access token")]
+    #[error("overlap_minutes: must be between 0 and {minutes_max}, the access token lifetime")]
     OverlapTooLong {
         /// The longest.
         minutes_max: u64,
@@ -74,7 +70,7 @@ pub enum SessionError {
     Key(#[from] crate::platform::secrets::KeyringError),
     /// A token could not be made.
     #[cfg(feature = "store")]
-    #[error("a token could not be signed")]
+    #[error("failed to sign the token")]
     Sign(#[source] jsonwebtoken::errors::Error),
     /// The database.
     #[cfg(feature = "store")]

@@ -42,7 +42,7 @@ impl JwtSecret {
         let text = keys.open(Domain::Sessions, place(id), sealed)?;
         let mut bytes = [0; SECRET_BYTES];
         hex::decode_to_slice(text.expose(), &mut bytes)
-            .map_err(|_| SealError::Unreadable("it is no secret for tokens"))?;
+            .map_err(|_| SealError::Unreadable("it is not a valid JWT signing secret"))?;
         Ok(Self { id, bytes })
     }
 
@@ -50,7 +50,7 @@ impl JwtSecret {
     pub(super) fn open_named(keys: &Keyring, id: JwtSecretId, sealed: &str) -> Result<Self, SessionError> {
         Self::open(keys, id, sealed).map_err(|error| match error {
             SealError::Unreadable(why) => {
-                tracing::warn!(jwt_secret.id = %id, why, "a token names a secret that cannot be opened");
+                tracing::warn!(jwt_secret.id = %id, why, "cannot decrypt the JWT secret that a token refers to");
                 tokens::INVALID
             }
             SealError::Key(_) => error.into(),
@@ -62,28 +62,27 @@ fn place(id: JwtSecretId) -> Place {
     Place { table: "jwt_secrets", column: "sealed", row: id.into() }
 }
 
-/// One secret, without what it is.
+/// Metadata of a JWT signing secret. The secret itself is never returned.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct JwtSecretView {
-    /// Named by the header of the tokens that it signed.
+    /// Secret ID, used as the `kid` header of the tokens it signs.
     pub kid: JwtSecretId,
-    /// Who made it; absent for the first one.
+    /// User who created the secret. Absent for the initial secret.
     pub created_by: Option<UserId>,
-    /// When it was made.
+    /// Creation time.
     pub created_at: DateTime<Utc>,
-    /// Since when another one signs; absent for the one that does.
+    /// Time at which the secret was replaced. Absent for the active secret.
     pub retired_at: Option<DateTime<Utc>>,
-    /// Until when its tokens are accepted; absent for the one that signs.
+    /// Time until which its tokens are accepted. Absent for the active secret.
     pub accepted_until: Option<DateTime<Utc>>,
 }
 
-/// How to replace the secret.
+/// Request to rotate the JWT signing secret.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct RotateJwtSecret {
-    /// How long tokens of the old one are still accepted; absent is as long as an access token lives, which is also the
-    /// longest. Secrets replaced earlier are accepted no longer than that either. With 0 everybody needs a new access token
-    /// at once, which programs get with their refresh token.
+    /// Minutes for which tokens signed with any previous secret stay valid. The default and maximum is the access token
+    /// lifetime. With 0, all clients must use their refresh token to get a new access token immediately.
     #[schema(minimum = 0)]
     pub overlap_minutes: Option<u32>,
 }
@@ -107,7 +106,7 @@ async fn replace_unreadable(
     lost: JwtSecretId,
     why: &'static str,
 ) -> Result<JwtSecret, SessionError> {
-    tracing::error!(jwt_secret.id = %lost, why, "the secret that signs tokens cannot be opened; it is replaced");
+    tracing::error!(jwt_secret.id = %lost, why, "cannot decrypt the active JWT secret; replacing it");
     let (id, sealed) = fresh(deps)?;
     let (id, sealed) = deps
         .db
@@ -141,7 +140,7 @@ async fn make_first(deps: &Deps) -> Result<JwtSecret, SessionError> {
                 record(tx, Actor::System, Action::JwtSecretCreate, id, json!({})).await?;
             }
             let signing = store::find_signing(tx).await?;
-            signing.ok_or_else(|| DbError::Row("no secret signs tokens although one was made".into()))
+            signing.ok_or_else(|| DbError::Row("no active JWT secret was found after creating one".into()))
         })
         .await?;
     Ok(JwtSecret::open(&deps.keys, id, &sealed)?)

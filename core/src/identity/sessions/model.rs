@@ -42,16 +42,16 @@ pub struct Claims {
     pub exp: i64,
 }
 
-/// What sign-in and refresh give.
+/// Tokens returned by sign-in and refresh.
 #[derive(Clone, Serialize, utoipa::ToSchema)]
 pub struct TokenPair {
-    /// Sent as `Authorization: Bearer`.
+    /// Access token. Send it in the `Authorization: Bearer` header.
     pub access_token: String,
-    /// Good once, to get the next pair.
+    /// Single-use token for obtaining the next token pair.
     pub refresh_token: String,
-    /// `bearer`.
+    /// Always `bearer`.
     pub token_type: &'static str,
-    /// Life of the access token in seconds.
+    /// Lifetime of the access token, in seconds.
     pub expires_in: u64,
 }
 
@@ -99,22 +99,22 @@ pub struct Bearer {
     pub must_change_password: bool,
 }
 
-/// One of a person's sessions, as they see it.
+/// One of the caller's sign-in sessions.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct SessionView {
-    /// Its id.
+    /// Session ID.
     pub id: SessionId,
-    /// Whether it is the one that asks.
+    /// Whether this session made the current request.
     pub current: bool,
-    /// When they signed in.
+    /// Sign-in time.
     pub created_at: DateTime<Utc>,
-    /// When its tokens were last renewed.
+    /// Time at which the session's tokens were last refreshed.
     pub refreshed_at: DateTime<Utc>,
-    /// When it ends if it is not renewed again.
+    /// Time at which the session expires unless it is refreshed.
     pub expires_at: DateTime<Utc>,
-    /// The network address of the sign-in, if it was known.
+    /// IP address the user signed in from, if known.
     pub address: Option<String>,
-    /// What the program called itself, if it did.
+    /// The client's `User-Agent` header, if it sent one.
     pub user_agent: Option<String>,
 }
 

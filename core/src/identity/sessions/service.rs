@@ -65,7 +65,7 @@ async fn look_up(
     let secret = JwtSecret::open_named(&deps.keys, presented.secret, &known.sealed)?;
     let claims = tokens::read_access(&secret, bearer)?;
     if !known.secret_accepted {
-        let why = "the secret that signed the token was replaced; refresh it or sign in again";
+        let why = "the token's signing secret was rotated; refresh the token or sign in again";
         return Err(SessionError::Unauthenticated(why));
     }
     let standing = known.standing.ok_or(ENDED)?;
@@ -138,7 +138,7 @@ pub async fn login(
 async fn renew_hash(deps: &Deps, person: &Person, password: &str, cost: u32) {
     let Some(old) = person.password_hash.as_deref() else { return };
     if let Err(error) = users::credentials::renew_hash(deps, person.id, password, old, cost).await {
-        tracing::warn!(%error, user.id = %person.id, "a password keeps the hash of another cost for now");
+        tracing::warn!(%error, user.id = %person.id, "failed to rehash a password at the current cost");
     }
 }
 

@@ -68,7 +68,7 @@ pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: CheckedUser) -> Re
         require_superadmin(ctx)?;
     }
     if new.memberships.is_empty() && !admin.is_superadmin {
-        let reason = "must name at least one of your business units";
+        let reason = "must include at least one business unit you administer";
         return Err(UserError::Invalid { field: "memberships", reason });
     }
     check_units(tx, &admin, &new.memberships, &[]).await?;
@@ -253,12 +253,12 @@ fn check_name(name: Option<&str>) -> Result<(), UserError> {
 fn check_memberships(add: &[NewMembership], remove: &[BusinessUnitId]) -> Result<(), UserError> {
     let refuse = |reason| Err(UserError::Invalid { field: "memberships", reason });
     if add.len() + remove.len() > MEMBERSHIPS_MAX {
-        return refuse("at most 100 in one request");
+        return refuse("must have at most 100 entries per request");
     }
     let mut units = BTreeSet::new();
     let all = add.iter().map(|given| given.business_unit_id).chain(remove.iter().copied());
     if !all.into_iter().all(|unit| units.insert(unit)) {
-        return refuse("must name each business unit once");
+        return refuse("must not list a business unit more than once");
     }
     Ok(())
 }
@@ -281,7 +281,7 @@ async fn check_units(
             return Err(UserError::UnitNotFound(unit));
         };
         if !admin.administers(unit) {
-            return Err(UserError::OutOfReach("you are not an admin of the business unit that you name"));
+            return Err(UserError::OutOfReach("you are not an admin of the specified business unit"));
         }
         if *archived && added.contains(&unit) {
             return Err(UserError::UnitArchived(unit));

@@ -78,7 +78,7 @@ pub async fn change_own_password(
             let person = locked.first().ok_or(UserError::WrongPassword)?;
             if person.must_change_password && !is_in_hands_of(tx, person, person.password_set_by).await? {
                 return Err(UserError::OutOfReach(
-                    "whoever set this password may not set it any more; ask an administrator for an invitation",
+                    "the admin who set this password can no longer manage your account; ask an admin for an invitation",
                 ));
             }
             if !store::replace_password(tx, bearer.id, &old_hash, &hash).await? {

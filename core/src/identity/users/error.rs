@@ -14,25 +14,25 @@ pub enum UserError {
     #[error("{0}")]
     OutOfReach(&'static str),
     /// There is none whom the caller sees.
-    #[error("there is no such user")]
+    #[error("user not found")]
     NotFound,
     /// There are users already, so nobody is made the first one.
-    #[error("there are users already")]
+    #[error("the first user has already been created")]
     NotFirst,
     /// Somebody has the e-mail.
-    #[error("somebody with this e-mail exists; a superadmin can add them to your business unit")]
+    #[error("a user with this email already exists; a superadmin can add them to your business unit")]
     Duplicate,
     /// Nobody could administer everything any more.
-    #[error("this is the last superadmin who can sign in; make another one first")]
+    #[error("this is the last superadmin who can sign in; add another superadmin first")]
     LastSuperadmin,
     /// A disabled person does not get in.
     #[error("this account is disabled; enable it first")]
     Disabled,
     /// A unit that a membership names is not there, or not for the caller to see.
-    #[error("there is no business unit {0}")]
+    #[error("business unit {0} was not found")]
     UnitNotFound(BusinessUnitId),
     /// Nobody joins an archived unit.
-    #[error("the business unit {0} is archived: nobody can be added to it")]
+    #[error("business unit {0} is archived, so members cannot be added")]
     UnitArchived(BusinessUnitId),
     /// A field has a value that cannot be stored.
     #[error("{field}: {reason}")]
@@ -43,7 +43,7 @@ pub enum UserError {
         reason: &'static str,
     },
     /// The e-mail cannot be one.
-    #[error("the e-mail must be 3 to 255 characters long and contain an @")]
+    #[error("the email address must be 3 to 255 characters long and contain an @")]
     Email,
     /// The password will not do.
     #[error("{field}: {}", .fault.reason())]
@@ -54,17 +54,17 @@ pub enum UserError {
         fault: PasswordFault,
     },
     /// The password that was to prove who is asking is wrong.
-    #[error("the current password is wrong")]
+    #[error("the current password is incorrect")]
     WrongPassword,
     /// The invitation was used, revoked, replaced, has expired, or never was.
-    #[error("the invitation is not valid any more; ask for a new one")]
+    #[error("the invitation is no longer valid; ask an admin for a new one")]
     InviteInvalid,
     /// About the caller's session.
     #[error(transparent)]
     Session(#[from] crate::identity::sessions::SessionError),
     /// Hashing failed.
     #[cfg(feature = "store")]
-    #[error("the password could not be hashed")]
+    #[error("failed to hash the password")]
     Hash(#[source] bcrypt::BcryptError),
     /// The database.
     #[cfg(feature = "store")]

@@ -6,74 +6,74 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::formats::ids::{BusinessUnitId, UserId};
 use crate::platform::access::Role;
 
-/// One person's place in one business unit.
+/// A user's membership in a business unit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct MembershipView {
-    /// The unit.
+    /// Business unit ID.
     pub business_unit_id: BusinessUnitId,
-    /// Its short name.
+    /// Business unit slug.
     pub slug: String,
-    /// Its name.
+    /// Business unit name.
     pub name: String,
-    /// What the person may do there.
+    /// The user's role in the business unit.
     pub role: Role,
-    /// `manual`, or `oidc` if a group at the identity provider gave it, and will take it.
+    /// `manual`, or `oidc` if the membership is granted and revoked through an identity provider group.
     pub source: &'static str,
 }
 
-/// The caller, as they see themselves.
+/// The authenticated user.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct Me {
-    /// Their id.
+    /// User ID.
     pub id: UserId,
-    /// Their e-mail.
+    /// Email address.
     pub email: String,
-    /// Their name, if they have one.
+    /// Display name, if set.
     pub display_name: Option<String>,
-    /// Whether they stand above all business units.
+    /// Whether the user is a superadmin, with access to all business units.
     pub is_superadmin: bool,
-    /// Whether this session can do nothing but change the password.
+    /// Whether this session is restricted to changing the password.
     pub must_change_password: bool,
-    /// Their units, ordered by slug.
+    /// The user's memberships, ordered by business unit slug.
     pub memberships: Vec<MembershipView>,
-    /// Their role in this request's scope.
+    /// The user's role in the scope of this request.
     pub role: Role,
-    /// The slug of this request's unit; absent in all units.
+    /// Slug of this request's business unit. Absent if the request covers all business units.
     pub business_unit: Option<String>,
 }
 
-/// A person, as those who administer people see them.
+/// A user, as shown to admins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct UserView {
-    /// Their id. The audit log keeps it when the person is gone.
+    /// User ID. It remains in the audit log after the user is deleted.
     pub id: UserId,
-    /// Their e-mail.
+    /// Email address.
     pub email: String,
-    /// Their name, if they have one.
+    /// Display name, if set.
     pub display_name: Option<String>,
-    /// Whether they stand above all business units.
+    /// Whether the user is a superadmin, with access to all business units.
     pub is_superadmin: bool,
-    /// Since when they may not sign in.
+    /// Time at which the account was disabled. Disabled users cannot sign in.
     pub disabled_at: Option<DateTime<Utc>>,
-    /// Whether they have a password at all.
+    /// Whether the user has a password.
     pub has_password: bool,
-    /// `oidc` if they are linked to an identity at the provider, else `local`.
+    /// `oidc` if the user is linked to an identity provider, otherwise `local`.
     pub auth_provider: &'static str,
-    /// Who they are at the provider.
+    /// The user's ID at the identity provider.
     pub external_id: Option<String>,
-    /// Whether they must change it before anything else.
+    /// Whether the user must change their password before doing anything else.
     pub must_change_password: bool,
-    /// Until when an invitation waits to be accepted.
+    /// Expiry time of the pending invitation, if there is one.
     pub invite_expires_at: Option<DateTime<Utc>>,
-    /// Their units as far as the caller sees them, ordered by slug.
+    /// The user's memberships that are visible to the caller, ordered by business unit slug.
     pub memberships: Vec<MembershipView>,
-    /// When they were made.
+    /// Creation time.
     pub created_at: DateTime<Utc>,
-    /// When they were changed last.
+    /// Time of the last update.
     pub updated_at: DateTime<Utc>,
 }
 
-/// A password on its way to being hashed or checked: its `Debug` says nothing, and it has no `Serialize`.
+/// A password. It is never logged or returned.
 #[derive(Clone, PartialEq, Eq, Deserialize, utoipa::ToSchema)]
 #[serde(transparent)]
 #[schema(format = Password, value_type = String)]
@@ -85,51 +85,51 @@ impl std::fmt::Debug for Password {
     }
 }
 
-/// A membership to give.
+/// A membership to grant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewMembership {
-    /// The unit.
+    /// Business unit ID.
     pub business_unit_id: BusinessUnitId,
-    /// The role there; takes the place of another one.
+    /// Role in the business unit. Replaces any existing role there.
     pub role: Role,
 }
 
-/// Somebody new.
+/// Request to create a user.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewUser {
-    /// Their e-mail, in any case.
+    /// Email address (case-insensitive).
     pub email: String,
-    /// Their name, at most 255 characters.
+    /// Display name, at most 255 characters.
     #[serde(default)]
     pub display_name: Option<String>,
-    /// A password that they must change when they sign in. Without one they need an invitation.
+    /// Temporary password, which must be changed at first sign-in. If omitted, the user needs an invitation.
     #[serde(default)]
     pub password: Option<Password>,
-    /// Whether they stand above all business units; only superadmins give this.
+    /// Whether the user is a superadmin. Only superadmins can set this.
     #[serde(default)]
     pub is_superadmin: bool,
-    /// Their units; those who are not superadmins name at least one of their own.
+    /// Memberships to grant. Callers other than superadmins must include a business unit they administer.
     #[serde(default)]
     pub memberships: Vec<NewMembership>,
 }
 
-/// What to change of a person. What is absent stays.
+/// Request to update a user. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UserChange {
-    /// Their name; `null` takes it away.
+    /// New display name. `null` removes it.
     #[serde(default, deserialize_with = "given")]
     #[schema(value_type = Option<String>)]
     pub display_name: Option<Option<String>>,
-    /// Whether they stand above all business units.
+    /// Whether the user is a superadmin, with access to all business units.
     #[serde(default)]
     pub is_superadmin: Option<bool>,
-    /// Memberships to give; one in a unit where they have another role changes it.
+    /// Memberships to grant. If the user is already a member, the role is updated.
     #[serde(default)]
     pub add_memberships: Vec<NewMembership>,
-    /// Units to take their membership in away; that they have none is no error.
+    /// Business units to remove the user from. Those the user is not a member of are ignored.
     #[serde(default)]
     #[schema(value_type = Vec<uuid::Uuid>)]
     pub remove_memberships: Vec<BusinessUnitId>,
@@ -140,14 +140,14 @@ fn given<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Option<String>>, D
     Option::deserialize(from).map(Some)
 }
 
-/// A one-time way in. Shown once.
+/// A single-use invitation. Its token is returned only once.
 #[derive(Clone, Serialize, utoipa::ToSchema)]
 pub struct Invite {
-    /// Whom it is for.
+    /// The invited user.
     pub user_id: UserId,
-    /// Hand it to the person, and to nobody else: whoever has it sets the password.
+    /// Invitation token. Share it only with the invited user: anyone who has it can set the password.
     pub token: String,
-    /// Until when it is good.
+    /// Time at which the invitation expires.
     pub expires_at: DateTime<Utc>,
 }
 

@@ -29,7 +29,7 @@ pub enum ProvidedError {
     #[error(transparent)]
     Refused(#[from] Refusal),
     /// Somebody else did the same at the same moment: the whole transaction is to be tried again.
-    #[error("somebody was made at the same moment")]
+    #[error("the user was created by a concurrent request")]
     Raced,
     /// The database.
     #[error(transparent)]

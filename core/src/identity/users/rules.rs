@@ -32,10 +32,10 @@ impl PasswordFault {
     /// What the password must be.
     pub fn reason(self) -> &'static str {
         match self {
-            Self::Length => "must have at least 12 characters and at most 72 bytes, without NUL",
-            Self::IsEmail => "must not be the e-mail address",
-            Self::Common => "is one of those that everybody tries first; choose another one",
-            Self::Unchanged => "must differ from the one that it replaces",
+            Self::Length => "must be at least 12 characters and at most 72 bytes, without NUL characters",
+            Self::IsEmail => "must not be the email address",
+            Self::Common => "is too common; choose a different password",
+            Self::Unchanged => "must differ from the current password",
         }
     }
 }

@@ -175,7 +175,7 @@ impl Reached {
         match self.reach {
             Reach::Whole => Ok(()),
             Reach::Memberships => Err(UserError::OutOfReach(
-                "this person is in other business units, too: only a superadmin can do this to them",
+                "this user also belongs to other business units, so only a superadmin can make this change",
             )),
             Reach::Seen | Reach::Hidden => {
                 Err(UserError::OutOfReach("only a superadmin can change a superadmin"))

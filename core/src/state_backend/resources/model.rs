@@ -7,39 +7,39 @@ use serde::{Deserialize, Serialize};
 
 use crate::formats::ids::{ResourceId, StateVersionId, WorkspaceId};
 
-/// A resource in the newest indexed state of its workspace.
+/// A resource in the latest indexed state of a workspace.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ResourceView {
-    /// Its id in the index: the same as long as the state has the address.
+    /// ID of the index entry. It is stable while the address remains in the state.
     pub id: ResourceId,
-    /// Where it is kept.
+    /// Workspace whose state contains the resource.
     pub workspace_id: WorkspaceId,
-    /// The workspace's name.
+    /// Workspace name.
     pub workspace_name: String,
-    /// As Terraform calls it.
+    /// Terraform resource address.
     pub address: String,
     /// `managed` or `data`.
     pub mode: String,
-    /// Such as `aws_instance`.
+    /// Resource type, such as `aws_instance`.
     #[serde(rename = "type")]
     pub kind: String,
-    /// The resource's own name in its module.
+    /// Resource name within its module.
     pub name: String,
-    /// The module's address; absent in the root.
+    /// Module address. Absent for the root module.
     pub module: Option<String>,
-    /// The provider's source, such as `registry.terraform.io/hashicorp/aws`.
+    /// Provider source address, such as `registry.terraform.io/hashicorp/aws`.
     pub provider: String,
-    /// The key under `count` or `for_each`.
+    /// Instance key from `count` or `for_each`.
     pub index_key: Option<String>,
-    /// How the provider calls it: the attribute `id`.
+    /// The resource's `id` attribute, assigned by the provider.
     pub resource_id: Option<String>,
-    /// The attribute `arn`.
+    /// The resource's `arn` attribute.
     pub arn: Option<String>,
-    /// Other attributes that name it: `name`, `bucket`, `tags.Name`.
+    /// Other identifying attributes: `name`, `bucket` and `tags.Name`.
     pub names: BTreeMap<String, String>,
-    /// The version of the state that was indexed.
+    /// State version that was indexed.
     pub state_version_id: StateVersionId,
-    /// When it was.
+    /// Time at which the state was indexed.
     pub indexed_at: DateTime<Utc>,
 }
 
@@ -57,7 +57,7 @@ pub struct Search {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BadSearch {
     /// Too long, or no text that the database holds.
-    #[error("{0} must have at most 200 characters, and no NUL")]
+    #[error("{0} must be at most 200 characters, without NUL characters")]
     Text(&'static str),
     /// Too many words.
     #[error("q must have at most 8 words")]

@@ -45,7 +45,7 @@ fn read(row: &Row) -> Result<ResourceView, DbError> {
     let names: Value = row.get("names");
     let indexed_at: Option<DateTime<Utc>> = row.get("indexed_at");
     let version_id: Option<StateVersionId> = row.get("version_id");
-    let incomplete = || DbError::Row("a resource of no indexed version".into());
+    let incomplete = || DbError::Row("an indexed resource has no state version".into());
     Ok(ResourceView {
         id: row.get("id"),
         workspace_id: row.get("workspace_id"),

@@ -34,7 +34,7 @@ pub async fn enqueue(
 pub async fn index(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let place = (task.business_unit_id, WorkspaceId(task.subject_id));
     let Ok(_one) = READING.acquire().await else {
-        return Err(FailedAttempt::Retry("the function is ending".into()));
+        return Err(FailedAttempt::Retry("the function is shutting down".into()));
     };
     for _ in 0..ROUNDS_MAX {
         if let Some(done) = index_head(deps, place).await.map_err(|error| failed(&error))? {
@@ -65,7 +65,7 @@ async fn index_head(
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     if !store::lock_index(&tx, unit, workspace_id).await? {
-        return Ok(Some(json!({ "indexed": false, "reason": "the workspace is gone" })));
+        return Ok(Some(json!({ "indexed": false, "reason": "the workspace was deleted" })));
     }
     // Under the lock: a task that read an older version finds here that there is a newer one, whichever is first.
     let now = tfstates::service::find_head(&tx, workspace_id).await?;
@@ -85,10 +85,10 @@ async fn index_head(
 }
 
 fn failed(error: &StateError) -> FailedAttempt {
-    tracing::warn!(%error, "a state was not indexed");
+    tracing::warn!(%error, "failed to index a state");
     // What the store or the database said is for the log.
     FailedAttempt::Retry(
-        "the state could not be read from the object store, or the index not be written".into(),
+        "failed to read the state from the object store or to write the resource index".into(),
     )
 }
 

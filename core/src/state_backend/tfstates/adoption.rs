@@ -52,8 +52,8 @@ impl AdoptionEffect {
 pub enum AdoptionRefusal {
     /// The workspace has the state of something else.
     #[error(
-        "the workspace already has a state of another lineage ({0}). Check the backend settings and the Terraform \
-         workspace; to replace the state, run `plumb state accept-next-lineage` and adopt again"
+        "the workspace already has a state with a different lineage ({0}). Check the backend settings and the \
+         Terraform workspace; to replace the state, run `plumb state accept-next-lineage` and adopt again"
     )]
     OtherLineage(String),
     /// Both copies were written to.

@@ -25,15 +25,13 @@ pub struct StateFacts {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BadState {
     /// No bytes.
-    #[error("the body is empty: a state is a JSON object with `serial` and `lineage`")]
+    #[error("the body is empty; send a Terraform state, a JSON object with `serial` and `lineage`")]
     Empty,
     /// Binary, or another encoding.
-    #[error(
-        "the body is not UTF-8: send the state as Terraform writes it, not compressed and not a plan file"
-    )]
+    #[error("the body is not UTF-8; send an uncompressed Terraform state file, not a plan file")]
     NotUtf8,
     /// Not JSON.
-    #[error("the body is not JSON: it may have been cut off on its way")]
+    #[error("the body is not valid JSON; it may have been truncated in transit")]
     NotJson,
     /// A list, a number.
     #[error("the body is JSON, but not an object")]
@@ -42,37 +40,31 @@ pub enum BadState {
     #[error("the body is an empty object: an empty state still has `version`, `serial` and `lineage`")]
     EmptyObject,
     /// `terraform show -json PLAN`.
-    #[error("the body is a plan as JSON (`terraform show -json` of a plan file), not a state")]
+    #[error("the body is a JSON plan (`terraform show -json` of a plan file), not a state")]
     PlanJson,
     /// `terraform show -json`.
     #[error("the body is the output of `terraform show -json`, not a state: use `terraform state pull`")]
     ShowJson,
     /// An old state.
-    #[error(
-        "the body is a state of an older format: Plumbline keeps states of versions 3 and 4 (Terraform 0.7 or newer)"
-    )]
+    #[error("the state format is too old; Plumbline supports versions 3 and 4 (Terraform 0.7 or newer)")]
     OldVersion,
     /// A state of a Terraform that does not exist yet.
-    #[error(
-        "the body is a state of a newer format than version 4: Plumbline could not keep what it says exact"
-    )]
+    #[error("the state format is newer than version 4, the latest that Plumbline supports")]
     NewVersion,
     /// No version.
-    #[error("the state has no usable `version`: it must be 3 or 4")]
+    #[error("the state's `version` is missing or invalid; it must be 3 or 4")]
     NoVersion,
     /// Readers would disagree on which one counts.
-    #[error("the body has one of its own fields, such as `serial` or `lineage`, twice")]
+    #[error("the state has a duplicate top-level field, such as `serial` or `lineage`")]
     TwiceTheSame,
     /// No reader gets to its end.
-    #[error("the body is nested more than {DEPTH_MAX} levels deep: Terraform itself could not read it")]
+    #[error("the body is nested more than {DEPTH_MAX} levels deep, which Terraform cannot read")]
     TooDeep,
     /// No lineage.
-    #[error(
-        "the state has no usable `lineage`: it must be a text of 1 to 255 bytes without control characters"
-    )]
+    #[error("the state's `lineage` must be a string of 1 to 255 bytes without control characters")]
     NoLineage,
     /// No serial.
-    #[error("the state has no usable `serial`: it must be a whole number from 0 to 2^53 - 1")]
+    #[error("the state's `serial` must be an integer from 0 to 2^53 - 1")]
     NoSerial,
 }
 

@@ -12,26 +12,26 @@ use crate::targets::workspaces::Locked;
 #[derive(Debug, thiserror::Error)]
 pub enum StateError {
     /// No such workspace, version, upload or quarantined state in this scope.
-    #[error("there is no such {0}")]
+    #[error("{0} not found")]
     NotFound(&'static str),
     /// The caller may not.
     #[error(transparent)]
     Access(#[from] AccessError),
     /// The workspace's state belongs to its runs.
     #[error(
-        "only apply runs write or lock the state of this workspace (state_writes is runs_only). Move a state in with \
+        "only apply runs can write or lock this workspace's state (state_writes is runs_only). Migrate a state with \
          `plumb workspace adopt`, allow writes with `plumb workspace update --state-writes runs_and_people`, or plan \
          with -lock=false"
     )]
     RunsOnly,
     /// A plan only reads.
-    #[error("a plan may neither write nor lock the state")]
+    #[error("a plan cannot write or lock the state")]
     PlanMayNotWrite,
     /// Executors write their own lock's state, nothing else.
-    #[error("an executor may not do this")]
+    #[error("this operation is not available to executors")]
     NotForExecutors,
     /// A late call of an executor that the platform has seen stop.
-    #[error("this executor counts as stopped, so it cannot take the lock")]
+    #[error("this executor is recorded as stopped, so it cannot acquire the state lock")]
     ExecutorStopped,
     /// Somebody else holds the lock.
     #[error("the state is locked")]
@@ -40,29 +40,27 @@ pub enum StateError {
         holder: String,
     },
     /// UNLOCK named a lock that is not the one that is held.
-    #[error("this lock is not held, so it cannot be released: {0}")]
+    #[error("cannot release the state lock: {0}")]
     NotTheHolder(String),
     /// The holder's executor may still act.
-    #[error(
-        "the run that holds the lock may still be changing things: cancel it, or wait until it has stopped"
-    )]
+    #[error("the run that holds the lock may still be making changes; cancel it or wait for it to stop")]
     HolderMayLive,
     /// Nobody holds the lock.
     #[error("the state is not locked")]
     NotLocked,
     /// It is the workspace that is locked, not the state.
     #[error(
-        "the state is not locked, but its {0}. Its holder or an admin ends that with plumb workspace unlock"
+        "the state is not locked, but the {0}. The lock holder or an admin can run `plumb workspace unlock`"
     )]
     WorkspaceLocked(Locked),
     /// A body of this lock is still on its way.
-    #[error("an upload under this lock has not been committed yet: commit it, then unlock")]
+    #[error("a state upload under this lock has not been committed; commit it, then unlock")]
     UploadUnresolved,
     /// The bytes of an upload have not come.
-    #[error("the bytes of this upload have not reached the object store")]
+    #[error("the uploaded state was not found in the object store; upload it before committing")]
     UploadMissing,
     /// The upload was given up.
-    #[error("this upload was closed: begin a new one")]
+    #[error("this state upload is closed; start a new upload")]
     UploadClosed,
     /// Not a state.
     #[error(transparent)]
@@ -71,15 +69,15 @@ pub enum StateError {
     #[error(transparent)]
     BadLock(#[from] BadLock),
     /// Content-MD5 does not fit the body.
-    #[error("the body does not have the Content-MD5 that was sent with it: it was damaged on its way")]
+    #[error("the body does not match its Content-MD5 header and may be corrupted; retry the request")]
     DigestMismatch,
     /// A field of the request is wrong.
     #[error("{0}")]
     Invalid(&'static str),
     /// Too large to be written in one request.
     #[error(
-        "the state has more than {max_bytes} bytes, too large for one request: work through `plumb tf -- apply` and \
-         `plumb state push`, or let a run write it; they upload states of any size"
+        "the state exceeds the limit of {max_bytes} bytes for one request; use `plumb tf -- apply`, `plumb state \
+         push` or a run, which can upload larger states"
     )]
     TooLarge {
         /// The limit.
@@ -89,10 +87,10 @@ pub enum StateError {
     #[error("workspace_ids: {0}")]
     BadConsumers(&'static str),
     /// The workspace does not share its outputs with the one whose run asks.
-    #[error("this workspace does not share its outputs with the workspace of this run")]
+    #[error("this workspace does not share its outputs with the run's workspace")]
     NotShared,
     /// Outputs that no answer can hold.
-    #[error("the outputs of this state are longer than {max_bytes} bytes, so they cannot be shared")]
+    #[error("the state's outputs exceed {max_bytes} bytes, so they cannot be shared")]
     OutputsTooLong {
         /// The limit.
         max_bytes: usize,
@@ -104,7 +102,7 @@ pub enum StateError {
     #[error(transparent)]
     NotAdopted(#[from] AdoptionRefusal),
     /// The write contradicts the head or the lock; we keep it.
-    #[error("the state was not accepted, but kept in quarantine: {reason}")]
+    #[error("the state was rejected and quarantined: {reason}")]
     Quarantined {
         /// Where it waits.
         id: QuarantinedStateId,
@@ -112,27 +110,25 @@ pub enum StateError {
         reason: QuarantineReason,
     },
     /// A person already decided.
-    #[error("this was already {0}")]
+    #[error("the quarantined state was already {0}")]
     AlreadyResolved(String),
     /// The version is the newest one.
-    #[error("this is the current version already")]
+    #[error("this state version is already the current version")]
     AlreadyCurrent,
     /// The client encrypted the state.
-    #[error("the state is encrypted by its client: Plumbline cannot look into it or change its serial")]
+    #[error("the state uses client-side encryption, so Plumbline cannot read it or change its serial")]
     Opaque,
     /// No state, or nothing that we can tell apart.
-    #[error("this version's content cannot be told: {0}")]
+    #[error("cannot read this state version: {0}")]
     Unreadable(Unreadable),
     /// The head moved while we worked.
-    #[error("the state has changed meanwhile: look at the newest version and try again")]
+    #[error("the state was modified concurrently; review the latest version and retry")]
     HeadMoved,
     /// History is never removed.
-    #[error(
-        "Plumbline keeps the history of a state and has no way to purge it: to give up the state, delete the workspace"
-    )]
+    #[error("state history cannot be purged; to discard the state, delete the workspace")]
     NeverPurged,
     /// A row says that there is a body, and the object store has none.
-    #[error("the object store has lost the body of this state: {0}")]
+    #[error("the state file is missing from the object store: {0}")]
     BodyMissing(String),
     /// The object store.
     #[error(transparent)]

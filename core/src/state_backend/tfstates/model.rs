@@ -29,13 +29,13 @@ pub struct StateHead {
     pub store_id: Option<StateStoreId>,
 }
 
-/// Who may write a workspace's state.
+/// Who can write the workspace's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum StateWrites {
-    /// Apply runs.
+    /// Only apply runs.
     RunsOnly,
-    /// Apply runs, and people with their own Terraform.
+    /// Apply runs, and users running Terraform locally.
     RunsAndPeople,
 }
 
@@ -50,12 +50,12 @@ impl StateWrites {
     }
 }
 
-/// A workspace whose runs may read the outputs of another one's state.
+/// A workspace whose runs can read another workspace's state outputs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct StateConsumer {
-    /// Its id.
+    /// Workspace ID.
     pub workspace_id: WorkspaceId,
-    /// Its name.
+    /// Workspace name.
     pub name: String,
 }
 
@@ -76,7 +76,7 @@ pub enum BadLock {
     #[error("the lock info is not a JSON object")]
     NotAnObject,
     /// No id.
-    #[error("the lock info has no `ID`, or one that is empty or longer than 255 characters")]
+    #[error("the lock info must have an `ID` of 1 to 255 characters")]
     NoId,
 }
 
@@ -129,124 +129,125 @@ impl LockInfo {
     }
 }
 
-/// The lock of a workspace's state.
+/// A workspace's state lock.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct LockView {
-    /// Whether somebody holds it.
+    /// Whether the state is locked.
     pub held: bool,
-    /// The holder's id of it.
+    /// Lock ID chosen by the holder.
     pub lock_id: Option<String>,
-    /// Rises whenever the lock changes hands.
+    /// Counter that increases each time the lock holder changes.
     pub generation: i64,
-    /// What the holder said about itself.
+    /// Terraform lock info sent by the holder.
     #[schema(value_type = Option<Object>)]
     pub info: Option<Value>,
-    /// The run that holds it.
+    /// Run that holds the lock.
     pub run_id: Option<RunId>,
-    /// Since when.
+    /// Time at which the lock was acquired.
     pub locked_at: Option<DateTime<Utc>>,
-    /// For how long.
+    /// Age of the lock, in seconds.
     pub age_seconds: Option<i64>,
-    /// Who the holder says it is.
+    /// The `Who` field of the holder's lock info.
     pub who: Option<String>,
-    /// What the holder says it does.
+    /// The `Operation` field of the holder's lock info.
     pub operation: Option<String>,
-    /// The run that holds it, at this server.
+    /// URL of the run that holds the lock.
     pub run_url: Option<String>,
-    /// The person who keeps runs and other people away from the whole workspace.
+    /// Manual workspace lock, if any. It blocks runs and other users from changing the workspace.
     pub workspace_lock: Option<Locked>,
-    /// Who has asked for it more than once, and lately: with `-lock-timeout`. The longest first.
+    /// Clients that recently retried the lock (with `-lock-timeout`), longest waiting first.
     pub waiters: Vec<LockWaiter>,
 }
 
-/// Somebody who waits for the lock.
+/// A client waiting for the state lock.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct LockWaiter {
-    /// The id of the lock that they want.
+    /// Lock ID the client requested.
     pub lock_id: String,
-    /// Who they say they are.
+    /// The `Who` field of the client's lock info.
     pub who: Option<String>,
-    /// What they say they are about to do.
+    /// The `Operation` field of the client's lock info.
     pub operation: Option<String>,
-    /// How often they asked.
+    /// Number of attempts to acquire the lock.
     pub tries: i32,
-    /// Since when.
+    /// Time of the first attempt.
     pub first_tried_at: DateTime<Utc>,
-    /// When they asked last.
+    /// Time of the latest attempt.
     pub last_tried_at: DateTime<Utc>,
 }
 
-/// One accepted version of a workspace's state.
+/// A version of a workspace's state.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct StateVersionView {
-    /// Its id.
+    /// State version ID.
     pub id: StateVersionId,
-    /// Its workspace.
+    /// Workspace the state belongs to.
     pub workspace_id: WorkspaceId,
-    /// Rises with every version.
+    /// State serial, which increases with each version.
     pub serial: i64,
-    /// The same for all versions of one state.
+    /// State lineage, shared by all versions of the same state.
     pub lineage: String,
-    /// MD5 in hex.
+    /// MD5 digest of the state file, in hex.
     pub md5: String,
-    /// SHA-256.
+    /// SHA-256 digest of the state file.
     pub sha256: Sha256Digest,
-    /// Length in bytes.
+    /// Size of the state file, in bytes.
     pub size_bytes: i64,
-    /// What wrote it.
+    /// Terraform or OpenTofu version that wrote the state.
     pub terraform_version: Option<String>,
-    /// Encrypted by the client: Plumbline cannot look into it.
+    /// Whether the state uses client-side encryption, so that Plumbline cannot read it.
     pub opaque: bool,
-    /// The run that wrote it.
+    /// Run that wrote the state.
     pub run_id: Option<RunId>,
-    /// The person who wrote it.
+    /// User who wrote the state.
     pub created_by: Option<UserId>,
-    /// Objects that it manages, without what data sources read. Absent if they were not counted yet, as after a large
-    /// upload, or cannot be: the state is encrypted.
+    /// Number of managed resource instances, excluding data sources. Absent if the state is encrypted or has not been
+    /// counted yet, as after a large upload.
     pub resource_count: Option<i64>,
-    /// It manages nothing, and the version before it did: somebody may have destroyed everything, or lost the state.
+    /// Whether this version has no managed resources although the previous version did. This indicates a full destroy
+    /// or a lost state.
     pub emptied: bool,
-    /// Why the body cannot be what its writer announced; found after it was accepted.
+    /// How the state file differs from its declared metadata, if a mismatch was found after it was accepted.
     pub contradiction: Option<String>,
-    /// The version whose content this is once more.
+    /// Earlier version that this version restores, if it was created by a rollback.
     pub rolled_back_from: Option<StateVersionId>,
-    /// Whether it is the newest.
+    /// Whether this is the current version.
     pub is_current: bool,
-    /// Where its body lies: a bucket or container of an account. Absent: in the installation's own store.
+    /// Cloud account bucket or container that stores the state file. Absent for the installation's own object store.
     pub stored_in: Option<String>,
-    /// When it was accepted.
+    /// Time at which the version was accepted.
     pub created_at: DateTime<Utc>,
 }
 
-/// A state body that was not accepted and waits for a person.
+/// A rejected state write, kept for a user to promote or discard.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct QuarantinedStateView {
-    /// Its id.
+    /// Quarantined state ID.
     pub id: QuarantinedStateId,
-    /// Its workspace.
+    /// Workspace the state belongs to.
     pub workspace_id: WorkspaceId,
-    /// Why it was not accepted, as one word.
+    /// Code for the reason the write was rejected.
     pub reason: String,
-    /// Its serial.
+    /// State serial.
     pub serial: Option<i64>,
-    /// Its lineage.
+    /// State lineage.
     pub lineage: Option<String>,
-    /// The lock that it came with.
+    /// Lock ID sent with the write.
     pub lock_id: Option<String>,
-    /// SHA-256.
+    /// SHA-256 digest of the state file.
     pub sha256: Sha256Digest,
-    /// Length in bytes.
+    /// Size of the state file, in bytes.
     pub size_bytes: i64,
-    /// The run that wrote it.
+    /// Run that wrote the state.
     pub run_id: Option<RunId>,
-    /// The person who wrote it.
+    /// User who wrote the state.
     pub created_by: Option<UserId>,
-    /// When it came.
+    /// Time at which the state was quarantined.
     pub created_at: DateTime<Utc>,
-    /// When a person decided.
+    /// Time at which the state was promoted or discarded.
     pub resolved_at: Option<DateTime<Utc>>,
-    /// Who did.
+    /// User who promoted or discarded the state.
     pub resolved_by: Option<UserId>,
-    /// What they decided: `promoted` or `discarded`.
+    /// `promoted` or `discarded`. Absent while unresolved.
     pub resolution: Option<String>,
 }

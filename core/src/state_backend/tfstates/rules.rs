@@ -98,19 +98,19 @@ pub enum Verdict {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QuarantineReason {
     /// The lock it was written under is not held any more.
-    #[error("the lock it was written under was lost")]
+    #[error("the writer no longer held the state lock")]
     LostLock,
     /// The head has the same serial and other content.
-    #[error("the newest version has the same serial and other content")]
+    #[error("the current version has the same serial but different content")]
     SameSerial,
     /// The head has a higher serial.
-    #[error("the newest version has a higher serial")]
+    #[error("the current version has a higher serial")]
     LowerSerial,
     /// The head has another lineage.
-    #[error("the newest version has another lineage: this is the state of something else")]
+    #[error("the current version has a different lineage, so this is an unrelated state")]
     OtherLineage,
     /// What came is not what its writer announced.
-    #[error("the body is not what its writer announced")]
+    #[error("the state file does not match its declared metadata")]
     Contradiction,
 }
 
@@ -131,16 +131,14 @@ impl QuarantineReason {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RefuseReason {
     /// Somebody holds the lock, and the write named none.
-    #[error("the state is locked, and this write does not name the lock: write under the lock, or wait")]
+    #[error("the state is locked; send the lock ID with the write, or wait for the lock")]
     Locked,
     /// The head has a higher serial.
-    #[error(
-        "the newest version has a higher serial: read the state again before writing, or raise the serial of what you push"
-    )]
+    #[error("the current version has a higher serial; pull the state again or raise your serial")]
     LowerSerial,
     /// The head has another lineage.
     #[error(
-        "the newest version has another lineage: this is the state of something else. If it shall replace the state here, call accept-next-lineage first"
+        "the current version has a different lineage; to replace it, run `plumb state accept-next-lineage` first"
     )]
     OtherLineage,
 }

@@ -6,41 +6,41 @@ use crate::formats::ids::WorkspaceId;
 use crate::platform::secrets::SecretText;
 use crate::targets::workspaces::{Tool, WorkspaceKind};
 
-/// Which repository to look into.
+/// Request to scan a repository for workspaces.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DiscoverRequest {
-    /// `https`, `http` or `ssh`; never with a password in it.
+    /// Repository URL (`https`, `http` or `ssh`). Must not contain a password.
     pub repo_url: String,
     /// Branch or tag; the repository's default branch if absent.
     #[serde(default, rename = "ref")]
     pub reference: Option<String>,
-    /// Goes with `token`; `x-access-token` if absent. For `https` alone.
+    /// Username for `token`. Default: `x-access-token`. Only for `https` URLs.
     #[serde(default)]
     pub username: Option<String>,
-    /// A token or password for this one request. Sealed with the task; never shown again.
+    /// Token or password for this request only. It is stored encrypted with the task and never returned.
     #[serde(default)]
     #[schema(value_type = Option<String>, format = Password)]
     pub token: Option<SecretText>,
 }
 
-/// What to import from a repository.
+/// Request to import workspaces from a repository.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ImportRequest {
-    /// `https`, `http` or `ssh`; never with a password in it.
+    /// Repository URL (`https`, `http` or `ssh`). Must not contain a password.
     pub repo_url: String,
     /// Branch or tag; the repository's default branch if absent.
     #[serde(default, rename = "ref")]
     pub reference: Option<String>,
-    /// Goes with `token`; `x-access-token` if absent. For `https` alone.
+    /// Username for `token`. Default: `x-access-token`. Only for `https` URLs.
     #[serde(default)]
     pub username: Option<String>,
-    /// A token or password for this one request. Sealed with the task; never shown again.
+    /// Token or password for this request only. It is stored encrypted with the task and never returned.
     #[serde(default)]
     #[schema(value_type = Option<String>, format = Password)]
     pub token: Option<SecretText>,
-    /// Absent: everything that discovery finds.
+    /// Directories to import. Default: all candidates that discovery finds.
     #[serde(default)]
     pub entries: Option<Vec<ImportEntry>>,
 }
@@ -87,18 +87,18 @@ pub struct ImportEntry {
 pub struct Candidate {
     /// The directory; `.` is the root of the repository.
     pub path: String,
-    /// Derived from the path and unique in the business unit; the existing name if it is already imported.
+    /// Workspace name, derived from the path and unique in the business unit. The existing name if already imported.
     pub name: String,
-    /// Twelve digits, or `global`.
+    /// 12-digit AWS account ID, or `global`.
     pub aws_account_id: String,
-    /// A region, or `global`.
+    /// Region, such as `eu-west-1`, or `global`.
     pub region: String,
-    /// Derived from the path and the var files.
+    /// Environment, derived from the path and the var files.
     pub environment: String,
-    /// The path names no environment, several, or only hints at one. Check it: approval rules depend on the environment.
+    /// Whether the environment is a guess because the path is ambiguous. Check it: approval rules depend on it.
     #[serde(default)]
     pub environment_guessed: bool,
-    /// What lies in it.
+    /// Type of code in the directory.
     pub kind: WorkspaceKind,
     /// `tofu` if the directory has `.tofu` files.
     #[serde(default = "terraform_tool")]
@@ -106,11 +106,11 @@ pub struct Candidate {
     /// Files to pass as `-var-file`, in order, relative to the directory.
     #[serde(default)]
     pub var_files: Vec<String>,
-    /// A guess from the var file's name, if the code uses `terraform.workspace`.
+    /// Terraform workspace, guessed from the var file's name if the code uses `terraform.workspace`.
     pub terraform_workspace: Option<String>,
     /// The `backend` or `cloud` block, if there is one.
     pub backend: Option<DeclaredBackend>,
-    /// What to check before the first run.
+    /// Warnings to review before the first run.
     #[serde(default)]
     pub warnings: Vec<String>,
     /// Whether the business unit has a workspace for this directory and these var files.
@@ -124,52 +124,52 @@ fn terraform_tool() -> Tool {
 /// The backend that a directory declares.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct DeclaredBackend {
-    /// Such as `s3`; `cloud` for a `cloud` block.
+    /// Backend type, such as `s3`, or `cloud` for a `cloud` block.
     pub kind: String,
-    /// The kind and the settings that identify the state, without credentials.
+    /// The backend type and the settings that identify the state, without credentials.
     pub location: String,
     /// Whether the state is stored outside Plumbline and must be adopted.
     pub is_foreign: bool,
 }
 
-/// Something that looks like a mistake, or cannot be a workspace.
+/// A path that looks like a mistake or cannot be imported as a workspace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Oddity {
-    /// Where.
+    /// Path in the repository.
     pub path: String,
-    /// What is odd about it.
+    /// Description of the problem.
     pub reason: String,
 }
 
-/// What discovery found: the result of its task.
+/// Result of a discovery task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Discovered {
-    /// The repository, in its one spelling.
+    /// Normalized repository URL.
     pub repo_url: String,
-    /// The branch or tag that was looked at.
+    /// Branch or tag that was scanned.
     #[serde(rename = "ref")]
     pub reference: String,
-    /// The commit that was looked at.
+    /// Commit that was scanned.
     pub commit_sha: String,
-    /// What could be imported, by path.
+    /// Directories that can be imported, sorted by path.
     pub candidates: Vec<Candidate>,
-    /// What was not understood, by path.
+    /// Paths that could not be interpreted, sorted by path.
     pub errors: Vec<Oddity>,
     /// Modules, examples, Terragrunt units, unused var files and unreadable files, by path.
     #[serde(default)]
     pub skipped: Vec<SkippedEntry>,
 }
 
-/// What an import did: the result of its task.
+/// Result of an import task.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ImportResult {
-    /// New workspaces.
+    /// Workspaces that were created.
     pub created: Vec<ImportedWorkspace>,
-    /// What was left out, and why.
+    /// Entries that were skipped, with the reasons.
     pub skipped: Vec<SkippedEntry>,
 }
 
-/// A workspace that an import made.
+/// A workspace created by an import.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[expect(missing_docs, reason = "the fields are those of a workspace")]
 pub struct ImportedWorkspace {
@@ -178,23 +178,23 @@ pub struct ImportedWorkspace {
     pub name: String,
     #[serde(default)]
     pub environment: String,
-    /// The environment is discovery's guess.
+    /// Whether discovery guessed the environment.
     #[serde(default)]
     pub environment_guessed: bool,
     #[serde(default)]
     pub var_files: Vec<String>,
     /// The `backend` or `cloud` block, if there is one.
     pub backend: Option<DeclaredBackend>,
-    /// What to check before the first run.
+    /// Warnings to review before the first run.
     #[serde(default)]
     pub warnings: Vec<String>,
 }
 
-/// A directory or file that was left out.
+/// A directory or file that was skipped.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct SkippedEntry {
-    /// Its path in the repository.
+    /// Path in the repository.
     pub path: String,
-    /// Why.
+    /// Reason it was skipped.
     pub reason: String,
 }

@@ -30,7 +30,7 @@ pub(super) fn account_and_region<'p>(parts: &[&'p str]) -> Result<(&'p str, &'p 
         };
     }
     if looks_like_account(first) {
-        return Err(format!("{first} looks like an account's directory, but is not account- and 12 digits"));
+        return Err(format!("{first} looks like an account directory, but is not account-<12 digits>"));
     }
     let region = parts.iter().copied().find(|part| is_region(part));
     Ok((GLOBAL, region.unwrap_or(GLOBAL)))

@@ -232,7 +232,7 @@ fn check_path(path: &str) -> Result<(), String> {
     match check_working_dir(path) {
         Ok(_) if path.contains(char::REPLACEMENT_CHARACTER) => return Err("the path is not UTF-8".into()),
         Ok(same) if same == path => {}
-        Ok(_) => return Err("the path has empty parts".into()),
+        Ok(_) => return Err("the path has empty segments".into()),
         Err(reason) => return Err(format!("the path {reason}")),
     }
     account_and_region(&path.split('/').collect::<Vec<_>>()).map(drop)

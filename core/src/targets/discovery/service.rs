@@ -116,13 +116,13 @@ impl Payload {
     pub(super) fn open_login(&self, deps: &Deps, subject: Uuid) -> Result<Option<GitLogin>, SealError> {
         if self.login_removed {
             return Err(SealError::Unreadable(
-                "it was removed some time after the task had finished: ask anew",
+                "it was deleted after the task finished; submit a new request",
             ));
         }
         let Some(sealed) = &self.login_sealed else { return Ok(None) };
         let opened = deps.keys.open(Domain::Git, place(subject), sealed)?;
-        let login: SealedLogin =
-            serde_json::from_str(&opened).map_err(|_| SealError::Unreadable("it is not a login"))?;
+        let login: SealedLogin = serde_json::from_str(&opened)
+            .map_err(|_| SealError::Unreadable("it is not a valid Git login"))?;
         Ok(Some(GitLogin::Password { username: login.username, token: login.token }))
     }
 }
@@ -208,7 +208,7 @@ fn login(
 ) -> Result<Option<SealedLogin>, InvalidField> {
     let Some(token) = token else {
         return match username {
-            Some(_) => Err(InvalidField::new("username", "needs a token beside it")),
+            Some(_) => Err(InvalidField::new("username", "requires token to be set")),
             None => Ok(None),
         };
     };
@@ -216,15 +216,15 @@ fn login(
     let encrypted = repository.as_str().starts_with("https://");
     let local_wire = deps.allow_private_addresses && repository.as_str().starts_with("http://");
     if !encrypted && !local_wire {
-        return Err(InvalidField::new("token", "is for https alone: elsewhere it is not needed or not safe"));
+        return Err(InvalidField::new("token", "can only be used with an https repository URL"));
     }
     let plain = |text: &str| !text.is_empty() && !text.chars().any(char::is_control);
     let username = username.unwrap_or_else(|| DEFAULT_USERNAME.into());
     if !plain(&username) || username.chars().count() > USERNAME_CHARS_MAX {
-        return Err(InvalidField::new("username", "must have 1 to 255 characters, no control characters"));
+        return Err(InvalidField::new("username", "must be 1 to 255 characters, without control characters"));
     }
     if !plain(&token) || token.len() > TOKEN_BYTES_MAX {
-        return Err(InvalidField::new("token", "must have 1 to 4,096 bytes, no control characters"));
+        return Err(InvalidField::new("token", "must be 1 to 4,096 bytes, without control characters"));
     }
     Ok(Some(SealedLogin { username, token }))
 }
@@ -232,7 +232,7 @@ fn login(
 /// Every field as strictly as when a workspace is made.
 fn check_entries(entries: &[ImportEntry], repo_url: &str, deps: &Deps) -> Result<(), InvalidField> {
     if entries.is_empty() || entries.len() > ENTRIES_MAX {
-        return Err(InvalidField::new("entries", "must be 1 to 1,000, or absent for everything"));
+        return Err(InvalidField::new("entries", "must have 1 to 1,000 entries; omit it to import all"));
     }
     for (at, entry) in entries.iter().enumerate() {
         Settings::validate(settings_for(entry.clone(), repo_url, "main"), deps.local_repos()).map_err(

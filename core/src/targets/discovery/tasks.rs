@@ -46,7 +46,7 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
                     candidates.push(candidate);
                     continue;
                 }
-                "named twice".into()
+                "listed more than once".into()
             }
             Err(wrong) => wrong.to_string(),
         };
@@ -79,7 +79,7 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
             result.created.push(created);
         } else {
             let reason =
-                "a workspace for this directory in this account, region and environment exists".into();
+                "a workspace already exists for this directory, account, region and environment".into();
             result.skipped.push(SkippedEntry { path, reason });
         }
     }
@@ -136,7 +136,7 @@ fn derived_id(deps: &Deps, task: &ClaimedTask, repo_url: &str, workspace: &Exist
 
 fn payload(task: &ClaimedTask) -> Result<Payload, FailedAttempt> {
     serde_json::from_value(task.payload.clone())
-        .map_err(|_| FailedAttempt::Permanent("the task's payload cannot be read".into()))
+        .map_err(|_| FailedAttempt::Permanent("the task payload is invalid".into()))
 }
 
 /// The branch or tag, the commit and its files.
@@ -149,7 +149,7 @@ async fn read_repository(
         .map_err(|reason| FailedAttempt::Permanent(format!("repo_url: {reason}")))?;
     let sent = payload
         .open_login(deps, task.subject_id)
-        .map_err(|error| FailedAttempt::Permanent(format!("the login: {error}")))?;
+        .map_err(|error| FailedAttempt::Permanent(format!("cannot read the Git login: {error}")))?;
     // What came with the request goes before what the unit has stored.
     let login = match sent {
         Some(login) => Some(login),

@@ -150,7 +150,7 @@ fn mistyped_accounts_and_regions_are_reported() {
         "123456789012/eu-west-1/vpc/main.tf",
     ];
     for file in cases {
-        assert!(oddity(file).contains("looks like an account's directory"), "{file}");
+        assert!(oddity(file).contains("looks like an account directory"), "{file}");
     }
     assert!(oddity("account-123456789012/eu-wset-1/vpc/main.tf").contains("eu-wset-1 should be a region"));
     assert!(oddity("account-123456789012/vpc/main.tf").contains("vpc should be a region"));

@@ -4,7 +4,7 @@ use super::pem;
 
 const PKCS1: &str = "RSA PRIVATE KEY";
 const PKCS8: &str = "PRIVATE KEY";
-const WRONG: &str = "must be an RSA private key in PEM without a passphrase, as GitHub gives it out";
+const WRONG: &str = "must be an unencrypted RSA private key in PEM format, as downloaded from GitHub";
 
 /// How the bytes of a key are laid out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

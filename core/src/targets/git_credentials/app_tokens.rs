@@ -59,7 +59,7 @@ pub enum AppTokenError {
 /// Makes a token that may read the installation's repositories.
 pub async fn mint(app: &AppKey, allow_private: bool) -> Result<InstallationToken, AppTokenError> {
     let refused = |why: &str| AppTokenError::Refused(format!("the GitHub App {why}"));
-    let url = Url::parse(&app.api_url).map_err(|_| refused("has an API address that is not one"))?;
+    let url = Url::parse(&app.api_url).map_err(|_| refused("has an invalid API URL"))?;
     let addresses = resolve(&url, allow_private).await?;
     let host = url.host_str().unwrap_or_default();
     // The provider can only be installed once; a second time changes nothing.
@@ -71,10 +71,10 @@ pub async fn mint(app: &AppKey, allow_private: bool) -> Result<InstallationToken
         .user_agent(concat!("plumbline/", env!("CARGO_PKG_VERSION")))
         .resolve_to_addrs(host, &addresses)
         .build()
-        .map_err(|_| AppTokenError::Unavailable("no HTTP client could be made".into()))?;
+        .map_err(|_| AppTokenError::Unavailable("failed to create an HTTP client".into()))?;
     let assertion = assertion(app, now_seconds())?;
     let mut bearer = HeaderValue::from_str(&format!("Bearer {assertion}"))
-        .map_err(|_| refused("has an id that cannot be sent"))?;
+        .map_err(|_| refused("has an invalid app ID"))?;
     bearer.set_sensitive(true);
     let path = format!("{}/app/installations/{}/access_tokens", app.api_url, app.installation_id);
     let answer = client
@@ -100,7 +100,7 @@ fn signer(private_key: &str) -> Result<RsaKeyPair, &'static str> {
         Layout::Pkcs1 => RsaKeyPair::from_der(&bytes),
         Layout::Pkcs8 => RsaKeyPair::from_pkcs8(&bytes),
     };
-    key.map_err(|_| "is not one that can sign: RSA with 2,048 to 4,096 bits is needed")
+    key.map_err(|_| "is not an RSA key of 2,048 to 4,096 bits")
 }
 
 /// Since 1970.
@@ -125,7 +125,7 @@ fn assertion(app: &AppKey, now: u64) -> Result<String, AppTokenError> {
     let signed = format!("{}.{}", part(json!({ "alg": "RS256", "typ": "JWT" })), part(claims));
     let mut signature = vec![0; key.public().modulus_len()];
     key.sign(&RSA_PKCS1_SHA256, &ring::rand::SystemRandom::new(), signed.as_bytes(), &mut signature)
-        .map_err(|_| refused("could not sign"))?;
+        .map_err(|_| refused("failed to sign the request"))?;
     Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
 }
 
@@ -142,12 +142,12 @@ async fn resolve(url: &Url, allow_private: bool) -> Result<Vec<SocketAddr>, AppT
     if addresses.iter().all(|address| may_reach(address.ip(), allow_private)) {
         Ok(addresses)
     } else {
-        Err(AppTokenError::Refused(format!("the host {host} is at an address that may not be reached")))
+        Err(AppTokenError::Refused(format!("the host {host} resolves to a blocked IP address")))
     }
 }
 
 fn away(host: &str) -> AppTokenError {
-    AppTokenError::Unavailable(format!("the API of the GitHub App at {host} cannot be reached"))
+    AppTokenError::Unavailable(format!("the GitHub API at {host} is unreachable"))
 }
 
 #[derive(Deserialize)]
@@ -158,24 +158,24 @@ struct Answer {
 async fn read(mut answer: reqwest::Response, host: &str) -> Result<InstallationToken, AppTokenError> {
     let status = answer.status();
     if status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS {
-        return Err(AppTokenError::Unavailable(format!("the API of the GitHub App at {host} says {status}")));
+        return Err(AppTokenError::Unavailable(format!("the GitHub API at {host} returned {status}")));
     }
     if !status.is_success() {
         return Err(AppTokenError::Refused(format!(
-            "the API at {host} refused the GitHub App ({status}): look at its id, installation and private key"
+            "the API at {host} rejected the GitHub App ({status}); check its app ID, installation ID and private key"
         )));
     }
     let mut bytes = Vec::new();
     while let Some(chunk) = answer.chunk().await.map_err(|_| away(host))? {
         bytes.extend_from_slice(&chunk);
         if bytes.len() > ANSWER_BYTES_MAX {
-            return Err(AppTokenError::Refused(format!("the API at {host} answers too much")));
+            return Err(AppTokenError::Refused(format!("the response from {host} is too large")));
         }
     }
     let token = serde_json::from_slice::<Answer>(&bytes).map(|answer| answer.token).unwrap_or_default();
     let is_word = token.bytes().all(|b| b.is_ascii_graphic());
     if token.is_empty() || token.len() > TOKEN_BYTES_MAX || !is_word {
-        return Err(AppTokenError::Refused(format!("the API at {host} gave no token")));
+        return Err(AppTokenError::Refused(format!("the API at {host} returned no valid token")));
     }
     Ok(InstallationToken(token))
 }

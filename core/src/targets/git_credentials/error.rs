@@ -9,24 +9,22 @@ use crate::targets::workspaces::InvalidField;
 #[derive(Debug, thiserror::Error)]
 pub enum GitCredentialError {
     /// No such credential in this scope.
-    #[error("no such Git credential")]
+    #[error("Git credential not found")]
     NotFound,
     /// A value of the request is wrong.
     #[error(transparent)]
     Invalid(#[from] InvalidField),
     /// Another one has the name, or is for the same place.
-    #[error("another Git credential of this unit has {0}")]
+    #[error("another Git credential in this business unit already has {0}")]
     Duplicate(&'static str),
     /// The edit was made to an older version.
-    #[error("the Git credential was edited meanwhile: it is at version {actual}")]
+    #[error("the Git credential was modified concurrently (now version {actual}); reload it and retry")]
     VersionMismatch {
         /// The version now.
         actual: i32,
     },
     /// Workspaces need it.
-    #[error(
-        "{workspaces} workspaces use this Git credential: give them another one, or delete it with force"
-    )]
+    #[error("{workspaces} workspaces use this Git credential; add a replacement, or delete it with force")]
     InUse {
         /// How many.
         workspaces: usize,

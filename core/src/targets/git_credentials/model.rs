@@ -7,15 +7,15 @@ use crate::formats::ids::{BusinessUnitId, GitCredentialId, WorkspaceId};
 use crate::platform::secrets::SecretText;
 use crate::targets::workspaces::Transport;
 
-/// How a credential lets Git in.
+/// Authentication method of the Git credential.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum GitCredentialKind {
-    /// A personal access token or a password, over https.
+    /// A personal access token or password, used over HTTPS.
     Token,
-    /// A private key, over ssh.
+    /// A private key, used over SSH.
     SshKey,
-    /// An installation of a GitHub App, over https: a short-lived token is made at each use.
+    /// A GitHub App installation, used over HTTPS with short-lived tokens.
     GithubApp,
 }
 
@@ -43,106 +43,106 @@ impl GitCredentialKind {
     }
 }
 
-/// What people may see of a secret.
+/// A masked secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 #[schema(as = MaskedGitSecret)]
 pub struct MaskedSecret {
-    /// Whether there is one.
+    /// Whether the secret is set.
     pub configured: bool,
-    /// Its last four characters; absent for keys, and for secrets that are short.
+    /// Last four characters of the secret. Absent for private keys and short secrets.
     pub masked_tail: Option<String>,
 }
 
-/// A credential as people see it.
+/// A Git credential, with its secret masked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct GitCredential {
-    /// Its id.
+    /// Git credential ID.
     pub id: GitCredentialId,
-    /// The unit whose repositories it is for.
+    /// Business unit that owns the credential.
     pub business_unit_id: BusinessUnitId,
-    /// Its name.
+    /// Name of the credential.
     pub name: String,
-    /// How it lets Git in.
+    /// Authentication method of the Git credential.
     pub kind: GitCredentialKind,
-    /// The only host that it is sent to, with its port unless that is the usual one.
+    /// The only host the credential is sent to. Includes the port if it is not the default.
     pub host: String,
-    /// Repositories below this path; empty is all of the host.
+    /// Path prefix of the repositories the credential applies to. Empty for all repositories on the host.
     pub path_prefix: String,
-    /// What goes beside a token.
+    /// Username sent with the token.
     pub username: Option<String>,
     /// The token or private key.
     pub secret: MaskedSecret,
-    /// The public half of an SSH key: what the forge must know.
+    /// SSH public key to register with the Git host.
     pub public_key: Option<String>,
-    /// The keys, or fingerprints of keys, that the host may show.
+    /// Pinned SSH host keys or their fingerprints.
     pub host_keys: Vec<String>,
-    /// The GitHub App.
+    /// App ID or client ID of the GitHub App.
     pub app_id: Option<String>,
-    /// Its installation.
+    /// Installation ID of the GitHub App.
     pub installation_id: Option<i64>,
-    /// The API that makes its tokens.
+    /// URL of the GitHub API that issues installation tokens.
     pub api_url: Option<String>,
-    /// The repository that the last test looked at.
+    /// Repository used in the last connection test.
     pub test_repo_url: Option<String>,
-    /// When it was used last, to the minute.
+    /// Time of last use, accurate to one minute.
     pub last_used_at: Option<DateTime<Utc>>,
-    /// Rises with every edit; the `ETag`.
+    /// Version, incremented on each update. Used for `ETag` and `If-Match`.
     pub version: i32,
-    /// When it was made.
+    /// Creation time.
     pub created_at: DateTime<Utc>,
-    /// When it was edited last.
+    /// Time of the last update.
     pub updated_at: DateTime<Utc>,
 }
 
-/// A credential to store.
+/// Request to create a Git credential.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewGitCredential {
-    /// 1 to 255 characters, once in the unit.
+    /// Name, 1 to 255 characters and unique in the business unit.
     pub name: String,
-    /// How it lets Git in.
+    /// Authentication method of the Git credential.
     pub kind: GitCredentialKind,
-    /// The host, with `:port` unless it is the usual one.
+    /// Git host, with `:port` if the port is not the default.
     pub host: String,
-    /// Repositories below this path, such as `org` or `group/team`; absent is all of the host.
+    /// Path prefix of the repositories to use it for, such as `org` or `group/team`. Default: the whole host.
     #[serde(default)]
     pub path_prefix: Option<String>,
-    /// `token`: what goes beside it; absent is what the forge takes.
+    /// For `token`: the username sent with the token. Default: the username the Git host expects for tokens.
     #[serde(default)]
     pub username: Option<String>,
-    /// `token`: the token or password.
+    /// For `token`: the token or password.
     #[serde(default)]
     #[schema(value_type = Option<String>, format = Password)]
     pub token: Option<SecretText>,
-    /// `ssh_key`: an OpenSSH private key without a passphrase. `github_app`: the app's private key, as GitHub gives it.
+    /// For `ssh_key`: an OpenSSH private key without a passphrase. For `github_app`: the app's PEM private key.
     #[serde(default)]
     #[schema(value_type = Option<String>, format = Password)]
     pub private_key: Option<SecretText>,
-    /// `ssh_key`: lines of `known_hosts`, or fingerprints `SHA256:…`. At least one.
+    /// For `ssh_key`: `known_hosts` lines or `SHA256:…` fingerprints. At least one is required.
     #[serde(default)]
     pub host_keys: Option<Vec<String>>,
-    /// `github_app`: its app id or client id.
+    /// For `github_app`: the app ID or client ID.
     #[serde(default)]
     pub app_id: Option<String>,
-    /// `github_app`: its installation.
+    /// For `github_app`: the installation ID.
     #[serde(default)]
     pub installation_id: Option<i64>,
-    /// `github_app`: its API; absent is that of the host.
+    /// For `github_app`: the GitHub API URL. Default: derived from the host.
     #[serde(default)]
     pub api_url: Option<String>,
 }
 
-/// An edit; what is absent stays. The host stays always: make another credential for another host.
+/// Request to update a Git credential. Omitted fields are unchanged. The host cannot be changed.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GitCredentialChange {
-    /// Another name.
+    /// New name.
     #[serde(default)]
     pub name: Option<String>,
-    /// Another path.
+    /// New path prefix.
     #[serde(default)]
     pub path_prefix: Option<String>,
-    /// Another name beside the token.
+    /// New username to send with the token.
     #[serde(default)]
     pub username: Option<String>,
     /// Replaces the token.
@@ -156,63 +156,63 @@ pub struct GitCredentialChange {
     /// Replaces all host keys.
     #[serde(default)]
     pub host_keys: Option<Vec<String>>,
-    /// Another app.
+    /// New GitHub App ID or client ID.
     #[serde(default)]
     pub app_id: Option<String>,
-    /// Another installation.
+    /// New GitHub App installation ID.
     #[serde(default)]
     pub installation_id: Option<i64>,
-    /// Another API; only together with a private key, which the new one is asked with.
+    /// New GitHub API URL. Requires `private_key` in the same request.
     #[serde(default)]
     pub api_url: Option<String>,
 }
 
-/// What to test with.
+/// Request to test a Git credential.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TestGitCredential {
-    /// A repository that the credential covers; absent is the one of the test before.
+    /// URL of a repository the credential applies to. Default: the repository used in the last test.
     #[serde(default)]
     pub repo_url: Option<String>,
 }
 
-/// How a test ended.
+/// Outcome of the connection test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TestOutcome {
-    /// The repository could be read.
+    /// The repository is readable.
     Ok,
-    /// The forge, or a rule of ours, said no.
+    /// The Git host or a Plumbline security rule denied access.
     Refused,
-    /// The host showed another key than those that are pinned.
+    /// The host's SSH key does not match any pinned key.
     HostKeyMismatch,
-    /// Nobody answered.
+    /// The host is unreachable.
     Unreachable,
 }
 
-/// The result of the task that tests.
+/// Result of a connection test task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct TestResult {
-    /// How it ended.
+    /// Outcome of the connection test.
     pub outcome: TestOutcome,
-    /// For people; without secrets.
+    /// Human-readable details, without secrets.
     pub detail: String,
-    /// The repository that was asked.
+    /// Repository that was tested.
     pub repo_url: String,
 }
 
-/// Who would miss a credential.
+/// Usage of a Git credential.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct GitCredentialUsage {
-    /// How many workspaces have a repository that it is used for.
+    /// Number of workspaces whose repository uses the credential.
     pub workspaces_total: usize,
-    /// The first hundred of them.
+    /// The first 100 of those workspaces.
     pub workspaces: Vec<UsingWorkspace>,
-    /// When it was used last, to the minute.
+    /// Time of last use, accurate to one minute.
     pub last_used_at: Option<DateTime<Utc>>,
 }
 
-/// A workspace whose repository needs the credential.
+/// A workspace whose repository uses the credential.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 #[expect(missing_docs, reason = "the fields are those of a workspace")]
 pub struct UsingWorkspace {

@@ -50,11 +50,10 @@ impl Settings {
         let host = host("host", &new.host, kind.transport())?;
         let secret = match kind {
             GitCredentialKind::Token => {
-                new.token.map(token).ok_or(InvalidField::new("token", "is needed for this kind"))?
+                new.token.map(token).ok_or(InvalidField::new("token", "is required"))?
             }
             GitCredentialKind::SshKey | GitCredentialKind::GithubApp => {
-                let text =
-                    new.private_key.ok_or(InvalidField::new("private_key", "is needed for this kind"))?;
+                let text = new.private_key.ok_or(InvalidField::new("private_key", "is required"))?;
                 private_key(kind, &text)
             }
         }?;
@@ -87,7 +86,7 @@ impl Settings {
         let kind = now.kind;
         // Whoever may edit must not learn what is stored by sending it to a place of their own.
         if change.api_url.is_some() && change.private_key.is_none() {
-            return Err(InvalidField::new("api_url", "changes only together with private_key"));
+            return Err(InvalidField::new("api_url", "can only be changed together with private_key"));
         }
         let given = NewGitCredential {
             name: change.name.unwrap_or(now.name),
@@ -130,26 +129,26 @@ impl Settings {
         if !named || self.name.trim().is_empty() {
             return Err(InvalidField::new(
                 "name",
-                "must have 1 to 255 characters, not blank, none of control",
+                "must be 1 to 255 characters, not blank, without control characters",
             ));
         }
         self.path_prefix = path_prefix(&self.path_prefix)?;
         if let Some(username) = &self.username
             && (username.is_empty() || username.chars().count() > USERNAME_CHARS_MAX || !is_plain(username))
         {
-            return Err(InvalidField::new("username", "must have 1 to 255 characters, none of control"));
+            return Err(InvalidField::new("username", "must be 1 to 255 printable characters"));
         }
         if self.kind == GitCredentialKind::SshKey {
             self.host_keys = host_keys(&self.host_keys, &self.host)?;
         }
         if self.kind == GitCredentialKind::GithubApp {
-            let id = self.app_id.as_deref().ok_or(InvalidField::new("app_id", "is needed for this kind"))?;
+            let id = self.app_id.as_deref().ok_or(InvalidField::new("app_id", "is required"))?;
             let is_word = id.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
             if id.is_empty() || id.len() > APP_ID_BYTES_MAX || !is_word {
-                return Err(InvalidField::new("app_id", "must be the id of an app"));
+                return Err(InvalidField::new("app_id", "must be a GitHub App ID or client ID"));
             }
             if self.installation_id.is_none_or(|id| id <= 0) {
-                return Err(InvalidField::new("installation_id", "must be the number of an installation"));
+                return Err(InvalidField::new("installation_id", "must be a positive integer"));
             }
             self.api_url = Some(api_url(self.api_url.as_deref().unwrap_or_default(), allow_http)?);
         }
@@ -179,7 +178,7 @@ impl GitCredential {
 
 /// The host, in lower case, with its port unless that is the transport's own.
 fn host(field: &'static str, text: &str, transport: Transport) -> Result<String, InvalidField> {
-    let wrong = || InvalidField::new(field, "must be a host name or address, with :port if it is unusual");
+    let wrong = || InvalidField::new(field, "must be a host name or IP address, with an optional :port");
     let (name, port) = match text.strip_prefix('[') {
         Some(rest) => {
             let (address, port) = rest.split_once(']').ok_or_else(wrong)?;
@@ -240,7 +239,7 @@ fn check_owners(new: &NewGitCredential) -> Result<(), InvalidField> {
     ];
     match owners.iter().find(|(_, is_given, kinds)| *is_given && !kinds.contains(&new.kind)) {
         Some((field, ..)) => {
-            Err(InvalidField::new(field, format!("does not belong to the kind {}", new.kind.as_str())))
+            Err(InvalidField::new(field, format!("is not allowed for kind {}", new.kind.as_str())))
         }
         None => Ok(()),
     }
@@ -253,7 +252,7 @@ struct Checked {
 
 fn token(text: SecretText) -> Result<Checked, InvalidField> {
     if text.is_empty() || text.len() > TOKEN_BYTES_MAX || !is_plain(&text) {
-        return Err(InvalidField::new("token", "must have 1 to 4,096 bytes, no control characters"));
+        return Err(InvalidField::new("token", "must be 1 to 4,096 bytes, without control characters"));
     }
     let masked_tail = secret_tail(&text);
     Ok(Checked { secret: NewSecret { text: text.expose().to_owned(), masked_tail }, public_key: None })
@@ -263,7 +262,7 @@ fn token(text: SecretText) -> Result<Checked, InvalidField> {
 fn private_key(kind: GitCredentialKind, text: &str) -> Result<Checked, InvalidField> {
     let wrong = |reason: &str| InvalidField::new("private_key", reason);
     if text.len() > KEY_BYTES_MAX {
-        return Err(wrong("must have at most 16 KiB"));
+        return Err(wrong("must be at most 16 KiB"));
     }
     let (text, public_key) = if kind == GitCredentialKind::SshKey {
         let key = ssh_keys::private_key(text).map_err(wrong)?;
@@ -294,10 +293,10 @@ fn path_prefix(text: &str) -> Result<String, InvalidField> {
 fn host_keys(lines: &[String], host: &str) -> Result<Vec<String>, InvalidField> {
     let wrong = |reason: String| InvalidField::new("host_keys", reason);
     if lines.is_empty() {
-        return Err(wrong("needs the host's key: a host that is not known is not asked".into()));
+        return Err(wrong("must include at least one host key to verify the SSH server".into()));
     }
     if lines.len() > HOST_KEYS_MAX {
-        return Err(wrong("must be at most 20".into()));
+        return Err(wrong("must have at most 20 entries".into()));
     }
     let mut keys = Vec::new();
     for (at, line) in lines.iter().enumerate() {
@@ -311,13 +310,13 @@ fn host_keys(lines: &[String], host: &str) -> Result<Vec<String>, InvalidField> 
 
 fn api_url(text: &str, allow_http: bool) -> Result<String, InvalidField> {
     let wrong = |reason: &str| InvalidField::new("api_url", reason);
-    let url = Url::parse(text).map_err(|_| wrong("must be an address with https://"))?;
+    let url = Url::parse(text).map_err(|_| wrong("must be an https:// URL"))?;
     if url.scheme() != "https" && !(allow_http && url.scheme() == "http") {
-        return Err(wrong("must be an address with https://"));
+        return Err(wrong("must be an https:// URL"));
     }
     let has_login = !url.username().is_empty() || url.password().is_some();
     if has_login || url.query().is_some() || url.fragment().is_some() || text.len() > HOST_BYTES_MAX {
-        return Err(wrong("must be an address and no more"));
+        return Err(wrong("must be a base URL without credentials, query or fragment"));
     }
     Ok(url.as_str().trim_end_matches('/').to_owned())
 }

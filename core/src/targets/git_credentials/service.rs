@@ -37,7 +37,7 @@ pub async fn create(
     let unit = ctx.unit()?;
     let settings = Settings::validate(new, deps.allow_private_addresses)?;
     let id: GitCredentialId = deps.ids.mint();
-    let sealed = seal(deps, id, &settings)?.ok_or(InvalidField::new("token", "is needed"))?;
+    let sealed = seal(deps, id, &settings)?.ok_or(InvalidField::new("token", "is required"))?;
     store::insert(tx, id, unit, ctx.actor.user_id(), &settings, &sealed).await?;
     let made = find(tx, ctx, id).await?.shown;
     audit::service::record(tx, &entry(ctx, Action::GitCredentialCreate, &made, place(&made))).await?;
@@ -148,15 +148,15 @@ pub async fn request_test(
     let asked_by = ctx.person()?;
     let wrong = |reason: &str| InvalidField::new("repo_url", reason);
     let url = request.repo_url.or(credential.test_repo_url.clone());
-    let url = url.ok_or_else(|| wrong("is needed: no repository was tested before"))?;
+    let url = url.ok_or_else(|| wrong("is required for the first test"))?;
     let repository = RepoUrl::parse(&url, deps.local_repos()).map_err(wrong)?;
-    let place = Place::of(&repository).ok_or_else(|| wrong("needs no credential"))?;
+    let place = Place::of(&repository).ok_or_else(|| wrong("does not use a credential"))?;
     let kind = credential.kind;
     if !places::covers(kind.transport(), &credential.host, &credential.path_prefix, &place) {
-        return Err(wrong("is not a repository that this credential is for").into());
+        return Err(wrong("does not match this credential's protocol, host and path prefix").into());
     }
     if !uses::is_safe(deps, &place) {
-        return Err(wrong("must begin with https://: nothing secret is sent in the clear").into());
+        return Err(wrong("must use https://, because secrets are never sent unencrypted").into());
     }
     store::remember_test(tx, id, repository.as_str()).await?;
     let task_kind = TaskKind::GitCredentialTest;

@@ -19,8 +19,8 @@ const KINDS: [(&str, usize); 5] = [
     ("ssh-rsa", 6),
 ];
 
-const NOT_OURS: &str = "must be a private key in OpenSSH's format; convert it with ssh-keygen -p -f FILE";
-const DAMAGED: &str = "is a damaged private key";
+const NOT_OURS: &str = "must be a private key in OpenSSH format; convert it with ssh-keygen -p -f FILE";
+const DAMAGED: &str = "is corrupted";
 
 /// A private key that ssh can use without asking.
 #[derive(Clone, PartialEq, Eq)]

@@ -49,7 +49,7 @@ pub(crate) async fn login(
 /// Looks at a repository with one credential: a [`TestResult`]. That it cannot be reached is a result, too.
 pub async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let payload: Payload = serde_json::from_value(task.payload.clone())
-        .map_err(|_| FailedAttempt::Permanent("the task's payload cannot be read".into()))?;
+        .map_err(|_| FailedAttempt::Permanent("the task payload is invalid".into()))?;
     let repository = RepoUrl::parse(&payload.repo_url, deps.local_repos())
         .map_err(|reason| FailedAttempt::Permanent(format!("repo_url: {reason}")))?;
     let (unit, id) = (task.business_unit_id, GitCredentialId(task.subject_id));
@@ -72,10 +72,10 @@ pub async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttemp
         .await
         .map_err(failed)?;
     let opened = found.ok_or_else(|| {
-        FailedAttempt::Permanent("the credential is gone, or is not for this repository any more".into())
+        FailedAttempt::Permanent("the credential was deleted or no longer matches this repository".into())
     })?;
     let (outcome, detail) = match look(deps, opened, &repository).await {
-        Ok(()) => (TestOutcome::Ok, "the repository can be read".to_owned()),
+        Ok(()) => (TestOutcome::Ok, "the repository is readable".to_owned()),
         Err(GitError::Refused(why)) => (TestOutcome::Refused, why),
         Err(GitError::HostKey(why)) => (TestOutcome::HostKeyMismatch, why),
         Err(GitError::Unavailable(why)) => (TestOutcome::Unreachable, why),

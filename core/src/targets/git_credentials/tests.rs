@@ -12,7 +12,7 @@ fn block(bytes: &[u8]) -> Vec<u8> {
     [&u32::try_from(bytes.len()).unwrap().to_be_bytes()[..], bytes].concat()
 }
 
-/// A private key in OpenSSH's format, with bytes that mean nothing.
+/// A private key in OpenSSH format, with bytes that mean nothing.
 fn ssh_key(kind: &str, values: &[&[u8]], cipher: &str, second_check: u32) -> String {
     let public = [block(kind.as_bytes()), block(values[0]), block(values[1])].concat();
     let mut private = [7_u32.to_be_bytes(), second_check.to_be_bytes()].concat();
@@ -164,13 +164,13 @@ fn ssh_keys_are_checked_and_brought_into_one_spelling() {
     assert!(with(&rsa(&long), &pinned).is_ok());
     let cut = ed25519().replace("-----END", "AAAA-----END");
     for (bad, says) in [
-        ("nonsense".to_owned(), "OpenSSH's format"),
-        (app_key(), "OpenSSH's format"),
+        ("nonsense".to_owned(), "OpenSSH format"),
+        (app_key(), "OpenSSH format"),
         (ssh_key("ssh-ed25519", &[&[5; 32], &[6; 64]], "aes256-ctr", 7), "passphrase"),
-        (ssh_key("ssh-ed25519", &[&[5; 32], &[6; 64]], "none", 8), "damaged"),
+        (ssh_key("ssh-ed25519", &[&[5; 32], &[6; 64]], "none", 8), "corrupted"),
         (ssh_key("ssh-dss", &[&[5; 32], &[6; 64]], "none", 7), "unsupported key type"),
         (rsa(&[255; 128]), "2,048 bits"),
-        (cut, "OpenSSH's format"),
+        (cut, "OpenSSH format"),
     ] {
         let (field, reason) = with(&bad, &pinned).map(|_| ()).unwrap_err();
         assert!(field == "private_key" && reason.contains(says), "{field}: {reason}");

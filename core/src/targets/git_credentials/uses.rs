@@ -117,7 +117,7 @@ pub async fn find_for_run(
             Err(error) if own == Some(id) => return Err(error),
             // Modules that need it will say so; others must not wait for its repair.
             Err(error) => {
-                tracing::warn!(git_credential.id = %id, %error, "a Git credential cannot be opened")
+                tracing::warn!(git_credential.id = %id, %error, "cannot decrypt a Git credential")
             }
         }
     }

@@ -10,21 +10,19 @@ use crate::platform::secrets::{KeyringError, SealError};
 #[derive(Debug, thiserror::Error)]
 pub enum IssuerError {
     /// This installation has no issuer.
-    #[error("this installation issues no tokens: {0}")]
+    #[error("the OIDC issuer is disabled: {0}")]
     Off(#[from] IssuerOff),
     /// The next key cannot sign yet.
-    #[error("the next key {0}")]
+    #[error("the next signing key {0}")]
     NextNotReady(&'static str),
     /// The workspace has no account that trusts the issuer in this way.
-    #[error("the run's workspace is linked to no such account that trusts tokens")]
+    #[error("the run's workspace has no matching cloud account that uses OIDC federation")]
     NoAccount,
     /// The attempt was cancelled, is over, or has not renewed its lease.
-    #[error(
-        "tokens are for attempts with a live lease, and this one was cancelled, is over or is not renewed"
-    )]
+    #[error("cannot issue an OIDC token: the attempt was cancelled or has ended, or its lease has expired")]
     LeaseNotLive,
     /// The key cannot sign.
-    #[error("the issuer's key cannot be used: {0}")]
+    #[error("the OIDC issuer's signing key cannot be used: {0}")]
     Unusable(&'static str),
     /// A KMS did not sign.
     #[error(transparent)]

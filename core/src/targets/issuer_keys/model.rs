@@ -47,51 +47,51 @@ pub struct Jwks {
     pub keys: Vec<Jwk>,
 }
 
-/// Where a key stands.
+/// Lifecycle status of the signing key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum IssuerKeyStatus {
-    /// Published, and will sign after the next rotation.
+    /// Published, and becomes the signing key at the next rotation.
     Next,
-    /// Signs.
+    /// Currently signs tokens.
     Signing,
-    /// Signs no more.
+    /// No longer signs tokens.
     Retired,
 }
 
-/// One key, without what is secret of it.
+/// Metadata of an OIDC issuer signing key. The private key is never returned.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct IssuerKeyView {
-    /// Named by the header of the tokens that it signed.
+    /// Key ID, used as the `kid` header of the tokens it signs.
     pub kid: IssuerKeyId,
-    /// Where it stands.
+    /// Lifecycle status of the signing key.
     pub status: IssuerKeyStatus,
-    /// The key of a KMS; absent where the private key is sealed in the database.
+    /// KMS key used for signing. Absent if the private key is stored encrypted in the database.
     pub kms_key: Option<String>,
-    /// Since when it is published.
+    /// Time at which the key was created and published.
     pub created_at: DateTime<Utc>,
-    /// Since when it signs.
+    /// Time at which the key started signing.
     pub signs_since: Option<DateTime<Utc>>,
-    /// Since when it signs no more.
+    /// Time at which the key stopped signing.
     pub retired_at: Option<DateTime<Utc>>,
-    /// Until when it is published.
+    /// Time until which the public key stays published.
     pub published_until: Option<DateTime<Utc>>,
 }
 
-/// How to change the key that signs.
+/// Request to rotate the OIDC issuer's signing key.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct RotateIssuerKey {
-    /// The old key has leaked: it is published no more, so that its tokens are refused wherever its publication is looked
-    /// at again, and the next one signs even if it was published just now.
+    /// Use if the old key is compromised. Unpublishes it immediately, so clouds reject its tokens once they refresh the
+    /// key set, and activates the next key even if it was only just published.
     pub at_once: bool,
 }
 
-/// What a rotation did.
+/// Result of a signing key rotation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct RotatedIssuerKey {
-    /// The key that signs no more.
+    /// The key that was retired.
     pub retired: Option<IssuerKeyView>,
-    /// The key that signs now. Absent if none was ready: it is made when a run next needs a token.
+    /// The new signing key. Absent if no key was ready; one is then created when a run next needs a token.
     pub signing: Option<IssuerKeyView>,
 }

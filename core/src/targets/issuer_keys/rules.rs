@@ -16,10 +16,10 @@ const AUDIENCE_CHARS_MAX: usize = 255;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum IssuerOff {
     /// Clouds fetch its keys over TLS.
-    #[error("PLUMBLINE_PUBLIC_URL does not begin with https://, and clouds trust no other issuer")]
+    #[error("PLUMBLINE_PUBLIC_URL must use https://, which cloud providers require of an issuer")]
     Unencrypted,
     /// Its documents lie at the root of a host.
-    #[error("PLUMBLINE_PUBLIC_URL has more than a host, and the issuer's documents lie at the root of one")]
+    #[error("PLUMBLINE_PUBLIC_URL must have no path, because OIDC discovery is served at the host's root")]
     NotAHost,
 }
 
@@ -66,5 +66,5 @@ pub fn check_audience(audience: &str) -> Result<(), &'static str> {
     if (1..=AUDIENCE_CHARS_MAX).contains(&audience.len()) && audience.bytes().all(|b| b.is_ascii_graphic()) {
         return Ok(());
     }
-    Err("must have 1 to 255 visible ASCII characters")
+    Err("must be 1 to 255 visible ASCII characters")
 }

@@ -81,12 +81,13 @@ pub async fn rotate(
             Some(true) => {}
             Some(false) => {
                 return Err(IssuerError::NextNotReady(
-                    "has not been published for long enough: whoever keeps a copy of the published keys would refuse its tokens",
+                    "was published too recently, so clouds with a cached key set would reject its tokens; retry later",
                 ));
             }
             None => {
                 return Err(IssuerError::NextNotReady(
-                    "is not there yet: the next run with a token makes it, or takes the next of PLUMBLINE_ISSUER_KMS_KEYS",
+                    "does not exist yet; the next run that needs a token creates it or takes it from \
+                     PLUMBLINE_ISSUER_KMS_KEYS",
                 ));
             }
         }

@@ -41,7 +41,7 @@ pub(crate) async fn signing_key(deps: &Deps) -> Result<StoredKey, IssuerError> {
         None => {
             let found = store::find_signing(&deps.db.conn().await?).await?;
             found.ok_or(IssuerError::Unusable(
-                "every key of PLUMBLINE_ISSUER_KMS_KEYS has signed already: name another one",
+                "every key in PLUMBLINE_ISSUER_KMS_KEYS has already been used; add a new key",
             ))
         }
     }
@@ -81,8 +81,7 @@ async fn fresh(deps: &Deps) -> Result<NewKey, IssuerError> {
         Some((SecretText::new(STANDARD.encode(der.as_bytes())), RsaPublicKey::of(&key)))
     })
     .await;
-    let (private, public) =
-        made.ok().flatten().ok_or(IssuerError::Unusable("this machine gives no randomness"))?;
+    let (private, public) = made.ok().flatten().ok_or(IssuerError::Unusable("RSA key generation failed"))?;
     let id: IssuerKeyId = deps.ids.mint();
     let private_sealed = Some(deps.keys.seal(Domain::Issuer, place(id), &private)?);
     Ok(NewKey { id, public, private_sealed, kms_key: None })
@@ -120,7 +119,7 @@ pub(crate) async fn sign(
     let header = Header { alg: "RS256", typ: "JWT", kid: key.id };
     let part = |json: Result<Vec<u8>, serde_json::Error>| {
         json.map(|json| URL_SAFE_NO_PAD.encode(json))
-            .map_err(|_| IssuerError::Unusable("a token cannot be written"))
+            .map_err(|_| IssuerError::Unusable("failed to encode the token"))
     };
     let message = [part(serde_json::to_vec(&header))?, part(serde_json::to_vec(claims))?].join(".");
     let signature = signer(deps, key)?.sign(message.as_bytes()).await?;
@@ -131,7 +130,7 @@ pub(crate) async fn sign(
 fn signer(deps: &Deps, key: &StoredKey) -> Result<Arc<dyn TokenSigner>, IssuerError> {
     if let Some(name) = &key.kms_key {
         let named = deps.issuer_signers.iter().find(|named| named.name == *name);
-        let gone = IssuerError::Unusable("it is one of a KMS that PLUMBLINE_ISSUER_KMS_KEYS does not name");
+        let gone = IssuerError::Unusable("its KMS key is not listed in PLUMBLINE_ISSUER_KMS_KEYS");
         return named.map(|named| Arc::clone(&named.signer)).ok_or(gone);
     }
     // It was replaced a moment ago: asked again, another one signs.
@@ -139,7 +138,7 @@ fn signer(deps: &Deps, key: &StoredKey) -> Result<Arc<dyn TokenSigner>, IssuerEr
     let text = deps.keys.open(Domain::Issuer, place(key.id), sealed)?;
     let opened = STANDARD.decode(text.as_bytes()).map(Zeroizing::new).ok();
     let signer = opened.and_then(|der| LocalTokenSigner::from_pkcs8(&der));
-    Ok(Arc::new(signer.ok_or(IssuerError::Unusable("what is sealed of it is no RSA key"))?))
+    Ok(Arc::new(signer.ok_or(IssuerError::Unusable("the stored key is not a valid RSA key"))?))
 }
 
 /// Signs with a key of this process.
@@ -175,7 +174,7 @@ impl TokenSigner for LocalTokenSigner {
         let mut signature = vec![0; self.pair.public().modulus_len()];
         self.pair
             .sign(&RSA_PKCS1_SHA256, &ring::rand::SystemRandom::new(), message, &mut signature)
-            .map_err(|_| SignerError::Refused("the key does not sign".into()))?;
+            .map_err(|_| SignerError::Refused("RSA signing failed".into()))?;
         Ok(signature)
     }
 }

@@ -47,7 +47,7 @@ pub fn choose<T>(backend: StateBackend, offers: Offers<T>) -> Chosen<T> {
         StateBackend::Platform => Chosen::Platform,
         StateBackend::S3 => named(
             offers.s3,
-            "its state_backend is s3, but it is in no AWS account that is registered",
+            "its state_backend is s3, but its AWS account is not registered",
             "its state_backend is s3, but its AWS account has no state_bucket",
         ),
         StateBackend::Azureblob => named(

@@ -52,7 +52,7 @@ pub async fn home_of(deps: &Deps, workspace_id: WorkspaceId) -> Result<Home, Sta
     let (account, place) = match choose(places.backend, places.offers) {
         Chosen::Platform => return Ok(Home::platform(deps)),
         Chosen::Nowhere(why) => {
-            let name = "the store that the workspace asks for".into();
+            let name = "the workspace's configured state store".into();
             return Err(BlobError::Unusable { name, reason: why.into() }.into());
         }
         Chosen::Place(chosen) => chosen,
@@ -74,7 +74,7 @@ pub async fn locate(query: &impl Query, id: Option<StateStoreId>) -> Result<Loca
     // It cannot go while a body lies there.
     let found = store::find(query, id).await?;
     let (account, place) =
-        found.ok_or_else(|| DbError::Row("a body lies in a store without a row".into()))?;
+        found.ok_or_else(|| DbError::Row("a state file refers to an unknown state store".into()))?;
     Ok(Located(Some((id, account, place))))
 }
 
@@ -113,7 +113,7 @@ async fn ensure(
             return Ok(id);
         }
     }
-    Err(BlobError::Unavailable("many ask for the same new store at once".into()).into())
+    Err(BlobError::Unavailable("too many concurrent requests to register a state store".into()).into())
 }
 
 async fn open(
@@ -132,10 +132,9 @@ async fn open(
         // A key that this function lacks is a defect of ours.
         NoAccess::Defect(error) => BlobError::Refused(error.to_string()),
     })?;
-    let opener = deps
-        .state_stores
-        .opener()
-        .ok_or_else(|| BlobError::Refused("this process opens no stores of accounts".into()))?;
+    let opener = deps.state_stores.opener().ok_or_else(|| {
+        BlobError::Refused("this process cannot access state stores in cloud accounts".into())
+    })?;
     let mut opened = opener.open(&place, &access).await.map_err(|error| match error {
         OpenError::Refused(why) => unusable(why),
         OpenError::Unavailable(why) => BlobError::Unavailable(format!("{name}: {why}")),
@@ -167,7 +166,7 @@ impl From<SealError> for NoAccess {
     fn from(error: SealError) -> Self {
         match error {
             SealError::Unreadable(why) => {
-                Self::Mend(format!("its credentials cannot be opened ({why}): replace them"))
+                Self::Mend(format!("its credentials cannot be decrypted ({why}); replace them"))
             }
             SealError::Key(_) => Self::Defect(error),
         }
@@ -198,19 +197,19 @@ fn access(deps: &Deps, account: &AccountRow, place: &StatePlace) -> Result<State
         }
         (WaysIn::Gcp { id, service_account_sealed }, StatePlace::Gcs { .. }) => {
             let sealed =
-                service_account_sealed.as_deref().ok_or_else(|| trusts_runs("a key of a service account"))?;
+                service_account_sealed.as_deref().ok_or_else(|| trusts_runs("a service account key"))?;
             let key = gcp::service::open_sealed(deps, *id, sealed)?;
             Ok(StateAccess::Gcp { service_account: SecretText::new(key.to_json()) })
         }
-        _ => Err(NoAccess::Mend("it is of another kind than its account".into())),
+        _ => Err(NoAccess::Mend("the store type does not match its cloud account".into())),
     }
 }
 
 /// Only runs have tokens, and only while they last; the state is also read when nothing runs.
 fn trusts_runs(what: &str) -> NoAccess {
     NoAccess::Mend(format!(
-        "the account trusts tokens of runs and has no credentials that the control plane could use: give it {what}, or \
-         take the place for states away from it"
+        "the account only uses OIDC federation for runs, so the control plane has no credentials for it; add {what}, \
+         or remove its state storage settings"
     ))
 }
 

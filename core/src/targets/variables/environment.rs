@@ -53,8 +53,8 @@ const RESERVED: [(&[&str], &str); 12] = [
 /// Refuses a malformed or reserved name, with the reason.
 pub fn check_name(name: &str) -> Result<(), String> {
     if !is_well_formed(name) {
-        return Err("an environment variable's name has 1 to 255 ASCII letters, digits and underscores, \
-                    and does not start with a digit"
+        return Err("an environment variable name must be 1 to 255 ASCII letters, digits or underscores, and must not start with \
+         a digit"
             .into());
     }
     match RESERVED.iter().find(|(patterns, _)| matches_any(name, patterns)) {

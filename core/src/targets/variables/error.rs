@@ -9,25 +9,25 @@ use crate::platform::secrets::SealError;
 #[derive(Debug, thiserror::Error)]
 pub enum VariableError {
     /// No such thing in this scope.
-    #[error("no such {0}")]
+    #[error("{0} not found")]
     NotFound(&'static str),
     /// A value of the request is wrong.
     #[error(transparent)]
     Invalid(#[from] InvalidVariable),
     /// The key is taken in the same place.
-    #[error("there is a variable with this key in the same place: change that one")]
+    #[error("a variable with this key already exists in this scope; update it instead")]
     Exists,
     /// The name is taken in the business unit.
-    #[error("the business unit has a variable set with this name")]
+    #[error("a variable set with this name already exists in this business unit")]
     SetExists,
     /// The edit was made to an older version.
-    #[error("it was edited meanwhile: it is at version {actual}")]
+    #[error("the variable or set was modified concurrently (now version {actual}); reload it and retry")]
     VersionMismatch {
         /// The version now.
         actual: i32,
     },
     /// A run needs a value that cannot be opened.
-    #[error("the value of the variable {key}, from {origin}, cannot be opened: set it anew ({cause})")]
+    #[error("cannot decrypt the variable {key} from {origin}; set its value again ({cause})")]
     Unreadable {
         /// Which.
         key: String,
@@ -37,7 +37,7 @@ pub enum VariableError {
         cause: SealError,
     },
     /// What was sealed with a run is not there, or not what it was.
-    #[error("the variables that were sealed with the run cannot be had back: {0}")]
+    #[error("the variables stored with the run cannot be recovered: {0}")]
     Lost(&'static str),
     /// All that a run would get is too much.
     #[error("{0}")]

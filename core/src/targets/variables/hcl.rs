@@ -11,7 +11,7 @@ const NESTING_MAX: usize = 100;
 pub fn check(text: &str) -> Result<(), &'static str> {
     // Terraform's parser and this one could differ in what ends a line.
     if text.split("\r\n").any(|line| line.contains('\r')) {
-        return Err("a carriage return stands alone");
+        return Err("a carriage return is not followed by a line feed");
     }
     scan(text, &mut |_| {})
 }
@@ -34,7 +34,7 @@ fn scan(text: &str, on_string: &mut dyn FnMut(&str)) -> Result<(), &'static str>
             continue;
         }
         if let Some(comment) = rest.strip_prefix("/*") {
-            let end = comment.find("*/").ok_or("a comment does not end")?;
+            let end = comment.find("*/").ok_or("a comment is not closed")?;
             rest = &comment[end + 2..];
             continue;
         }
@@ -64,7 +64,7 @@ fn scan(text: &str, on_string: &mut dyn FnMut(&str)) -> Result<(), &'static str>
     }
     match (open.is_empty(), is_blank) {
         (false, _) => Err("a bracket is not closed"),
-        (true, true) => Err("there is no expression"),
+        (true, true) => Err("the expression is empty"),
         (true, false) => Ok(()),
     }
 }
@@ -87,13 +87,13 @@ fn end_of_quoted(text: &str) -> Result<usize, &'static str> {
                 check_template(&text[..at])?;
                 return Ok(at);
             }
-            b'\n' | b'\r' => return Err("a quoted string has a line break: write \\n"),
+            b'\n' | b'\r' => return Err("a quoted string contains a line break; use \\n"),
             // What is escaped is part of the string, but no escape makes a line break one.
             b'\\' if !matches!(bytes.get(at + 1), Some(b'\n' | b'\r')) => at += 2,
             _ => at += 1,
         }
     }
-    Err("a quoted string does not end")
+    Err("a quoted string is not closed")
 }
 
 /// `$${` and `%%{` are text; anything else before a brace would be evaluated.
@@ -102,7 +102,7 @@ fn check_template(text: &str) -> Result<(), &'static str> {
         for (at, _) in text.match_indices([mark, '{'].iter().collect::<String>().as_str()) {
             let before = text[..at].chars().rev().take_while(|c| *c == mark).count();
             if before != 1 {
-                return Err("a value has nothing to interpolate: write $${ for ${, and %%{ for %{");
+                return Err("templates are not supported; escape ${ as $${ and %{ as %%{");
             }
         }
     }
@@ -111,7 +111,7 @@ fn check_template(text: &str) -> Result<(), &'static str> {
 
 /// What follows a here document.
 fn skip_heredoc(text: &str) -> Result<&str, &'static str> {
-    const SHAPE: &str = "<< must begin a here document: a word, then a new line";
+    const SHAPE: &str = "<< must be followed by a heredoc delimiter and a newline";
     let body = text.trim_start_matches('<');
     if text.len() - body.len() != 2 {
         return Err(SHAPE);
@@ -131,11 +131,11 @@ fn skip_heredoc(text: &str) -> Result<&str, &'static str> {
             return Ok(after);
         }
         if bare.starts_with(marker) || line.contains('\r') {
-            return Err("a line of a here document begins like its end, or has a carriage return");
+            return Err("a heredoc line starts with the delimiter or contains a carriage return");
         }
         rest = after;
     }
-    Err("a here document does not end with its word on a line of its own, and a new line")
+    Err("a heredoc must end with its delimiter on a separate line, followed by a newline")
 }
 
 /// The text between quotes as HCL reads it. Unknown escapes stay as they are.

@@ -41,13 +41,13 @@ impl Drop for VariableValue {
     }
 }
 
-/// Whose variable it is.
+/// Scope in which the variable is defined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum VariableScope {
-    /// Every workspace of the business unit.
+    /// All workspaces in the business unit.
     Global,
-    /// The workspaces that its variable set is attached to.
+    /// The workspaces that the variable set is attached to.
     VariableSet,
     /// One workspace.
     Workspace,
@@ -55,7 +55,7 @@ pub enum VariableScope {
     Run,
 }
 
-/// How a variable reaches Terraform. Each category has its own keys.
+/// How a variable is passed to Terraform. Each category has its own key namespace.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema,
 )]
@@ -105,7 +105,7 @@ impl Owner {
     }
 }
 
-/// A new variable.
+/// Request to create a variable.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewVariable {
@@ -115,22 +115,22 @@ pub struct NewVariable {
     /// `terraform` (the default) or `env`; cannot be changed later.
     #[serde(default)]
     pub category: VariableCategory,
-    /// At most 64 KiB, without NUL; text in Unicode's composed form (NFC), or with `is_hcl` one HCL expression.
+    /// Value, at most 64 KiB and without NUL characters: NFC-normalized text, or one HCL expression if `is_hcl` is set.
     #[schema(value_type = String, max_length = 65536)]
     pub value: VariableValue,
-    /// Whether the value is never shown again.
+    /// Whether the value is secret. Secret values are never returned.
     #[serde(default)]
     pub is_secret: bool,
-    /// Whether the value is an HCL expression; otherwise Terraform gets exactly this text.
+    /// Whether the value is an HCL expression. Otherwise it is passed as a literal string.
     #[serde(default)]
     pub is_hcl: bool,
-    /// For people; at most 2,000 characters.
+    /// Description, at most 2,000 characters.
     #[serde(default)]
     #[schema(max_length = 2000)]
     pub description: Option<String>,
 }
 
-/// One variable of a run.
+/// A variable that applies to a single run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RunVariable {
@@ -140,45 +140,45 @@ pub struct RunVariable {
     /// `terraform` (the default) or `env`.
     #[serde(default, skip_serializing_if = "VariableCategory::is_terraform")]
     pub category: VariableCategory,
-    /// At most 64 KiB, without NUL; text in Unicode's composed form (NFC), or with `is_hcl` one HCL expression.
+    /// Value, at most 64 KiB and without NUL characters: NFC-normalized text, or one HCL expression if `is_hcl` is set.
     #[schema(value_type = String, max_length = 65536)]
     pub value: VariableValue,
-    /// Whether its value is kept out of logs and answers.
+    /// Whether the value is secret. Secret values are hidden in logs and responses.
     #[serde(default)]
     pub is_secret: bool,
-    /// Whether the value is an HCL expression; otherwise Terraform gets exactly this text.
+    /// Whether the value is an HCL expression. Otherwise it is passed as a literal string.
     #[serde(default)]
     pub is_hcl: bool,
 }
 
-/// An edit: what is absent stays as it is.
+/// Request to update a variable. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct VariableChange {
-    /// A new value.
+    /// New value.
     #[schema(value_type = Option<String>, max_length = 65536)]
     pub value: Option<VariableValue>,
-    /// `false` for a secret needs a new `value` in the same request.
+    /// Whether the value is secret. Changing this to `false` requires a new `value` in the same request.
     pub is_secret: Option<bool>,
-    /// How the value is read.
+    /// Whether the value is an HCL expression.
     pub is_hcl: Option<bool>,
-    /// The empty text removes it.
+    /// New description. An empty string removes it.
     #[schema(max_length = 2000)]
     pub description: Option<String>,
 }
 
-/// A variable as people see it.
+/// A variable. Secret values are masked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct Variable {
-    /// Its id.
+    /// Variable ID.
     pub id: VariableId,
-    /// The tenant.
+    /// Business unit that owns the variable.
     pub business_unit_id: BusinessUnitId,
-    /// Whose it is.
+    /// Scope in which the variable is defined.
     pub scope: VariableScope,
-    /// The workspace, if it belongs to one.
+    /// Workspace ID, for a workspace variable.
     pub workspace_id: Option<WorkspaceId>,
-    /// The variable set, if it belongs to one.
+    /// Variable set ID, for a variable in a set.
     pub variable_set_id: Option<VariableSetId>,
     /// The name of the Terraform variable or environment variable.
     pub key: String,
@@ -187,96 +187,96 @@ pub struct Variable {
     /// The value; `null` for a secret.
     #[schema(value_type = Option<String>)]
     pub value: Option<VariableValue>,
-    /// The last four characters of a secret that has at least twelve.
+    /// Last four characters of a secret value, if it has at least 12 characters.
     pub masked_tail: Option<String>,
-    /// Whether the stored value can be opened. One that cannot must be set anew: runs that need it fail.
+    /// Whether the stored value can be decrypted. If not, runs that need it fail until it is set again.
     pub is_readable: bool,
-    /// Whether the value is never shown.
+    /// Whether the value is secret. Secret values are never returned.
     pub is_secret: bool,
     /// Whether the value is an HCL expression.
     pub is_hcl: bool,
-    /// For people.
+    /// Optional description.
     pub description: Option<String>,
-    /// Rises at every edit.
+    /// Version, incremented on each update. Used for `ETag` and `If-Match`.
     pub version: i32,
-    /// When it was made.
+    /// Creation time.
     pub created_at: DateTime<Utc>,
-    /// When it was changed last.
+    /// Time of the last update.
     pub updated_at: DateTime<Utc>,
 }
 
-/// A new variable set.
+/// Request to create a variable set.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewVariableSet {
-    /// 1 to 255 characters; unique in the business unit.
+    /// Name, 1 to 255 characters and unique in the business unit.
     #[schema(min_length = 1, max_length = 255)]
     pub name: String,
-    /// For people; at most 2,000 characters.
+    /// Description, at most 2,000 characters.
     #[serde(default)]
     #[schema(max_length = 2000)]
     pub description: Option<String>,
-    /// 0 to 1,000: of two sets with the same key the one with the higher priority wins.
+    /// Priority, 0 to 1,000. If several sets define a key, the set with the highest priority takes precedence.
     #[serde(default)]
     #[schema(minimum = 0, maximum = 1000)]
     pub priority: i32,
-    /// Whether every workspace of the unit gets it, attached or not.
+    /// Whether the set applies to all workspaces in the business unit, even if it is not attached.
     #[serde(default)]
     pub all_workspaces: bool,
 }
 
-/// An edit of a variable set: what is absent stays as it is.
+/// Request to update a variable set. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct VariableSetChange {
-    /// Another name.
+    /// New name.
     #[schema(min_length = 1, max_length = 255)]
     pub name: Option<String>,
-    /// The empty text removes it.
+    /// New description. An empty string removes it.
     #[schema(max_length = 2000)]
     pub description: Option<String>,
-    /// Another priority.
+    /// New priority, 0 to 1,000.
     #[schema(minimum = 0, maximum = 1000)]
     pub priority: Option<i32>,
-    /// Whether every workspace of the unit gets it.
+    /// Whether the set applies to all workspaces in the business unit, even if it is not attached.
     pub all_workspaces: Option<bool>,
 }
 
 /// A variable set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct VariableSet {
-    /// Its id.
+    /// Variable set ID.
     pub id: VariableSetId,
-    /// The tenant.
+    /// Business unit that owns the set.
     pub business_unit_id: BusinessUnitId,
-    /// Its name.
+    /// Name of the set.
     pub name: String,
-    /// For people.
+    /// Optional description.
     pub description: Option<String>,
-    /// Of two sets with the same key the one with the higher priority wins.
+    /// If several sets define a key, the set with the highest priority takes precedence.
     pub priority: i32,
-    /// Whether every workspace of the unit gets it.
+    /// Whether the set applies to all workspaces in the business unit, even if it is not attached.
     pub all_workspaces: bool,
-    /// Rises at every edit.
+    /// Version, incremented on each update. Used for `ETag` and `If-Match`.
     pub version: i32,
-    /// When it was made.
+    /// Creation time.
     pub created_at: DateTime<Utc>,
-    /// When it was changed last.
+    /// Time of the last update.
     pub updated_at: DateTime<Utc>,
 }
 
 /// A workspace that a variable set is attached to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct Attachment {
-    /// The workspace.
+    /// Workspace ID.
     pub workspace_id: WorkspaceId,
-    /// Its name.
+    /// Workspace name.
     pub workspace_name: String,
-    /// Since when.
+    /// Time at which the set was attached.
     pub created_at: DateTime<Utc>,
 }
 
-/// Where a value comes from. Ordered by strength: the greater of two wins. Sets compare by priority, then by name.
+/// Source of a variable's value, in ascending order of precedence. Sets are ordered by priority, then by name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(tag = "scope", rename_all = "snake_case")]
 pub enum Origin {
@@ -284,11 +284,11 @@ pub enum Origin {
     Global,
     /// A variable set.
     VariableSet {
-        /// Its priority then.
+        /// Priority of the set when the value was resolved.
         priority: i32,
-        /// Its name then.
+        /// Name of the set when the value was resolved.
         name: String,
-        /// Its id.
+        /// Variable set ID.
         id: VariableSetId,
     },
     /// The workspace.
@@ -326,43 +326,43 @@ pub struct Pin {
     pub overrides: Vec<Origin>,
 }
 
-/// One variable of the merged view.
+/// A variable after precedence across all scopes is applied.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct EffectiveVariable {
     /// The name of the Terraform variable or environment variable.
     pub key: String,
     /// Whether it is a Terraform variable or an environment variable.
     pub category: VariableCategory,
-    /// The value; `null` for a secret, for one that cannot be opened, and if all together are too long.
+    /// The value. `null` if it is secret or cannot be decrypted, or if the variables exceed the total size limit.
     #[schema(value_type = Option<String>)]
     pub value: Option<VariableValue>,
-    /// The last four characters of a secret that has at least twelve.
+    /// Last four characters of a secret value, if it has at least 12 characters.
     pub masked_tail: Option<String>,
-    /// Whether the stored value can be opened. A run that needs one that cannot fails.
+    /// Whether the stored value can be decrypted. If not, runs that need it fail until it is set again.
     pub is_readable: bool,
-    /// Whether the value is never shown.
+    /// Whether the value is secret. Secret values are never returned.
     pub is_secret: bool,
     /// Whether the value is an HCL expression.
     pub is_hcl: bool,
-    /// Where it comes from.
+    /// Source of the value.
     pub source: Origin,
-    /// Whose values of the same key it wins over, the strongest first.
+    /// Other sources of the same key that this value overrides, highest precedence first.
     pub overrides: Vec<Origin>,
 }
 
-/// What terraform gets, by key.
+/// The variables passed to Terraform, after precedence is applied.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct EffectiveVariables {
     /// Terraform variables, then environment variables, each sorted by key.
     pub items: Vec<EffectiveVariable>,
-    /// Keys and values together, in bytes.
+    /// Total size of all keys and values, in bytes.
     pub total_bytes: i64,
-    /// Whether a run may have that many and that much. One that may not is refused.
+    /// Whether the variables are within a run's count and size limits. Runs that exceed them are rejected.
     pub fits: bool,
-    /// Of a run: whether they are pinned. Before it has begun these are its own only.
+    /// For a run: whether its variables are pinned. Until the run starts, only its own variables are listed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pinned: Option<bool>,
-    /// Of a run that ended long ago: when its values were removed. Keys and sources stay.
+    /// For a run: time at which retention deleted its values. Keys and sources are kept.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub removed_at: Option<DateTime<Utc>>,
 }

@@ -59,7 +59,7 @@ pub async fn pin(
         let variable = match value {
             Candidate::Own(variable) => variable,
             Candidate::Stored(Contender { id, category, is_secret, is_hcl, .. }) => {
-                let gone = || DbError::TryAgain("a variable was removed while it was read".into());
+                let gone = || DbError::TryAgain("a variable was deleted concurrently".into());
                 let sealed = sealed.get(&id).ok_or_else(gone)?;
                 match open_sealed(deps, id, sealed) {
                     Ok(value) => RunVariable { key, category, value, is_secret, is_hcl },
@@ -94,7 +94,7 @@ pub fn replay(deps: &Deps, run: RunId, pinned: &PinnedVariables) -> Result<Vec<R
         Err(error @ SealError::Key(_)) => return Err(error.into()),
     };
     let values: Vec<RunVariable> =
-        serde_json::from_str(&text).map_err(|_| VariableError::Lost("it is not a list of variables"))?;
+        serde_json::from_str(&text).map_err(|_| VariableError::Lost("the stored data is malformed"))?;
     let is_same = pinned.pins.iter().map(|pin| &pin.key).eq(values.iter().map(|value| &value.key));
     if is_same { Ok(values) } else { Err(VariableError::Lost("some of the variables are missing")) }
 }

@@ -47,7 +47,7 @@ pub fn check_key(key: &str) -> Result<(), &'static str> {
         return Ok(());
     }
     Err(
-        "a variable's name has 1 to 255 letters, digits, underscores and dashes, and starts with a letter or underscore",
+        "a variable name must be 1 to 255 letters, digits, underscores or dashes, and start with a letter or underscore",
     )
 }
 
@@ -60,16 +60,17 @@ pub fn check_value(value: &str, is_hcl: bool) -> Result<(), &'static str> {
     if is_nfc(value) {
         return Ok(());
     }
-    Err("Terraform keeps text in Unicode's composed form (NFC) and would change this value: \
-         send it composed, or in an encoding such as base64")
+    Err(
+        "Terraform would change this value by Unicode normalization; send it in NFC form or encode it as base64",
+    )
 }
 
 fn check_bytes(value: &str) -> Result<(), &'static str> {
     if value.len() > VALUE_BYTES_MAX {
-        return Err("a value has at most 64 KiB");
+        return Err("a value must be at most 64 KiB");
     }
     if value.contains('\0') {
-        return Err("a value has no NUL");
+        return Err("a value must not contain NUL characters");
     }
     Ok(())
 }
@@ -105,11 +106,11 @@ impl VariableCategory {
 /// Refuses more than one owner or one run may have.
 pub fn check_total(count: usize, bytes: i64) -> Result<(), String> {
     if count > RUN_VARIABLES_MAX {
-        return Err(format!("a run has at most {RUN_VARIABLES_MAX} variables, and these are {count}"));
+        return Err(format!("a run can have at most {RUN_VARIABLES_MAX} variables, but has {count}"));
     }
     if bytes > TOTAL_BYTES_MAX {
         return Err(format!(
-            "keys and values of all variables together have at most {TOTAL_BYTES_MAX} bytes, and these have {bytes}"
+            "the variables' keys and values total {bytes} bytes; the limit is {TOTAL_BYTES_MAX}"
         ));
     }
     Ok(())
@@ -118,12 +119,12 @@ pub fn check_total(count: usize, bytes: i64) -> Result<(), String> {
 /// Refuses what one owner has no room for.
 pub(super) fn check_room(count: i64, bytes: i64) -> Result<(), InvalidVariable> {
     if count > OWNER_VARIABLES_MAX {
-        let reason = format!("there is no room for another: at most {OWNER_VARIABLES_MAX} in one place");
+        let reason = format!("a scope can have at most {OWNER_VARIABLES_MAX} variables");
         return Err(InvalidVariable::new("key", reason));
     }
     if bytes > TOTAL_BYTES_MAX {
         let reason = format!(
-            "keys and values in one place have at most {TOTAL_BYTES_MAX} bytes together, and these would have {bytes}"
+            "the keys and values in this scope would total {bytes} bytes; the limit is {TOTAL_BYTES_MAX}"
         );
         return Err(InvalidVariable::new("value", reason));
     }
@@ -139,7 +140,7 @@ pub fn size_of(key: &str, value_bytes: usize) -> i64 {
 pub(super) fn check_description(description: Option<&str>) -> Result<(), InvalidVariable> {
     match description {
         Some(text) if text.chars().count() > DESCRIPTION_CHARS_MAX => {
-            Err(InvalidVariable::new("description", "must have at most 2,000 characters"))
+            Err(InvalidVariable::new("description", "must be at most 2,000 characters"))
         }
         _ => Ok(()),
     }
@@ -159,7 +160,7 @@ impl NewVariableSet {
         let length = self.name.chars().count();
         let is_clean = !self.name.chars().any(char::is_control) && self.name.trim() == self.name;
         if !(1..=SET_NAME_CHARS_MAX).contains(&length) || !is_clean {
-            let reason = "must have 1 to 255 characters, no control characters, and no space at its ends";
+            let reason = "must be 1 to 255 characters, without control characters or surrounding spaces";
             return Err(InvalidVariable::new("name", reason));
         }
         if !(0..=PRIORITY_MAX).contains(&self.priority) {

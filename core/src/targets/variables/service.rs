@@ -139,12 +139,12 @@ fn apply(deps: &Deps, row: &mut StoredVariable, change: &VariableChange) -> Resu
         row.value_sealed = seal(deps, row.id, value)?;
         row.value_bytes = i32::try_from(value.as_str().len()).unwrap_or(i32::MAX);
     } else if row.is_secret && change.is_secret == Some(false) {
-        let reason = "a secret stays one unless it gets a new value in the same request";
+        let reason = "making a secret variable non-secret requires a new value in the same request";
         return Err(InvalidVariable::new("is_secret", reason).into());
     } else if is_hcl != row.is_hcl {
         // Terraform quotes what it cannot read as an expression: a stored secret is not tried.
         let stored = if row.is_secret { None } else { open(deps, row)? };
-        let value = stored.ok_or_else(|| InvalidVariable::new("is_hcl", "needs a new value with it"))?;
+        let value = stored.ok_or_else(|| InvalidVariable::new("is_hcl", "requires a new value"))?;
         rules::check_value(value.as_str(), is_hcl)
             .map_err(|reason| InvalidVariable::new("is_hcl", reason))?;
     }

@@ -29,8 +29,7 @@ pub async fn create(
         return Err(VariableError::NotFound("business unit"));
     }
     if sets_store::count(tx, unit).await? >= rules::SETS_MAX {
-        let reason =
-            format!("there is no room for another: at most {} in one business unit", rules::SETS_MAX);
+        let reason = format!("a business unit can have at most {} variable sets", rules::SETS_MAX);
         return Err(InvalidVariable::new("name", reason).into());
     }
     let made = sets_store::insert(tx, deps.ids.mint(), unit, &new).await?;

@@ -44,7 +44,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: WorkspaceId, force: bool) -> Res
             // Its next upgrade would make everything a second time.
             if facts.is_of_instance {
                 return Err(
-                    InvalidField::new("id", "is the workspace of an instance: delete that first").into()
+                    InvalidField::new("id", "belongs to a catalog instance; delete that first").into()
                 );
             }
             if facts.state_locked {

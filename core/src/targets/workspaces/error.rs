@@ -13,7 +13,7 @@ use crate::targets::state_stores::StateStoreError;
 #[derive(Debug, thiserror::Error)]
 pub enum WorkspaceError {
     /// No such workspace in this scope.
-    #[error("no such workspace")]
+    #[error("workspace not found")]
     NotFound,
     /// A value of the request is wrong.
     #[error(transparent)]
@@ -21,32 +21,32 @@ pub enum WorkspaceError {
     /// Another workspace has the same identity.
     #[error(
         "a workspace with the same aws_account_id, region, environment, repo_url, tf_working_dir, var_files and \
-         terraform_workspace exists"
+         terraform_workspace already exists"
     )]
     Duplicate,
     /// The edit was made to an older version.
-    #[error("the workspace was edited meanwhile: it is at version {actual}")]
+    #[error("the workspace was modified concurrently (now version {actual}); reload it and retry")]
     VersionMismatch {
         /// The version now.
         actual: i32,
     },
     /// A run is under way in the workspace.
-    #[error("the run {run_id} is under way in this workspace")]
+    #[error("run {run_id} is in progress in this workspace; wait for it to finish or cancel it")]
     RunActive {
         /// Which one.
         run_id: RunId,
     },
     /// Somebody holds the lock of its state.
-    #[error("the state of this workspace is locked")]
+    #[error("the workspace's state is locked")]
     StateLocked,
     /// Its state still names resources.
     #[error(
-        "the state of this workspace still names resources, which deleting it would leave without an owner: \
-         destroy them first, or delete with force"
+        "the workspace's state still contains resources, which would be left unmanaged; destroy them first, or delete \
+         with force"
     )]
     HasResources,
     /// Its state changed while it was being looked at.
-    #[error("the state of this workspace changed meanwhile: try again")]
+    #[error("the workspace's state was modified concurrently; retry the request")]
     StateMoved,
     /// There is nothing to unblock.
     #[error("the workspace is not blocked")]
@@ -58,7 +58,7 @@ pub enum WorkspaceError {
     #[error("the workspace is not locked")]
     NotLocked,
     /// A person has to decide about a state body first.
-    #[error("a quarantined state waits for a decision: promote or discard it first")]
+    #[error("the workspace has an unresolved quarantined state; promote or discard it first")]
     StateQuarantined,
     /// Its runs.
     #[error(transparent)]

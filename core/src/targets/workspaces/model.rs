@@ -11,7 +11,7 @@ use crate::formats::text::words;
 use crate::targets::state_stores::StateBackend;
 
 words! {
-    /// Which program plans and applies.
+    /// Tool that runs plans and applies.
     Tool {
         /// HashiCorp Terraform.
         Terraform => "terraform",
@@ -21,60 +21,60 @@ words! {
 }
 
 words! {
-    /// Who may write the workspace's state.
+    /// Who can write the workspace's state.
     StateWrites {
-        /// Approved runs alone.
+        /// Only approved runs.
         RunsOnly => "runs_only",
-        /// Also people with the permission.
+        /// Runs, and users with permission to write state.
         RunsAndPeople => "runs_and_people",
     }
 }
 
 words! {
-    /// Whether the directory is still in the repository.
+    /// Whether the working directory still exists in the repository.
     PathStatus {
-        /// It is.
+        /// The directory exists.
         Ok => "ok",
-        /// It was gone when last looked for. The workspace stays.
+        /// The directory was missing at the last check. The workspace is kept.
         Orphaned => "orphaned",
-        /// Nobody has looked.
+        /// Not checked yet.
         Unknown => "unknown",
     }
 }
 
 words! {
-    /// Whether the real world still is as the state says.
+    /// Whether the real infrastructure matched the state at the last successful drift check.
     DriftStatus {
-        /// It was at the last good look.
+        /// No drift was found.
         Clean => "clean",
-        /// It was not.
+        /// Drift was found.
         Drifted => "drifted",
-        /// Nobody has looked.
+        /// Not checked yet.
         Unknown => "unknown",
     }
 }
 
-/// Why a workspace takes no run that could change it.
+/// Details of a block, which stops runs from changing the workspace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Blocked {
-    /// Since when.
+    /// Time at which the workspace was blocked.
     pub at: DateTime<Utc>,
-    /// A sentence for people.
+    /// Human-readable reason for the block.
     pub reason: String,
-    /// The run that left it so.
+    /// Run that caused the block.
     pub run_id: Option<RunId>,
 }
 
-/// A person's lock: no run that could change the workspace starts meanwhile.
+/// A manual workspace lock. Runs that could change the workspace do not start while it is held.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Locked {
-    /// Since when.
+    /// Time at which the lock was acquired.
     pub at: DateTime<Utc>,
-    /// The person who holds it.
+    /// User who holds the lock.
     pub by: UserId,
-    /// What they were called when they took it, or what their API key was.
+    /// Name of the user or API key at the time the lock was acquired.
     pub who: String,
-    /// Why, in their words.
+    /// Reason given by the lock holder.
     pub reason: String,
 }
 
@@ -87,70 +87,70 @@ impl std::fmt::Display for Locked {
 /// A workspace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Workspace {
-    /// Its id.
+    /// Workspace ID.
     pub id: WorkspaceId,
-    /// Whose it is.
+    /// Business unit that owns the workspace.
     pub business_unit_id: BusinessUnitId,
-    /// For people; need not be unique.
+    /// Display name. It does not have to be unique.
     pub name: String,
-    /// What lies in its directory.
+    /// Type of code in the directory.
     pub kind: WorkspaceKind,
-    /// Such as `dev` or `prod`.
+    /// Environment, such as `dev` or `prod`.
     pub environment: String,
-    /// Twelve digits, or `global`.
+    /// 12-digit AWS account ID, or `global`.
     pub aws_account_id: String,
-    /// Such as `eu-west-1`, or `global`.
+    /// Region, such as `eu-west-1`, or `global`.
     pub region: String,
-    /// Where the code is.
+    /// Git repository URL.
     pub repo_url: String,
-    /// Branch or tag that runs use unless they name another.
+    /// Default branch or tag for runs.
     pub repo_ref: String,
-    /// The directory in the repository; `.` is its root.
+    /// Working directory in the repository. `.` is the repository root.
     pub tf_working_dir: String,
     /// Files passed as `-var-file`, in order, relative to the working directory.
     #[serde(default)]
     pub var_files: Vec<String>,
     /// The value of `terraform.workspace`; `null` means `default`.
     pub terraform_workspace: Option<String>,
-    /// Which program plans and applies.
+    /// Tool that runs plans and applies.
     pub tool: Tool,
-    /// Its exact version; none means the newest one found that is new enough.
+    /// Exact tool version. If absent, runs use the newest supported version available.
     pub tool_version: Option<String>,
-    /// Labels; keys are lower case.
+    /// Key-value tags. Keys are lowercase.
     pub tags: BTreeMap<String, String>,
-    /// Who may write its state.
+    /// Who can write the workspace's state.
     pub state_writes: StateWrites,
-    /// Which kind of store new versions of its state go to.
+    /// Type of storage for new state versions.
     pub state_backend: StateBackend,
-    /// Whether a push starts runs.
+    /// Whether a Git push starts runs.
     pub webhook_enabled: bool,
-    /// A registered AWS account whose credentials runs get instead of those of `aws_account_id`.
+    /// Registered AWS account whose credentials runs use instead of those of `aws_account_id`.
     pub state_aws_account_id: Option<String>,
-    /// A registered Azure subscription whose credentials runs get.
+    /// Azure subscription ID of the registered subscription whose credentials runs use.
     pub azure_subscription_id: Option<String>,
-    /// A registered GCP project whose credentials runs get.
+    /// GCP project ID of the registered project whose credentials runs use.
     pub gcp_project_id: Option<String>,
-    /// A registered cluster that runs get into.
+    /// Registered Kubernetes cluster that runs connect to.
     pub cluster_id: Option<ClusterId>,
-    /// Whether its directory is still there.
+    /// Whether the working directory still exists in the repository.
     pub path_status: PathStatus,
-    /// Whether the real world is as its state says.
+    /// Whether the real infrastructure matched the state at the last successful drift check.
     pub drift_status: DriftStatus,
-    /// When that was found.
+    /// Time at which `drift_status` was determined.
     pub drift_checked_at: Option<DateTime<Utc>>,
-    /// Whether it may be otherwise by now: a later look has failed, or something was applied since.
+    /// Whether `drift_status` may be outdated because a later drift check failed or an apply has run since.
     pub is_drift_stale: bool,
-    /// The one run that may change it now.
+    /// The only run currently allowed to change the workspace.
     pub active_run_id: Option<RunId>,
-    /// Set while it takes no run that could change it.
+    /// Set while the workspace is blocked, which stops runs from changing it.
     pub blocked: Option<Blocked>,
-    /// Set while a person keeps such runs away.
+    /// Set while a user has locked the workspace.
     pub locked: Option<Locked>,
-    /// Rises at every edit: the value behind `ETag` and `If-Match`.
+    /// Version, incremented on each update. Used for `ETag` and `If-Match`.
     pub version: i32,
-    /// When it was made.
+    /// Creation time.
     pub created_at: DateTime<Utc>,
-    /// When it was edited last.
+    /// Time of the last update.
     pub updated_at: DateTime<Utc>,
 }
 
@@ -161,29 +161,29 @@ impl Workspace {
     }
 }
 
-/// A workspace to make, as a caller sends it; nothing is checked yet.
+/// Request to create a workspace.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewWorkspace {
-    /// Letters, digits and `_ . / -`, at most 255.
+    /// Name of at most 255 characters: letters, digits and `_ . / -`.
     pub name: String,
-    /// Such as `dev` or `prod`.
+    /// Environment, such as `dev` or `prod`.
     pub environment: String,
-    /// `https`, `http`, `ssh` or `user@host:path`; never with a password in it.
+    /// Git repository URL (`https`, `http`, `ssh` or `user@host:path`). Must not contain a password.
     pub repo_url: String,
-    /// Terraform unless said otherwise.
+    /// Type of code in the directory. Default: `terraform`.
     #[serde(default = "terraform_kind")]
     pub kind: WorkspaceKind,
-    /// Twelve digits, or `global`.
+    /// 12-digit AWS account ID, or `global`.
     #[serde(default = "global")]
     pub aws_account_id: String,
-    /// Such as `eu-west-1`, or `global`.
+    /// Region, such as `eu-west-1`, or `global`.
     #[serde(default = "global")]
     pub region: String,
     /// A branch, or a tag as `refs/tags/NAME`.
     #[serde(default = "main_ref")]
     pub repo_ref: String,
-    /// The directory in the repository.
+    /// Working directory in the repository. `.` is the repository root.
     #[serde(default = "root_dir")]
     pub tf_working_dir: String,
     /// Files passed as `-var-file`, in order; at most 20. Paths are relative to the working directory and must stay
@@ -193,34 +193,34 @@ pub struct NewWorkspace {
     /// The value of `terraform.workspace`; `default` if absent.
     #[serde(default)]
     pub terraform_workspace: Option<String>,
-    /// Which program plans and applies.
+    /// Tool that runs plans and applies.
     #[serde(default = "terraform_tool")]
     pub tool: Tool,
-    /// An exact version, such as `1.10.5`.
+    /// Exact tool version, such as `1.10.5`.
     #[serde(default)]
     pub tool_version: Option<String>,
-    /// Labels; keys become lower case.
+    /// Key-value tags. Keys are converted to lowercase.
     #[serde(default)]
     pub tags: BTreeMap<String, String>,
-    /// Who may write its state.
+    /// Who can write the workspace's state.
     #[serde(default = "runs_only")]
     pub state_writes: StateWrites,
-    /// Which kind of store new versions of its state go to.
+    /// Type of storage for new state versions.
     #[serde(default)]
     pub state_backend: StateBackend,
-    /// Whether a push starts runs.
+    /// Whether a Git push starts runs.
     #[serde(default)]
     pub webhook_enabled: bool,
-    /// A registered AWS account whose credentials runs get instead of those of `aws_account_id`.
+    /// Registered AWS account whose credentials runs use instead of those of `aws_account_id`.
     #[serde(default)]
     pub state_aws_account_id: Option<String>,
-    /// A registered Azure subscription, by its id at Azure.
+    /// Azure subscription ID of the registered subscription whose credentials runs use.
     #[serde(default)]
     pub azure_subscription_id: Option<String>,
-    /// A registered GCP project, by its id at GCP.
+    /// GCP project ID of the registered project whose credentials runs use.
     #[serde(default)]
     pub gcp_project_id: Option<String>,
-    /// A registered cluster.
+    /// Registered Kubernetes cluster that runs connect to.
     #[serde(default)]
     pub cluster_id: Option<ClusterId>,
 }
@@ -249,7 +249,7 @@ fn root_dir() -> String {
     ".".into()
 }
 
-/// An edit: what is absent stays as it is. A workspace's kind cannot be changed.
+/// Request to update a workspace. Omitted fields are unchanged. The kind cannot be changed.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
 #[expect(missing_docs, reason = "the fields are those of NewWorkspace")]
@@ -263,12 +263,12 @@ pub struct WorkspaceChange {
     pub tf_working_dir: Option<String>,
     /// Replaces all var files.
     pub var_files: Option<Vec<String>>,
-    /// `null` resets it to `default`.
+    /// The value of `terraform.workspace`. `null` resets it to `default`.
     #[serde(deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub terraform_workspace: Option<Option<String>>,
     pub tool: Option<Tool>,
-    /// `null` goes back to the newest version found.
+    /// Exact tool version. `null` selects the newest version available.
     #[serde(deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub tool_version: Option<Option<String>>,
@@ -277,19 +277,19 @@ pub struct WorkspaceChange {
     pub state_writes: Option<StateWrites>,
     pub state_backend: Option<StateBackend>,
     pub webhook_enabled: Option<bool>,
-    /// `null` goes back to the credentials of `aws_account_id`.
+    /// Registered AWS account whose credentials runs use. `null` reverts to `aws_account_id`.
     #[serde(deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub state_aws_account_id: Option<Option<String>>,
-    /// `null` unlinks.
+    /// Registered Azure subscription to link. `null` removes the link.
     #[serde(deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub azure_subscription_id: Option<Option<String>>,
-    /// `null` unlinks.
+    /// Registered GCP project to link. `null` removes the link.
     #[serde(deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub gcp_project_id: Option<Option<String>>,
-    /// `null` unlinks.
+    /// Registered Kubernetes cluster to link. `null` removes the link.
     #[serde(deserialize_with = "present")]
     #[schema(value_type = Option<uuid::Uuid>)]
     pub cluster_id: Option<Option<ClusterId>>,

@@ -186,7 +186,7 @@ fn check_name(name: &str) -> Result<(), &'static str> {
     let ok = name.len() <= NAME_CHARS_MAX
         && name.starts_with(|c: char| c.is_ascii_alphanumeric())
         && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_./-".contains(&b));
-    if ok { Ok(()) } else { Err("must be 1 to 255 letters, digits and _ . / -, a letter or digit first") }
+    if ok { Ok(()) } else { Err("must be 1 to 255 letters, digits or _ . / -, with no leading symbol") }
 }
 
 fn check_account(account: &str) -> Result<(), &'static str> {
@@ -198,20 +198,20 @@ fn check_region(region: &str) -> Result<(), &'static str> {
     let part =
         |part: &str| !part.is_empty() && part.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit());
     let ok = region.len() <= REGION_CHARS_MAX && region.split('-').all(part);
-    if ok { Ok(()) } else { Err("must be lower-case words and digits with dashes between, or global") }
+    if ok { Ok(()) } else { Err("must be a region such as eu-west-1, or global") }
 }
 
 /// Refuses anything but one exact version of a tool.
 pub fn check_version(version: &str) -> Result<(), &'static str> {
     match semver::Version::parse(version) {
         Ok(parsed) if parsed.build.is_empty() => Ok(()),
-        _ => Err("must be one exact version, such as 1.10.5"),
+        _ => Err("must be an exact version, such as 1.10.5"),
     }
 }
 
 fn check_tags(tags: BTreeMap<String, String>) -> Result<BTreeMap<String, String>, String> {
     if tags.len() > TAGS_MAX {
-        return Err(format!("there may be at most {TAGS_MAX}"));
+        return Err(format!("at most {TAGS_MAX} tags are allowed"));
     }
     let mut checked = BTreeMap::new();
     for (key, value) in tags {
@@ -233,5 +233,5 @@ fn check_tag_key(key: &str) -> Result<String, &'static str> {
 
 fn check_tag_value(value: &str) -> Result<(), &'static str> {
     let ok = value.chars().count() <= TAG_VALUE_CHARS_MAX && !value.chars().any(char::is_control);
-    if ok { Ok(()) } else { Err("a value must have at most 255 characters and no control characters") }
+    if ok { Ok(()) } else { Err("a value must be at most 255 characters, without control characters") }
 }

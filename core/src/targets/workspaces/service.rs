@@ -115,7 +115,7 @@ pub async fn unblock(
     ctx.require(Permission::AdministerState)?;
     let length = note.trim().chars().count();
     if length == 0 || length > NOTE_CHARS_MAX {
-        return Err(super::InvalidField::new("note", "must have 1 to 1,000 characters").into());
+        return Err(super::InvalidField::new("note", "must be 1 to 1,000 characters").into());
     }
     let before = store::lock(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
     business_units::service::require_in_use::<WorkspaceError>(tx, ctx, before.business_unit_id).await?;

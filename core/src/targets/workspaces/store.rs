@@ -24,7 +24,7 @@ macro_rules! select {
 }
 
 fn workspace(row: &Row) -> Result<Workspace, DbError> {
-    let unknown = |column: &str| DbError::Row(format!("workspaces.{column} has an unknown word"));
+    let unknown = |column: &str| DbError::Row(format!("workspaces.{column} has an unknown value"));
     macro_rules! word {
         ($column:literal, $type:ty) => {
             <$type>::parse(row.get($column)).ok_or_else(|| unknown($column))?

@@ -20,7 +20,7 @@ pub async fn branches(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAt
         service::find(&conn, Scope::One(task.business_unit_id), task.subject_id.into())
             .await
             .map_err(database)?
-            .ok_or_else(|| FailedAttempt::Permanent("the workspace is gone".into()))?
+            .ok_or_else(|| FailedAttempt::Permanent("the workspace was deleted".into()))?
     };
     let repository = RepoUrl::parse(&workspace.repo_url, deps.local_repos())
         .map_err(|reason| FailedAttempt::Permanent(format!("repo_url: {reason}")))?;

@@ -15,18 +15,18 @@ const LISTED_MAX: usize = 10_000;
 /// Longest value of an output that is understood, in bytes: of a longer one the bytes are compared.
 const OUTPUT_BYTES_MAX: usize = 1 << 20;
 
-/// What differs between two states. Every list is sorted.
+/// Differences between two state versions. All lists are sorted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct StateDiff {
-    /// Addresses that only the newer one has.
+    /// Resource addresses that exist only in the newer version.
     pub added: Vec<String>,
-    /// Addresses whose content differs.
+    /// Resource addresses whose contents changed.
     pub changed: Vec<String>,
-    /// Addresses that only the older one has.
+    /// Resource addresses that exist only in the older version.
     pub removed: Vec<String>,
     /// Names of outputs that were added, changed or removed.
     pub outputs_changed: Vec<String>,
-    /// Whether a list would have more than 10,000 lines: it has the first ones.
+    /// Whether any list was truncated to its first 10,000 entries.
     pub truncated: bool,
 }
 

@@ -134,7 +134,7 @@ impl Beginning {
         let is_counted = is_whole && walked.is_ok() && !says.is_opaque;
         Self {
             contradiction: if is_broken {
-                Some("the body is no JSON object")
+                Some("the body is not a JSON object")
             } else {
                 says.contradicts(is_whole, serial, lineage)
             },
@@ -157,11 +157,11 @@ impl Says {
         let is_other_lineage = self.lineage.as_ref().is_some_and(|said| said != lineage);
         match self.judge() {
             Err(BadState::PlanJson | BadState::ShowJson | BadState::OldVersion | BadState::NewVersion) => {
-                Some("the body is no state of version 3 or 4")
+                Some("the body is not a version 3 or 4 state")
             }
-            _ if is_other_serial => Some("the body has another serial than was announced"),
-            _ if is_other_lineage => Some("the body has another lineage than was announced"),
-            _ if is_missing => Some("the body has no serial or no lineage"),
+            _ if is_other_serial => Some("the body's serial differs from the declared serial"),
+            _ if is_other_lineage => Some("the body's lineage differs from the declared lineage"),
+            _ if is_missing => Some("the body is missing its serial or lineage"),
             _ => None,
         }
     }

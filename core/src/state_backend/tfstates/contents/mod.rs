@@ -42,13 +42,13 @@ pub(super) const ADDRESSES_MAX: usize = 100_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unreadable {
     /// Cut off, or never JSON.
-    #[error("the state is not JSON, or was cut off")]
+    #[error("the state is not valid JSON or is truncated")]
     Broken,
     /// JSON of another shape.
-    #[error("the content is not that of a Terraform state")]
+    #[error("the content is not a Terraform state")]
     NoState,
     /// OpenTofu encrypts on the client.
-    #[error("the state is encrypted by its client")]
+    #[error("the state uses client-side encryption")]
     Encrypted,
     /// More than [`ADDRESSES_MAX`].
     #[error("the state has more than 100,000 resources")]

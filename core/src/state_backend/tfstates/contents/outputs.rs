@@ -16,33 +16,33 @@ const VALUE_BYTES_MAX: usize = 64 << 10;
 /// All values of an answer together, in bytes of JSON: below what a function may answer.
 const ANSWER_BYTES_MAX: usize = 2 << 20;
 
-/// Why an output has no value here.
+/// Reason an output's value is omitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Withheld {
-    /// It is marked as sensitive.
+    /// The output is marked as sensitive.
     Sensitive,
-    /// It is longer than 64 KiB, or the answer as a whole would be too long.
+    /// The value exceeds 64 KiB, or the response would be too large.
     TooLong,
 }
 
-/// An output of a state.
+/// An output value of a state.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct StateOutput {
-    /// Its name.
+    /// Output name.
     pub name: String,
-    /// Its type, as Terraform writes it: `"string"`, `["list","string"]`.
+    /// Type in Terraform's JSON notation, such as `"string"` or `["list","string"]`.
     #[serde(rename = "type")]
     #[schema(value_type = Object)]
     pub kind: Value,
     /// Whether the configuration marks it as sensitive.
     pub sensitive: bool,
-    /// Its value; null also if it is withheld.
+    /// Output value. `null` if it is withheld.
     #[schema(value_type = Object)]
     pub value: Value,
-    /// Why there is no value.
+    /// Reason the value is withheld, if it is.
     pub withheld: Option<Withheld>,
-    /// How long the value is, as JSON in bytes; absent if it is sensitive and not shown.
+    /// Size of the JSON-encoded value, in bytes. Absent if the value is sensitive and withheld.
     pub size_bytes: Option<u64>,
 }
 
@@ -53,12 +53,12 @@ impl std::fmt::Debug for StateOutput {
     }
 }
 
-/// The outputs of a state, in the order in which they stand there.
+/// The outputs of a state, in the order they appear in it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct StateOutputs {
-    /// At most 1,000.
+    /// The outputs, at most 1,000.
     pub items: Vec<StateOutput>,
-    /// Whether there are more.
+    /// Whether the state has more outputs than are listed.
     pub truncated: bool,
 }
 

@@ -84,10 +84,10 @@ async fn commit(
     let decided = match decide(&tx, ctx, &row, adoption).await {
         Err(StateError::Db(error)) => return Err(error.into()),
         Ok(_) if arrived.contradiction.is_some() => {
-            Err(StateError::Invalid("the uploaded file is not a state with the announced serial and lineage"))
+            Err(StateError::Invalid("the uploaded file is not a state with the declared serial and lineage"))
         }
         Ok(_) if adoption.source.is_none() && arrived.resource_count != Some(0) => {
-            Err(StateError::Invalid("a state that has resources needs a source"))
+            Err(StateError::Invalid("source is required for a state that has resources"))
         }
         decided => decided,
     };
@@ -150,12 +150,12 @@ fn require_valid(ctx: &Ctx, adoption: &Adoption) -> Result<(), StateError> {
     ctx.person()?;
     uploads::checked(&adoption.tfstate)?;
     if adoption.tfstate.lock_id.is_some() {
-        return Err(StateError::Invalid("an adoption takes no lock: leave out lock_id"));
+        return Err(StateError::Invalid("lock_id must be omitted when adopting a state"));
     }
     let is_usable =
         |text: &str| (1..=SOURCE_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_control);
     if !adoption.source.as_deref().is_none_or(is_usable) {
-        return Err(StateError::Invalid("source must have 1 to 2048 bytes and no control characters"));
+        return Err(StateError::Invalid("source must be 1 to 2048 bytes, without control characters"));
     }
     Ok(())
 }

@@ -68,9 +68,7 @@ pub(super) async fn stream<T: Send + 'static>(
     let (fed, read) = tokio::join!(feed(body, sender), reading);
     // First: without its end a body looks like one that was cut off.
     fed?;
-    read.map_err(|error| {
-        BlobError::Unavailable(format!("the reading of a state ended early: {error}")).into()
-    })
+    read.map_err(|error| BlobError::Unavailable(format!("reading the state was interrupted: {error}")).into())
 }
 
 async fn feed(body: &BodyAt, pieces: mpsc::Sender<Bytes>) -> Result<(), StateError> {
@@ -152,7 +150,7 @@ async fn copy(
         Ok(()) => copy.finish().await,
         Err(error) => {
             if let Err(left) = copy.writer.abort().await {
-                tracing::warn!(blob.key = to_key, error = %left, "a copy that was given up may have left parts");
+                tracing::warn!(blob.key = to_key, error = %left, "an aborted copy may have left uploaded parts");
             }
             Err(error)
         }

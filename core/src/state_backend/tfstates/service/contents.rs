@@ -40,7 +40,7 @@ pub(crate) async fn look_into(
     let unreadable = readable.err();
     let says = &index.contents.says;
     let contradiction = match unreadable {
-        Some(Unreadable::Broken | Unreadable::NoState) => Some("the body is no Terraform state"),
+        Some(Unreadable::Broken | Unreadable::NoState) => Some("the body is not a Terraform state"),
         Some(Unreadable::TooMany | Unreadable::Encrypted) | None => {
             says.contradicts(true, head.serial, &head.lineage)
         }

@@ -80,7 +80,7 @@ fn told<'a>(deps: &Deps, actor: &StateActor<'_>, info: &'a LockInfo) -> Cow<'a, 
 /// would have looked at.
 async fn remember_waiter(query: &impl Query, row: &store::StateRow, info: &LockInfo) {
     if let Err(error) = store::record_waiter(query, row, info, WAITER_PATIENCE_SECONDS, WAITERS_MAX).await {
-        tracing::warn!(%error, workspace.id = %row.workspace_id, "who waits for a state's lock was not remembered");
+        tracing::warn!(%error, workspace.id = %row.workspace_id, "failed to record a state lock waiter");
     }
 }
 
@@ -99,14 +99,14 @@ pub async fn unlock(
             return if row.last_lock_id.as_deref() == Some(info.id()) {
                 Ok(())
             } else {
-                Err(StateError::NotTheHolder("nobody holds one, it was taken away or never taken".into()))
+                Err(StateError::NotTheHolder("the lock was force-unlocked or never acquired".into()))
             };
         };
         if held.id != info.id() {
-            return Err(StateError::NotTheHolder(format!("the lock {} is held", held.id)));
+            return Err(StateError::NotTheHolder(format!("the current lock ID is {}", held.id)));
         }
         if held.held_by().is_some_and(|holder| !holder.lets(by)) {
-            return Err(StateError::NotTheHolder("it belongs to a run; force-unlock takes it away".into()));
+            return Err(StateError::NotTheHolder("a run holds it; use force-unlock instead".into()));
         }
         let details = json!({ "lock_id": info.id(), "generation": row.generation });
         let entry = Draft::of(&actor.author().entry(&row, Action::StateUnlock, details));
@@ -121,7 +121,7 @@ pub async fn unlock(
 }
 
 fn too_many_races() -> StateError {
-    DbError::TryAgain("the state's row changed again and again".into()).into()
+    DbError::TryAgain("too many concurrent changes to the state".into()).into()
 }
 
 /// How many states of a unit are locked by people.

@@ -105,7 +105,7 @@ async fn remove_bodies<Id>(deps: &Deps, batch: Vec<Removal<Id>>, closed: &mut Ve
         match remove_from(deps, store_id, removals).await {
             Ok(removed) => gone.extend(removed),
             Err(error) => {
-                tracing::warn!(state_store.id = ?store_id, %error, "expired states wait in a store that cannot be used");
+                tracing::warn!(state_store.id = ?store_id, %error, "cannot delete expired states: store is unusable");
                 closed.extend(store_id);
             }
         }
@@ -126,7 +126,7 @@ async fn remove_from<Id>(
             Ok(()) => Ok(Some(removal.id)),
             Err(error @ (BlobError::StoreMissing { .. } | BlobError::Unusable { .. })) => Err(error),
             Err(error) => {
-                tracing::warn!(blob.key = removal.key, %error, "the body of an expired state could not be removed");
+                tracing::warn!(blob.key = removal.key, %error, "failed to delete an expired state file");
                 Ok(None)
             }
         }

@@ -44,10 +44,10 @@ pub async fn share(
     ctx.require(Permission::AdministerState)?;
     let wanted: BTreeSet<WorkspaceId> = consumers.iter().copied().collect();
     if wanted.len() > CONSUMERS_MAX {
-        return Err(StateError::BadConsumers("at most 200 workspaces"));
+        return Err(StateError::BadConsumers("must list at most 200 workspaces"));
     }
     if wanted.contains(&workspace_id) {
-        return Err(StateError::BadConsumers("a workspace reads its own state anyway"));
+        return Err(StateError::BadConsumers("must not include the workspace itself"));
     }
     // Two lists at once: the second replaces the first as a whole.
     let workspace = workspaces::service::lock(tx, ctx.scope, workspace_id).await?;
@@ -57,7 +57,7 @@ pub async fn share(
     let ids: Vec<WorkspaceId> = wanted.iter().copied().collect();
     let known = store::replace_consumers(tx, unit, workspace_id, &ids, ctx.actor.user_id()).await?;
     if usize::try_from(known) != Ok(ids.len()) {
-        return Err(StateError::BadConsumers("one is not a workspace of this business unit"));
+        return Err(StateError::BadConsumers("contains a workspace that is not in this business unit"));
     }
     let before: BTreeSet<WorkspaceId> = before.iter().map(|consumer| consumer.workspace_id).collect();
     let details = json!({

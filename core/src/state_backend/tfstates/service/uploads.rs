@@ -40,7 +40,7 @@ pub async fn begin_upload(
         (Some(id), by) => WriteFence::Lock { id, by },
         (None, HeldBy::Person(_)) => WriteFence::Unlocked,
         (None, HeldBy::Executor(_)) => {
-            return Err(StateError::Invalid("an executor writes under its lock: name it in lock_id"));
+            return Err(StateError::Invalid("an executor must send its state lock ID in lock_id"));
         }
     };
     let author = actor.author();
@@ -156,7 +156,7 @@ pub async fn sweep_uploads(deps: &Deps) -> Result<usize, StateError> {
                     Err(StateError::Db(error)) => return Err(error.into()),
                     // It stays pending, and its bytes where they came. Others do not wait for it.
                     Err(error) => {
-                        tracing::warn!(state_upload.id = %upload.id, %error, "an upload waits for its store");
+                        tracing::warn!(state_upload.id = %upload.id, %error, "failed to commit a pending upload");
                     }
                 }
             } else if *is_over {
@@ -330,10 +330,10 @@ pub(super) fn checked(begin: &StateUploadBegin) -> Result<([u8; 16], i64), State
     let usable =
         |text: &str| !text.is_empty() && text.len() <= FIELD_LENGTH_MAX && !text.contains(char::is_control);
     if !begin.lock_id.as_deref().is_none_or(usable) || !usable(&begin.lineage) {
-        return Err(StateError::Invalid("lock_id and lineage must have 1 to 255 characters"));
+        return Err(StateError::Invalid("lock_id and lineage must be 1 to 255 characters"));
     }
     if begin.terraform_version.as_deref().is_some_and(|version| !usable(version)) {
-        return Err(StateError::Invalid("terraform_version must have 1 to 255 characters"));
+        return Err(StateError::Invalid("terraform_version must be 1 to 255 characters"));
     }
     if !(0..=SERIAL_MAX).contains(&begin.serial) {
         return Err(StateError::Invalid("serial must be from 0 to 2^53 - 1"));
@@ -341,7 +341,7 @@ pub(super) fn checked(begin: &StateUploadBegin) -> Result<([u8; 16], i64), State
     let size_bytes = i64::try_from(begin.size_bytes)
         .ok()
         .filter(|size| *size > 0 && begin.size_bytes <= SIZE_BYTES_MAX)
-        .ok_or(StateError::Invalid("size_bytes must be a length of 1 byte to 5 GiB"))?;
+        .ok_or(StateError::Invalid("size_bytes must be between 1 byte and 5 GiB"))?;
     let mut md5 = [0; 16];
     hex::decode_to_slice(&begin.md5, &mut md5)
         .map_err(|_| StateError::Invalid("md5 must be 32 hex digits"))?;

@@ -58,7 +58,7 @@ pub async fn diff_versions(
         }
     };
     if older.as_ref().is_some_and(|older| older.view.workspace_id != newer.view.workspace_id) {
-        return Err(StateError::Invalid("both versions must belong to one workspace"));
+        return Err(StateError::Invalid("both versions must belong to the same workspace"));
     }
     let (newest, oldest) = (newer.view.id, older.as_ref().map(|older| older.view.id));
     let details = json!({ "version_id": newest, "against": oldest });

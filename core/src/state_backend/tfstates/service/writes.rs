@@ -63,7 +63,7 @@ pub async fn write_inline(
         return Err(StateError::TooLarge { max_bytes });
     }
     if write.lock_id.is_some_and(|id| id.len() > LOCK_ID_LENGTH_MAX || id.contains('\0')) {
-        return Err(StateError::Invalid("ID must have 1 to 255 characters"));
+        return Err(StateError::Invalid("ID must be 1 to 255 characters"));
     }
     let md5 = checked_md5(write)?;
     let facts = parse_state(&write.body)?;
@@ -71,7 +71,7 @@ pub async fn write_inline(
         (Some(id), _) => WriteFence::Lock { id, by },
         (None, StateActor::Person(_)) => WriteFence::Unlocked,
         (None, StateActor::Executor { .. }) => {
-            return Err(StateError::Invalid("an executor writes under its lock: name it in ?ID="));
+            return Err(StateError::Invalid("an executor must send its state lock ID in ?ID="));
         }
     };
     let judged =
@@ -235,7 +235,7 @@ pub(super) fn refused(row: &StateRow, reason: crate::state_backend::tfstates::Re
 /// Removes a body that no row names. Best effort: an orphan costs a little space.
 pub(super) async fn discard_body(blobs: &dyn BlobStore, key: &str) {
     if let Err(error) = blobs.delete(key).await {
-        tracing::warn!(blob.key = key, error = %error, "a body that no row names could not be removed");
+        tracing::warn!(blob.key = key, error = %error, "failed to delete an unreferenced state file");
     }
 }
 

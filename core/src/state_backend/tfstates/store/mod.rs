@@ -166,11 +166,11 @@ fn read_head(row: &Row) -> Result<Option<StateHead>, DbError> {
 }
 
 fn sha256(bytes: &[u8]) -> Result<Sha256Digest, DbError> {
-    Sha256Digest::from_slice(bytes).ok_or_else(|| DbError::Row("a SHA-256 has 32 bytes".into()))
+    Sha256Digest::from_slice(bytes).ok_or_else(|| DbError::Row("a SHA-256 digest must be 32 bytes".into()))
 }
 
 fn md5(bytes: &[u8]) -> Result<[u8; 16], DbError> {
-    bytes.try_into().map_err(|_| DbError::Row("an MD5 has 16 bytes".into()))
+    bytes.try_into().map_err(|_| DbError::Row("an MD5 digest must be 16 bytes".into()))
 }
 
 const FIND: &str = include_str!("../sql/find.sql");

@@ -205,6 +205,6 @@ fn read(row: &Row) -> Result<UploadRow, DbError> {
         run_id: row.get("run_id"),
         created_by: row.get("created_by"),
         store_id: row.get("store_id"),
-        status: status.ok_or_else(|| DbError::Row(["unknown status of an upload ", word].concat()))?,
+        status: status.ok_or_else(|| DbError::Row(["unknown upload status ", word].concat()))?,
     })
 }
