@@ -77,7 +77,7 @@ async fn find_workspace(query: &impl Query, caller: &ExecutorCaller) -> Result<W
     let scope = Scope::One(caller.business_unit_id);
     let found = workspaces::service::find(query, scope, caller.workspace_id).await?;
     // A workspace whose run is live is not deleted.
-    found.ok_or_else(|| DbError::Row("a live run has no workspace".into()).into())
+    found.ok_or_else(|| DbError::Row("the active run has no workspace".into()).into())
 }
 
 async fn claims(

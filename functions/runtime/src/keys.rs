@@ -75,7 +75,7 @@ mod tests {
         assert_eq!(both.key_of(old.key_id(), Domain::Git), old.key(Domain::Git));
         assert!(!ring(&[(ROOT, NEW)]).expect("one root").is_rotating());
         let error = ring(&[(ROOT, NEW), (PREVIOUS, NEW)]).expect_err("the same twice");
-        assert!(error.contains(PREVIOUS) && error.contains("another one"), "{error}");
+        assert!(error.contains(PREVIOUS) && error.contains("must differ"), "{error}");
         let error = ring(&[(ROOT, NEW), (PREVIOUS, "changeme")]).expect_err("no root key");
         assert!(error.contains(PREVIOUS) && !error.contains("changeme"), "{error}");
     }

@@ -278,7 +278,7 @@ async fn a_confined_key_sees_and_changes_only_what_is_on_its_list() {
     }
     let (status, _, problem) = plane.call("GET", "/api/v1/tasks", &*key.token, None).await;
     assert!(
-        status == StatusCode::FORBIDDEN && problem["detail"].as_str().unwrap().contains("list"),
+        status == StatusCode::FORBIDDEN && problem["detail"].as_str().unwrap().contains("workspace-scoped"),
         "{problem}"
     );
     // A body that is no request is refused as everywhere, and one that is too large as well.

@@ -75,7 +75,7 @@ async fn a_good_signature_that_no_rule_takes_is_told_to_the_unit_and_an_inventio
     assert_eq!(failures().await, Vec::<Value>::new(), "anybody can invent a token");
     let other = ci.claims_with("sub", "repo:acme/infra:ref:refs/heads/evil");
     let old = ci.claims_with("exp", 1_000_000_000);
-    for (claims, reason) in [(other, "no trust rule takes"), (old, "expired")] {
+    for (claims, reason) in [(other, "no trust rule matches its audience"), (old, "expired")] {
         assert_eq!(ci.trade(&ci.idp.sign(&claims)).await.0, StatusCode::UNAUTHORIZED);
         let newest = failures().await[0]["details"].clone();
         assert_eq!((&newest["issuer"], &newest["subject"]), (&json!(ci.idp.issuer), &claims["sub"]));

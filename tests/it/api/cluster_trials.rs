@@ -65,7 +65,7 @@ async fn a_user_that_is_not_known_and_a_server_that_is_another_are_told_apart() 
     cluster.shown.lock().unwrap().clear();
     let user = json!({ "token": TOKEN });
     let other = found(&desk, "other", cluster.kubeconfig("other.pem", user.clone())).await;
-    assert_eq!(detail(&other), "127.0.0.1 shows a certificate that is not trusted");
+    assert_eq!(detail(&other), "the TLS certificate of 127.0.0.1 is not trusted");
     assert!(cluster.shown.lock().unwrap().is_empty(), "the token is shown to nobody who is not believed");
 
     let none = found(&desk, "nobody", cluster.kubeconfig("ca.pem", json!({}))).await;
@@ -81,10 +81,7 @@ async fn a_user_that_is_not_known_and_a_server_that_is_another_are_told_apart() 
     for address in [cluster.url.as_str(), "https://169.254.169.254", "https://10.0.0.1", "https://[::1]"] {
         let kubeconfig = cluster.kubeconfig("ca.pem", user.clone()).replace(&cluster.url, address);
         let refused = found(&desk, address, kubeconfig).await;
-        assert!(
-            detail(&refused).contains("is at an address that may not be reached"),
-            "{address}: {refused}"
-        );
+        assert!(detail(&refused).contains("resolves to a blocked IP address"), "{address}: {refused}");
     }
     assert!(cluster.shown.lock().unwrap().is_empty());
 }

@@ -124,7 +124,7 @@ async fn a_secret_that_no_key_opens_makes_its_tokens_invalid_and_the_next_sign_i
     let admin = &*signed_in[0].0;
     let (_, _, log) = plane.call("GET", "/api/v1/audit?action=jwt_secret.rotate", admin, None).await;
     assert_eq!(log["items"].as_array().unwrap().len(), 1, "of four at once: {log}");
-    assert_eq!(log["items"][0]["details"]["reason"], "it was sealed under another root key");
+    assert_eq!(log["items"][0]["details"]["reason"], "it was encrypted with another root key");
 
     // The old root comes back: nobody who was signed in has lost anything.
     plane.deps.keys = both();

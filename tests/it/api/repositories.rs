@@ -311,7 +311,7 @@ async fn chosen_entries_override_what_discovery_suggests() {
     assert_eq!(names, ["modules/vpc", "account-123456789012/eu-west-1/prod/network"]);
     let reasons: Vec<_> = result["skipped"].as_array().unwrap().iter().map(|odd| &odd["reason"]).collect();
     assert_eq!(reasons[0], "there is no Terraform code and no Helm chart in this directory");
-    assert_eq!(reasons[1], "named twice");
+    assert_eq!(reasons[1], "listed more than once");
     let (_, _, list) = plane.call("GET", "/api/v1/workspaces?q=VPC&environment=qa", &*admin, None).await;
     assert_eq!(list["items"][0]["tf_working_dir"], "modules/vpc");
 }

@@ -129,7 +129,7 @@ async fn a_login_that_came_with_a_task_goes_and_a_replay_says_so_instead_of_usin
     let (status, asked) = world.post("workspaces/discover", request).await;
     assert_eq!(status, StatusCode::ACCEPTED, "{asked}");
     let failed = world.plane.do_short_and_settle().await.unwrap_err();
-    assert!(!failed.why().contains("removed"), "{failed:?}");
+    assert!(!failed.why().contains("deleted"), "{failed:?}");
     world.later(world.plane.deps.limits.run_secret_age - SECOND).await;
     assert_eq!((world.forget_logins().await, world.rows(LOGINS).await), (0, 1));
     world.later(2 * SECOND).await;
@@ -139,7 +139,7 @@ async fn a_login_that_came_with_a_task_goes_and_a_replay_says_so_instead_of_usin
     let (status, again) = world.post(&replay, json!({})).await;
     assert_eq!(status, StatusCode::ACCEPTED, "{again}");
     let failed = world.plane.do_short_and_settle().await.unwrap_err();
-    assert!(failed.why().contains("it was removed"), "{failed:?}");
+    assert!(failed.why().contains("it was deleted"), "{failed:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]

@@ -146,12 +146,12 @@ async fn services_that_are_slow_babble_or_send_us_elsewhere_are_told_apart() {
     let desk = desk(&services).await;
     let all = set_up(&desk, &services).await;
     for (mood, words) in [
-        (Mood::Redirects, "sends callers elsewhere (302 Found), and is not followed"),
-        (Mood::Fails, "says 503 Service Unavailable"),
+        (Mood::Redirects, "returned 302 Found; redirects are not followed"),
+        (Mood::Fails, "returned 503 Service Unavailable"),
         (Mood::Babbles, "cannot parse the response from"),
-        (Mood::Floods, "answers more than 262144 bytes"),
+        (Mood::Floods, "returned more than 262144 bytes"),
         (Mood::HangsUp, "cannot be reached"),
-        (Mood::Waits, "does not answer in time"),
+        (Mood::Waits, "timed out"),
     ] {
         services.be(mood);
         // Waiting takes its time: once is enough.
@@ -176,11 +176,11 @@ async fn inner_addresses_are_not_asked_and_nobody_there_is_a_result() {
     // As in production: no private address, and nothing without encryption.
     desk.plane.deps.allow_private_addresses = false;
     for (address, words) in [
-        (services.url.as_str(), "is not asked without encryption"),
-        ("https://127.0.0.1:9", "is at an address that may not be reached"),
-        ("https://169.254.169.254", "is at an address that may not be reached"),
-        ("https://[fd00:ec2::254]", "is at an address that may not be reached"),
-        ("https://10.0.0.1", "is at an address that may not be reached"),
+        (services.url.as_str(), "must use HTTPS"),
+        ("https://127.0.0.1:9", "resolves to a blocked IP address"),
+        ("https://169.254.169.254", "resolves to a blocked IP address"),
+        ("https://[fd00:ec2::254]", "resolves to a blocked IP address"),
+        ("https://10.0.0.1", "resolves to a blocked IP address"),
     ] {
         desk.plane.deps.endpoints = endpoints(address).into();
         for (name, path) in &all {

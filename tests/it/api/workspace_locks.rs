@@ -52,7 +52,7 @@ async fn under_a_lock_runs_wait_and_say_who_holds_it_and_begin_once_it_ends() {
 
     let held = format!("the workspace is locked by {who} (moving the database by hand)");
     assert_eq!(world.run(&first).await["waiting"]["reason"], held);
-    let behind = format!("{held}, and one more waits before this one");
+    let behind = format!("{held}, and 1 more run is queued ahead of this one");
     assert_eq!(world.run(&second).await["waiting"]["reason"], behind);
     assert_eq!(sweeps::start_waiting(&world.plane.as_function(Function::Reconciler)).await.unwrap(), 0);
     assert_eq!(world.live_tasks("run_plan").await, 0);
@@ -61,7 +61,7 @@ async fn under_a_lock_runs_wait_and_say_who_holds_it_and_begin_once_it_ends() {
 
     assert_eq!(world.live_tasks("run_plan").await, 1);
     assert_eq!(world.run(&first).await["waiting"], Value::Null);
-    assert_eq!(world.run(&second).await["waiting"]["reason"], "another run holds the workspace");
+    assert_eq!(world.run(&second).await["waiting"]["reason"], "another run is active in the workspace");
     assert_eq!(FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);
 }
 

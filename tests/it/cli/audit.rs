@@ -28,7 +28,7 @@ async fn a_checkpoint_that_does_not_hold_is_named() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
     let faults =
-        json!([{ "sequence": 3, "reason": "the checkpoint is forged: its signature does not hold" }]);
+        json!([{ "sequence": 3, "reason": "the checkpoint signature is invalid and may be forged" }]);
     let verdict = json!({ "ok": false, "chains": 1, "entries": 4, "broken": [],
                           "checkpoint": { "sequence": 3, "ok": false, "faults": faults } });
     server.on("GET", "/audit/verify", [Reply::json(&verdict)]);

@@ -174,7 +174,7 @@ async fn every_kind_of_tampering_with_a_file_is_found_and_named() {
         ("a rewritten row", replaced(first, "user.bootstrap", "user.bootstrup"), "content"),
         ("two rows in another order", swapped(last - 1, last), "missing"),
         ("a removed row", without(last - 1), "missing"),
-        ("the last row removed", without(last), "does not end where"),
+        ("the last row removed", without(last), "recorded chain head"),
         ("the last row removed, and the head put right", cut, "signed checkpoint"),
         ("whole chains removed", other_chain, "signed checkpoint"),
         ("a forged checkpoint", replaced(checkpoint, "\\\"sequence\\\":1", "\\\"sequence\\\":2"), "digest"),
@@ -204,12 +204,12 @@ async fn what_is_no_export_is_refused_with_its_line() {
     let desk = Desk::new().await;
     let lines = desk.export("log.jsonl").await;
     for (changed, words) in [
-        (vec![], "begins with a line"),
+        (vec![], "header record is missing"),
         (vec!["nonsense".to_owned()], "line 1"),
-        (lines[1..].to_vec(), "begins with a line"),
-        ([&lines[..], &["{\"type\":\"entry\"".to_owned()]].concat(), "not a line of an exported"),
-        ([&lines[..], &lines[..1]].concat(), "cannot stand here"),
-        (vec![lines[0].replace("\"format\":1", "\"format\":9")], "does not know the format"),
+        (lines[1..].to_vec(), "header record is missing"),
+        ([&lines[..], &["{\"type\":\"entry\"".to_owned()]].concat(), "not a valid audit export record"),
+        ([&lines[..], &lines[..1]].concat(), "unexpected record at this position"),
+        (vec![lines[0].replace("\"format\":1", "\"format\":9")], "unsupported audit export format"),
     ] {
         let file = desk.file("odd.jsonl");
         std::fs::write(&file, changed.join("\n")).unwrap();

@@ -16,7 +16,7 @@ async fn a_file_is_checked_without_a_server_and_what_is_wrong_is_named_with_its_
     let text = seeds::catalog_file();
     for (text, code, said) in [
         (text.clone(), 0, "The catalog is valid: 1 services."),
-        (text.replace("1.0.0", "latest"), 1, "services.web.helm.version must be one exact version"),
+        (text.replace("1.0.0", "latest"), 1, "services.web.helm.version must be an exact version"),
     ] {
         std::fs::write(&file, text).unwrap();
         let ran = nobody.run(&["catalog", "validate", file.to_str().unwrap()]).await;

@@ -221,7 +221,7 @@ async fn a_waiting_run_says_for_what_it_waits() {
     let server = server_with("apply", &[]).await;
     let plumb = Plumb::signed_in(&server).await;
     let mut waits = run("apply", "pending");
-    waits["waiting"] = json!({ "position": 2, "reason": "another run holds the workspace" });
+    waits["waiting"] = json!({ "position": 2, "reason": "another run is active in the workspace" });
     let path = format!("/runs/{RUN}");
     server.on(
         "GET",
@@ -232,6 +232,6 @@ async fn a_waiting_run_says_for_what_it_waits() {
     let ran = plumb.run(&["run", "apply", WORKSPACE]).await;
 
     assert_eq!(ran.code, 0, "{ran:?}");
-    let said = "waiting: another run holds the workspace (2 runs ahead)";
+    let said = "waiting: another run is active in the workspace (2 runs ahead)";
     assert_eq!(ran.stderr.matches(said).count(), 1, "{ran:?}");
 }

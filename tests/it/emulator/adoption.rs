@@ -161,7 +161,7 @@ async fn partial_configuration_and_terraform_workspaces_select_the_state_and_bad
     std::fs::remove_dir_all(stage.work.join("app/.terraform")).unwrap();
     stage.terraform("app", &[other, "workspace new prod", APPLY]).await;
     let wrong = stage.plumb(&format!("{adopt} --backend-config key=other.tfstate")).await;
-    assert_says(&wrong, 1, &["another lineage", "plumb state accept-next-lineage"]);
+    assert_says(&wrong, 1, &["a different lineage", "plumb state accept-next-lineage"]);
     assert_eq!(stage.versions("app").await.len(), 1);
     stage.emulator.stop().await.unwrap();
 }

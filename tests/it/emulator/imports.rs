@@ -78,7 +78,7 @@ async fn production_is_recognized_modules_are_left_out_and_every_skip_is_explain
     terminal.ok("plumb run plan by-hand").await;
     let unread =
         terminal.ok(&format!("{create} --repo-url {}", url.replace("demo.git", "missing.git"))).await;
-    assert_has(&unread.stderr, &["there is no repository", "uses the branch main", "--repo-ref"]);
+    assert_has(&unread.stderr, &["the repository was not found", "uses the branch main", "--repo-ref"]);
     terminal.emulator.stop().await.expect("it stops");
 }
 

@@ -110,7 +110,7 @@ async fn a_start_without_a_root_key_that_still_seals_something_is_refused_until_
     let (root, old) = (scratch.path().join("root-key"), scratch.path().join("old"));
     std::fs::rename(&root, &old).expect("moved");
     let refused = start().await.err().expect("the secret of access tokens opens no more").to_string();
-    assert!(refused.contains(&format!("jwt_secrets.sealed under {name}")), "{refused}");
+    assert!(refused.contains(&format!("jwt_secrets.sealed with key {name}")), "{refused}");
 
     std::fs::write(scratch.path().join("root-key.lost"), format!("{name}\n")).expect("written");
     let given_up = start().await.expect("it starts without");

@@ -263,7 +263,7 @@ async fn the_supervisor_makes_the_token_of_an_app_and_shows_it_nowhere() {
     world.bundle.source.allow_private_addresses = false;
     let (kind, error) = failed(&world.run().await);
     assert_eq!(kind, FailureKind::Permanent);
-    assert!(error.contains("may not be reached"), "{error}");
+    assert!(error.contains("resolves to a blocked IP address"), "{error}");
     assert!(github.asked.lock().unwrap().is_empty());
 }
 

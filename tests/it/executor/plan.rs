@@ -121,5 +121,5 @@ async fn plan_json_that_is_closed_early_fails_the_run() {
     let planned = world.run().await;
     let told = planned.fake.told();
     let error = &told.failed.as_ref().expect("a report").error;
-    assert!(error.contains("the JSON is broken") && told.plan_done.is_none(), "{error}");
+    assert!(error.contains("invalid JSON") && told.plan_done.is_none(), "{error}");
 }

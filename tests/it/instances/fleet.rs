@@ -177,13 +177,13 @@ async fn a_resize_is_refused_during_any_upgrade_and_where_it_would_bring_a_halte
     };
     assert_eq!(resize(&casualty, "large").await.0, 200);
     for _upgrade_and_verify in 0..2 {
-        refused(&casualty, "small", "being upgraded").await;
+        refused(&casualty, "small", "upgrade is in progress").await;
         world.work().await.done().await;
     }
 
     world.apply(&CATALOG.replace("1.0.0", "2.0.0").replace("max_in_flight: 3", "max_in_flight: 1")).await;
     world.sweep().await;
-    refused(&casualty, "small", "being upgraded").await;
+    refused(&casualty, "small", "upgrade is in progress").await;
     world.execute("UPDATE tasks SET attempts = attempts_max - 1").await;
     world.work().await.fail("no such image").await;
     refused(&spared, "large", "halted").await;

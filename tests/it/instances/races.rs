@@ -69,7 +69,10 @@ async fn an_installation_that_kills_every_executor_fails_after_the_last_one() {
         world.plane.advance(world.plane.deps.limits.backoff_max).await;
     }
     let instance = world.instance(&id).await;
-    assert_eq!([&instance["status"], &instance["error"]], ["failed", "the attempt ended without a report"]);
+    assert_eq!(
+        [&instance["status"], &instance["error"]],
+        ["failed", "the attempt ended without reporting a result"]
+    );
     assert_eq!(world.count(TASKS).await, 0);
 }
 

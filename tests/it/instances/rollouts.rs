@@ -93,5 +93,9 @@ async fn a_version_that_fails_its_health_check_on_the_fifth_of_200_halts_the_rol
 async fn a_version_that_never_starts_on_the_fifth_of_200_is_taken_back_and_halts_the_rollout() {
     let Some(live) = Live::start().await else { return };
     assert_eq!(halts_until_resumed(&live, "stuck", "10s").await, ["1×web:1.0.0", "1.0.0"]);
-    assert!(live.events().await.contains("Given up at attempt 3: the instance was not ready within 10 s"));
+    assert!(
+        live.events()
+            .await
+            .contains("Failed permanently on attempt 3: the instance was not ready within 10 s")
+    );
 }

@@ -239,7 +239,7 @@ impl Storm {
             assert!(verbs.contains(&"upgrade") && !verbs.contains(&"uninstall"), "{verbs:?} of {instance}");
         }
         assert_eq!(self.helms.contested(), Vec::<&str>::new(), "{changes:?}");
-        assert!(!events.contains("Its release is gone"), "nothing was taken for missing\n{events}");
+        assert!(!events.contains("Helm release is missing"), "nothing was taken for missing\n{events}");
         assert_eq!(world.count("SELECT sum(running) FROM queue_units WHERE class = 'executor'").await, 0);
         let recovered =
             world.count("SELECT coalesce(sum(leases_expired), 0)::bigint FROM task_counters").await;

@@ -87,7 +87,7 @@ async fn a_task_whose_executors_never_start_is_tried_ever_more_rarely_and_then_g
     }
     assert_eq!(plane.count("SELECT count(*) FROM tasks").await, 0);
     let error = plane.text("SELECT last_error FROM finished_tasks WHERE outcome = 'dead'").await.unwrap();
-    assert!(error.starts_with("none of 20 launched executors reported for work"), "{error}");
+    assert!(error.starts_with("none of 20 executors connected"), "{error}");
     assert_eq!(plane.text("SELECT status FROM runs").await.as_deref(), Some("failed"));
     assert_eq!(plane.text("SELECT error FROM runs").await, Some(error));
 }
@@ -264,7 +264,7 @@ async fn a_dead_workers_short_task_is_tried_again_and_then_a_dead_letter_with_it
     }
     assert_eq!(plane.text("SELECT outcome FROM finished_tasks").await.as_deref(), Some("dead"));
     let error = plane.text("SELECT last_error FROM finished_tasks").await;
-    assert_eq!(error.as_deref(), Some("the attempt ended without a report"));
+    assert_eq!(error.as_deref(), Some("the attempt ended without reporting a result"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]

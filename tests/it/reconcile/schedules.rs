@@ -118,7 +118,10 @@ async fn while_its_last_run_is_under_way_a_schedule_starts_none_and_says_so() {
         world.plane.advance(HOUR).await;
         assert_eq!(world.tick().await, 1);
         let last = world.again(&teardown).await["last"].clone();
-        assert_eq!((&last["run_id"], &last["refusal"]), (&json!(null), &json!("its last run has not ended")));
+        assert_eq!(
+            (&last["run_id"], &last["refusal"]),
+            (&json!(null), &json!("the previous scheduled run is still in progress"))
+        );
     }
     assert_eq!(world.runs().await.len(), 1);
 
@@ -175,7 +178,7 @@ async fn what_is_wrong_with_one_schedule_is_said_there_and_the_others_run() {
     let unreadable = world.again(&unreadable).await;
     assert!(unreadable["last"]["refusal"].as_str().unwrap().starts_with("time_zone: "), "{unreadable}");
     assert_eq!(unreadable["enabled"], json!(false), "it rests until somebody edits it");
-    let internal = "SELECT count(*) FROM schedules WHERE last_refusal LIKE 'an internal error%'";
+    let internal = "SELECT count(*) FROM schedules WHERE last_refusal LIKE 'internal error;%'";
     assert_eq!(world.plane.count(internal).await, 1);
     for schedule in [&of_orphaned, &fine, &of_leaver] {
         assert!(last(schedule).await["run_id"].is_string(), "{schedule}");

@@ -154,7 +154,7 @@ async fn every_kind_of_tampering_is_found() {
              UPDATE audit_entries SET sequence = 2 WHERE sequence = 3;
              UPDATE audit_entries SET sequence = 3 WHERE sequence = 1002",
             2,
-            "follow",
+            "does not link",
         ),
         (
             "UPDATE audit_entries SET canonical = 'x', hash = sha256(previous_hash || 'x') WHERE sequence = 2",
@@ -275,13 +275,13 @@ async fn checkpoints_lie_in_the_object_store_and_verify_there_alone() {
 #[tokio::test]
 async fn removed_rewritten_and_forged_checkpoints_are_found_and_named() {
     for (sql, sequence, word) in [
-        ("DELETE FROM audit_checkpoints WHERE sequence = 2", 2, "lost"),
+        ("DELETE FROM audit_checkpoints WHERE sequence = 2", 2, "missing from the database"),
         ("DELETE FROM audit_checkpoints WHERE sequence = 1", 2, "missing"),
-        ("DELETE FROM audit_checkpoints", 1, "lost"),
+        ("DELETE FROM audit_checkpoints", 1, "missing from the database"),
         (
             "UPDATE audit_checkpoints SET signature = repeat('x', 64)::bytea WHERE sequence = 2",
             2,
-            "signature does not hold",
+            "signature is invalid",
         ),
         (
             "UPDATE audit_checkpoints SET body = replace(convert_from(body, 'UTF8'), '\"format\":1', '\"format\":2')::bytea

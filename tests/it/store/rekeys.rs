@@ -377,7 +377,7 @@ async fn a_root_key_that_still_seals_something_is_not_taken_away() {
         "finished_tasks.payload.login_sealed",
         "jwt_secrets.sealed",
     ] {
-        let named = format!("1 in {column} under {}", old.key_id());
+        let named = format!("1 in {column} with key {}", old.key_id());
         assert!(refused.contains(&named), "{named}: {refused}");
     }
     assert!(refused.contains("plumb admin rekey"), "{refused}");

@@ -115,7 +115,7 @@ async fn an_adoption_replaces_an_empty_state_only_if_it_never_held_a_resource() 
     assert!(backend.refusal(S3, &state(1, "l", "a")).await.contains("another workspace has adopted"));
     backend.write(None, &state(0, "empty", "a")).await;
     backend.write(None, EMPTY).await;
-    assert!(backend.refusal(S3, &state(1, "m", "a")).await.contains("another lineage"));
+    assert!(backend.refusal(S3, &state(1, "m", "a")).await.contains("a different lineage"));
 }
 
 #[tokio::test]

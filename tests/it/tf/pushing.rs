@@ -11,7 +11,7 @@ async fn a_file_that_is_no_state_is_refused_before_anything_is_sent() {
     stage.set_away(true);
     for (content, said) in [
         (&b""[..], "empty"),
-        (b"garbage", "not JSON"),
+        (b"garbage", "not valid JSON"),
         (b"{\"version\":4,\"serial\":1,\"lineage\":\"l\",\"x\":\"\xff\"}", "not UTF-8"),
         (b"{}", "empty object"),
         (br#"{"format_version":"1.0","values":{}}"#, "show -json"),

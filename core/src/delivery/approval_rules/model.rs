@@ -42,59 +42,59 @@ impl Weekday {
     }
 }
 
-/// Hours in which a plan may be approved, in the local time of a zone. One that ends before it begins goes over midnight, and
-/// belongs to the day on which it begins.
+/// A weekly time window in a given time zone. A window that ends before it starts crosses midnight and belongs to the day on
+/// which it starts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = ApprovalWindow)]
 pub struct Window {
-    /// On which days.
+    /// Days of the week on which the window opens.
     pub days: Vec<Weekday>,
-    /// From this time on, such as `09:00`.
+    /// Local start time, such as `09:00`.
     pub from: String,
-    /// Until this time, such as `17:00`.
+    /// Local end time, such as `17:00`.
     pub to: String,
-    /// A zone of the tz database, such as `Europe/Vienna`.
+    /// IANA time zone, such as `Europe/Vienna`.
     pub zone: String,
 }
 
-/// Who must approve which plans.
+/// A rule that defines which plans need approval, and from whom.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ApprovalRule {
-    /// Its id.
+    /// Approval rule ID.
     pub id: ApprovalRuleId,
-    /// What is asked for.
+    /// The rule's settings.
     #[serde(flatten)]
     pub asked: NewApprovalRule,
-    /// Who made it.
+    /// ID of the user who created the rule.
     pub created_by: Option<UserId>,
-    /// When.
+    /// When the rule was created.
     pub created_at: DateTime<Utc>,
 }
 
-/// A rule to make.
+/// Settings of an approval rule.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct NewApprovalRule {
-    /// What people call it; unique in the business unit.
+    /// Rule name, unique in the business unit.
     pub name: String,
-    /// Only in this workspace.
+    /// Limits the rule to this workspace.
     #[serde(default)]
     pub workspace_id: Option<WorkspaceId>,
-    /// Only in workspaces of this environment.
+    /// Limits the rule to workspaces in this environment.
     #[serde(default)]
     pub environment: Option<String>,
-    /// Only for plans with a change of this class or a heavier one.
+    /// The rule applies to plans that contain a change of this risk class or higher.
     pub risk_min: RiskClass,
-    /// How many different people must approve.
+    /// Number of distinct users who must approve.
     #[serde(default = "one")]
     pub approvers_min: i16,
-    /// Whether the one who asked for the run does not count.
+    /// Whether the user who started the run is excluded from approving it.
     #[serde(default)]
     pub not_author: bool,
-    /// Only these people count; empty: whoever may approve.
+    /// IDs of the users who can approve. If empty, any user with permission to approve counts.
     #[serde(default)]
     pub approvers: Vec<UserId>,
-    /// When it may be approved; absent: always.
+    /// Time window in which approvals are accepted. If omitted, they are accepted at any time.
     #[serde(default)]
     pub window: Option<Window>,
 }
@@ -103,27 +103,27 @@ fn one() -> i16 {
     1
 }
 
-/// Somebody's approval of a plan.
+/// A user's approval of a plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Vote {
-    /// Who.
+    /// ID of the approver.
     pub user_id: UserId,
-    /// What they said.
+    /// The approver's comment.
     pub comment: Option<String>,
-    /// When.
+    /// When the approval was given.
     pub at: DateTime<Utc>,
 }
 
-/// Where a run stands with one rule.
+/// A run's progress toward satisfying an approval rule.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct RuleState {
-    /// The rule.
+    /// Rule name.
     pub name: String,
-    /// How many approvals count.
+    /// Number of approvals that count toward the rule.
     pub counted: i16,
-    /// How many it takes.
+    /// Number of approvals required.
     pub needed: i16,
-    /// What is missing, in a sentence; absent once the rule is met.
+    /// Description of what is still required. Omitted once the rule is satisfied.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing: Option<String>,
 }

@@ -35,19 +35,19 @@ pub fn turned_away(
 ) -> Option<String> {
     let name = &rule.asked.name;
     let Some(who) = who else {
-        return Some(format!("the rule \"{name}\" counts people, and this key belongs to nobody"));
+        return Some(format!("approval rule \"{name}\" requires a user, but this API key has no owner"));
     };
     if rule.asked.not_author && author == Some(who) {
-        return Some(format!("the rule \"{name}\" wants somebody else than the one who asked for the run"));
+        return Some(format!("approval rule \"{name}\" does not allow you to approve your own run"));
     }
     if !rule.asked.approvers.is_empty() && !rule.asked.approvers.contains(&who) {
-        return Some(format!("the rule \"{name}\" counts only the people that it names"));
+        return Some(format!("you are not a listed approver of approval rule \"{name}\""));
     }
     match &rule.asked.window {
         Some(window) if !window.is_open(now) => {
             let days: Vec<&str> = window.days.iter().map(|day| day.as_str()).collect();
             Some(format!(
-                "the rule \"{name}\" allows it from {} to {} on {} ({})",
+                "approval rule \"{name}\" allows approvals only from {} to {} on {} ({})",
                 window.from,
                 window.to,
                 days.join(", "),
@@ -68,8 +68,8 @@ pub fn standing(rule: &ApprovalRule, votes: &[Vote], author: Option<UserId>) -> 
     let counted = i16::try_from(votes.iter().filter(counts).count()).unwrap_or(i16::MAX);
     let missing = match asked.approvers_min - counted {
         ..=0 => None,
-        1 => Some("one more person must approve".to_owned()),
-        more => Some(format!("{more} more people must approve")),
+        1 => Some("1 more approval required".to_owned()),
+        more => Some(format!("{more} more approvals required")),
     };
     RuleState { name: asked.name.clone(), counted, needed: asked.approvers_min, missing }
 }
@@ -90,11 +90,11 @@ impl Window {
     pub(crate) fn check(&self) -> Result<(), (&'static str, String)> {
         let invalid = |field, reason: &str| Err((field, reason.to_owned()));
         if self.days.is_empty() {
-            return invalid("window.days", "must name a day");
+            return invalid("window.days", "must list at least one day");
         }
         match (minute_of(&self.from), minute_of(&self.to)) {
             (Some(from), Some(to)) if from != to => Ok(()),
-            (Some(_), Some(_)) => invalid("window.to", "must differ from the beginning"),
+            (Some(_), Some(_)) => invalid("window.to", "must differ from the start time"),
             (None, _) => invalid("window.from", "must be a time such as 09:00"),
             (_, None) => invalid("window.to", "must be a time such as 17:00"),
         }
@@ -122,14 +122,14 @@ impl NewApprovalRule {
             return invalid("approvers_min", "must be between 1 and 10");
         }
         if self.approvers.len() > APPROVERS_MAX {
-            return invalid("approvers", "at most 50 people");
+            return invalid("approvers", "must list at most 50 users");
         }
         let named = self.approvers.iter().collect::<std::collections::BTreeSet<_>>().len();
         if named < self.approvers.len() {
-            return invalid("approvers", "somebody is named twice");
+            return invalid("approvers", "must not list a user twice");
         }
         if named > 0 && named < usize::try_from(self.approvers_min).unwrap_or(0) {
-            return invalid("approvers", "fewer people than must approve: nothing could ever be applied");
+            return invalid("approvers", "must list at least as many users as approvers_min");
         }
         let Some(window) = &self.window else { return Ok(()) };
         window.check()

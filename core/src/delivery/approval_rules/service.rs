@@ -39,16 +39,16 @@ pub async fn create(
     if let Some(window) = &new.window
         && !store::knows_zone(tx, &window.zone).await?
     {
-        let reason = "must be a zone such as Europe/Vienna".into();
+        let reason = "must be an IANA time zone such as Europe/Vienna".into();
         return Err(GateError::Invalid { field: "window.zone", reason });
     }
     if store::count(tx, unit).await? >= RULES_MAX {
-        let reason = format!("there is no room for another: at most {RULES_MAX} in one business unit");
+        let reason = format!("the limit of {RULES_MAX} approval rules is reached; delete one first");
         return Err(GateError::Invalid { field: "name", reason });
     }
     let made = match store::insert(tx, deps.ids.mint(), unit, ctx.actor.user_id(), new).await {
         Err(error) if error.is_duplicate_of("approval_rules_name") => {
-            return Err(GateError::Invalid { field: "name", reason: "another rule has this name".into() });
+            return Err(GateError::Invalid { field: "name", reason: "is used by another rule".into() });
         }
         made => made?,
     };

@@ -125,7 +125,7 @@ pub(super) async fn of_workspace(
     let rows = query.query(OF_WORKSPACE, &params).await?;
     let moment = |row: &Row| {
         let day = Weekday::from_number(row.get("local_day"))
-            .ok_or_else(|| DbError::Row("a day that is none".into()))?;
+            .ok_or_else(|| DbError::Row("invalid day of the week".into()))?;
         let minute: i32 = row.get("local_minute");
         Ok::<_, DbError>(Moment { day, minute: u16::try_from(minute).unwrap_or(0) })
     };
@@ -184,7 +184,7 @@ fn rule(row: &Row) -> Result<ApprovalRule, DbError> {
             workspace_id: row.get("workspace_id"),
             environment: row.get("environment"),
             risk_min: RiskClass::parse(&risk)
-                .ok_or_else(|| DbError::Row(format!("an unknown class of risk {risk:?}")))?,
+                .ok_or_else(|| DbError::Row(format!("unknown risk class {risk:?}")))?,
             approvers_min: row.get("approvers_min"),
             not_author: row.get("not_author"),
             approvers: row.get::<_, Vec<uuid::Uuid>>("approvers").into_iter().map(UserId).collect(),

@@ -128,7 +128,7 @@ fn closed(gate: GateKind, results: &[GateResult]) -> Option<Refused> {
             Some(Refused { gate, why: format!("{}. {}", result.describe(), next_steps(result)) })
         }
         Some(GateResult { verdict: Verdict::Off, .. }) | None => {
-            Some(Refused { gate, why: "it was not checked".into() })
+            Some(Refused { gate, why: "it was not evaluated".into() })
         }
     }
 }

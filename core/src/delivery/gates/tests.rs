@@ -77,7 +77,7 @@ fn an_emergency_opens_policies_and_budget_and_never_the_scan() {
 fn a_gate_that_was_off_when_the_plan_was_made_keeps_it_out_once_it_is_enforced() {
     let off = results(GateMode::Off, || Ok(vec![]));
     let refused = refused_now(modes(GateMode::Enforce), &off, false).unwrap();
-    assert!(refused.to_string().contains("it was not checked"), "{refused}");
+    assert!(refused.to_string().contains("it was not evaluated"), "{refused}");
     // What was found while it only warned is known, and counts.
     let warned = results(GateMode::Warn, || Ok(vec![finding("a", Severity::Block)]));
     assert!(refused_now(modes(GateMode::Enforce), &warned, false).is_some());

@@ -24,23 +24,23 @@ const DAYS_MAX: i32 = 365;
 /// Waivers that may be in force in one business unit.
 const WAIVERS_MAX: i64 = 1_000;
 
-/// A waiver to make.
+/// Request to create a waiver.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewWaiver {
-    /// Where it is to hold; absent: in every workspace of the business unit.
+    /// Workspace that the waiver applies to. If omitted, it applies to every workspace in the business unit.
     #[serde(default)]
     pub workspace_id: Option<WorkspaceId>,
     /// `scan` or `policy`.
     pub gate: GateKind,
-    /// The rule, as findings name it; `*` stands for any characters.
+    /// Rule name as shown in findings. `*` is a wildcard.
     pub rule: String,
-    /// Only for resources with such an address; `*` stands for any characters.
+    /// Limits the waiver to resources whose address matches this pattern. `*` is a wildcard.
     #[serde(default)]
     pub resource: Option<String>,
-    /// Why.
+    /// Justification for the waiver.
     pub reason: String,
-    /// For how many days, 365 at most.
+    /// Number of days until the waiver expires, from 1 to 365.
     pub days: i32,
 }
 
@@ -48,13 +48,13 @@ impl NewWaiver {
     fn check(&self) -> Result<(), GateError> {
         let invalid = |field, reason: &str| Err(GateError::Invalid { field, reason: reason.into() });
         if self.gate == GateKind::Budget {
-            return invalid("gate", "must be scan or policy; a budget is changed, not waived");
+            return invalid("gate", "must be scan or policy; the budget gate cannot be waived");
         }
         if !is_line(&self.rule, PATTERN_CHARS_MAX) {
             return invalid("rule", "must be one line of 1 to 300 characters");
         }
         if self.rule.chars().all(|character| character == '*') && self.resource.is_none() {
-            return invalid("rule", "would waive everything: turn the gate to warn instead");
+            return invalid("rule", "would waive every finding; set the gate mode to warn instead");
         }
         if self.resource.as_deref().is_some_and(|address| !is_line(address, PATTERN_CHARS_MAX)) {
             return invalid("resource", "must be one line of 1 to 300 characters");
@@ -90,7 +90,7 @@ pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewWaiver) -> Res
         found.ok_or(GateError::NotFound("workspace"))?;
     }
     if tx.query_one(COUNT, &[&unit]).await?.get::<_, i64>(0) >= WAIVERS_MAX {
-        let reason = format!("{WAIVERS_MAX} waivers are in force already");
+        let reason = format!("the limit of {WAIVERS_MAX} active waivers is reached; end one first");
         return Err(GateError::Invalid { field: "rule", reason });
     }
     let id: GateWaiverId = deps.ids.mint();
@@ -170,7 +170,7 @@ fn waiver(row: &Row) -> Result<Waiver, DbError> {
     Ok(Waiver {
         id: row.get("id"),
         workspace_id: row.get("workspace_id"),
-        gate: GateKind::parse(&gate).ok_or_else(|| DbError::Row(format!("an unknown gate {gate:?}")))?,
+        gate: GateKind::parse(&gate).ok_or_else(|| DbError::Row(format!("unknown gate {gate:?}")))?,
         rule: row.get("rule"),
         resource: row.get("resource"),
         reason: row.get("reason"),

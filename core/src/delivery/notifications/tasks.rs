@@ -82,7 +82,7 @@ struct Said {
 /// up is gone, or cannot be used.
 pub async fn open(deps: &Deps, task: &ClaimedTask) -> Result<Result<Delivery, String>, FailedAttempt> {
     let errand: Errand = serde_json::from_value(task.payload.clone())
-        .map_err(|_| FailedAttempt::Permanent("the task says nothing that could be sent".into()))?;
+        .map_err(|_| FailedAttempt::Permanent("the notification task has an invalid payload".into()))?;
     let said = say(deps, task, &errand).await?;
     let channel = errand.integration;
     let mut settings: Vec<&'static Setting> = channel.needs().iter().copied().flatten().copied().collect();
@@ -100,7 +100,7 @@ pub async fn open(deps: &Deps, task: &ClaimedTask) -> Result<Result<Delivery, St
         Ok(delivery) => Ok(delivery),
         Err(Unset::Missing) => Err(missing(channel)),
         Err(Unset::Seal(SealError::Unreadable(why))) => {
-            Err(format!("what is set cannot be opened ({why}): set it again"))
+            Err(format!("cannot decrypt the channel's settings ({why}); set them again"))
         }
         Err(Unset::Seal(SealError::Key(error))) => return Err(FailedAttempt::Permanent(error.to_string())),
     })
@@ -117,7 +117,7 @@ async fn say(deps: &Deps, task: &ClaimedTask, errand: &Errand) -> Result<Said, F
     let name = match notice.run.triggered_by {
         Some(user) => {
             let name = store::name(&conn, user).await.map_err(database)?;
-            Some(name.unwrap_or_else(|| "somebody who is gone".into()))
+            Some(name.unwrap_or_else(|| "a deleted user".into()))
         }
         None => None,
     };
@@ -141,7 +141,7 @@ impl From<SealError> for Unset {
 fn missing(channel: Channel) -> String {
     let group = |all: &&[&Setting]| all.iter().map(|setting| setting.name).collect::<Vec<_>>().join(", ");
     let groups: Vec<String> = channel.needs().iter().map(group).collect();
-    format!("it is not set up: it needs {}", groups.join(", or "))
+    format!("the channel is not configured; set {}", groups.join(", or "))
 }
 
 /// What the unit has set of one channel.

@@ -170,7 +170,7 @@ Branch:       main
 Command:      apply
 Plan:         +1 ~2 -3
 Triggered by: Ada
-Reason:       it took too long
+Reason:       the run timed out
 Failed step:  Terraform apply
 
 no <https://evil.example.com|answer>

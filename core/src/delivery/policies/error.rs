@@ -14,10 +14,10 @@ pub enum PolicyError {
     #[error(transparent)]
     Invalid(#[from] InvalidField),
     /// Another one has the name.
-    #[error("another policy of this unit has this name")]
+    #[error("a policy with this name already exists in the business unit")]
     Exists,
     /// The edit was made to an older version.
-    #[error("the policy was edited meanwhile: it is at version {actual}")]
+    #[error("the policy was modified concurrently (now version {actual}); reload it and retry")]
     VersionMismatch {
         /// The version now.
         actual: i32,

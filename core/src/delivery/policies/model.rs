@@ -7,15 +7,15 @@ use serde_json::Value;
 use crate::delivery::gates::Severity;
 use crate::formats::ids::{BusinessUnitId, PolicyId, RunId, UserId};
 
-/// What became of the look at a version.
+/// Validation status of a policy version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum CheckStatus {
-    /// It was not looked at yet.
+    /// The version has not been validated yet.
     Waiting,
-    /// Runs may evaluate it.
+    /// The version is valid, and runs can evaluate it.
     Passed,
-    /// It can never be evaluated.
+    /// The version failed validation, and runs never evaluate it.
     Refused,
 }
 
@@ -35,105 +35,105 @@ impl CheckStatus {
     }
 }
 
-/// What a look at a version found.
+/// Validation result of a policy version.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct PolicyCheck {
-    /// Whether runs may evaluate it.
+    /// Validation status. Runs evaluate only versions that passed.
     pub status: CheckStatus,
-    /// Why it was refused.
+    /// Why validation failed.
     pub reason: Option<String>,
-    /// What is probably not meant so.
+    /// Likely mistakes that do not fail validation.
     pub warnings: Vec<String>,
 }
 
-/// One saved version, without its text.
+/// A saved policy version, without its source code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct PolicyVersion {
-    /// From 1; the newest is the `ETag` of the policy.
+    /// Version number, starting at 1. The latest is the policy's `ETag`.
     pub version: i32,
-    /// What it is for.
+    /// Description of the policy.
     pub description: Option<String>,
-    /// How much its findings weigh.
+    /// Severity of the policy's findings.
     pub severity: Severity,
     /// Whether runs evaluate the policy.
     pub enabled: bool,
-    /// What was found when it was looked at.
+    /// Validation result.
     pub check: PolicyCheck,
-    /// The older version whose text it has, if it was restored.
+    /// The earlier version that this version was restored from, if any.
     pub restored_from: Option<i32>,
-    /// Who saved it.
+    /// ID of the user who saved the version.
     pub changed_by: Option<UserId>,
-    /// When.
+    /// When the version was saved.
     pub changed_at: DateTime<Utc>,
 }
 
-/// The text of a version.
+/// Source code of a policy version.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct PolicySource {
-    /// The policy, in Rego.
+    /// Rego source of the policy.
     pub rego: String,
-    /// Its unit tests.
+    /// Rego source of the policy's unit tests.
     pub tests_rego: Option<String>,
 }
 
-/// A version with its text.
+/// A policy version with its source code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct PolicyVersionSource {
     /// The version.
     #[serde(flatten)]
     pub version: PolicyVersion,
-    /// Its text.
+    /// The source code.
     #[serde(flatten)]
     pub source: PolicySource,
 }
 
-/// A policy: its newest version, and which one runs evaluate.
+/// A policy with its latest version and the version that runs evaluate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct Policy {
-    /// Its id.
+    /// Policy ID.
     pub id: PolicyId,
-    /// Whose it is.
+    /// ID of the business unit that owns the policy.
     pub business_unit_id: BusinessUnitId,
-    /// Its name, once in the unit.
+    /// Policy name, unique in the business unit.
     pub name: String,
-    /// The version whose text runs evaluate: the newest that passed its check. Absent if none has yet.
+    /// The version that runs evaluate: the latest that passed validation. Null if none has passed yet.
     pub version_in_use: Option<i32>,
-    /// When it was made.
+    /// When the policy was created.
     pub created_at: DateTime<Utc>,
-    /// What was saved last.
+    /// The latest version.
     #[serde(flatten)]
     pub newest: PolicyVersion,
 }
 
-/// A policy with the text of its newest version.
+/// A policy with the source code of its latest version.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct PolicyWithSource {
     /// The policy.
     #[serde(flatten)]
     pub policy: Policy,
-    /// The text.
+    /// The source code.
     #[serde(flatten)]
     pub source: PolicySource,
 }
 
-/// A policy to store.
+/// Request to create a policy.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewPolicy {
-    /// 1 to 120 characters, once in the unit.
+    /// Policy name of 1 to 120 characters, unique in the business unit.
     pub name: String,
-    /// At most 500 characters.
+    /// Description of at most 500 characters.
     #[serde(default)]
     pub description: Option<String>,
-    /// How much its findings weigh; `block` if absent.
+    /// Severity of the policy's findings. Defaults to `block`.
     #[serde(default)]
     pub severity: Severity,
-    /// Whether runs evaluate it; yes if absent.
+    /// Whether runs evaluate the policy. Defaults to `true`.
     #[serde(default = "yes")]
     pub enabled: bool,
-    /// The policy, in Rego: rules named `deny`, `violation` or `warn`, as conftest has them. At most 64 KiB.
+    /// Rego source with rules named `deny`, `violation` or `warn`, as in Conftest. At most 64 KiB.
     pub rego: String,
-    /// Its unit tests: rules whose names begin with `test_`.
+    /// Rego unit tests: rules whose names start with `test_`.
     #[serde(default)]
     pub tests_rego: Option<String>,
 }
@@ -142,14 +142,14 @@ fn yes() -> bool {
     true
 }
 
-/// What to change of a policy; what is absent stays.
+/// Request to update a policy. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the fields are those of a new policy")]
 pub struct PolicyChange {
     #[serde(default)]
     pub name: Option<String>,
-    /// Empty removes it.
+    /// New description. An empty string removes it.
     #[serde(default)]
     pub description: Option<String>,
     #[serde(default)]
@@ -158,45 +158,46 @@ pub struct PolicyChange {
     pub enabled: Option<bool>,
     #[serde(default)]
     pub rego: Option<String>,
-    /// Empty removes them.
+    /// New Rego unit tests. An empty string removes them.
     #[serde(default)]
     pub tests_rego: Option<String>,
 }
 
-/// Evaluate policies over a plan, without consequences.
+/// Request to evaluate policies against a plan as a dry run.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TestPolicies {
-    /// Over the plan of this run.
+    /// ID of the run whose plan is evaluated. Specify either this or `plan_json`.
     #[serde(default)]
     pub run_id: Option<RunId>,
-    /// Over this plan: what `terraform show -json` prints. What it marks as sensitive is hidden from the policies.
+    /// Plan to evaluate, as printed by `terraform show -json`. Sensitive values are hidden from the policies.
     #[serde(default)]
     pub plan_json: Option<Value>,
-    /// Policies to evaluate, each in its newest version. Absent, and without `rego`: those that runs evaluate now.
+    /// IDs of the policies to evaluate, each at its latest version. If this, `rego` and `bundled` are omitted, the policies
+    /// that runs currently evaluate are used.
     #[serde(default)]
     pub policy_ids: Option<Vec<PolicyId>>,
-    /// A policy that is not saved.
+    /// Rego source of an unsaved policy to evaluate.
     #[serde(default)]
     pub rego: Option<String>,
-    /// How much its findings weigh.
+    /// Severity of the unsaved policy's findings.
     #[serde(default)]
     pub rego_severity: Severity,
-    /// Those that come with Plumbline, too.
+    /// Whether to evaluate the policies bundled with Plumbline.
     #[serde(default)]
     pub bundled: bool,
-    /// What policies see as `input.plumbline.allow_destroy`.
+    /// Value passed to policies as `input.plumbline.allow_destroy`.
     #[serde(default)]
     pub allow_destroy: bool,
 }
 
-/// Run unit tests of a policy that need not be saved.
+/// Request to run a policy's unit tests. The policy does not have to be saved.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VerifyPolicy {
-    /// The policy.
+    /// Rego source of the policy.
     pub rego: String,
-    /// Its unit tests.
+    /// Rego source of the unit tests.
     pub tests_rego: String,
 }
 

@@ -27,10 +27,10 @@ pub(super) fn check(policy: &NewPolicy) -> Result<(), InvalidField> {
 /// A text that could be Rego.
 pub(super) fn check_text(field: &'static str, text: &str) -> Result<(), InvalidField> {
     if text.trim().is_empty() {
-        return Err(InvalidField::new(field, "is empty"));
+        return Err(InvalidField::new(field, "must not be empty"));
     }
     if text.len() > TEXT_BYTES_MAX {
-        return Err(InvalidField::new(field, "must have at most 64 KiB"));
+        return Err(InvalidField::new(field, "must be at most 64 KiB"));
     }
     Ok(())
 }
@@ -38,16 +38,10 @@ pub(super) fn check_text(field: &'static str, text: &str) -> Result<(), InvalidF
 /// Whether a unit with so many policies, and so many bytes of them, has room for them.
 pub(super) fn check_room(policies: i64, bytes: i64) -> Result<(), InvalidField> {
     if policies > POLICIES_MAX {
-        return Err(InvalidField::new(
-            "name",
-            "there is no room for another: a unit has at most 500 policies",
-        ));
+        return Err(InvalidField::new("name", "the limit of 500 policies is reached; delete one first"));
     }
     if bytes > UNIT_BYTES_MAX {
-        return Err(InvalidField::new(
-            "rego",
-            "is too much: the policies of a unit have at most 2 MiB together",
-        ));
+        return Err(InvalidField::new("rego", "the business unit's policies must total at most 2 MiB"));
     }
     Ok(())
 }

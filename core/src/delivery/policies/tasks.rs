@@ -79,7 +79,7 @@ pub async fn record_check(deps: &Deps, task: &ClaimedTask, check: &PolicyCheck) 
 /// Nobody could look at the version: it stays out of use, and says so.
 pub(crate) async fn dead_lettered(tx: &Tx<'_>, task: &ClaimedTask, error: &str) -> Result<(), DbError> {
     let Ok(CheckPayload { version }) = payload(task) else { return Ok(()) };
-    let reason = Some(format!("it could not be looked at: save it again ({error})"));
+    let reason = Some(format!("validation could not run ({error}); save the policy again"));
     let check = PolicyCheck { status: CheckStatus::Refused, reason, warnings: Vec::new() };
     store::record_check(tx, PolicyId(task.subject_id), version, &check).await
 }
@@ -128,5 +128,5 @@ fn payload<T: serde::de::DeserializeOwned>(task: &ClaimedTask) -> Result<T, Fail
 }
 
 fn gone(what: &str) -> FailedAttempt {
-    FailedAttempt::Permanent(format!("{what} is gone"))
+    FailedAttempt::Permanent(format!("{what} no longer exists"))
 }

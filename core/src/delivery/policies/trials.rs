@@ -41,7 +41,7 @@ pub async fn request_test(
         }
         (None, Some(Value::Object(_))) => None,
         (None, Some(_)) => return Err(InvalidField::new("plan_json", "must be an object").into()),
-        _ => return Err(InvalidField::new("run_id", "or plan_json is needed, and only one of them").into()),
+        _ => return Err(InvalidField::new("run_id", "specify exactly one of run_id and plan_json").into()),
     };
     let mut plan_json = request.plan_json;
     if let Some(plan) = plan_json.as_mut().filter(|plan| plan.get("manifests").is_none()) {
@@ -55,7 +55,7 @@ pub async fn request_test(
         store::find(tx, ctx.scope, *id).await?.ok_or(PolicyError::NotFound("policy"))?;
     }
     if request.policy_ids.as_ref().is_some_and(|ids| ids.is_empty() || ids.len() > NAMED_MAX) {
-        return Err(InvalidField::new("policy_ids", "must be 1 to 100, or absent").into());
+        return Err(InvalidField::new("policy_ids", "must list 1 to 100 policies, or be omitted").into());
     }
     if let Some(rego) = &request.rego {
         rules::check_text("rego", rego)?;

@@ -11,7 +11,7 @@ use crate::targets::workspaces::{InvalidField, WorkspaceError};
 #[derive(Debug, thiserror::Error)]
 pub enum PromotionError {
     /// Its environment is none that changes pass through.
-    #[error("{environment} is not among the environments that are promoted: {chain}")]
+    #[error("environment {environment} is not in the promotion chain ({chain})")]
     OutsideChain {
         /// The workspace's environment.
         environment: String,
@@ -19,17 +19,17 @@ pub enum PromotionError {
         chain: Chain,
     },
     /// Nothing comes after its environment.
-    #[error("{environment} is the last environment: there is nothing to promote to")]
+    #[error("cannot promote from {environment}: it is the last environment in the promotion chain")]
     LastEnvironment {
         /// The workspace's environment.
         environment: String,
     },
     /// Nothing was proven.
-    #[error("{0}: apply it there first, or name a branch")]
+    #[error("{0}; apply the source workspace first, or specify a branch")]
     NothingApplied(&'static str),
     /// Several workspaces could be meant.
     #[error(
-        "{environment} has several workspaces of this directory: specify the account, the region, the var files \
+        "{environment} has several workspaces for this directory; specify the account, the region, the var files \
          or the Terraform workspace"
     )]
     Ambiguous {

@@ -4,52 +4,53 @@ use serde::{Deserialize, Serialize};
 
 use crate::formats::ids::{ClusterId, RunId, WorkspaceId};
 
-/// What is different in the next environment. What is absent is found there, or else taken from the source.
+/// Request to promote a workspace to the next environment. Omitted settings come from the existing target workspace, or else
+/// from the source workspace.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct NewPromotion {
-    /// The AWS account there: twelve digits, or `global`.
+    /// AWS account of the target workspace: a 12-digit ID or `global`.
     pub aws_account_id: Option<String>,
-    /// The region there.
+    /// Region of the target workspace.
     pub region: Option<String>,
-    /// A registered AWS account whose credentials runs get there instead.
+    /// Registered AWS account whose credentials the target workspace's runs use instead of those of `aws_account_id`.
     pub state_aws_account_id: Option<String>,
-    /// A registered Azure subscription, by its id at Azure.
+    /// Azure ID of a registered subscription for the target workspace.
     pub azure_subscription_id: Option<String>,
-    /// A registered GCP project, by its id at GCP.
+    /// GCP ID of a registered project for the target workspace.
     pub gcp_project_id: Option<String>,
-    /// A registered cluster. A new Helm workspace needs one of its own.
+    /// ID of a registered cluster. A new Helm workspace must use a different cluster than the source.
     #[schema(value_type = Option<uuid::Uuid>)]
     pub cluster_id: Option<ClusterId>,
     /// The var files of the target workspace. Required to create it if the source has var files, which are never copied.
     pub var_files: Option<Vec<String>>,
     /// The value of `terraform.workspace` in the target workspace. Required to create it if the source sets one.
     pub terraform_workspace: Option<String>,
-    /// Plan the newest commit of this branch instead of what was applied in the source.
+    /// Plan the latest commit of this branch instead of the commit last applied in the source workspace.
     pub branch: Option<String>,
-    /// Why, for the history; at most 1,000 characters.
+    /// Message shown in the run history. At most 1,000 characters.
     pub message: Option<String>,
 }
 
-/// What a promotion led to.
+/// Result of a promotion.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct Promotion {
-    /// The environment that it came from.
+    /// Source environment.
     pub promoted_from: String,
-    /// The environment that it went to.
+    /// Target environment.
     pub promoted_to: String,
-    /// The workspace there.
+    /// ID of the target workspace.
     pub workspace_id: WorkspaceId,
-    /// Whether that workspace was made just now, as a copy.
+    /// Whether this promotion created the target workspace as a copy of the source.
     pub created: bool,
-    /// The run that plans there, and waits for an approval.
+    /// ID of the run started in the target workspace. It plans and then waits for approval.
     pub run_id: RunId,
-    /// The commit that it plans; absent if a branch was named.
+    /// The commit being planned. Null if a branch was specified.
     pub commit_sha: Option<String>,
     /// Accounts, region, cluster, var files and Terraform workspace that both workspaces use.
     pub shared_with_source: Vec<&'static str>,
-    /// Variables of the source that the copy lacks, by key: secrets, which each environment has for itself.
+    /// Keys of the source's secret variables, which are not copied. Set them separately in each environment.
     pub variables_not_copied: Vec<String>,
-    /// Variable sets that are attached to the source and not to the copy, by name.
+    /// Names of the variable sets attached to the source workspace but not to the new one.
     pub variable_sets_not_attached: Vec<String>,
 }

@@ -143,7 +143,7 @@ pub(super) fn check_found(target: &Workspace, new: &NewPromotion) -> Result<(), 
     {
         None => Ok(()),
         Some(field) => {
-            let reason = format!("workspace {} has another one: edit it first, or leave this out", target.id);
+            let reason = format!("differs from target workspace {}; update it or omit this field", target.id);
             Err(InvalidField::new(field, reason))
         }
     }
@@ -158,7 +158,7 @@ pub(super) fn check_cluster(
     if source.kind != WorkspaceKind::Helm || source.cluster_id != target {
         return Ok(());
     }
-    let reason = "a chart needs another cluster there: in the source's it would replace the source's release";
+    let reason = "must differ from the source workspace's cluster, or its Helm release would be replaced";
     Err(InvalidField::new("cluster_id", reason))
 }
 

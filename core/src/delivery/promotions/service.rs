@@ -87,10 +87,10 @@ async fn next_environment(query: &impl Query, source: &Workspace) -> Result<Stri
 
 async fn last_applied(query: &impl Query, source: WorkspaceId) -> Result<Run, PromotionError> {
     let run = runs::service::find_last_applied(query, source).await?;
-    let run = run.ok_or(PromotionError::NothingApplied("nothing was applied in this workspace yet"))?;
+    let run = run.ok_or(PromotionError::NothingApplied("the workspace has no applied run"))?;
     match run.command {
         RunCommand::Destroy => {
-            Err(PromotionError::NothingApplied("the last run in this workspace destroyed what was there"))
+            Err(PromotionError::NothingApplied("the workspace's last applied run was a destroy"))
         }
         RunCommand::Plan | RunCommand::Apply | RunCommand::Drift => Ok(run),
     }

@@ -21,7 +21,7 @@ pub enum RunError {
     #[error("no such {0}")]
     NotFound(&'static str),
     /// The lifecycle forbids the move.
-    #[error("a run that is {from} cannot become {to}")]
+    #[error("the run cannot change from status {from} to {to}")]
     IllegalMove {
         /// Where it stands.
         from: RunStatus,
@@ -29,7 +29,7 @@ pub enum RunError {
         to: RunStatus,
     },
     /// The state moved after the plan was made.
-    #[error("the state has changed since this plan was made ({planned}; now {now}): plan again")]
+    #[error("the state has changed since this plan was created (was {planned}; now {now}); start a new run")]
     StalePlan {
         /// The state that was planned on.
         planned: String,
@@ -37,13 +37,13 @@ pub enum RunError {
         now: String,
     },
     /// The approval names another plan than the one that is there.
-    #[error("this run's plan is not the one you saw: its approval digest is {actual}")]
+    #[error("the plan differs from the one you reviewed (its approval digest is {actual}); review it again")]
     DigestMismatch {
         /// The digest of what is there.
         actual: Sha256Digest,
     },
     /// The plan is too old to approve.
-    #[error("this plan has expired: plan again")]
+    #[error("the plan has expired; start a new run")]
     PlanExpired,
     /// A gate keeps the plan out.
     #[error("{0}")]
@@ -61,7 +61,7 @@ pub enum RunError {
     #[error("the {0}")]
     WorkspaceLocked(Locked),
     /// Too many runs wait already.
-    #[error("{waiting} runs wait for this workspace already")]
+    #[error("{waiting} runs are already queued for this workspace; cancel one or retry later")]
     TooManyWaiting {
         /// How many.
         waiting: i64,
@@ -83,14 +83,14 @@ pub enum RunError {
         reason: &'static str,
     },
     /// A log chunk does not follow the last one.
-    #[error("the log goes on at {expected}")]
+    #[error("the next log chunk must start at offset {expected}")]
     LogGap {
         /// Where the next chunk must begin.
         expected: i64,
     },
     /// A log that still grows is too long for one answer.
     #[error(
-        "this log has {bytes} bytes and is not in the object store yet: read it by pages, or once the run has ended"
+        "the log is too large to download yet ({bytes} bytes); read it in pages or retry after the run ends"
     )]
     LogNotStored {
         /// Its length.
@@ -105,10 +105,10 @@ pub enum RunError {
         reason: &'static str,
     },
     /// A comment that was made with a decision.
-    #[error("the comment belongs to a decision about the run, and stays with it")]
+    #[error("a comment submitted with an approval or rejection cannot be deleted")]
     CommentStays,
     /// The executor lost its lease.
-    #[error("the lease on this task was lost: another attempt owns it, or it has ended")]
+    #[error("the task lease was lost: another attempt owns the task, or the task has ended")]
     LeaseLost,
     /// The caller may not.
     #[error(transparent)]

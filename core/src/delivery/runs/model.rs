@@ -38,31 +38,31 @@ pub struct NewRun {
     pub options: RunOptions,
 }
 
-/// Why a run ended as it did. `None` in the run means: nothing special.
+/// Why a run ended. Null for a run that completed normally.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum EndReason {
-    /// A person asked for it.
+    /// A user cancelled the run.
     Cancelled,
-    /// A person refused the plan.
+    /// A user rejected the plan.
     Rejected,
-    /// Nobody approved in time.
+    /// The plan expired before it was approved.
     Expired,
-    /// The state moved after the plan.
+    /// The state changed after the plan was created.
     StalePlan,
-    /// A person had locked the workspace before the apply began.
+    /// A user locked the workspace before the apply started.
     WorkspaceLocked,
-    /// The executor could not be started or stopped answering, too often.
+    /// The executor repeatedly failed to start or stopped responding.
     Lost,
-    /// The configuration, the tool or the provider said no.
+    /// The configuration, the tool or a provider reported an error.
     Error,
-    /// The wall-clock limit passed.
+    /// The run exceeded its time limit.
     TimedOut,
-    /// Nothing to change, and the apply was skipped as asked.
+    /// The plan had no changes, and the apply was skipped as requested.
     NoChanges,
-    /// Its business unit was archived before it began to change anything.
+    /// The business unit was archived before the apply started.
     UnitArchived,
-    /// A scan, a policy or the budget keeps the plan out.
+    /// The scan, policy or budget gate failed.
     GateClosed,
 }
 
@@ -104,100 +104,100 @@ impl EndReason {
     }
 }
 
-/// Why a run has not begun.
+/// Why a run is queued.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Waiting {
-    /// How many runs stand before this one, the active one included.
+    /// Number of runs ahead of this run, including the active run.
     pub position: i64,
-    /// A sentence: who holds the workspace.
+    /// Description of what the run is waiting for.
     pub reason: String,
 }
 
-/// A run.
+/// A Terraform or Helm run in a workspace.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Run {
-    /// Its id.
+    /// Run ID.
     pub id: RunId,
-    /// The tenant.
+    /// ID of the business unit that owns the run.
     pub business_unit_id: BusinessUnitId,
-    /// The workspace.
+    /// Workspace ID.
     pub workspace_id: WorkspaceId,
-    /// What it is for.
+    /// The command that the run executes.
     pub command: RunCommand,
-    /// Where it stands.
+    /// Current status.
     pub status: RunStatus,
-    /// Why it ended so.
+    /// Why the run ended.
     pub status_reason: Option<EndReason>,
-    /// The same in a sentence, when it did not work.
+    /// Error message, if the run did not succeed.
     pub error: Option<String>,
     /// The branch that was cloned.
     pub branch: String,
-    /// Why it was asked for.
+    /// Message given when the run was started.
     pub message: Option<String>,
-    /// The commit that plan and apply use; known after the first clone.
+    /// The commit used by both plan and apply. Set after the first clone.
     pub commit_sha: Option<String>,
     /// `terraform` or `tofu`.
     pub tool: Option<String>,
-    /// The exact version; known after the plan's set-up.
+    /// Exact tool version. Set once the plan phase has installed the tool.
     pub tool_version: Option<String>,
-    /// Which cloud credentials its phases got, and which not and why.
+    /// The cloud credentials that each phase received, and the reason for any it did not receive.
     pub credentials: Vec<UsedCredential>,
-    /// Who asked; `None` is Plumbline itself.
+    /// ID of the user who started the run. Null if Plumbline started it.
     pub triggered_by: Option<UserId>,
-    /// `user`, `promotion`, …
+    /// What started the run: `user`, `promotion`, `repetition`, `schedule` or `instance`.
     pub trigger_source: String,
-    /// Set while it waits for its workspace.
+    /// Set while the run is queued for its workspace.
     pub waiting: Option<Waiting>,
-    /// Counts of the plan.
+    /// Number of planned changes by action.
     pub plan_summary: Option<PlanSummary>,
-    /// The heaviest class of change in the plan; absent until it is there, and if it could not be read.
+    /// Highest risk class among the planned changes. Null until the plan exists, or if it could not be parsed.
     pub risk: Option<RiskClass>,
-    /// What each gate said of the plan; its findings are a list of their own.
+    /// Result of each gate. Findings are listed by a separate endpoint.
     pub gates: Vec<GateResult>,
-    /// Set if an admin has opened policies, budget and approval rules for this run.
+    /// Set if an admin overrode the policy gate, the budget gate and approval rules for this run.
     pub break_glass: Option<BreakGlass>,
-    /// What terraform is asked for beside the command.
+    /// Additional Terraform options for the command.
     pub options: RunOptions,
-    /// `false` only if the plan is provably empty.
+    /// Whether the plan has changes. `false` only if the plan is known to be empty.
     pub has_changes: Option<bool>,
-    /// What an approval binds to: send it back with the approval to be sure to approve what you saw.
+    /// Digest that identifies the plan. Send it with the approval to ensure that you approve the plan you reviewed.
     pub approval_digest: Option<Sha256Digest>,
-    /// Who approved; `None` with `approved_at` set is Plumbline itself.
+    /// ID of the approver. Null with `approved_at` set means that the run was approved automatically.
     pub approved_by: Option<UserId>,
-    /// When it was approved.
+    /// When the run was approved.
     pub approved_at: Option<DateTime<Utc>>,
-    /// What the approver said.
+    /// The approver's comment.
     pub approval_comment: Option<String>,
-    /// Approve before this.
+    /// When the plan expires and can no longer be approved.
     pub plan_expires_at: Option<DateTime<Utc>>,
-    /// The state version that was planned on.
+    /// ID of the state version that the plan is based on.
     pub base_state_version_id: Option<StateVersionId>,
-    /// Its serial.
+    /// Serial of the state version that the plan is based on.
     pub base_serial: Option<i64>,
-    /// Whether somebody asked to cancel.
+    /// Whether cancellation was requested.
     pub cancel_requested: bool,
-    /// As asked.
+    /// Whether a plan with no changes is approved automatically.
     pub auto_approve_if_no_changes: bool,
-    /// As asked.
+    /// Whether the apply phase is skipped after an automatic approval.
     pub auto_approve_skip_apply: bool,
-    /// When it was asked for.
+    /// When the run was created.
     pub created_at: DateTime<Utc>,
-    /// When an executor first worked on it.
+    /// When an executor first started working on the run.
     pub started_at: Option<DateTime<Utc>>,
-    /// When the plan was there.
+    /// When the plan finished.
     pub planned_at: Option<DateTime<Utc>>,
-    /// When it ended. A plan-only run ends at `planned`.
+    /// When the run ended. A plan-only run ends in status `planned`.
     pub completed_at: Option<DateTime<Utc>>,
 }
 
-/// An admin's word that a run goes on in spite of policies, budget and approval rules.
+/// An admin's emergency override of the policy gate, the budget gate and approval rules for a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct BreakGlass {
-    /// Who.
+    /// ID of the admin.
     pub by: Option<UserId>,
-    /// When.
+    /// When the override was made.
     pub at: DateTime<Utc>,
-    /// Why.
+    /// Justification for the override.
     pub reason: String,
 }
 
@@ -212,15 +212,15 @@ pub struct RunFilter {
     pub command: Option<RunCommand>,
 }
 
-/// Which part of a run a step belongs to.
+/// The run phase that a step belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum StepPhase {
-    /// The plan executor.
+    /// Performed by the plan executor.
     Plan,
-    /// A person.
+    /// Waits for a user's approval.
     Approval,
-    /// The apply executor.
+    /// Performed by the apply executor.
     Apply,
 }
 
@@ -240,45 +240,45 @@ impl StepPhase {
     }
 }
 
-/// One step of a run.
+/// A step of a run.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Step {
-    /// Its place, from 1.
+    /// Position in the run, starting at 1.
     pub position: i16,
-    /// Who does it.
+    /// The phase that the step belongs to.
     pub phase: StepPhase,
-    /// Its name.
+    /// Step name.
     pub name: String,
-    /// The attempt that owns it now; 0 before the first.
+    /// Current attempt number, or 0 before the first attempt.
     pub attempt: i32,
-    /// Where it stands.
+    /// Current status.
     pub status: StepStatus,
-    /// A few facts for people.
+    /// Short summary of the step's result, for display.
     pub summary: Option<Value>,
-    /// Length of its log in bytes.
+    /// Log size in bytes.
     pub log_bytes: i64,
-    /// Whether the log lacks its middle because it was too long.
+    /// Whether part of the log was removed because it exceeded the size limit or the retention period.
     pub log_truncated: bool,
-    /// When it began.
+    /// When the step started.
     pub started_at: Option<DateTime<Utc>>,
-    /// When it ended.
+    /// When the step ended.
     pub completed_at: Option<DateTime<Utc>>,
-    /// Whole seconds between the two.
+    /// Duration in whole seconds.
     pub duration_seconds: Option<i64>,
 }
 
-/// A piece of a step's log.
+/// A page of a step's log.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct LogPage {
-    /// The step.
+    /// Position of the step in the run.
     pub position: i16,
-    /// Where `text` begins, in bytes of the log.
+    /// Byte offset in the log at which `text` starts.
     pub offset: i64,
-    /// Where to go on.
+    /// Byte offset to request for the next page.
     pub next_offset: i64,
-    /// The text. Bytes that are not UTF-8 are replaced.
+    /// Log text. Invalid UTF-8 bytes are replaced.
     pub text: String,
-    /// Whether nothing will ever follow `next_offset`.
+    /// Whether the step has ended and this is the last page.
     pub complete: bool,
 }
 
@@ -317,17 +317,17 @@ impl Serialize for ArtifactName {
     }
 }
 
-/// Something that a run has produced.
+/// An artifact or step log produced by a run.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
 pub struct ArtifactView {
-    /// What it is: the kind of an artifact such as `plan_text`, or `log-5` for the log of the step at position 5.
+    /// Artifact kind such as `plan_text`, or `log-5` for the log of the step at position 5.
     #[schema(value_type = String)]
     pub kind: ArtifactName,
-    /// Length in bytes.
+    /// Size in bytes.
     pub size_bytes: i64,
-    /// Digest; a log has none while it is not in the object store.
+    /// SHA-256 checksum. Omitted for a log that is not in the object store yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sha256: Option<Sha256Digest>,
-    /// When it was uploaded; of a log: when its step began.
+    /// When the artifact was uploaded or, for a log, when its step started.
     pub created_at: DateTime<Utc>,
 }

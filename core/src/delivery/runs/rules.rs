@@ -24,12 +24,12 @@ pub(super) fn waiting_reason(position: i64, hold: Hold) -> String {
     let holder = match hold {
         Hold::Blocked(reason) => format!("the workspace is blocked ({reason})"),
         Hold::Locked { who, reason } => format!("the workspace is locked by {who} ({reason})"),
-        Hold::Run => "another run holds the workspace".to_owned(),
+        Hold::Run => "another run is active in the workspace".to_owned(),
     };
     match position {
         1 => holder,
-        2 => format!("{holder}, and one more waits before this one"),
-        n => format!("{holder}, and {} more wait before this one", n - 1),
+        2 => format!("{holder}, and 1 more run is queued ahead of this one"),
+        n => format!("{holder}, and {} more runs are queued ahead of this one", n - 1),
     }
 }
 
@@ -39,7 +39,7 @@ const WORDS_CHARS_MAX: usize = 1_000;
 /// Refuses a person's words that are too long for the history.
 pub(super) fn fits_history(words: Option<&str>) -> Result<(), &'static str> {
     match words {
-        Some(words) if words.chars().count() > WORDS_CHARS_MAX => Err("at most 1,000 characters"),
+        Some(words) if words.chars().count() > WORDS_CHARS_MAX => Err("must have at most 1,000 characters"),
         _ => Ok(()),
     }
 }

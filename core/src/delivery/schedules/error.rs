@@ -14,13 +14,13 @@ pub enum ScheduleError {
     #[error(transparent)]
     Invalid(#[from] InvalidField),
     /// Another one has the name.
-    #[error("another schedule of this workspace has this name")]
+    #[error("a schedule with this name already exists in the workspace")]
     Exists,
     /// The workspace has as many as it may have.
-    #[error("this workspace has {0} schedules, and no room for another")]
+    #[error("the workspace has reached the limit of {0} schedules; delete one first")]
     TooMany(i64),
     /// The edit was made to an older version.
-    #[error("the schedule was edited meanwhile: it is at version {actual}")]
+    #[error("the schedule was modified concurrently (now version {actual}); reload it and retry")]
     VersionMismatch {
         /// The version now.
         actual: i32,

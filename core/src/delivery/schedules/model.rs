@@ -8,13 +8,13 @@ use crate::formats::protocol::RunCommand;
 use crate::formats::text::words;
 
 words! {
-    /// What may begin by itself.
+    /// The command that a schedule runs.
     ScheduledCommand {
-        /// A plan that is only looked at.
+        /// A plan-only run.
         Plan => "plan",
-        /// A look whether the real world still is as the state says.
+        /// A drift check, which compares the real infrastructure with the state.
         Drift => "drift",
-        /// The destruction of everything, once a person has approved it.
+        /// A destroy run, which waits for a user's approval.
         Destroy => "destroy",
     }
 }
@@ -29,65 +29,65 @@ impl From<ScheduledCommand> for RunCommand {
     }
 }
 
-/// When runs of a workspace begin by themselves.
+/// A cron schedule that starts runs in a workspace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Schedule {
-    /// Its id.
+    /// Schedule ID.
     pub id: ScheduleId,
-    /// The tenant.
+    /// ID of the business unit that owns the schedule.
     pub business_unit_id: BusinessUnitId,
-    /// Where the runs are.
+    /// ID of the workspace in which runs are started.
     pub workspace_id: WorkspaceId,
-    /// What people call it.
+    /// Schedule name.
     pub name: String,
-    /// What the runs are for.
+    /// The command to run.
     pub command: ScheduledCommand,
-    /// Minute, hour, day of the month, month and day of the week; or a word such as `@daily`.
+    /// Five-field cron expression (minute, hour, day of month, month, day of week) or a shortcut such as `@daily`.
     pub cron: String,
-    /// Whose clock it is, such as `Europe/Vienna`.
+    /// IANA time zone, such as `Europe/Vienna`.
     pub time_zone: String,
-    /// Whether it runs. A paused one does not.
+    /// `false` while the schedule is paused.
     pub enabled: bool,
-    /// The next three times; none while it is paused.
+    /// The next three scheduled times. Empty while the schedule is paused.
     pub next_times: Vec<DateTime<Utc>>,
-    /// What became of the time that was due last.
+    /// Result of the most recent scheduled time.
     pub last: Option<LastTime>,
-    /// Rises at every edit: the value behind `ETag` and `If-Match`.
+    /// Incremented on every update. Used in `ETag` and `If-Match`.
     pub version: i32,
-    /// Who made it. It goes on without them.
+    /// ID of the user who created the schedule. It keeps running if that user is removed.
     pub created_by: Option<UserId>,
-    /// When it was made.
+    /// When the schedule was created.
     pub created_at: DateTime<Utc>,
-    /// When it was edited last.
+    /// When the schedule was last updated.
     pub updated_at: DateTime<Utc>,
 }
 
-/// What became of a time that was due: a run, or a reason why there is none.
+/// Result of a scheduled time: the run that was started, or the reason it was skipped.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[schema(as = LastScheduledTime)]
 pub struct LastTime {
-    /// The time.
+    /// The scheduled time.
     pub due_at: DateTime<Utc>,
-    /// The run that was started.
+    /// ID of the run that was started.
     pub run_id: Option<RunId>,
-    /// Why none was started.
+    /// Why no run was started.
     pub refusal: Option<String>,
 }
 
-/// A schedule to make; nothing is checked yet.
+/// Request to create a schedule.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewSchedule {
-    /// One line; unique in the workspace.
+    /// Schedule name, unique in the workspace.
     pub name: String,
-    /// What the runs are for.
+    /// The command to run.
     pub command: ScheduledCommand,
-    /// Such as `0 3 * * 1-5` or `@daily`.
+    /// Cron expression, such as `0 3 * * 1-5` or `@daily`.
     pub cron: String,
-    /// Such as `Europe/Vienna`.
+    /// IANA time zone, such as `Europe/Vienna`. Defaults to `UTC`.
     #[serde(default = "utc")]
     pub time_zone: String,
-    /// `false` makes it paused.
+    /// Set to `false` to create the schedule paused.
     #[serde(default = "yes")]
     pub enabled: bool,
 }
@@ -100,7 +100,7 @@ fn yes() -> bool {
     true
 }
 
-/// An edit: what is absent stays as it is.
+/// Request to update a schedule. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
 #[expect(missing_docs, reason = "the fields are those of NewSchedule")]

@@ -27,7 +27,7 @@ fn schedule(row: &Row) -> Result<Schedule, DbError> {
         workspace_id: row.get("workspace_id"),
         name: row.get("name"),
         command: ScheduledCommand::parse(row.get("command"))
-            .ok_or_else(|| DbError::Row("schedules.command has an unknown word".into()))?,
+            .ok_or_else(|| DbError::Row("schedules.command has an unknown value".into()))?,
         cron: row.get("cron"),
         time_zone: row.get("time_zone"),
         enabled: next_due_at.is_some(),

@@ -31,7 +31,7 @@ pub async fn start_due(deps: &Deps) -> Result<usize, DbError> {
                 }
                 // It is still due: the next sweep finds it.
                 Err(error) => {
-                    tracing::error!(schedule.id = %due.schedule, error = %error, "a schedule could not be looked at");
+                    tracing::error!(schedule.id = %due.schedule, error = %error, "failed to process a due schedule");
                 }
             }
         }
@@ -59,8 +59,8 @@ async fn tick(deps: &Deps, due: &Due) -> Result<Outcome, DbError> {
         Ok(outcome) => return Ok(outcome),
         Err(RunError::Db(error)) if error.is_transient() => return Err(error),
         Err(RunError::Db(error)) => {
-            tracing::error!(schedule.id = %due.schedule, error = %error, "a scheduled run could not be started");
-            "an internal error, which the reconciler's log names".to_owned()
+            tracing::error!(schedule.id = %due.schedule, error = %error, "failed to start a scheduled run");
+            "internal error; see the reconciler log".to_owned()
         }
         Err(refusal) => refusal.to_string(),
     };
@@ -84,12 +84,12 @@ async fn start(deps: &Deps, due: &Due) -> Result<Outcome, RunError> {
     };
     let Some(claimed) = sweeps_store::claim(&tx, due).await? else { return Ok(Outcome::Elsewhere) };
     let outcome = if is_busy(&tx, &claimed).await? {
-        refuse(&tx, due, &claimed, "its last run has not ended").await?
+        refuse(&tx, due, &claimed, "the previous scheduled run is still in progress").await?
     } else {
         let run_id = deps.ids.mint();
         sweeps_store::started(&tx, due, run_id, next(due, &claimed)?).await?;
         let command = ScheduledCommand::parse(&claimed.command)
-            .ok_or_else(|| DbError::Row("schedules.command has an unknown word".into()))?;
+            .ok_or_else(|| DbError::Row("schedules.command has an unknown value".into()))?;
         let asked =
             Scheduled { run_id, schedule_id: due.schedule, name: &claimed.name, command: command.into() };
         scheduled::trigger(&tx, deps, &workspace, &asked).await?;

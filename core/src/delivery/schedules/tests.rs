@@ -78,11 +78,11 @@ fn what_never_comes_comes_too_often_or_says_nothing_is_refused_by_field() {
     for fits in ["*/5 * * * *", "0 0 29 2 *", "@hourly", "0,59 12 * * *"] {
         assert_eq!(refusal(fits, "Europe/Vienna"), None, "{fits}");
     }
-    assert_eq!(refusal("0 0 30 2 *", "UTC"), Some(("cron", "is never due".into())));
+    assert_eq!(refusal("0 0 30 2 *", "UTC"), Some(("cron", "never matches a future date".into())));
     for (too_often, minutes) in [("* * * * *", 1), ("*/7 * * * *", 4), ("0,58 0,23 * * *", 2)] {
         let (field, reason) = refusal(too_often, "UTC").expect("it is due too often");
         assert_eq!(field, "cron");
-        assert!(reason.contains(&format!("after {minutes} minutes")), "{too_often}: {reason}");
+        assert!(reason.contains(&format!("runs {minutes} minutes apart")), "{too_often}: {reason}");
     }
     for wrong in ["", "0 0 * *", "0 0 0 * * *", "61 * * * *", "@reboot", "0 0 * * * 2027", "0 0\n* * *"] {
         assert_eq!(refusal(wrong, "UTC").expect("it is no expression").0, "cron", "{wrong:?}");

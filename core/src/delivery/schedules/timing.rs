@@ -37,11 +37,11 @@ impl Timing {
             .build()
             .parse(cron)
             .map_err(|error| {
-                InvalidField::new("cron", format!("must be like 0 3 * * 1-5 or @daily: {error}"))
+                InvalidField::new("cron", format!("must be a cron expression such as 0 3 * * 1-5: {error}"))
             })?;
         let zone = time_zone
             .parse()
-            .map_err(|_| InvalidField::new("time_zone", "must be a zone such as Europe/Vienna, or UTC"))?;
+            .map_err(|_| InvalidField::new("time_zone", "must be an IANA time zone such as Europe/Vienna"))?;
         Ok(Self { cron, zone })
     }
 
@@ -76,12 +76,12 @@ pub(super) fn check(
     }
     let timing = Timing::parse(&new.cron, &new.time_zone)?;
     if timing.next(now).is_none() {
-        return Err(InvalidField::new("cron", "is never due"));
+        return Err(InvalidField::new("cron", "never matches a future date"));
     }
     let gap = timing.least_gap();
     if gap < gap_min {
         let (gap, least) = (gap.as_secs() / 60, gap_min.as_secs().div_ceil(60));
-        let reason = format!("is due again after {gap} minutes; at least {least} must lie between two runs");
+        let reason = format!("schedules runs {gap} minutes apart; the minimum interval is {least} minutes");
         return Err(InvalidField::new("cron", reason));
     }
     Ok(timing)

@@ -11,28 +11,28 @@ use crate::provisioning::instances::InstanceError;
 #[derive(Debug, thiserror::Error)]
 pub enum ExecutorError {
     /// No such ticket, or it was voided: the task was cancelled, superseded or given to another attempt.
-    #[error("this ticket is not good any more: its task was cancelled or given to another attempt")]
+    #[error("the executor ticket is no longer valid: its task was cancelled or assigned to another attempt")]
     TicketVoid,
     /// The ticket was traded by somebody else.
-    #[error("this ticket was traded already")]
+    #[error("the executor ticket has already been redeemed")]
     TicketReused,
     /// We do not speak the executor's protocol.
-    #[error("protocol {0} is not supported")]
+    #[error("executor protocol version {0} is not supported")]
     Protocol(u32),
     /// The token is none of ours.
-    #[error("the token is not valid")]
+    #[error("the executor token is not valid")]
     Token,
     /// Another attempt owns the task, or it has ended.
-    #[error("the lease on this task was lost: another attempt owns it, or it has ended")]
+    #[error("the task lease was lost: another attempt owns the task, or the task has ended")]
     LeaseLost,
     /// The caller is not the task that the ticket was made for, or did not prove it.
-    #[error("the caller did not prove to be the task that this ticket was made for: {0}")]
+    #[error("cannot verify that the caller is the ECS task this ticket was issued for: {0}")]
     IdentityRefused(String),
     /// The cloud cannot be asked who calls.
     #[error(transparent)]
     IdentityUnavailable(IdentityError),
     /// What the platform calls the task is not known yet, so nobody can be compared with it.
-    #[error("the launch of this task is not recorded yet; that takes two minutes at most")]
+    #[error("the executor launch is not recorded yet; retry for up to two minutes")]
     LaunchUnrecorded,
     /// A key is missing.
     #[error(transparent)]

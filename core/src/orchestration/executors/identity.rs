@@ -56,11 +56,11 @@ async fn prove(
     launched: &Launched,
 ) -> Result<(), Unproven> {
     let proof =
-        request.identity.as_ref().ok_or_else(|| Unproven::refused("no proof came with the ticket"))?;
+        request.identity.as_ref().ok_or_else(|| Unproven::refused("the request has no identity proof"))?;
     let identity = deps
         .task_identity
         .as_ref()
-        .ok_or_else(|| Unproven::refused("this control plane is not set up to know executors on ECS"))?;
+        .ok_or_else(|| Unproven::refused("ECS executor identity verification is not configured"))?;
     // The worker may have died between the launch and the record of it; the sweep then finds the task.
     let handle = launched.handle.as_ref().ok_or(Unproven::NotNow(ExecutorError::LaunchUnrecorded))?;
     let caller = identity.callers.identify(proof, ticket).await.map_err(|error| match error {
@@ -80,7 +80,7 @@ async fn refuse(
     let caller = caller.map(|caller| caller.0);
     tracing::error!(
         executor.id = %launched.executor_id, task.id = %launched.task_id, why, caller,
-        "a ticket was presented by somebody who did not prove to be its task"
+        "rejected an executor ticket: identity verification failed"
     );
     deps.db
         .transaction(async |tx| {

@@ -50,7 +50,7 @@ pub async fn adopt_unrecorded(deps: &Deps, launcher: &dyn Launcher) -> Result<us
             Some(handle) => service::record_launched(deps, executor.id, &handle).await?,
             None if executor.wanted => continue,
             None => {
-                mark_stopped(deps, executor.id, "it was never launched").await?;
+                mark_stopped(deps, executor.id, "the executor was never launched").await?;
             }
         }
         adopted += 1;
@@ -64,7 +64,7 @@ pub async fn stop_unwanted(deps: &Deps, launcher: &dyn Launcher) -> Result<usize
     for (handle, reason) in &unwanted {
         // Asked again by the next sweep until the platform says that it has stopped.
         if let Err(error) = launcher.stop(handle, reason).await {
-            tracing::warn!(executor.handle = handle, %error, "an executor could not be stopped");
+            tracing::warn!(executor.handle = handle, %error, "failed to stop an executor");
         }
     }
     Ok(unwanted.len())

@@ -87,7 +87,7 @@ const TAKE_UNWANTED: &str = "
     )
     UPDATE executors x
     SET status = 'stopping', stop_requested_at = coalesce(x.stop_requested_at, plumbline_now()),
-        stop_reason = coalesce(x.stop_reason, 'its attempt is over')
+        stop_reason = coalesce(x.stop_reason, 'the attempt has ended')
     FROM unwanted WHERE x.id = unwanted.id
     RETURNING x.handle, x.stop_reason";
 

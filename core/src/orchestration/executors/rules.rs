@@ -8,15 +8,15 @@ pub(crate) fn must_prove(launcher: &str) -> bool {
 /// Why a caller is not the task. Each says what to look at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Stranger {
-    #[error("what the launch recorded is not the ARN of an ECS task")]
+    #[error("the recorded launch handle is not an ECS task ARN")]
     NoTask,
-    #[error("the caller is not a session of a role")]
+    #[error("the caller is not an assumed-role session")]
     NoSession,
-    #[error("the caller is of another account")]
+    #[error("the caller is in a different AWS account")]
     Account,
-    #[error("the caller has another role than executors have")]
+    #[error("the caller does not have the executor IAM role")]
     Role,
-    #[error("the caller is another task")]
+    #[error("the caller is a different ECS task")]
     Task,
 }
 

@@ -71,7 +71,7 @@ pub async fn launch_failed(
     dispatch::lock_subject(&tx, task.kind, task.subject_id).await?;
     if let Some(executor) = store::find_of_attempt(&tx, task.lease.task_id, task.lease.token).await? {
         if !store::void_untraded(&tx, executor).await? {
-            tracing::warn!(executor.id = %executor, %error, "a launch that failed has traded its ticket: it goes on");
+            tracing::warn!(executor.id = %executor, %error, "launch reported an error, but the executor redeemed its ticket; continuing");
             return Ok(());
         }
         store::stop(&tx, executor, &error.to_string()).await?;

@@ -170,13 +170,13 @@ pub(super) fn void_if_lost(error: TaskError) -> ExecutorError {
 
 /// Somebody else has the ticket: the attempt ends, unless it is changing things already, and the audit log says so.
 async fn refuse_reuse(tx: &Tx<'_>, deps: &Deps, ticket: &Ticket) -> Result<(), ExecutorError> {
-    tracing::error!(executor.id = %ticket.executor_id, task.id = %ticket.task_id, "a ticket was presented twice");
+    tracing::error!(executor.id = %ticket.executor_id, task.id = %ticket.task_id, "an executor ticket was presented twice");
     if let Some(task) = lock_attempt(tx, ticket).await?
         && !runs::reports::has_begun_apply(tx, RunId(task.subject_id)).await?
     {
         let why = "the executor's ticket was presented twice";
         dispatch::fail_attempt(tx, deps, &task, &FailedAttempt::Retry(why.into())).await?;
-        super::service::request_stop(tx, ticket.executor_id, "its ticket was presented twice").await?;
+        super::service::request_stop(tx, ticket.executor_id, "the ticket was presented twice").await?;
     }
     let workspace_id =
         runs::service::find_workspace_of_task(tx, ticket.business_unit_id, ticket.run_id).await?;
@@ -238,15 +238,15 @@ async fn end_unissued(
     let Some(task) = lock_attempt(tx, ticket).await? else { return Ok(()) };
     match unissued {
         Unissued::Impossible(error) => {
-            tracing::error!(executor.id = %ticket.executor_id, task.id = %ticket.task_id, error, "a task cannot be handed out");
-            let why = format!("this cannot be handed to an executor: {error}");
+            tracing::error!(executor.id = %ticket.executor_id, task.id = %ticket.task_id, error, "failed to assign a task to its executor");
+            let why = format!("cannot assign the task to an executor: {error}");
             dispatch::fail_attempt(tx, deps, &task, &FailedAttempt::Permanent(why)).await?;
         }
         Unissued::Outdated(why) => {
             tasks::service::finish(tx, task.lease, FinishedOutcome::Superseded, Some(&why), None).await?;
         }
     }
-    super::service::request_stop(tx, ticket.executor_id, "there is nothing for it to do").await?;
+    super::service::request_stop(tx, ticket.executor_id, "the task is no longer runnable").await?;
     Ok(())
 }
 

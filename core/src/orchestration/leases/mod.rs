@@ -39,7 +39,7 @@ pub async fn judge_silent(deps: &Deps) -> Result<usize, TaskError> {
                 Err(TaskError::Db(error)) if error.is_transient() => return Err(error.into()),
                 // One broken task must not keep the others waiting.
                 Err(error) => {
-                    tracing::error!(task.id = %suspect.lease.task_id, %error, "a silent task could not be judged");
+                    tracing::error!(task.id = %suspect.lease.task_id, %error, "failed to process an unresponsive task");
                 }
             }
         }
@@ -67,9 +67,7 @@ async fn judge(deps: &Deps, suspect: &Suspect, in_grace: bool) -> Result<Verdict
                 return Ok(Verdict::Leave);
             }
         }
-        Verdict::StopFirst => {
-            request_stop(&tx, &judged, "it is to stop before its task is tried again").await?
-        }
+        Verdict::StopFirst => request_stop(&tx, &judged, "stopping the executor before a retry").await?,
         Verdict::Fail => fail(&tx, deps, &judged).await?,
         Verdict::MarkUnresponsive => store::mark_unresponsive(&tx, judged.task.lease).await?,
         Verdict::Lost => lose(&tx, deps, &judged).await?,
@@ -81,7 +79,7 @@ async fn judge(deps: &Deps, suspect: &Suspect, in_grace: bool) -> Result<Verdict
     tx.commit().await?;
     tracing::warn!(
         task.id = %judged.task.lease.task_id, task.kind = kind.as_str(), task.attempt = judged.task.attempts,
-        ?verdict, "an attempt fell silent"
+        ?verdict, "a task attempt stopped responding"
     );
     Ok(verdict)
 }
@@ -97,14 +95,13 @@ async fn end_unstarted(
     if !void(tx, judged).await? {
         return Ok(false);
     }
-    let (why, launches) = ("its executor never reported for work", judged.silent.unstarted);
+    let (why, launches) = ("the executor never connected", judged.silent.unstarted);
     if judged.cancelled {
         // Queued again it would only be refused at its trade, for ever.
         end_cancelled(tx, deps, judged, why).await?;
     } else if is_hopeless {
         let why = format!(
-            "none of {launches} launched executors reported for work: look at their image, and at their way to the \
-             callback address"
+            "none of {launches} executors connected; check their image and their access to the callback URL"
         );
         dispatch::fail_attempt(tx, deps, &judged.task, &FailedAttempt::Permanent(why)).await?;
     } else {
@@ -121,7 +118,7 @@ async fn void(tx: &Tx<'_>, judged: &Judged) -> Result<bool, TaskError> {
     if !executors::liveness::void_ticket(tx, executor).await? {
         return Ok(false);
     }
-    executors::service::request_stop(tx, executor, "it never traded its ticket").await?;
+    executors::service::request_stop(tx, executor, "the ticket was never redeemed").await?;
     Ok(true)
 }
 
@@ -172,8 +169,8 @@ async fn lose(tx: &Tx<'_>, deps: &Deps, judged: &Judged) -> Result<(), TaskError
 
 fn silence(judged: &Judged) -> &'static str {
     match (judged.silent.wall_clock_passed, judged.silent.phase) {
-        (true, _) => "the attempt took longer than its wall-clock limit",
-        (false, LeasePhase::Unresponsive) => "the executor stopped while it did not answer",
-        (false, _) => "the attempt ended without a report",
+        (true, _) => "the attempt exceeded its time limit",
+        (false, LeasePhase::Unresponsive) => "the executor became unresponsive and then stopped",
+        (false, _) => "the attempt ended without reporting a result",
     }
 }

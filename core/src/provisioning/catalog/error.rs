@@ -14,7 +14,7 @@ pub enum CatalogError {
     #[error(transparent)]
     Invalid(#[from] InvalidField),
     /// Another version was applied meanwhile.
-    #[error("the catalog was changed meanwhile: it is at version {actual}")]
+    #[error("the catalog was modified concurrently (now version {actual}); reload it and retry")]
     Moved {
         /// The version now.
         actual: i32,

@@ -41,7 +41,7 @@ impl Inputs {
         let Some(schema) = &service.inputs else {
             return match asked.keys().next() {
                 None => Ok(Self(asked)),
-                Some(name) => invalid(format!("there is no input {name:?}: this service has none")),
+                Some(name) => invalid(format!("unknown input {name:?}: this service accepts no inputs")),
             };
         };
         let schema = validator(schema).map_err(|why| InvalidField::new("inputs", why))?;
@@ -78,7 +78,7 @@ pub(super) fn validator(schema: &Value) -> Result<Validator, String> {
         .with_draft(Draft::Draft202012)
         .should_validate_formats(true)
         .build(schema)
-        .map_err(|error| format!("it is not a JSON Schema: {error}"))
+        .map_err(|error| format!("is not a valid JSON Schema: {error}"))
 }
 
 /// What is not named must not get through: it would become a value of the chart that nobody meant to offer.
@@ -90,21 +90,17 @@ fn check_closed(schema: &Value, place: &str, depth: usize) -> Result<(), String>
         .into_iter()
         .find(|word| schema.contains_key(*word))
     {
-        return Err(format!("{shown} uses {word}, which schemas of inputs do not have"));
+        return Err(format!("{shown} uses {word}, which is not supported in input schemas"));
     }
     let is_object = schema.get("type").and_then(Value::as_str) == Some("object");
     if !is_object {
-        return if place.is_empty() {
-            Err("the schema must be of an object: type: object".into())
-        } else {
-            Ok(())
-        };
+        return if place.is_empty() { Err("the schema must specify type: object".into()) } else { Ok(()) };
     }
     if schema.get("additionalProperties") != Some(&Value::Bool(false)) {
-        return Err(format!("{shown} must say additionalProperties: false"));
+        return Err(format!("{shown} must specify additionalProperties: false"));
     }
     if depth == 0 {
-        return Err(format!("{shown} lies too deep"));
+        return Err(format!("{shown} is nested too deeply"));
     }
     let Some(Value::Object(fields)) = schema.get("properties") else { return Ok(()) };
     for (name, field) in fields {

@@ -21,43 +21,42 @@ pub struct CatalogFile {
     pub services: BTreeMap<String, Service>,
 }
 
-/// One thing that can be ordered.
+/// A catalog service from which users can create instances.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Service {
-    /// For whoever chooses.
+    /// Description shown in the catalog.
     pub description: String,
-    /// The chart that is installed, unless it is a module.
+    /// The Helm chart to install. Specify either this or `terraform`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub helm: Option<Chart>,
-    /// The module that is applied, unless it is a chart.
+    /// The Terraform module to apply. Specify either this or `helm`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub terraform: Option<Module>,
-    /// What it can be had in, by name.
+    /// Available sizes, by name.
     pub sizes: BTreeMap<String, Size>,
-    /// What may be asked for beside the size: a JSON Schema of an object. What is given becomes values of the chart, or
-    /// variables of the module.
+    /// JSON Schema of the object that users can pass as inputs. Inputs become chart values or module variables.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inputs: Option<Value>,
-    /// How long an instance lives.
+    /// Default and maximum time to live (TTL) of an instance.
     #[serde(default)]
     pub ttl: Lifetime,
-    /// How many one business unit may have at a time; absent: as many as it likes.
+    /// Maximum number of instances per business unit. Unlimited if omitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quota: Option<u32>,
-    /// When instances may be upgraded; absent: always.
+    /// Time window in which instances can be upgraded. If omitted, upgrades can start at any time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub maintenance_window: Option<Window>,
-    /// How many instances are upgraded at a time.
+    /// Maximum number of instances upgraded concurrently.
     #[serde(default = "one")]
     pub max_in_flight: u16,
-    /// What is looked at after an upgrade, beside whether everything became ready.
+    /// Health checks to run after an upgrade, in addition to the readiness check.
     #[serde(default)]
     pub health: HealthCheck,
-    /// Where it can be reached. `{release}` and `{namespace}` are filled in.
+    /// Template for an instance's endpoint. Supports the placeholders `{release}` and `{namespace}`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub endpoint: Option<String>,
-    /// What one needs to get in, by name.
+    /// Connection details such as credentials, by output name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub outputs: BTreeMap<String, OutputSource>,
 }
@@ -66,26 +65,26 @@ fn one() -> u16 {
     1
 }
 
-/// A chart, and where its releases go.
+/// A Helm chart and where its releases are installed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Chart {
-    /// Its name in `repo`, or an `oci://` address.
+    /// Chart name in `repo`, or an `oci://` URL.
     pub chart: String,
-    /// The chart repository.
+    /// Chart repository URL.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub repo: Option<String>,
-    /// The exact version.
+    /// Exact chart version.
     pub version: String,
-    /// A cluster that the platform's own business unit has registered, by name.
+    /// Name of a cluster registered in the business unit that operates the catalog.
     pub cluster: String,
-    /// Where releases go; `{unit}` is filled in.
+    /// Namespace for releases. `{unit}` is replaced with the business unit's slug.
     #[serde(default = "namespace")]
     pub namespace: String,
-    /// How long an installation may take, such as `10m`.
+    /// Installation timeout, such as `10m`.
     #[serde(default = "timeout")]
     pub timeout: String,
-    /// Values of every size.
+    /// Chart values shared by all sizes.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub values: Map<String, Value>,
@@ -127,47 +126,47 @@ impl Module {
     }
 }
 
-/// What differs between sizes.
+/// A size in which a service is offered.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Size {
-    /// For whoever chooses.
+    /// Description shown in the catalog.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub description: Option<String>,
-    /// Values over those of the chart.
+    /// Values that override those of the chart or module.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub values: Map<String, Value>,
 }
 
-/// How long an instance lives, as texts such as `12h` or `30d`.
+/// Time to live (TTL) of an instance, as durations such as `12h` or `30d`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Lifetime {
-    /// Unless it is asked for; absent: until somebody deletes it.
+    /// TTL used when the request specifies none. If omitted, instances do not expire by default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub default: Option<String>,
-    /// At most; absent: no limit.
+    /// Maximum TTL. Unlimited if omitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub maximum: Option<String>,
 }
 
-/// What is looked at after an upgrade.
+/// Health checks to run after an upgrade.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HealthCheck {
-    /// Whether the chart's own tests are run.
+    /// Whether to run `helm test`.
     #[serde(default)]
     pub helm_test: bool,
 }
 
-/// A key of a Secret that the chart makes.
+/// A key in a Kubernetes Secret that the chart creates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OutputSource {
-    /// The Secret's name; `{release}` is filled in.
+    /// Secret name. Supports the placeholders `{release}` and `{namespace}`.
     pub secret: String,
-    /// The key in it.
+    /// Key in the Secret.
     pub key: String,
 }
 
@@ -182,92 +181,92 @@ pub enum Target {
 }
 
 words! {
-    /// Whether the fleet of a service follows the catalog.
+    /// Whether a service's instances are being upgraded to match the catalog.
     RolloutState {
-        /// Instances are upgraded, a few at a time.
+        /// Outdated instances are upgraded in batches.
         Rolling => "rolling",
-        /// A person wants none to be begun.
+        /// A user paused the rollout. No new upgrades start.
         Paused => "paused",
-        /// An upgrade went wrong: none is begun until a person has looked.
+        /// An upgrade failed. No new upgrades start until a user resumes the rollout.
         Halted => "halted",
     }
 }
 
-/// Where the upgrades of a service stand.
+/// Rollout status of a service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Rollout {
-    /// Whether upgrades begin.
+    /// Whether the rollout is running, paused or halted.
     pub state: RolloutState,
-    /// Why not; for superadmins.
+    /// Why the rollout is paused or halted. Visible only to superadmins.
     pub reason: Option<String>,
-    /// The instance that halted it; for superadmins.
+    /// ID of the instance whose failed upgrade halted the rollout. Visible only to superadmins.
     pub instance_id: Option<InstanceId>,
-    /// Since when.
+    /// When the rollout status last changed.
     pub changed_at: DateTime<Utc>,
 }
 
-/// A service, as people see it.
+/// A catalog service with its rollout status.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ServiceView {
-    /// Its name.
+    /// Service name.
     pub name: String,
-    /// What the catalog says.
+    /// The service's definition in the catalog.
     pub definition: Service,
-    /// Where its upgrades stand.
+    /// Rollout status.
     pub rollout: Rollout,
 }
 
-/// The catalog as it is now.
+/// The current service catalog.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Catalog {
-    /// Rises with every change; 0 before the first.
+    /// Incremented each time a catalog is applied. 0 if none has been applied.
     pub version: i32,
-    /// What can be ordered, by name.
+    /// Available services, sorted by name.
     pub services: Vec<ServiceView>,
 }
 
-/// A version of the file.
+/// An applied version of the catalog file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct CatalogVersion {
-    /// Its number.
+    /// Version number.
     pub version: i32,
-    /// The file as it was sent.
+    /// Contents of the catalog file as submitted.
     pub catalog: String,
-    /// Who applied it.
+    /// ID of the user who applied the version.
     pub applied_by: Option<UserId>,
-    /// When.
+    /// When the version was applied.
     pub applied_at: DateTime<Utc>,
 }
 
-/// A catalog to look at or to apply.
+/// A catalog file to compare, preview or apply.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewCatalog {
-    /// The file: YAML or JSON.
+    /// Contents of the catalog file, in YAML or JSON.
     pub catalog: String,
-    /// The version that it was made from; applying over another one is refused.
+    /// The catalog version that the file is based on. The apply is rejected if the current version differs.
     #[serde(default)]
     pub based_on: Option<i32>,
 }
 
-/// What applying a catalog does.
+/// The changes that result from applying a catalog file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct CatalogChange {
-    /// The version that it is, or was made over if it was only looked at.
+    /// The new catalog version or, for a dry run, the current version.
     pub version: i32,
-    /// Services that differ, by name.
+    /// Services that differ, sorted by name.
     pub services: Vec<ServiceChange>,
 }
 
-/// What becomes of one service.
+/// A change to a catalog service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct ServiceChange {
-    /// Its name.
+    /// Service name.
     pub name: String,
-    /// `added`, `changed` or `removed`: then no new ones can be ordered, and those that are there stay.
+    /// `added`, `changed` or `removed`. A removed service keeps its existing instances but accepts no new ones.
     pub change: String,
-    /// What differs, by its place in the file.
+    /// Paths of the changed fields in the service definition.
     pub fields: Vec<String>,
-    /// How many live instances will be upgraded.
+    /// Number of ready instances that will be upgraded.
     pub upgrades: i64,
 }

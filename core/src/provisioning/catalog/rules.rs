@@ -53,7 +53,7 @@ fn wrong(place: impl Into<String>, why: impl Into<String>) -> Wrong {
 
 fn check(name: &str, service: &Service) -> Result<(), Wrong> {
     const NAME: &str =
-        "must be named with 1 to 30 lower-case letters, digits and dashes, a letter first, no dash last";
+        "must be 1 to 30 lowercase letters, digits or dashes, start with a letter and not end with a dash";
     if !is_name(name) {
         return Err(wrong("", NAME));
     }
@@ -67,10 +67,10 @@ fn check(name: &str, service: &Service) -> Result<(), Wrong> {
     }
     // YAML can write it, and Postgres cannot keep it.
     if json!(service).to_string().replace(r"\\", "").contains(r"\u0000") {
-        return Err(wrong("", "must not have the character NUL anywhere"));
+        return Err(wrong("", "must not contain NUL characters"));
     }
     if service.sizes.is_empty() || service.sizes.len() > SIZES_MAX {
-        return Err(wrong(".sizes", "must name 1 to 20 sizes"));
+        return Err(wrong(".sizes", "must define 1 to 20 sizes"));
     }
     if let Some(size) = service.sizes.keys().find(|size| !is_name(size)) {
         return Err(wrong(format!(".sizes.{size}"), NAME));
@@ -94,7 +94,7 @@ fn check(name: &str, service: &Service) -> Result<(), Wrong> {
     }
     for (name, source) in &service.outputs {
         if !is_line(name, NAME_CHARS_MAX) || !is_line(&source.key, 253) {
-            return Err(wrong(format!(".outputs.{name}"), "must have a name and a key of one line each"));
+            return Err(wrong(format!(".outputs.{name}"), "must have a single-line name and key"));
         }
         filled(&source.secret).map_err(|why| wrong(format!(".outputs.{name}.secret"), why))?;
     }
@@ -105,11 +105,11 @@ fn check_helm(chart: &Chart) -> Result<(), Wrong> {
     let source = chart_source("", &chart.chart, chart.repo.as_deref())
         .map_err(|error| wrong(format!(".{}", error.field), error.reason))?;
     if matches!(source, ChartSource::Directory(_)) {
-        return Err(wrong(".helm.repo", "must be there, unless the chart begins with oci://"));
+        return Err(wrong(".helm.repo", "is required unless the chart starts with oci://"));
     }
     // A range would be another chart tomorrow, without anybody having changed the catalog.
     if semver::Version::parse(chart.version.trim_start_matches('v')).is_err() {
-        return Err(wrong(".helm.version", "must be one exact version, such as 1.2.3"));
+        return Err(wrong(".helm.version", "must be an exact version, such as 1.2.3"));
     }
     if !is_line(&chart.cluster, 100) {
         return Err(wrong(".helm.cluster", "must be the name of a registered cluster"));
@@ -131,7 +131,7 @@ fn check_module(service: &Service, module: &Module) -> Result<(), Wrong> {
         wrong(format!(".terraform.{field}"), error.reason)
     })?;
     if service.endpoint.is_some() || !service.outputs.is_empty() || service.health.helm_test {
-        let why = "takes endpoint_output and outputs; endpoint, outputs and health beside it are for charts";
+        let why = "uses its own endpoint_output and outputs; service-level endpoint, outputs and health are for Helm";
         return Err(wrong(".terraform", why));
     }
     if module.outputs.len() > OUTPUTS_MAX {
@@ -140,7 +140,7 @@ fn check_module(service: &Service, module: &Module) -> Result<(), Wrong> {
     let inputs = service.inputs.as_ref().and_then(|schema| schema["properties"].as_object());
     let given = service.sizes.values().map(|size| &size.values).chain([&module.values]).chain(inputs);
     for name in given.flat_map(|values| values.keys()) {
-        check_key(name).map_err(|why| wrong("", format!("has the variable {name:?}: {why}")))?;
+        check_key(name).map_err(|why| wrong("", format!("has an invalid variable {name:?}: {why}")))?;
     }
     Ok(())
 }
@@ -150,13 +150,13 @@ fn check_lifetime(service: &Service) -> Result<(), Wrong> {
         None => Ok(None),
         Some(text) => parse_seconds(text)
             .map(Some)
-            .ok_or_else(|| wrong(format!(".ttl.{field}"), "must be a time such as 12h or 30d")),
+            .ok_or_else(|| wrong(format!(".ttl.{field}"), "must be a duration such as 12h or 30d")),
     };
     match (age("default", &service.ttl.default)?, age("maximum", &service.ttl.maximum)?) {
         (Some(default), Some(maximum)) if default > maximum => {
             Err(wrong(".ttl.default", "must not be longer than the maximum"))
         }
-        (None, Some(_)) => Err(wrong(".ttl.default", "must be there if there is a maximum")),
+        (None, Some(_)) => Err(wrong(".ttl.default", "is required when ttl.maximum is set")),
         _ => Ok(()),
     }
 }
@@ -175,7 +175,7 @@ fn filled(text: &str) -> Result<(), &'static str> {
         return Err("must be one line of 1 to 500 characters");
     }
     if rest.contains(['{', '}']) {
-        Err("may have the placeholders {release} and {namespace} only")
+        Err("supports only the placeholders {release} and {namespace}")
     } else {
         Ok(())
     }

@@ -102,7 +102,7 @@ pub(crate) async fn check_places<'a>(
     let slug = settings.text(&registry::CATALOG_BUSINESS_UNIT, &deps.limits).unwrap_or_default();
     let operator = business_units::service::find_by_slug(query, &slug)
         .await?
-        .ok_or_else(|| invalid(format!("needs the business unit {slug:?}, whose clusters it names")))?;
+        .ok_or_else(|| invalid(format!("the catalog's business unit {slug:?} does not exist")))?;
     let mut found = BTreeMap::new();
     let are_charts = store::are_charts(query).await?;
     for (name, service) in &file.services {
@@ -110,12 +110,10 @@ pub(crate) async fn check_places<'a>(
             && !approval_rules::service::knows_zone(query, &window.zone).await?
         {
             let zone = &window.zone;
-            return Err(invalid(format!(
-                "services.{name}.maintenance_window.zone: there is no zone {zone:?}"
-            )));
+            return Err(invalid(format!("services.{name}.maintenance_window.zone: unknown zone {zone:?}")));
         }
         if are_charts.get(name).is_some_and(|is_chart| *is_chart != service.helm.is_some()) {
-            let why = "cannot change between helm and terraform: offer the other under a new name";
+            let why = "cannot switch between helm and terraform; add a service with a new name instead";
             return Err(invalid(format!("services.{name} {why}")));
         }
         let Some(chart) = &service.helm else { continue };

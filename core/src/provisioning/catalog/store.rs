@@ -84,14 +84,14 @@ macro_rules! select_service {
 
 fn service(row: &Row) -> Result<StoredService, DbError> {
     let definition: Value = row.get("definition");
-    let unreadable = |what: &str| DbError::Row(format!("a service has {what}"));
+    let unreadable = |what: &str| DbError::Row(format!("invalid stored service: {what}"));
     Ok(StoredService {
         name: row.get("name"),
         service: serde_json::from_value(definition).map_err(|error| unreadable(&error.to_string()))?,
         cluster_id: row.get("cluster_id"),
         rollout: rollout(row)?,
         local: Moment {
-            day: Weekday::from_number(row.get("local_day")).ok_or_else(|| unreadable("no day"))?,
+            day: Weekday::from_number(row.get("local_day")).ok_or_else(|| unreadable("bad weekday"))?,
             minute: u16::try_from(row.get::<_, i32>("local_minute")).unwrap_or(0),
         },
     })
@@ -102,7 +102,7 @@ pub(crate) fn rollout(row: &Row) -> Result<Rollout, DbError> {
     let state: String = row.get("rollout_state");
     Ok(Rollout {
         state: RolloutState::parse(&state)
-            .ok_or_else(|| DbError::Row(format!("an unknown rollout state {state:?}")))?,
+            .ok_or_else(|| DbError::Row(format!("unknown rollout state {state:?}")))?,
         reason: row.get("rollout_reason"),
         instance_id: row.get("rollout_instance_id"),
         changed_at: row.get("rollout_changed_at"),

@@ -53,7 +53,7 @@ pub(super) async fn end(
     let finish =
         async |outcome, why| tasks::service::finish(tx, task.lease, outcome, why, None).await.map_err(lost);
     if !rules::is_wanted(operation, instance.status) {
-        return finish(FinishedOutcome::Cancelled, Some("the instance is to be deleted")).await;
+        return finish(FinishedOutcome::Cancelled, Some("the instance is being deleted")).await;
     }
     let place = (instance.business_unit_id, instance.id);
     match ended {
@@ -61,7 +61,7 @@ pub(super) async fn end(
             // A preview is none of the tenant's business.
             if operation != Operation::Preview {
                 let message =
-                    format!("Attempt {} of {}: {}", task.attempts, task.attempts_max, failure.why());
+                    format!("Attempt {} of {} failed: {}", task.attempts, task.attempts_max, failure.why());
                 store::add_event(tx, deps.ids, place, ("attempt_failed", &message), Some(task.lease.task_id))
                     .await?;
                 store::set_error(tx, instance.id, Some(failure.why())).await?;
@@ -104,18 +104,18 @@ async fn move_on(
             let wish =
                 Wish { cause: Cause::of(task), traceparent: task.traceparent.clone(), by: task.requested_by };
             wish.enqueue(tx, ids, instance.into(), TaskKind::InstanceVerify).await?;
-            ("upgraded", "Upgraded; its health is looked at next")
+            ("upgraded", "Upgraded; health check pending")
         }
         Operation::Verify => {
             store::set_error(tx, id, None).await?;
-            ("verified", "Healthy after its upgrade")
+            ("verified", "Health check passed after the upgrade")
         }
         Operation::Deprovision => {
             store::advance(tx, id, InstanceStatus::Deleted, None).await?;
             store::forget_outputs(tx, id).await?;
-            ("deleted", "Removed")
+            ("deleted", "Deleted")
         }
-        Operation::Preview => return conclude_preview(tx, task, Err("its executor has shown nothing")).await,
+        Operation::Preview => return conclude_preview(tx, task, Err("no preview was reported")).await,
     };
     store::add_event(tx, ids, (instance.business_unit_id, id), event, Some(task.lease.task_id)).await
 }
@@ -150,7 +150,7 @@ pub async fn dead_lettered(
             }
         }
     }
-    let message = format!("Given up at attempt {}: {error}", task.attempts);
+    let message = format!("Failed permanently on attempt {}: {error}", task.attempts);
     store::add_event(tx, ids, place, ("given_up", &message), Some(task.lease.task_id)).await?;
     let details = json!({ "operation": operation, "error": error });
     record_of(tx, &Actor::System, place, Action::InstanceTaskFail, details).await

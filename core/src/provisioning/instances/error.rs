@@ -19,13 +19,13 @@ pub enum InstanceError {
     #[error(transparent)]
     Invalid(#[from] InvalidField),
     /// The business unit has as many as it may have.
-    #[error("your business unit has {quota} of these, which is all that it may have: delete one first")]
+    #[error("the business unit has reached its instance quota of {quota} for this service; delete one first")]
     Quota {
         /// How many it may have.
         quota: u32,
     },
     /// Its status does not allow it.
-    #[error("an instance that is {from} cannot become {to}")]
+    #[error("the instance cannot change from status {from} to {to}")]
     Status {
         /// Where it stands.
         from: InstanceStatus,
@@ -36,19 +36,19 @@ pub enum InstanceError {
     #[error("the instance cannot be resized now: {0}")]
     NotResizable(&'static str),
     /// The task is about something that is not to be done any more.
-    #[error("the instance is {status} now")]
+    #[error("the task no longer applies: the instance's status is now {status}")]
     Outdated {
         /// Where it stands.
         status: InstanceStatus,
     },
     /// Another task works on it.
-    #[error("another task still works on this instance")]
+    #[error("another task is still running on this instance; retry shortly")]
     Busy,
     /// Nothing is upgraded at the moment.
     #[error("the rollout of this service was halted or paused, or its maintenance window has closed")]
     RolloutStopped,
     /// Another attempt owns the task, or it has ended.
-    #[error("the lease on this task was lost: another attempt owns it, or it has ended")]
+    #[error("the task lease was lost: another attempt owns the task, or the task has ended")]
     LeaseLost,
     /// The hidden workspace of a module.
     #[error(transparent)]

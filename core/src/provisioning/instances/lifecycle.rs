@@ -3,19 +3,19 @@
 use crate::formats::text::words;
 
 words! {
-    /// Where an instance stands.
+    /// Lifecycle status of an instance.
     InstanceStatus {
-        /// Asked for.
+        /// Provisioning has been requested but has not started.
         Requested => "requested",
-        /// It is being installed.
+        /// The instance is being installed.
         Provisioning => "provisioning",
-        /// It can be used.
+        /// The instance is installed and ready to use.
         Ready => "ready",
-        /// It is being removed.
+        /// The instance is being deleted.
         Deleting => "deleting",
-        /// It is gone.
+        /// The instance has been deleted.
         Deleted => "deleted",
-        /// It could not be installed, or was lost.
+        /// Provisioning failed. The instance can be retried or deleted.
         Failed => "failed",
     }
 }

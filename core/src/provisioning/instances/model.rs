@@ -12,103 +12,103 @@ use crate::provisioning::catalog::Rollout;
 use crate::targets::cloud_accounts::MaskedSecret;
 use crate::targets::workspaces::present;
 
-/// Something that a business unit has ordered from the catalog.
+/// An instance of a catalog service, owned by a business unit.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Instance {
-    /// Its id.
+    /// Instance ID.
     pub id: InstanceId,
-    /// Whose it is.
+    /// ID of the business unit that owns the instance.
     pub business_unit_id: BusinessUnitId,
-    /// What it is, by its name in the catalog.
+    /// Name of the catalog service.
     pub service_type: String,
-    /// In which size.
+    /// Size name.
     pub size: String,
-    /// What was asked for beside the size.
+    /// Inputs given when the instance was created.
     #[schema(value_type = Object)]
     pub inputs: Map<String, Value>,
-    /// Where it stands.
+    /// Current status.
     pub status: InstanceStatus,
-    /// Why it failed, or what goes wrong with it.
+    /// The most recent error, if an operation on the instance failed.
     pub error: Option<String>,
-    /// The Helm release, or the name that a module is given.
+    /// Helm release name, or the name passed to the Terraform module.
     pub release_name: String,
-    /// Where the release is installed; a module has none.
+    /// Kubernetes namespace of the release. Null for a Terraform module.
     pub namespace: Option<String>,
-    /// The version that is installed.
+    /// Installed chart or module version.
     pub chart_version: Option<String>,
-    /// Whether the catalog has something newer for it.
+    /// Whether the instance needs an upgrade to match the catalog.
     pub is_behind: bool,
-    /// Where it can be reached.
+    /// Endpoint for connecting to the instance.
     pub endpoint: Option<String>,
-    /// When it is removed by itself.
+    /// When the TTL expires and the instance is deleted automatically.
     pub expires_at: Option<DateTime<Utc>>,
-    /// Who asked for it.
+    /// ID of the user who created the instance.
     pub requested_by: Option<UserId>,
-    /// When.
+    /// When the instance was created.
     pub created_at: DateTime<Utc>,
-    /// Since when it has its status.
+    /// When the status last changed.
     pub status_changed_at: DateTime<Utc>,
 }
 
-/// An instance, with what became of it.
+/// An instance with its outputs and events.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct InstanceDetail {
     /// The instance.
     #[serde(flatten)]
     pub instance: Instance,
-    /// What one needs to get in, masked.
+    /// Connection details by output name, with masked values.
     pub outputs: BTreeMap<String, MaskedSecret>,
-    /// What happened, newest first.
+    /// Recent events, newest first.
     pub events: Vec<InstanceEvent>,
 }
 
-/// Something that happened to an instance.
+/// An event in an instance's history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct InstanceEvent {
-    /// What: `requested`, `ready`, `attempt_failed`, `upgraded` and so on.
+    /// Event type, such as `requested`, `ready`, `attempt_failed` or `upgraded`.
     pub kind: String,
-    /// In a sentence.
+    /// Description of the event.
     pub message: String,
-    /// By which task.
+    /// ID of the task that caused the event.
     pub task_id: Option<TaskId>,
-    /// When.
+    /// When the event occurred.
     pub at: DateTime<Utc>,
 }
 
-/// What is ordered.
+/// Request to create an instance.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewInstance {
-    /// What, by its name in the catalog.
+    /// Name of the catalog service.
     pub service_type: String,
-    /// In which size.
+    /// Name of one of the service's sizes.
     pub size: String,
-    /// How long it lives, such as `12h` or `7d`; absent: as the catalog says.
+    /// Time to live, such as `12h` or `7d`. Defaults to the service's default TTL.
     #[serde(default)]
     pub ttl: Option<String>,
-    /// What the service lets one choose.
+    /// Input values, which must match the service's input schema.
     #[serde(default)]
     #[schema(value_type = Object)]
     pub inputs: Map<String, Value>,
 }
 
-/// An edit: what is absent stays as it is.
+/// Request to update an instance. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InstanceChange {
-    /// Another size. The instance is upgraded to it at once.
+    /// New size. The resize starts immediately.
     #[serde(default)]
     pub size: Option<String>,
-    /// How long it lives from now on, such as `7d`; `null`: until somebody deletes it.
+    /// New time to live, counted from now, such as `7d`. `null` removes the expiry.
     #[serde(default, deserialize_with = "present")]
     #[schema(value_type = Option<String>)]
     pub ttl: Option<Option<String>>,
 }
 
-/// What one needs to get in, in the clear.
+/// An instance's connection details in plaintext.
 #[derive(Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct RevealedOutputs {
-    /// By name.
+    /// Output values by name.
     pub outputs: BTreeMap<String, String>,
 }
 
@@ -118,52 +118,52 @@ impl std::fmt::Debug for RevealedOutputs {
     }
 }
 
-/// The instances of one service, over all business units.
+/// Summary of a service's instances across all business units.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct FleetService {
-    /// Its name in the catalog.
+    /// Name of the catalog service.
     pub service_type: String,
-    /// Where its upgrades stand.
+    /// Rollout status.
     pub rollout: Rollout,
-    /// How many there are with each status, but for those that are gone.
+    /// Number of instances by status, excluding deleted instances.
     pub instances: BTreeMap<String, i64>,
-    /// How many of the ready ones have something else installed than the catalog says.
+    /// Number of ready instances that need an upgrade to match the catalog.
     pub behind: i64,
-    /// How many are being upgraded, or looked at after it.
+    /// Number of instances with an upgrade or post-upgrade health check in progress.
     pub in_flight: i64,
 }
 
-/// A release where instances live that belongs to none. Nobody removes it but a person.
+/// A Helm release in an instance namespace that belongs to no instance. It is never removed automatically.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct UnknownRelease {
-    /// The cluster, by name.
+    /// Cluster name.
     pub cluster: String,
-    /// Its namespace.
+    /// Kubernetes namespace.
     pub namespace: String,
-    /// Its name.
+    /// Helm release name.
     pub release_name: String,
-    /// When it was found.
+    /// When the release was first detected.
     pub first_seen_at: DateTime<Utc>,
 }
 
-/// A cluster that could not be looked at last time.
+/// A cluster whose most recent release scan failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct UnseenCluster {
-    /// Its name.
+    /// Cluster name.
     pub cluster: String,
-    /// Why.
+    /// Why the scan failed.
     pub error: String,
-    /// When that worked last.
+    /// When the last successful scan ran.
     pub scanned_at: Option<DateTime<Utc>>,
 }
 
-/// Everything that was ordered, as whoever runs it sees it.
+/// Operator overview of all instances across business units.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Fleet {
-    /// By service.
+    /// Summary for each service.
     pub services: Vec<FleetService>,
-    /// What should be looked at.
+    /// Helm releases that belong to no instance and need manual review.
     pub unknown_releases: Vec<UnknownRelease>,
-    /// Where nothing is known at the moment.
+    /// Clusters whose most recent release scan failed.
     pub unseen_clusters: Vec<UnseenCluster>,
 }

@@ -121,7 +121,7 @@ async fn settle(
             step.park(BUSY_PAUSE).await?
         }
         Err(error) => {
-            tracing::warn!(?error, "a step of a module failed");
+            tracing::warn!(?error, "failed to advance a Terraform module instance");
             step.end(Ended::retry(&error.to_string())).await?;
         }
     }
@@ -151,7 +151,7 @@ impl Step<'_> {
             }
             Some((run, _)) if run.completed_at.is_none() => {
                 self.park(RUN_PAUSE).await?;
-                Ok(ordered::withdraw(self.tx, self.deps, run.id, "its instance waits for it no more").await?)
+                Ok(ordered::withdraw(self.tx, self.deps, run.id, "no longer needed by the instance").await?)
             }
             _ => self.order().await,
         }
@@ -190,9 +190,9 @@ impl Step<'_> {
         self.park(RUN_PAUSE).await?;
         let order = Order { task: self.task, command, module };
         let run = ordered::trigger(tx, self.deps, &workspace, &order).await?;
-        tracing::info!(run.id = %run, "a run was ordered");
+        tracing::info!(run.id = %run, "started a run for an instance");
         if command.mutates() {
-            self.tell("planning", &format!("Run {run} plans it")).await?;
+            self.tell("planning", &format!("Planning in run {run}")).await?;
         }
         Ok(())
     }
@@ -217,9 +217,7 @@ impl Step<'_> {
             RunStatus::Planned => match read.shape {
                 Some(shape) => Ended::Previewed(shape),
                 None if run.has_changes == Some(false) => Ended::Done(Installed::default()),
-                None => {
-                    Ended::retry(&format!("a plan after its upgrade still finds changes (run {})", run.id))
-                }
+                None => Ended::retry(&format!("the post-upgrade plan still has changes (run {})", run.id)),
             },
             RunStatus::Failed | RunStatus::Cancelled => failure_of(run),
         };
@@ -236,7 +234,7 @@ impl Step<'_> {
         } else if !ordered::needs_people(self.tx, workspace, run).await? {
             ordered::approve(self.tx, self.deps, run.id).await?;
         } else if ordered::announce(self.tx, self.deps, run).await? {
-            let message = format!("Run {} waits for the approval of those who run the catalog", run.id);
+            let message = format!("Run {} is waiting for approval by a catalog operator", run.id);
             self.tell("awaiting_approval", &message).await?;
         }
         Ok(())
@@ -262,7 +260,7 @@ fn failure_of(run: &Run) -> Ended {
     let reason = run.status_reason.unwrap_or(EndReason::Error);
     // The log stays with the unit that runs the catalog: it speaks of that unit's accounts.
     let error = run.error.as_deref().unwrap_or(reason.as_str());
-    let why = format!("{error}; ask those who run the catalog about run {}", run.id);
+    let why = format!("{error}; contact a catalog operator about run {}", run.id);
     match reason {
         EndReason::Cancelled
         | EndReason::Rejected

@@ -82,7 +82,7 @@ pub async fn compare(
         })
         .await?;
     for release in &unknown {
-        tracing::warn!(cluster.id = %cluster_id, release, "a release belongs to no instance: a person has to look at it");
+        tracing::warn!(cluster.id = %cluster_id, release, "found a Helm release that belongs to no instance; review it manually");
     }
     Ok(Compared { found: found.len(), missing: again.finish(deps).await, unknown })
 }
@@ -99,11 +99,11 @@ async fn install_again(deps: &Deps, id: InstanceId, began_at: DateTime<Utc>) -> 
                 return Ok(false);
             }
             let place = (instance.business_unit_id, id);
-            let why = Some("its release is not in the cluster any more");
+            let why = Some("the Helm release is missing from the cluster");
             store::advance(tx, id, InstanceStatus::Failed, why).await?;
             store::advance(tx, id, InstanceStatus::Provisioning, why).await?;
             Wish::sweep().enqueue(tx, deps.ids, (&instance).into(), TaskKind::InstanceProvision).await?;
-            let event = ("release_missing", "Its release is gone: it is installed again");
+            let event = ("release_missing", "Helm release is missing; reinstalling");
             store::add_event(tx, deps.ids, place, event, None).await?;
             let details = json!({ "release": instance.release_name, "namespace": instance.namespace });
             record(tx, &Actor::System, &instance, Action::InstanceReleaseMissing, details).await?;

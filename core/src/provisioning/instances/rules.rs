@@ -56,7 +56,9 @@ pub fn lifetime(
     let invalid = |why: String| Err(InvalidField::new("ttl", why));
     let seconds = |text: &Option<String>| text.as_deref().and_then(parse_seconds);
     let Some(text) = asked else { return Ok(seconds(&allowed.default)) };
-    let Some(ttl) = parse_seconds(text) else { return invalid("must be a time such as 12h or 7d".into()) };
+    let Some(ttl) = parse_seconds(text) else {
+        return invalid("must be a duration such as 7d".into());
+    };
     if ttl < ttl_seconds_min {
         return invalid(format!("must be at least {ttl_seconds_min}s"));
     }

@@ -37,7 +37,7 @@ pub async fn create(
     ctx.require(Permission::OrderInstances)?;
     let unit = ctx.unit()?;
     let found = catalog::store::find(tx, &new.service_type).await?;
-    let found = found.ok_or_else(|| InvalidField::new("service_type", "the catalog has no such service"))?;
+    let found = found.ok_or_else(|| InvalidField::new("service_type", "is not a service in the catalog"))?;
     check_size(&found.service, &new.size)?;
     let ttl =
         rules::lifetime(&found.service.ttl, new.ttl.as_deref(), deps.limits.instance_ttl_min.as_secs())?;
@@ -66,7 +66,7 @@ pub async fn create(
         requested_by: ctx.actor.user_id(),
     };
     store::insert(tx, &insert).await?;
-    store::add_event(tx, deps.ids, (unit, id), ("requested", "Asked for"), None).await?;
+    store::add_event(tx, deps.ids, (unit, id), ("requested", "Creation requested"), None).await?;
     let made = store::find(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?.instance;
     Wish::of(ctx).enqueue(tx, deps.ids, (&made).into(), TaskKind::InstanceProvision).await?;
     let details =
@@ -160,11 +160,7 @@ pub async fn update(
                         rules::lifetime(&service.ttl, Some(text), least)?
                     }
                     None if service.ttl.maximum.is_some() => {
-                        return Err(InvalidField::new(
-                            "ttl",
-                            "instances of this service do not live for ever",
-                        )
-                        .into());
+                        return Err(InvalidField::new("ttl", "is required for this service").into());
                     }
                     None => None,
                 };
@@ -181,7 +177,7 @@ pub async fn update(
                     ..Wish::of(ctx)
                 };
                 wish.enqueue(tx, deps.ids, (&before).into(), TaskKind::InstanceUpgrade).await?;
-                let message = format!("Size {size} instead of {}", before.size);
+                let message = format!("Resizing to {size} from {}", before.size);
                 store::add_event(tx, deps.ids, place, ("resized", &message), None).await?;
             }
             let after =
@@ -203,7 +199,7 @@ pub async fn retry(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: InstanceId) -> Resul
     }
     let place = (before.business_unit_id, id);
     Wish::of(ctx).enqueue(tx, deps.ids, (&before).into(), TaskKind::InstanceProvision).await?;
-    store::add_event(tx, deps.ids, place, ("retried", "To be installed once more"), None).await?;
+    store::add_event(tx, deps.ids, place, ("retried", "Retry requested"), None).await?;
     let after = store::find(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?.instance;
     record(tx, &ctx.actor, &after, Action::InstanceRetry, json!({ "error": before.error })).await?;
     Ok(after)
@@ -238,7 +234,7 @@ async fn remove(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, instance: &Instance) -> Res
         }
     }
     Wish::of(ctx).enqueue(tx, deps.ids, instance.into(), TaskKind::InstanceDeprovision).await?;
-    store::add_event(tx, deps.ids, (unit, id), ("deleting", "Asked to be deleted"), None).await?;
+    store::add_event(tx, deps.ids, (unit, id), ("deleting", "Deletion requested"), None).await?;
     Ok(true)
 }
 
@@ -249,14 +245,14 @@ async fn require_resizable(tx: &Tx<'_>, instance: &Instance) -> Result<(), Insta
     }
     // The upgrade under way would go on with the new size, and a size that does not fit would halt everybody's rollout.
     if store::is_upgrading(tx, instance.id).await? {
-        return Err(InstanceError::NotResizable("it is being upgraded; ask again when that is over"));
+        return Err(InstanceError::NotResizable("an upgrade is in progress; retry when it finishes"));
     }
     let service = catalog::store::find(tx, &instance.service_type).await?;
     if instance.is_behind
         && service.is_some_and(|service| service.rollout.state == catalog::RolloutState::Halted)
     {
         return Err(InstanceError::NotResizable(
-            "it would get a version whose rollout is halted; ask those who run the catalog",
+            "it would install a version whose rollout is halted; contact a catalog operator",
         ));
     }
     Ok(())
@@ -287,7 +283,7 @@ pub(super) fn seal_outputs(
 fn open_outputs(deps: &Deps, instance: &StoredInstance) -> Result<BTreeMap<String, String>, SealError> {
     let Some(sealed) = &instance.outputs_sealed else { return Ok(BTreeMap::new()) };
     let text = deps.keys.open(Domain::Instances, place(instance.instance.id), sealed)?;
-    serde_json::from_str(text.expose()).map_err(|_| SealError::Unreadable("these are no outputs"))
+    serde_json::from_str(text.expose()).map_err(|_| SealError::Unreadable("invalid instance outputs"))
 }
 
 /// Writes down what was done to an instance.

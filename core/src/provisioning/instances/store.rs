@@ -45,9 +45,9 @@ macro_rules! select {
 
 fn instance(row: &Row) -> Result<StoredInstance, DbError> {
     let status: String = row.get("status");
-    let unreadable = |error: serde_json::Error| DbError::Row(format!("an instance's catalog: {error}"));
+    let unreadable = |error: serde_json::Error| DbError::Row(format!("invalid service definition: {error}"));
     let status = InstanceStatus::parse(&status)
-        .ok_or_else(|| DbError::Row(format!("an instance with the unknown status {status:?}")))?;
+        .ok_or_else(|| DbError::Row(format!("unknown instance status {status:?}")))?;
     Ok(StoredInstance {
         instance: Instance {
             id: row.get("id"),

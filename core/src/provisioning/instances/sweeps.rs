@@ -32,7 +32,7 @@ pub async fn expire(deps: &Deps) -> Result<usize, InstanceError> {
 }
 
 async fn expire_these(tx: &Tx<'_>, deps: &Deps, ids: Vec<InstanceId>) -> Result<usize, DbError> {
-    let expired = sweeps_store::expire(tx, deps.ids, ids, "Its time is over").await?;
+    let expired = sweeps_store::expire(tx, deps.ids, ids, "TTL expired").await?;
     let subjects = Vec::from_iter(expired.iter().map(|(subject, _)| *subject));
     // What is under way goes on until its executor has stopped: no other task begins before.
     tasks::service::cancel_subjects(tx, &Vec::from_iter(subjects.iter().map(|subject| subject.id.0))).await?;
@@ -81,7 +81,7 @@ impl Moved {
         match result {
             Ok(moved) => self.0 += usize::from(moved),
             Err(InstanceError::Db(error)) if error.is_transient() => return Err(error.into()),
-            Err(error) => tracing::error!(instance.id = %id, %error, "an instance could not be moved on"),
+            Err(error) => tracing::error!(instance.id = %id, %error, "failed to process an instance"),
         }
         Ok(())
     }
@@ -92,7 +92,7 @@ impl Moved {
             Ok(moved) => self.0 += moved,
             Err(error) if error.is_transient() => return Err(error),
             Err(error) => {
-                tracing::error!(business_unit.id = %unit, %error, "a unit's instances could not be moved on")
+                tracing::error!(business_unit.id = %unit, %error, "failed to process instances")
             }
         }
         Ok(())

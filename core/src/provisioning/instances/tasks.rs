@@ -169,7 +169,7 @@ async fn report(
         lock(&tx, caller.kind, caller.instance_id).await?.ok_or(InstanceError::NotFound("instance"))?;
     let task = tasks::service::lock_held(&tx, caller.lease).await.map_err(lost)?;
     ending::end(&tx, deps, &task, &found.instance, ended(&found)).await?;
-    attempts::request_stop(&tx, caller.executor_id, "its attempt has ended").await?;
+    attempts::request_stop(&tx, caller.executor_id, "the attempt has ended").await?;
     tx.commit().await?;
     deps.waker.wake(Duration::ZERO).await;
     Ok(())

@@ -5,28 +5,28 @@ use serde::{Deserialize, Serialize};
 use super::Shape;
 use crate::formats::ids::{InstanceId, PreviewId};
 
-/// What is known so far of what a catalog would do to the fleet.
+/// A preview of how a catalog file would change existing instances.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Preview {
-    /// Its id.
+    /// Preview ID.
     pub id: PreviewId,
-    /// Instances that were not looked at yet; it is complete at 0.
+    /// Number of instances still to be previewed. The preview is complete at 0.
     pub pending: i64,
-    /// By service; the largest group first.
+    /// Results so far, sorted by service and then by group size, largest first.
     pub groups: Vec<PreviewGroup>,
 }
 
-/// Instances of one service that would change alike, or could not be looked at for the same reason.
+/// Instances of a service that would change in the same way, or whose preview failed with the same error.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct PreviewGroup {
-    /// The service.
+    /// Name of the catalog service.
     pub service_type: String,
-    /// What would change.
+    /// The changes that each instance in the group would receive.
     pub shape: Option<Shape>,
-    /// Why that is not known.
+    /// Why the preview failed for these instances.
     pub error: Option<String>,
-    /// How many they are.
+    /// Number of instances in the group.
     pub instances: i64,
-    /// The five oldest of them.
+    /// IDs of up to five of the oldest instances in the group.
     pub examples: Vec<InstanceId>,
 }

@@ -137,5 +137,5 @@ pub(super) async fn forget_old(tx: &Tx<'_>, days: i32) -> Result<(), DbError> {
 }
 
 fn decode<T: DeserializeOwned>(value: Option<Value>) -> Result<Option<T>, DbError> {
-    value.map(serde_json::from_value).transpose().map_err(|error| DbError::Row(format!("a preview: {error}")))
+    value.map(serde_json::from_value).transpose().map_err(|error| DbError::Row(format!("preview: {error}")))
 }

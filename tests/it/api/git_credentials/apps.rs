@@ -77,7 +77,7 @@ async fn an_api_is_bound_by_the_rules_of_addresses_and_a_key_must_be_able_to_sig
     let asked = json!({ "repo_url": "https://git.example.com/a" });
     let result = plane.short(&format!("{PATH}/{id}/test"), &admin, asked).await;
     assert_eq!(result["outcome"], "refused", "{result}");
-    assert!(result["detail"].as_str().unwrap().contains("may not be reached"), "{result}");
+    assert!(result["detail"].as_str().unwrap().contains("resolves to a blocked IP address"), "{result}");
     // As long as a key and armoured like one.
     let mut hollow = app("other.example.com", &github.url, "");
     let body = base64::Engine::encode(

@@ -24,7 +24,7 @@ async fn a_redirect_to_another_host_gets_nothing() {
     let moved = server.url.replace("/infra.git", "/moved/infra.git");
     let result = test(&plane, &admin, &id, &moved).await;
     assert_eq!(result["outcome"], "refused", "{result}");
-    assert!(result["detail"].as_str().unwrap().contains("redirects"), "{result}");
+    assert!(result["detail"].as_str().unwrap().contains("returned a redirect"), "{result}");
     assert_eq!(other.tries.load(Ordering::SeqCst), 0);
     assert!(other.command_lines.lock().unwrap().is_empty(), "it was not even asked");
 }
@@ -61,7 +61,7 @@ async fn what_is_ours_to_protect_is_not_asked_for_repositories_or_tokens() {
         let id = plane.store_credential(&admin, new).await;
         let result = test(&plane, &admin, &id, &format!("https://{host}/a")).await;
         assert_eq!(result["outcome"], "refused", "{host}: {result}");
-        assert!(result["detail"].as_str().unwrap().contains("may not be reached"), "{result}");
+        assert!(result["detail"].as_str().unwrap().contains("resolves to a blocked IP address"), "{result}");
     }
 }
 

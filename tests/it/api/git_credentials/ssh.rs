@@ -60,7 +60,7 @@ async fn an_ssh_address_without_a_credential_is_refused_before_anybody_is_asked(
     let url = format!("ssh://git@{}/a.git", listener.local_addr().unwrap());
     plane.call("POST", "/api/v1/workspaces/discover", admin.as_str(), json!({ "repo_url": url })).await;
     let (_, answer) = plane.do_short().await;
-    let why = "an ssh address needs a Git credential of the kind ssh_key for its host".to_owned();
+    let why = "an SSH URL requires an ssh_key Git credential for its host".to_owned();
     assert_eq!(answer, Err(plumbline_core::platform::tasks::FailedAttempt::Permanent(why)));
     assert!(listener.accept().is_err(), "a key of this machine would have been offered");
 }

@@ -80,7 +80,7 @@ async fn another_unit_never_uses_it_and_there_is_none_for_all() {
     let stranger = plane.member(other, Role::Admin).await;
     let request = json!({ "repo_url": server.url });
     plane.call("POST", "/api/v1/workspaces/discover", stranger.as_str(), request.clone()).await;
-    assert_eq!(refusal(&plane).await, "the repository refused the login, or needs one");
+    assert_eq!(refusal(&plane).await, "authentication to the repository failed; check the Git credential");
     assert_eq!(server.tries.load(Ordering::SeqCst), 0, "no login was sent");
     // A superadmin who works in that unit is in that unit.
     let superadmin = plane.admin_token().await;
@@ -119,7 +119,7 @@ async fn a_test_says_what_the_repository_said_and_remembers_which_it_was() {
     let (status, _, problem) = plane.call("POST", &test, admin.as_str(), json!({})).await;
     let answer = (status, problem["field"].as_str());
     assert_eq!(answer, (StatusCode::UNPROCESSABLE_ENTITY, Some("repo_url")), "none was tested before");
-    let ok = json!({ "outcome": "ok", "detail": "the repository can be read", "repo_url": server.url });
+    let ok = json!({ "outcome": "ok", "detail": "the repository is readable", "repo_url": server.url });
     assert_eq!(plane.short(&test, &admin, json!({ "repo_url": server.url })).await, ok);
     assert_eq!(plane.short(&test, &admin, json!({})).await, ok, "the same once more");
     for other in ["https://git.example.com/a", "git@127.0.0.1:a", "/srv/git/a", "nonsense"] {
@@ -185,7 +185,7 @@ async fn a_credential_that_changed_after_its_test_was_asked_for_is_not_sent() {
     let headers = [("if-match", "*")];
     let change = json!({ "path_prefix": "elsewhere" });
     assert_eq!(plane.call_with("PATCH", &path, admin.as_str(), change, &headers).await.0, StatusCode::OK);
-    assert!(refusal(&plane).await.contains("not for this repository"));
+    assert!(refusal(&plane).await.contains("no longer matches this repository"));
     assert_eq!(server.tries.load(Ordering::SeqCst), 0);
 }
 

@@ -115,7 +115,7 @@ async fn without_a_public_https_address_there_is_no_issuer_and_whoever_needs_it_
     let (status, answer) = trade(&world.plane, &launch.ticket, &nonce(1)).await;
     assert_eq!(status, StatusCode::GONE, "{answer}");
     let error = world.run(&run).await["error"].as_str().unwrap().to_owned();
-    assert!(error.contains("PLUMBLINE_PUBLIC_URL does not begin with https://"), "{error}");
+    assert!(error.contains("PLUMBLINE_PUBLIC_URL must use https://"), "{error}");
 }
 
 #[tokio::test]

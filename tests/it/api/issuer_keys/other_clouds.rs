@@ -157,7 +157,7 @@ async fn trust_without_an_issuer_is_refused_and_a_run_that_needs_it_is_told() {
         let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
         assert_eq!(trade(&world.plane, &launch.ticket, &nonce(1)).await.0, StatusCode::GONE);
         let error = world.run(&run).await["error"].as_str().unwrap().to_owned();
-        assert!(error.contains("PLUMBLINE_PUBLIC_URL does not begin with https://"), "{error}");
+        assert!(error.contains("PLUMBLINE_PUBLIC_URL must use https://"), "{error}");
     }
 }
 

@@ -111,7 +111,7 @@ async fn a_receiver_that_never_answers_keeps_no_run_waiting() {
     assert_eq!(world.status(&run).await, "applied");
     // The message is given up for now, and the next one is not kept waiting by it.
     work.await;
-    assert_eq!(office.messages("queued").await[0]["last_error"], "127.0.0.1 does not answer in time");
+    assert_eq!(office.messages("queued").await[0]["last_error"], "the request to 127.0.0.1 timed out");
     let came = office.receiver.take();
     assert_eq!((came.len(), &came[0].json()["event"]), (1, &json!("applied")));
 }

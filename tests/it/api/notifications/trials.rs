@@ -31,7 +31,7 @@ async fn a_test_message_arrives_at_each_address_that_is_set() {
     let desk = Desk::on(plane(&receiver).await).await;
     for integration in ["teams", "smtp", "notification"] {
         let why = refusal(&desk, integration).await;
-        assert!(why.starts_with(&format!("it is not set up: it needs {integration}.")), "{why}");
+        assert!(why.starts_with(&format!("the channel is not configured; set {integration}.")), "{why}");
     }
     set(&desk, "teams", json!({ "webhook_url": format!("{}/teams", receiver.url) })).await;
     let own = json!({ "webhook_url": format!("{}/events", receiver.url), "secret": SIGNING });
@@ -57,9 +57,9 @@ async fn a_mail_host_is_believed_and_gets_a_password_only_under_a_certificate_th
     let own = json!({ "host": "localhost", "port": host.port, "from": "plumbline@example.com",
                       "to": "ada@example.com", "username": USER, "password": PASSWORD });
     set(&desk, "smtp", own).await;
-    assert_eq!(refusal(&desk, "smtp").await, "localhost shows a certificate that is not trusted");
+    assert_eq!(refusal(&desk, "smtp").await, "the TLS certificate of localhost is not trusted");
     set(&desk, "smtp", json!({ "authorities": host.authority("other") })).await;
-    assert_eq!(refusal(&desk, "smtp").await, "localhost shows a certificate that is not trusted");
+    assert_eq!(refusal(&desk, "smtp").await, "the TLS certificate of localhost is not trusted");
     set(&desk, "smtp", json!({ "authorities": host.authority("ca") })).await;
     assert_eq!(try_out(&desk, "smtp").await, json!({ "ok": true, "detail": null }));
     assert_eq!(host.take().len(), 1);
@@ -84,17 +84,17 @@ async fn no_channel_leads_to_an_inner_address_and_only_admins_try_one() {
     // As in production. What was set before stays, and is looked at again.
     set(&desk, "slack", json!({ "webhook_url": format!("{}/hook", receiver.url) })).await;
     desk.plane.deps.allow_private_addresses = false;
-    assert_eq!(refusal(&desk, "slack").await, "127.0.0.1 is not asked without encryption");
+    assert_eq!(refusal(&desk, "slack").await, "the URL for 127.0.0.1 must use HTTPS");
     for host in ["127.0.0.1", "169.254.169.254", "10.0.0.1", "[fd00:ec2::254]"] {
         for integration in ["slack", "teams", "notification"] {
             set(&desk, integration, json!({ "webhook_url": format!("https://{host}/hook") })).await;
             let why = refusal(&desk, integration).await;
-            assert_eq!(why, format!("the host {host} is at an address that may not be reached"));
+            assert_eq!(why, format!("the host {host} resolves to a blocked IP address"));
         }
         let bare = host.trim_matches(['[', ']']);
         set(&desk, "smtp", json!({ "host": bare, "from": "a@example.com", "to": "b@example.com" })).await;
         let why = refusal(&desk, "smtp").await;
-        assert_eq!(why, format!("the host {bare} is at an address that may not be reached"));
+        assert_eq!(why, format!("the host {bare} resolves to a blocked IP address"));
     }
     assert_eq!(receiver.take().len(), 0);
     let operator = desk.plane.user(Role::Operator).await;

@@ -16,7 +16,7 @@ async fn a_wrong_login_fails_for_good_and_is_not_told_on() {
         let (status, ..) = plane.call("POST", "/api/v1/workspaces/discover", &*admin, request).await;
         assert_eq!(status, StatusCode::ACCEPTED);
         let (_, answer) = plane.do_short().await;
-        let why = "the repository refused the login, or needs one".to_owned();
+        let why = "authentication to the repository failed; check the Git credential".to_owned();
         assert_eq!(answer, Err(FailedAttempt::Permanent(why)));
     }
 }
@@ -30,10 +30,13 @@ async fn redirects_inner_addresses_and_missing_branches_are_refused() {
     let moved = server.url.replace("/infra.git", "/moved/infra.git");
     let missing = server.url.replace("infra", "other");
     let cases = [
-        (json!({ "repo_url": moved }), "the server redirects"),
-        (json!({ "repo_url": missing }), "there is no repository"),
+        (json!({ "repo_url": moved }), "the Git server returned a redirect"),
+        (json!({ "repo_url": missing }), "the repository was not found"),
         (json!({ "repo_url": server.url, "ref": "no/such" }), "the repository has no such branch"),
-        (json!({ "repo_url": "http://169.254.169.254/latest/meta-data" }), "the host 169.254.169.254 is at"),
+        (
+            json!({ "repo_url": "http://169.254.169.254/latest/meta-data" }),
+            "the host 169.254.169.254 resolves to a blocked",
+        ),
     ];
     for (request, expected) in cases {
         plane.call("POST", "/api/v1/workspaces/discover", &*admin, request).await;
@@ -46,7 +49,9 @@ async fn redirects_inner_addresses_and_missing_branches_are_refused() {
     for url in [server.url.clone(), server.url.replace("127.0.0.1", "localhost")] {
         plane.call("POST", "/api/v1/workspaces/discover", &*admin, json!({ "repo_url": url })).await;
         let (_, answer) = plane.do_short().await;
-        assert!(matches!(&answer, Err(FailedAttempt::Permanent(why)) if why.contains("may not be reached")));
+        assert!(
+            matches!(&answer, Err(FailedAttempt::Permanent(why)) if why.contains("resolves to a blocked IP address"))
+        );
     }
 }
 
@@ -66,7 +71,7 @@ async fn local_repositories_are_read_below_the_root_alone() {
         plane.call("POST", "/api/v1/workspaces/discover", &*admin, at(bad)).await;
         let (_, answer) = plane.do_short().await;
         assert!(
-            matches!(&answer, Err(FailedAttempt::Permanent(why)) if why.contains("below the allowed root"))
+            matches!(&answer, Err(FailedAttempt::Permanent(why)) if why.contains("under the allowed local root"))
         );
     }
 }
@@ -83,7 +88,7 @@ async fn a_repository_that_never_answers_is_given_up() {
     plane.call("POST", "/api/v1/workspaces/discover", &*admin, json!({ "repo_url": url })).await;
     let (_, answer) = plane.do_short().await;
     assert!(
-        matches!(&answer, Err(FailedAttempt::Retry(why)) if why.contains("did not answer")),
+        matches!(&answer, Err(FailedAttempt::Retry(why)) if why.contains("did not respond")),
         "{answer:?}"
     );
 }

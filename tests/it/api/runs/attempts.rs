@@ -95,7 +95,10 @@ async fn an_apply_that_does_not_vouch_for_its_state_blocks_its_workspace() {
     assert_eq!(executor.call(Method::POST, "fail", killed).await.0, StatusCode::NO_CONTENT);
     assert_eq!(world.status(&id).await, "failed");
     let (_, workspace) = world.get(&format!("workspaces/{}", world.workspace)).await;
-    assert!(workspace["blocked"]["reason"].as_str().unwrap().contains("before it was done"), "{workspace}");
+    assert!(
+        workspace["blocked"]["reason"].as_str().unwrap().contains("Terraform was interrupted"),
+        "{workspace}"
+    );
 }
 
 #[tokio::test]
@@ -116,7 +119,7 @@ async fn a_run_that_can_be_handed_to_no_executor_fails_at_once_and_says_why() {
     assert_eq!(status, StatusCode::GONE, "{problem}");
     let run = world.run(id).await;
     assert_eq!(run["status"], "failed", "{run}");
-    assert!(run["error"].as_str().unwrap().contains("sealed under another root key"), "{run}");
+    assert!(run["error"].as_str().unwrap().contains("encrypted with another root key"), "{run}");
     world.plane.advance(Duration::from_secs(3600)).await;
     assert!(FakeExecutor::try_start(&world.plane).await.is_none(), "it is not launched again");
 }

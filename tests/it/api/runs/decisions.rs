@@ -55,19 +55,16 @@ async fn a_waiting_run_says_what_it_waits_for() {
     assert_eq!(
         reasons().await,
         [
-            "another run holds the workspace",
-            "another run holds the workspace, and one more waits before this one",
-            "another run holds the workspace, and 2 more wait before this one",
+            "another run is active in the workspace",
+            "another run is active in the workspace, and 1 more run is queued ahead of this one",
+            "another run is active in the workspace, and 2 more runs are queued ahead of this one",
         ]
     );
     // The run that held it has left it blocked: now they wait for a person.
     executor.call(Method::POST, "fail", json!({"kind": "timed_out", "error": "killed"})).await;
     let blocked = reasons().await;
-    assert!(
-        blocked[0].starts_with("the workspace is blocked (Terraform was ended before it was done"),
-        "{blocked:?}"
-    );
-    assert!(blocked[1].ends_with("), and one more waits before this one"), "{blocked:?}");
+    assert!(blocked[0].starts_with("the workspace is blocked (Terraform was interrupted"), "{blocked:?}");
+    assert!(blocked[1].ends_with("), and 1 more run is queued ahead of this one"), "{blocked:?}");
     let unblock = format!("workspaces/{}/unblock", world.workspace);
     assert_eq!(world.post(&unblock, json!({"note": "looked at it"})).await.0, StatusCode::OK);
     assert_eq!(world.run(&waiting[0]).await["waiting"], Value::Null);

@@ -127,14 +127,17 @@ async fn whoever_else_holds_the_ticket_gets_nothing_and_leaves_it_usable() {
     };
     let garbage = IdentityProof { authorization: "x".into(), date: "x".into(), security_token: "x".into() };
     let strangers = [
-        (None, "no proof"),
+        (None, "no identity proof"),
         (Some(garbage), "does not sign the required headers"),
         (Some(ticket_unsigned), "does not sign the required headers"),
         (Some(foreign_ticket), "SignatureDoesNotMatch"),
-        (Some(ecs.proof(&session(ACCOUNT, ROLE, "ffffffffffffffffffffffffffffffff")).await), "another task"),
-        (Some(ecs.proof(&session("210987654321", ROLE, TASK)).await), "another account"),
-        (Some(ecs.proof(&session(ACCOUNT, "developer", TASK)).await), "another role"),
-        (Some(ecs.proof(&user).await), "not a session"),
+        (
+            Some(ecs.proof(&session(ACCOUNT, ROLE, "ffffffffffffffffffffffffffffffff")).await),
+            "different ECS task",
+        ),
+        (Some(ecs.proof(&session("210987654321", ROLE, TASK)).await), "different AWS account"),
+        (Some(ecs.proof(&session(ACCOUNT, "developer", TASK)).await), "executor IAM role"),
+        (Some(ecs.proof(&user).await), "not an assumed-role session"),
     ];
     for (n, (identity, why)) in (1..).zip(strangers) {
         let (status, _, problem) = ecs.trade(n, identity).await;

@@ -127,7 +127,7 @@ async fn a_run_that_needs_a_value_that_cannot_be_opened_fails_and_says_which_and
         assert_eq!(run["status"], "failed", "{run}");
         let error = text(&run["error"]);
         assert!(error.contains("the variable db_password") && error.contains(whose), "{error}");
-        assert!(error.contains("sealed under another root key"), "{error}");
+        assert!(error.contains("encrypted with another root key"), "{error}");
         let view = shown(&world, &id).await;
         assert_eq!((&view["pinned"], &view["items"]), (&json!(false), &json!([])));
     }

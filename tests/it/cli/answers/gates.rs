@@ -15,8 +15,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     let finding = json!({ "rule": "CKV_1", "severity": "block", "message": "everybody reads it", "place": "main.tf:3" });
     let report = json!({ "gate": "scan", "mode": "enforce", "verdict": "violated", "findings": [finding],
         "findings_left_out": 4 });
-    let state =
-        json!({ "name": "two", "counted": 1, "needed": 2, "missing": "one more person must approve" });
+    let state = json!({ "name": "two", "counted": 1, "needed": 2, "missing": "1 more approval required" });
     vec![
         ("GET /gate-waivers", 200, json!({ "items": [waiver.clone()] })),
         ("POST /gate-waivers", 201, waiver),
@@ -67,7 +66,7 @@ pub(super) fn rows() -> Vec<Row> {
             "run approvals R",
             "GET /runs/R/approvals",
             Get("GET /runs/R/approvals"),
-            "RULE APPROVED MISSING\ntwo 1 of 2 one more person must approve",
+            "RULE APPROVED MISSING\ntwo 1 of 2 1 more approval required",
         ),
     ]
 }

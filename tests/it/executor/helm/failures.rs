@@ -122,7 +122,7 @@ async fn objects_of_somebody_else_are_named_before_anything_is_changed() {
         let error = shop.refused().await;
         // 3 and 4 find it while they render; what they let through is found in the comparison.
         let is_named =
-            error.contains("exists and cannot be imported") || error.contains("in the cluster already");
+            error.contains("exists and cannot be imported") || error.contains("already in the cluster");
         assert!(is_named && error.contains("web"), "{error}");
     }
 }

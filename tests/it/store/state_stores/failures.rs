@@ -88,7 +88,7 @@ async fn an_account_that_only_trusts_runs_keeps_no_state_and_says_so() {
     let (status, _, body) = world.backend.write(None, &state(1, "l", "a")).await;
     let told = problem(&body);
     assert_eq!((status, slug(&told)), (StatusCode::FAILED_DEPENDENCY, "state-store-unusable"), "{told}");
-    assert!(told["detail"].as_str().unwrap().contains("trusts tokens of runs"), "{told}");
+    assert!(told["detail"].as_str().unwrap().contains("only uses OIDC federation for runs"), "{told}");
     // A role that nobody here can assume is told, too.
     const UNTRUST: &str =
         "UPDATE aws_accounts SET oidc_audience = NULL, version = version + 1 WHERE id::text = $1";

@@ -40,7 +40,7 @@ impl Message {
             ("Branch", Some(run.branch.clone())),
             ("Command", Some(run.command.as_str().to_owned())),
             ("Plan", run.plan.filter(|_| run.command != RunCommand::Drift).map(|plan| plan.to_string())),
-            ("Changed outside", run.plan.filter(|plan| plan.drift > 0).map(|plan| plan.drift.to_string())),
+            ("Drifted resources", run.plan.filter(|plan| plan.drift > 0).map(|plan| plan.drift.to_string())),
             ("Triggered by", Some(triggered_by.unwrap_or("Plumbline").to_owned())),
             ("Reason", run.reason.and_then(because).map(str::to_owned)),
             ("Failed step", run.failed_step.clone()),
@@ -50,7 +50,7 @@ impl Message {
             icon,
             title,
             facts: facts.into_iter().filter_map(|(name, value)| Some((name, value?))).collect(),
-            note: run.apply_skipped.then_some("There was nothing to apply, so nothing was started for it."),
+            note: run.apply_skipped.then_some("The plan had no changes, so the apply was skipped."),
             quote: run.error.clone().filter(|error| !error.trim().is_empty()),
             link: (label, run_url(run, public_url)),
         }
@@ -60,9 +60,9 @@ impl Message {
     pub fn test(business_unit: &str, public_url: &str) -> Self {
         Self {
             icon: "👋",
-            title: "Plumbline reaches you here".to_owned(),
+            title: "Test notification from Plumbline".to_owned(),
             facts: vec![("Business unit", business_unit.to_owned())],
-            note: Some("Somebody has tried this channel. Nothing has happened to a run."),
+            note: Some("This channel is configured correctly. No action is required."),
             quote: None,
             link: ("Open Plumbline", public_url.to_owned()),
         }
@@ -79,7 +79,7 @@ fn headline(notice: &Notice) -> (&'static str, String) {
         Event::Applied if undone => ("✅", format!("Destroyed: {name}")),
         Event::Applied => ("✅", format!("Applied: {name}")),
         Event::Cancelled => ("🚫", format!("Run cancelled: {name}")),
-        Event::Drifted => ("🔀", format!("Changed outside of Plumbline: {name}")),
+        Event::Drifted => ("🔀", format!("Drift detected: {name}")),
     }
 }
 
@@ -88,13 +88,13 @@ fn because(reason: EndReason) -> Option<&'static str> {
     match reason {
         EndReason::Cancelled | EndReason::Error | EndReason::NoChanges => None,
         EndReason::Rejected => Some("the plan was rejected"),
-        EndReason::Expired => Some("nobody approved the plan in time"),
-        EndReason::StalePlan => Some("the state moved after the plan"),
-        EndReason::WorkspaceLocked => Some("the workspace was locked before the apply began"),
-        EndReason::Lost => Some("its executor stopped answering"),
-        EndReason::TimedOut => Some("it took too long"),
-        EndReason::UnitArchived => Some("its business unit was archived"),
-        EndReason::GateClosed => Some("a gate is closed"),
+        EndReason::Expired => Some("the plan expired before it was approved"),
+        EndReason::StalePlan => Some("the state changed after the plan was created"),
+        EndReason::WorkspaceLocked => Some("the workspace was locked before the apply started"),
+        EndReason::Lost => Some("the executor stopped responding"),
+        EndReason::TimedOut => Some("the run timed out"),
+        EndReason::UnitArchived => Some("the business unit was archived"),
+        EndReason::GateClosed => Some("a scan, policy or budget gate failed"),
     }
 }
 

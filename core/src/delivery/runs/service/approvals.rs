@@ -127,12 +127,12 @@ fn approved<'a>(run: &StoredRun, workspace: &'a Workspace, digest: Sha256Digest)
     }
 }
 
-/// How a plan stands with its approvers.
+/// Approval status of a plan.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Approvals {
-    /// Who has approved it.
+    /// Approvals given so far.
     pub approvals: Vec<Vote>,
-    /// The rules about it. None: one person who may approve is enough.
+    /// Approval rules that apply to the plan. If empty, one approval from any user with permission is enough.
     pub rules: Vec<RuleState>,
 }
 

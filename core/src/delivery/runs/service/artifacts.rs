@@ -56,10 +56,10 @@ pub async fn begin(
 ) -> Result<Presigned, RunError> {
     let kind = upload.kind.as_str();
     if belongs_to(upload.kind) != caller.phase {
-        return Err(RunError::Artifact { kind, reason: "it does not belong to this phase" });
+        return Err(RunError::Artifact { kind, reason: "cannot be uploaded in this phase" });
     }
     if upload.size_bytes > ARTIFACT_BYTES_MAX {
-        return Err(RunError::Artifact { kind, reason: "it is larger than 1 GiB" });
+        return Err(RunError::Artifact { kind, reason: "exceeds the 1 GiB size limit" });
     }
     let key = format!("runs/{}/{}/{}/{}", caller.business_unit_id, caller.run_id, caller.lease.token, kind);
     let sha256: &[u8] = &upload.sha256.0;
@@ -87,7 +87,7 @@ pub async fn begin(
     };
     let Some(row) = row else { return Err(RunError::LeaseLost) };
     if row.get::<_, Vec<u8>>("sha256") != sha256 || row.get::<_, i64>("size_bytes") != size {
-        return Err(RunError::Artifact { kind, reason: "it was begun with other content in this attempt" });
+        return Err(RunError::Artifact { kind, reason: "this attempt already declared different content" });
     }
     drop(conn);
     let terms = UploadTerms {
@@ -102,7 +102,7 @@ const COMMIT: &str = "UPDATE blobs SET committed_at = coalesce(committed_at, plu
 
 /// The bytes are uploaded: the object store confirms it.
 pub async fn commit(deps: &Deps, caller: &ExecutorCaller, kind: ArtifactKind) -> Result<(), RunError> {
-    let missing = RunError::Artifact { kind: kind.as_str(), reason: "it was not uploaded" };
+    let missing = RunError::Artifact { kind: kind.as_str(), reason: "has not been uploaded" };
     let conn = deps.db.conn().await?;
     let row = conn.query_opt(OF_ATTEMPT, &[&caller.run_id, &kind.as_str(), &caller.lease.token]).await?;
     drop(conn);
@@ -130,10 +130,10 @@ pub(super) async fn require_committed(
     for (kind, digest) in wanted {
         let kind = kind.as_str();
         let Some(row) = rows.iter().find(|row| row.get::<_, &str>("kind") == kind) else {
-            return Err(RunError::Artifact { kind, reason: "it was not uploaded" });
+            return Err(RunError::Artifact { kind, reason: "has not been uploaded" });
         };
         if digest.is_some() && *digest != Sha256Digest::from_slice(row.get("sha256")) {
-            return Err(RunError::Artifact { kind, reason: "its digest is not the reported one" });
+            return Err(RunError::Artifact { kind, reason: "does not match the reported checksum" });
         }
     }
     Ok(())
@@ -173,7 +173,7 @@ pub async fn for_apply(
     kind: ArtifactKind,
 ) -> Result<Presigned, RunError> {
     if caller.phase != RunPhase::Apply {
-        return Err(RunError::NotFound("artifact for this phase"));
+        return Err(RunError::NotFound("artifact for this run phase"));
     }
     let conn = deps.db.conn().await?;
     let run = store::find(&conn, Some(caller.business_unit_id), caller.run_id).await?;
@@ -182,7 +182,7 @@ pub async fn for_apply(
         ArtifactKind::PlanFile => run.plan_sha256,
         ArtifactKind::LockFile => run.lock_file_sha256,
         ArtifactKind::WorkingDirectory => run.working_directory_sha256,
-        _ => return Err(RunError::NotFound("artifact for this phase")),
+        _ => return Err(RunError::NotFound("artifact for this run phase")),
     };
     let found = find(&conn, caller.run_id, kind).await?.filter(|found| found.sha256 == wanted);
     drop(conn);

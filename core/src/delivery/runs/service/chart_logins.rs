@@ -24,7 +24,7 @@ pub async fn find(
 ) -> Result<Vec<ChartLogin>, RunError> {
     require_lease(caller)?;
     if repositories.len() > REPOSITORIES_MAX {
-        let reason = format!("at most {REPOSITORIES_MAX} repositories");
+        let reason = format!("must list at most {REPOSITORIES_MAX} repositories");
         return Err(RunError::Invalid { field: "repositories".into(), reason });
     }
     let unit = caller.business_unit_id;

@@ -20,29 +20,29 @@ use crate::platform::page::{Page, PageRequest};
 const TEXT_CHARS_MAX: usize = 5_000;
 
 words! {
-    /// What a person decided about a plan.
+    /// A user's decision on a plan.
     Decision {
-        /// They approved it.
+        /// The user approved the plan.
         Approved => "approved",
-        /// They refused it.
+        /// The user rejected the plan.
         Rejected => "rejected",
     }
 }
 
-/// What somebody said about a run.
+/// A comment on a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct RunComment {
-    /// Its id.
+    /// Comment ID.
     pub id: RunCommentId,
-    /// Who; `None` for a key that belongs to nobody.
+    /// ID of the author. Null for an API key that has no owner.
     pub user_id: Option<UserId>,
-    /// What they were called then: an e-mail address, or the name of an API key.
+    /// The author's email address or API key name at the time of the comment.
     pub author: String,
-    /// Plain text.
+    /// Comment body, in plain text.
     pub text: String,
-    /// What they decided with it.
+    /// The approval or rejection that the comment was submitted with, if any.
     pub decision: Option<Decision>,
-    /// When.
+    /// When the comment was created.
     pub created_at: DateTime<Utc>,
 }
 

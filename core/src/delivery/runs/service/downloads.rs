@@ -56,7 +56,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<ArtifactView>
     for row in conn.query(LIST, &[&id]).await? {
         let word: String = row.get("name");
         let kind = ArtifactName::parse(&word)
-            .ok_or_else(|| DbError::Row(format!("an artifact has the unknown name {word:?}")))?;
+            .ok_or_else(|| DbError::Row(format!("unknown artifact name {word:?}")))?;
         let sha256: Option<Vec<u8>> = row.get("sha256");
         views.push(ArtifactView {
             kind,
@@ -78,7 +78,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId, name: ArtifactName) -> Resul
 
 /// Where the bytes of an artifact are, for a person.
 pub async fn artifact(deps: &Deps, ctx: &Ctx, id: RunId, kind: ArtifactKind) -> Result<Presigned, RunError> {
-    ctx.require(needed_to_read(kind).ok_or(RunError::NotFound("artifact for people"))?)?;
+    ctx.require(needed_to_read(kind).ok_or(RunError::NotFound("downloadable artifact"))?)?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let run = store::find(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;

@@ -94,7 +94,7 @@ pub(super) async fn keep(
         Some(digest) => store_results(tx, caller, run.run.id, results, digest).await?,
         None if results.iter().all(|result| result.verdict == Verdict::Off) => {}
         None => {
-            return Err(RunError::Artifact { kind: "gate_results", reason: "it was not uploaded" });
+            return Err(RunError::Artifact { kind: "gate_results", reason: "has not been uploaded" });
         }
     }
     Ok(gates::refused(modes, results, run.run.break_glass.is_some()))
@@ -155,7 +155,7 @@ pub async fn findings(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<GateRepor
     let bytes = deps.blobs.get(&found.key).await?;
     // An executor wrote it: what cannot be read is its fault, and the artifact can be downloaded as it is.
     serde_json::from_slice(&bytes)
-        .map_err(|_| RunError::Artifact { kind: "gate_results", reason: "it has an unknown shape" })
+        .map_err(|_| RunError::Artifact { kind: "gate_results", reason: "has an invalid format" })
 }
 
 /// Refuses a plan that would not pass the gates as they are set now: one may have been closed since it was made.

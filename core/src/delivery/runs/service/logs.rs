@@ -27,7 +27,7 @@ pub async fn append(
     bytes: &[u8],
 ) -> Result<i64, RunError> {
     if bytes.len() > deps.limits.log_chunk_bytes_max {
-        return Err(RunError::Step { position, reason: "the chunk is too long" });
+        return Err(RunError::Step { position, reason: "the log chunk exceeds the size limit" });
     }
     if !caller.lease_held {
         return Err(RunError::LeaseLost);
@@ -35,7 +35,7 @@ pub async fn append(
     let end = offset.saturating_add(i64::try_from(bytes.len()).unwrap_or(i64::MAX));
     let limit = i64::try_from(deps.limits.step_log_bytes_max).unwrap_or(i64::MAX - SLACK_BYTES) + SLACK_BYTES;
     if end > limit {
-        return Err(RunError::Step { position, reason: "the log is too long" });
+        return Err(RunError::Step { position, reason: "the log exceeds the size limit" });
     }
     let phase = crate::delivery::runs::tasks::step_phase(caller.phase).as_str();
     let conn = deps.db.conn().await?;
@@ -52,7 +52,7 @@ pub async fn append(
         return Ok(row.get(0));
     }
     let length = conn.query_opt(LENGTH, &[&caller.run_id, &position, &phase]).await?;
-    let length: i64 = length.ok_or(RunError::NotFound("step of this phase"))?.get(0);
+    let length: i64 = length.ok_or(RunError::NotFound("step in this run phase"))?.get(0);
     if !attempts::still_holds(&conn, caller).await? {
         return Err(RunError::LeaseLost);
     }

@@ -104,7 +104,7 @@ pub async fn repeat(
     let new = as_asked(tx, deps, &from).await?;
     let commit = from.run.commit_sha.as_deref().filter(|_| at_same_commit);
     if at_same_commit && commit.is_none() {
-        let reason = "the run has never got to a commit".into();
+        let reason = "the original run ended before it resolved a commit".into();
         return Err(RunError::Invalid { field: "at_same_commit".into(), reason });
     }
     create(tx, deps, ctx, &new, &Origin { source: "repetition", from: Some(id), commit }).await
@@ -245,7 +245,7 @@ fn validate(new: &NewRun) -> Result<(), RunError> {
     check_words("message", new.message.as_deref())?;
     check_break_glass(new.break_glass.as_deref())?;
     if new.auto_approve_skip_apply && !new.auto_approve_if_no_changes {
-        return invalid("auto_approve_skip_apply", "needs auto_approve_if_no_changes");
+        return invalid("auto_approve_skip_apply", "requires auto_approve_if_no_changes");
     }
     new.options
         .check(new.command)
@@ -257,7 +257,7 @@ fn validate(new: &NewRun) -> Result<(), RunError> {
 fn check_break_glass(reason: Option<&str>) -> Result<(), RunError> {
     match reason {
         Some(reason) if reason.trim().is_empty() => {
-            Err(RunError::Invalid { field: "break_glass".into(), reason: "say why".into() })
+            Err(RunError::Invalid { field: "break_glass".into(), reason: "must give a reason".into() })
         }
         reason => check_words("break_glass", reason),
     }

@@ -80,7 +80,7 @@ pub(crate) async fn read_plan(deps: &Deps, run: RunId) -> Result<Value, RunError
     let found = artifacts::find(&deps.db.conn().await?, run, ArtifactKind::PlanJsonRedacted).await?;
     let bytes = deps.blobs.get_part(&found.ok_or(RunError::NotFound("plan"))?.key, 0..PLAN_BYTES_MAX).await?;
     let plan = serde_json::from_slice(&bytes).ok().filter(|plan: &Value| plan["format_version"].is_string());
-    plan.ok_or(RunError::Artifact { kind: "plan_json", reason: "it is no plan, or larger than 8 MiB" })
+    plan.ok_or(RunError::Artifact { kind: "plan_json", reason: "is not a valid plan or exceeds 8 MiB" })
 }
 
 /// Whether a plan has to wait for people: for a rule, for a lock, or because it destroys data that nobody asked to be rid of.
@@ -111,7 +111,7 @@ pub(crate) async fn approve(tx: &Tx<'_>, deps: &Deps, id: RunId) -> Result<(), R
     let run = store::lock(tx, None, id).await?.ok_or(RunError::NotFound("run"))?;
     ending::enqueue(tx, deps.ids, TaskKind::RunApply, run.run.business_unit_id, id, run.traceparent.clone())
         .await?;
-    approve_as(tx, &run, Actor::System, Some("ordered from the catalog"), Action::RunAutoApprove).await
+    approve_as(tx, &run, Actor::System, Some("requested through the catalog"), Action::RunAutoApprove).await
 }
 
 /// Ends a run that has changed nothing yet. A begun apply goes on: an interrupted one could leave what no state names.

@@ -25,19 +25,19 @@ const CHANGES_MAX: usize = 50;
 const SEARCHED: usize = 250;
 const SEARCHES_MAX: usize = 8;
 
-/// What a plan does, in numbers.
+/// Summary of a run's plan.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct PlanView {
-    /// Counts.
+    /// Number of planned changes by action.
     pub summary: PlanSummary,
-    /// How dangerous it is.
+    /// Risk assessment of the plan.
     pub risk: PlanRisk,
-    /// How many changes there are to page through, the most dangerous first.
+    /// Number of changes in each risk class, highest risk first.
     pub changes: Vec<RiskCount>,
-    /// Whether the plan does not say what is sensitive in it, so that values were hidden by the names of attributes. That
-    /// may have missed some.
+    /// Whether values were redacted by attribute name because the plan has no sensitivity markers. If so, some sensitive
+    /// values may still be visible.
     pub hidden_by_name: bool,
-    /// The Terraform that made the plan.
+    /// Terraform version that created the plan.
     pub terraform_version: Option<String>,
 }
 
@@ -64,12 +64,12 @@ impl ChangeFilter {
     }
 }
 
-/// Some of a plan's changes.
+/// A page of a plan's changes.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct PlanChanges {
-    /// The changes, the most dangerous first. May be fewer than asked for, or none, and there are more all the same.
+    /// The changes, highest risk first. A page can be short or empty even if more pages follow.
     pub items: Vec<PlanChange>,
-    /// Pass as `cursor` to get the next ones; absent if there are none.
+    /// Pass as `cursor` to get the next page. Omitted on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_cursor: Option<String>,
 }

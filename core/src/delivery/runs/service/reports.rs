@@ -135,7 +135,7 @@ async fn check_plan(
     artifacts::require_committed(tx, caller, &wanted).await?;
     let base = done.base_lineage.as_deref().zip(done.base_serial);
     if base != run.base() {
-        return Err(RunError::Artifact { kind: "plan_file", reason: "it was made on another state" });
+        return Err(RunError::Artifact { kind: "plan_file", reason: "is based on a different state" });
     }
     if run.run.commit_sha.is_none() || run.run.tool_version.is_none() {
         return Err(RunError::Artifact {
@@ -343,7 +343,7 @@ pub async fn attempt_failed(
         }
         end_failed(&tx, deps, &run, failed, &error).await?;
     }
-    attempts::request_stop(&tx, caller.executor_id, "its attempt has ended").await?;
+    attempts::request_stop(&tx, caller.executor_id, "the attempt has ended").await?;
     tx.commit().await?;
     deps.waker.wake(Duration::ZERO).await;
     Ok(())
@@ -358,11 +358,11 @@ async fn block_unless_whole(
     failed: &AttemptFailed,
 ) -> Result<(), RunError> {
     let reason = if artifacts::has(tx, caller.run_id, ArtifactKind::ErroredState).await? {
-        "Terraform could not write its state: compare the artifact errored_state with the newest version"
+        "Terraform could not save its state; compare the errored_state artifact with the latest state version"
     } else if failed.is_state_whole {
         return Ok(());
     } else {
-        "Terraform was ended before it was done, or its last state did not arrive: compare the log with the state"
+        "Terraform was interrupted or its final state was not saved; compare the apply log with the state"
     };
     crate::delivery::runs::tasks::block(tx, run, reason).await
 }

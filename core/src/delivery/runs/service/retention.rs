@@ -52,7 +52,7 @@ async fn delete(deps: &Deps, kinds: &[&str], age: Duration) -> Result<usize, Run
         match deps.blobs.delete(&key).await {
             Ok(()) => Some((row.get::<_, uuid::Uuid>("id"), row.get::<_, Option<RunId>>("run_id"))),
             Err(error) => {
-                tracing::warn!(blob.key = key, %error, "an expired object of a run could not be deleted");
+                tracing::warn!(blob.key = key, %error, "failed to delete an expired run artifact or log");
                 None
             }
         }

@@ -17,7 +17,7 @@ pub async fn report(
 ) -> Result<(), RunError> {
     require_lease(caller)?;
     if report.summary.as_ref().is_some_and(|summary| !rules::fits_a_row(summary)) {
-        return Err(RunError::Step { position, reason: "the summary is longer than 4 KiB" });
+        return Err(RunError::Step { position, reason: "the summary exceeds 4 KiB" });
     }
     let mut conn = deps.db.conn().await?;
     let pins = report.commit.is_some() || report.tool.is_some() || report.tool_version.is_some();
@@ -67,12 +67,12 @@ async fn set_step(
         return Ok(());
     }
     if query.query_opt(STEP_EXISTS, &[&caller.run_id, &position, &phase]).await?.is_none() {
-        return Err(RunError::NotFound("step of this phase"));
+        return Err(RunError::NotFound("step in this run phase"));
     }
     if !attempts::still_holds(query, caller).await? {
         return Err(RunError::LeaseLost);
     }
-    Err(RunError::Step { position, reason: "a step only goes forward" })
+    Err(RunError::Step { position, reason: "a step cannot return to an earlier status" })
 }
 
 const PIN: &str = "
@@ -92,13 +92,13 @@ async fn pin(
         matches!(commit.len(), 40 | 64) && commit.bytes().all(|b| b.is_ascii_hexdigit())
     });
     if !well_formed {
-        return Err(RunError::Step { position, reason: "a commit is 40 or 64 hex digits" });
+        return Err(RunError::Step { position, reason: "the commit must be 40 or 64 hex digits" });
     }
     if report.tool.as_deref().is_some_and(|tool| Tool::parse(tool).is_none()) {
-        return Err(RunError::Step { position, reason: "the tool is terraform or tofu" });
+        return Err(RunError::Step { position, reason: "the tool must be terraform or tofu" });
     }
     if report.tool_version.as_deref().is_some_and(|version| check_version(version).is_err()) {
-        return Err(RunError::Step { position, reason: "the tool's version is one exact version" });
+        return Err(RunError::Step { position, reason: "the tool version must be an exact version" });
     }
     let pinned = [&report.commit, &report.tool_version, &report.tool];
     if query.execute(PIN, &[&caller.run_id, pinned[0], pinned[1], pinned[2]]).await? == 0 {

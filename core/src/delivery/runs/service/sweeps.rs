@@ -51,7 +51,7 @@ pub async fn expire_plans(deps: &Deps) -> Result<usize, RunError> {
         let ending = Ending {
             to: RunStatus::Cancelled,
             reason: Some(EndReason::Expired),
-            error: Some("nobody approved the plan in time"),
+            error: Some("the plan expired before it was approved"),
             actor: Actor::System,
             action: Action::RunExpire,
         };

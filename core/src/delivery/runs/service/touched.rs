@@ -26,7 +26,7 @@ const REPORT: &str = include_str!("../sql/report_touched.sql");
 /// lease, too: an apply that was given up goes on changing things, and then it matters most.
 pub async fn report(deps: &Deps, caller: &ExecutorCaller, report: &TouchedReport) -> Result<(), RunError> {
     if caller.phase != RunPhase::Apply {
-        return Err(RunError::NotFound("apply of this attempt"));
+        return Err(RunError::NotFound("apply phase for this attempt"));
     }
     check(report)?;
     let newest: BTreeMap<&str, &TouchedResource> =
@@ -45,39 +45,39 @@ fn check(report: &TouchedReport) -> Result<(), RunError> {
         Err(RunError::Invalid { field: field.to_owned(), reason: reason.to_owned() })
     };
     if report.resources.len() > TouchedReport::RESOURCES_MAX {
-        return invalid("resources", "at most 500 in one report");
+        return invalid("resources", "must list at most 500 resources per report");
     }
     for resource in &report.resources {
         let texts = [Some(&resource.address), Some(&resource.action), resource.id.as_ref()];
         if resource.address.is_empty()
             || !texts.into_iter().flatten().all(|text| TouchedResource::can_tell(text))
         {
-            return invalid("resources", "addresses and ids have 1 to 2,000 characters, and no NUL");
+            return invalid("resources", "addresses and IDs must have 1 to 2,000 characters and no NUL");
         }
     }
     Ok(())
 }
 
-/// A resource that an apply made, or began to make, and that the newest state does not have.
+/// A resource that an apply created or started to create, but that is missing from the latest state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct UnrecordedResource {
-    /// Terraform address.
+    /// Terraform resource address.
     pub address: String,
-    /// The id that the provider gave. Absent: it was being made, and nobody knows whether it exists.
+    /// ID assigned by the provider. Null if creation did not finish, so the resource may or may not exist.
     pub resource_id: Option<String>,
-    /// What records it in the state, for a POSIX shell. Absent without an id.
+    /// POSIX shell command that imports the resource into the state. Null if the ID is unknown.
     pub import_command: Option<String>,
 }
 
-/// What the state lacks after an apply.
+/// Resources that an apply created but that are missing from the latest state.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct UnrecordedResources {
-    /// By address; at most 1,000.
+    /// The resources, sorted by address. At most 1,000.
     pub items: Vec<UnrecordedResource>,
-    /// Whether `items` lacks some.
+    /// Whether more resources exist than `items` lists.
     pub truncated: bool,
-    /// Whether the newest state could be read. If not, because its client encrypts it or it has more than 100,000 resources,
-    /// `items` has everything that the apply made.
+    /// Whether the latest state could be parsed. If it is encrypted client-side or has more than 100,000 resources, this is
+    /// `false` and `items` lists every resource that the apply created.
     pub is_state_readable: bool,
 }
 

@@ -74,7 +74,7 @@ fn for_executor(variable: RunVariable, source: &Origin) -> Variable {
 pub(super) fn check_own(own: &[RunVariable]) -> Result<(), RunError> {
     let invalid = |field: String, reason: &str| Err(RunError::Invalid { field, reason: reason.into() });
     if own.len() > OWN_MAX {
-        return invalid("variables".into(), "at most 200");
+        return invalid("variables".into(), "must list at most 200 variables");
     }
     let mut keys = std::collections::BTreeSet::new();
     for variable in own {
@@ -83,7 +83,7 @@ pub(super) fn check_own(own: &[RunVariable]) -> Result<(), RunError> {
             return invalid(field, &error.reason);
         }
         if !keys.insert((variable.category, &variable.key)) {
-            return invalid(field, "given twice");
+            return invalid(field, "is specified more than once");
         }
     }
     Ok(())
@@ -122,7 +122,7 @@ pub(super) async fn open_own(
         Err(SealError::Unreadable(reason)) => return Err(VariableError::Lost(reason).into()),
         Err(error @ SealError::Key(_)) => return Err(error.into()),
     };
-    serde_json::from_str(&text).map_err(|_| VariableError::Lost("it is not a list of variables").into())
+    serde_json::from_str(&text).map_err(|_| VariableError::Lost("not a valid variable list").into())
 }
 
 fn place(run: RunId) -> Place {
@@ -150,7 +150,7 @@ async fn pinned_variables(query: &impl Query, id: RunId) -> Result<Option<Pinned
     let row = query.query_one(PINNED_VARIABLES, &[&id]).await?;
     let Some(pins) = row.get::<_, Option<serde_json::Value>>("pinned_variables") else { return Ok(None) };
     let pins = serde_json::from_value(pins)
-        .map_err(|_| DbError::Row("runs.pinned_variables has an unknown shape".into()))?;
+        .map_err(|_| DbError::Row("runs.pinned_variables has an invalid format".into()))?;
     Ok(Some(PinnedVariables { pins, sealed: row.get("pinned_variables_sealed") }))
 }
 

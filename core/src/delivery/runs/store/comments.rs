@@ -15,7 +15,7 @@ macro_rules! columns {
 
 fn comment(row: &Row) -> Result<RunComment, DbError> {
     let decision = row.get::<_, Option<&str>>("decision").map(|word| {
-        Decision::parse(word).ok_or_else(|| DbError::Row("run_comments.decision has an unknown word".into()))
+        Decision::parse(word).ok_or_else(|| DbError::Row("run_comments.decision has an unknown value".into()))
     });
     Ok(RunComment {
         id: row.get("id"),

@@ -120,7 +120,7 @@ fn hold(row: &Row) -> Hold {
 
 pub(super) fn word<T>(row: &Row, column: &str, parse: impl Fn(&str) -> Option<T>) -> Result<T, DbError> {
     let text: String = row.get(column);
-    parse(&text).ok_or_else(|| DbError::Row(format!("{column} has the unknown word {text:?}")))
+    parse(&text).ok_or_else(|| DbError::Row(format!("{column} has the unknown value {text:?}")))
 }
 
 fn glass(row: &Row) -> Option<BreakGlass> {
@@ -152,10 +152,10 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
             .map(|position| Waiting { position, reason: rules::waiting_reason(position, hold(row)) }),
         plan_summary: summary.and_then(|summary| serde_json::from_value::<PlanSummary>(summary).ok()),
         gates: serde_json::from_value(row.get("gate_results"))
-            .map_err(|_| DbError::Row("gate_results has an unknown shape".into()))?,
+            .map_err(|_| DbError::Row("runs.gate_results has an invalid format".into()))?,
         break_glass: glass(row),
         options: serde_json::from_value(row.get("options"))
-            .map_err(|_| DbError::Row("options have an unknown shape".into()))?,
+            .map_err(|_| DbError::Row("runs.options has an invalid format".into()))?,
         // A class that only a newer program knows is the worst, as is none.
         risk: row.get::<_, Option<&str>>("risk").and_then(RiskClass::parse),
         has_changes: row.get("has_changes"),
@@ -189,7 +189,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
             .get::<_, Option<Value>>("gate_modes")
             .map(serde_json::from_value)
             .transpose()
-            .map_err(|_| DbError::Row("gate_modes has an unknown shape".into()))?,
+            .map_err(|_| DbError::Row("runs.gate_modes has an invalid format".into()))?,
         run,
     };
     stored.run.approval_digest = stored.approval_digest(digest(row, "gates_sha256"));

@@ -66,7 +66,9 @@ pub(crate) async fn last_applied(
 ) -> Result<Option<Module>, DbError> {
     let module =
         query.query_opt(LAST_APPLIED, &[&instance]).await?.map(|row| serde_json::from_value(row.get(0)));
-    module.transpose().map_err(|error| DbError::Row(["the module of a run: ", &error.to_string()].concat()))
+    module
+        .transpose()
+        .map_err(|error| DbError::Row(["invalid ordered_runs.module: ", &error.to_string()].concat()))
 }
 
 const ORDER: &str =
