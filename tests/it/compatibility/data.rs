@@ -1,0 +1,259 @@
+//! The current emulator migrates and opens a database and object store that the release wrote.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
+use plumbline_core::platform::rekeys::SEALED_COLUMNS;
+use plumbline_core::platform::secrets::Place;
+use plumbline_emulator::postgres::{Cluster, Settings};
+use plumbline_emulator::{Emulator, Options, Wakes};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use super::{fixture, read_fixture};
+use crate::cli::server::Plumb;
+use crate::emulator::program::{programs, scratch};
+use crate::emulator::session::client;
+
+const POSTGRES_PASSWORD: &str = "fake-postgres-password";
+const DAY: Duration = Duration::from_hours(24);
+
+/// One emulator serves all checks. The recorded responses come first, because the other checks write.
+#[tokio::test(flavor = "multi_thread")]
+async fn data_written_by_the_release_opens_after_migration() {
+    let directory = scratch();
+    let estate = Estate::open(&directory.path().join("home")).await;
+
+    estate.responses_are_unchanged().await;
+    estate.encrypted_values_decrypt().await;
+    estate.passwords_and_api_key_work().await;
+    estate.waiting_run_can_be_approved().await;
+    estate.audit_log_verifies_and_grows().await;
+
+    estate.emulator.stop().await.unwrap();
+}
+
+struct Estate {
+    emulator: Emulator,
+    expected: Value,
+    http: reqwest::Client,
+}
+
+impl Estate {
+    async fn open(home: &Path) -> Self {
+        let expected: Value = serde_json::from_str(&read_fixture("expected.json")).unwrap();
+        // No task may run: the data names servers that existed only when it was generated.
+        let mut options = Options::scratch(home, programs());
+        options.wakes = Wakes::Never;
+        options.sweep_interval = DAY;
+        options.limits.release_scan_period = DAY;
+        restore_database(&options, &expected["saved_at"]).await;
+        let copy = std::process::Command::new("cp").arg("-R").arg(fixture("objects")).arg(home).status();
+        assert!(copy.unwrap().success());
+        for (name, content) in expected["object_metadata"].as_object().unwrap() {
+            std::fs::write(home.join("objects").join(name), text(content)).unwrap();
+        }
+        std::fs::write(home.join("root-key"), text(&expected["root_key"])).unwrap();
+        std::fs::write(home.join("postgres-password"), POSTGRES_PASSWORD).unwrap();
+        let http = client();
+        let emulator = Emulator::start(options).await.unwrap();
+        assert_eq!(emulator.new_password, None, "the released admin user is found");
+        Self { emulator, expected, http }
+    }
+
+    /// Includes state files, logs, plans and the instance's credentials, all read with the released access token.
+    async fn responses_are_unchanged(&self) {
+        let mut differences = Vec::new();
+        // Newest first: the audit log was recorded last, and some of the other reads add entries to it.
+        for recorded in self.responses().iter().rev() {
+            let path = text(&recorded["path"]);
+            let request = self.request(Method::GET, path, text(&recorded["unit"]));
+            let response = request.bearer_auth(text(&self.expected["access_token"])).send().await.unwrap();
+            let (status, body) = (response.status(), response.bytes().await.unwrap());
+            assert_eq!(status, 200, "{path}: {}", String::from_utf8_lossy(&body));
+            if let Some(digest) = recorded.get("sha256") {
+                let actual = hex::encode(ring::digest::digest(&ring::digest::SHA256, &body));
+                compare(path, digest, &json!(actual), &mut differences);
+            } else {
+                let mut documents = [recorded["json"].clone(), serde_json::from_slice(&body).unwrap()];
+                // Unlike the release, the reconciler deletes the plan file of a finished run. Only an apply reads it.
+                let run = path.strip_suffix("/artifacts");
+                if run.is_some_and(|run| self.recorded(run)["status"] == "applied") {
+                    for list in &mut documents {
+                        list["items"].as_array_mut().unwrap().retain(|item| item["kind"] != "plan_file");
+                    }
+                }
+                compare(path, &documents[0], &documents[1], &mut differences);
+            }
+        }
+        assert!(self.responses().len() > 100);
+        assert!(differences.is_empty(), "changed since the release:\n{}", differences.join("\n"));
+    }
+
+    async fn encrypted_values_decrypt(&self) {
+        let deps = &self.emulator.deps;
+        let conn = deps.db.conn().await.unwrap();
+        let mut decrypted: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        for sealed in SEALED_COLUMNS {
+            // A value in a task's payload is bound to the task's subject, also after the task has finished.
+            let (row, value, table, column) = match sealed.column.split_once('.') {
+                Some((json, field)) => ("subject_id", format!("{json} ->> '{field}'"), "tasks", json),
+                None => ("id", sealed.column.to_owned(), sealed.table, sealed.column),
+            };
+            let sql =
+                format!("SELECT {row}, {value} FROM {} WHERE {value} IS NOT NULL ORDER BY id", sealed.table);
+            let name = format!("{}.{}", sealed.table, sealed.column);
+            for found in conn.query(&sql, &[]).await.unwrap() {
+                let place = Place { table, column, row: found.get(0) };
+                let plaintext = deps.keys.open(sealed.domain, place, found.get(1));
+                let plaintext = plaintext.unwrap_or_else(|error| panic!("{name}: {error}"));
+                decrypted.entry(name.clone()).or_default().push(plaintext.expose().to_owned());
+            }
+        }
+        let known: BTreeMap<String, Vec<String>> =
+            serde_json::from_value(self.expected["plaintexts"].clone()).unwrap();
+        assert_eq!(decrypted.keys().collect::<Vec<_>>(), known.keys().collect::<Vec<_>>());
+        for (name, secrets) in known {
+            assert_eq!(decrypted[&name].len(), secrets.len(), "{name}");
+            for (plaintext, secret) in decrypted[&name].iter().zip(secrets) {
+                assert!(plaintext.contains(&secret), "{name}: {plaintext} does not contain {secret}");
+            }
+        }
+    }
+
+    async fn passwords_and_api_key_work(&self) {
+        for (email, password) in self.expected["passwords"].as_object().unwrap() {
+            let login = json!({ "email": email, "password": password });
+            let tokens = send(self.request(Method::POST, "auth/token", "default").json(&login)).await;
+            assert!(tokens["access_token"].is_string(), "{email}: {tokens}");
+        }
+        let request = self.request(Method::GET, "workspaces", "default");
+        let workspaces = send(request.bearer_auth(text(&self.expected["api_key"]))).await;
+        assert_eq!(workspaces["items"][0]["name"], "web");
+    }
+
+    async fn waiting_run_can_be_approved(&self) {
+        let runs = self.recorded("runs")["items"].as_array().unwrap();
+        let id = text(&runs.iter().find(|run| run["status"] == "awaiting_approval").unwrap()["id"]);
+        let run = format!("runs/{id}");
+        let digest = text(&self.recorded(&run)["approval_digest"]);
+
+        let approve = self.as_admin(Method::POST, &format!("approvals/{id}/approve"));
+        send(approve.json(&json!({ "digest": digest }))).await;
+
+        assert_eq!(send(self.as_admin(Method::GET, &run)).await["status"], "applying");
+    }
+
+    async fn audit_log_verifies_and_grows(&self) {
+        let plumb = Plumb::new(self.emulator.url());
+        let succeeds = async |arguments: &[&str], stdin: &str| {
+            let ran = plumb.run_with(arguments, stdin).await;
+            assert_eq!(ran.code, 0, "{ran:?}");
+        };
+        let (old, new) = (fixture("audit-export.jsonl"), plumb.config().join("export.jsonl"));
+        let (old, new) = (old.to_str().unwrap(), new.to_str().unwrap());
+        let password = text(&self.expected["passwords"]["admin@localhost"]);
+        succeeds(&["login", "--email", "admin@localhost", "--password-stdin"], password).await;
+        succeeds(&["audit", "verify", "--business-unit", "all"], "").await;
+        succeeds(&["audit", "export", "--business-unit", "all", "--output", new], "").await;
+        for file in [old, new] {
+            let key = text(&self.expected["audit_public_key"]);
+            succeeds(&["audit", "verify", "--file", file, "--public-key", key], "").await;
+        }
+
+        // The new export has every released entry, and the entries that the other checks added.
+        let entries = |file| -> Vec<Value> {
+            let export = std::fs::read_to_string(file).unwrap();
+            let records = export.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+            records.filter(|record| record["type"] == "entry").collect()
+        };
+        let (old, new) = (entries(old), entries(new));
+        assert!(old.len() > 50 && old.iter().all(|entry| new.contains(entry)));
+        let is_approval = |entry: &&Value| text(&entry["canonical"]).contains(r#""action":"run.approve""#);
+        assert_eq!(new.iter().filter(is_approval).count(), old.iter().filter(is_approval).count() + 1);
+    }
+
+    fn responses(&self) -> &[Value] {
+        self.expected["responses"].as_array().unwrap()
+    }
+
+    fn recorded(&self, path: &str) -> &Value {
+        &self.responses().iter().find(|response| response["path"] == path).unwrap()["json"]
+    }
+
+    fn request(&self, method: Method, path: &str, unit: &str) -> reqwest::RequestBuilder {
+        let url = format!("{}/api/v1/{path}", self.emulator.url());
+        self.http.request(method, url).header("X-Business-Unit", unit)
+    }
+
+    fn as_admin(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
+        self.request(method, path, "default").bearer_auth(text(&self.expected["access_token"]))
+    }
+}
+
+/// Restores the dump into the emulator's directory and sets the database clock back to the time of the dump, so that
+/// no token, plan or instance has expired.
+async fn restore_database(options: &Options, saved_at: &Value) {
+    let settings = Settings {
+        directory: options.directory.join("postgres"),
+        cache: options.cache.join("postgres"),
+        log: options.directory.join("postgres.log"),
+        port: 0,
+        password: POSTGRES_PASSWORD.into(),
+        fsync: false,
+        connections_max: 10,
+    };
+    let cluster = Cluster::start(&settings).await.unwrap();
+    let age_seconds = chrono::Utc::now().timestamp() - saved_at.as_i64().unwrap();
+    let clock = format!(
+        "CREATE OR REPLACE FUNCTION plumbline_now() RETURNS timestamptz LANGUAGE sql VOLATILE PARALLEL SAFE
+         AS $$ SELECT clock_timestamp() - interval '{age_seconds} seconds' $$"
+    );
+    let dump = read_fixture("database.sql");
+    for (database, sql) in
+        [("postgres", "CREATE DATABASE plumbline"), ("plumbline", &dump), ("plumbline", &clock)]
+    {
+        let db =
+            Db::new(&Connect { url: cluster.url(database), pool_size: 1, mode: PgMode::Direct }).unwrap();
+        db.conn().await.unwrap().batch(sql).await.unwrap();
+        db.close();
+    }
+    cluster.stop().await.unwrap();
+}
+
+/// Lists every released value that is missing or different. New fields are allowed.
+fn compare(path: &str, released: &Value, current: &Value, differences: &mut Vec<String>) {
+    match (released, current) {
+        (Value::Object(released), Value::Object(current)) => {
+            for (name, value) in released {
+                match current.get(name) {
+                    Some(now) => compare(&format!("{path} .{name}"), value, now, differences),
+                    None => differences.push(format!("{path} .{name}: removed")),
+                }
+            }
+        }
+        (Value::Array(released), Value::Array(current)) if released.len() == current.len() => {
+            for (index, (value, now)) in released.iter().zip(current).enumerate() {
+                compare(&format!("{path} [{index}]"), value, now, differences);
+            }
+        }
+        // The generator's placeholder for text that is not stored, and can change.
+        (Value::String(released), Value::String(_)) if released == "<any text>" => {}
+        _ if released == current => {}
+        _ => differences.push(format!("{path}: was {released}, is {current}")),
+    }
+}
+
+async fn send(request: reqwest::RequestBuilder) -> Value {
+    let response = request.send().await.unwrap();
+    let (url, status) = (response.url().clone(), response.status());
+    let body = response.text().await.unwrap();
+    assert!(status.is_success(), "{url}: {status} {body}");
+    serde_json::from_str(&body).unwrap()
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_else(|| panic!("expected a string, found {value}"))
+}
