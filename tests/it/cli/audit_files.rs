@@ -127,6 +127,11 @@ async fn an_export_is_whole_private_and_verifies_without_a_server() {
     assert_eq!(desk.plumb.run(&arguments).await.code, 0);
     let ran = desk.verify(&one).await;
     assert_eq!((ran.code, &ran.json()["chains"]), (0, &Value::from(1)), "{ran:?}");
+    // So is the export of one business unit.
+    let arguments = ["audit", "export", "--output", one.to_str().unwrap(), "--business-unit", "blue"];
+    assert_eq!(desk.plumb.run(&arguments).await.code, 0);
+    let ran = desk.verify(&one).await;
+    assert_eq!((ran.code, &ran.json()["chains"]), (0, &Value::from(1)), "{ran:?}");
 }
 
 #[tokio::test]

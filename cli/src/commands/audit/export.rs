@@ -57,11 +57,16 @@ fn create(path: &Path) -> anyhow::Result<BufWriter<File>> {
 async fn write(app: &App, chain: Option<ChainId>, out: &mut impl Write) -> anyhow::Result<u64> {
     let progress = app.screen.progress();
     progress.now("listing the audit chains");
-    line(out, &ExportLine::Export { format: EXPORT_FORMAT, chain_id: chain })?;
     let (mut heads, mut cursor, mut is_first) = (Vec::new(), None, true);
     loop {
         let call = app.client.call(routes::LIST_AUDIT_CHAINS, []).query("cursor", cursor);
         let page: Chains = call.send().await?.read()?;
+        if is_first {
+            // A request for one business unit lists only that unit's chain, so the export is not complete.
+            let is_scoped = app.client.business_unit().is_some_and(|unit| unit != "all");
+            let own = page.items.first().filter(|_| is_scoped).map(|head| head.chain_id);
+            line(out, &ExportLine::Export { format: EXPORT_FORMAT, chain_id: chain.or(own) })?;
+        }
         if let Some(checkpoint) = page.checkpoint.filter(|_| is_first) {
             if let Ok(key) = PublicKey::parse(&checkpoint.public_key) {
                 app.screen.note(&format!(
