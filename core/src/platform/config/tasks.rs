@@ -35,7 +35,7 @@ async fn open(
         Ok(Some(secret)) => Ok(Ok(secret)),
         Ok(None) => Ok(Err(missing.to_owned())),
         Err(SealError::Unreadable(why)) => {
-            Ok(Err(format!("the stored secret cannot be decrypted ({why}); set it again")))
+            Ok(Err(format!("cannot decrypt the credentials ({why}); set them again")))
         }
         Err(SealError::Key(error)) => Err(FailedAttempt::Permanent(error.to_string())),
     }
