@@ -35,6 +35,7 @@ mod audit_actions;
 mod callback;
 mod cli;
 mod clients;
+mod compatibility;
 mod emulator;
 mod executor;
 mod executors;
