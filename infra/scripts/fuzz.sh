@@ -1,8 +1,11 @@
 #!/usr/bin/env bash
-# Schemathesis against a running emulator. Argument: the program.
+# Runs Schemathesis against a new emulator: no 5xx and no undocumented response.
+# Usage: fuzz.sh unknown-ids | known-ids. With known-ids, paths name objects that exist.
 set -euo pipefail
+# shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
-schemathesis=$1
+schemathesis=$(tool schemathesis)
+use_postgres
 
 scratch=$(mktemp -d "${TMPDIR:-/tmp}/plumbline-fuzz-XXXXXX")
 chmod 711 "$scratch"
@@ -49,9 +52,10 @@ hostile() {
     --max-examples "${EXAMPLES:-15}" --workers 1 --no-color)
 }
 
-status=0
-say "Ids of nothing:"
-hostile "$scratch/schemathesis.toml" || status=1
+if [ "$1" = unknown-ids ]; then
+  hostile "$scratch/schemathesis.toml"
+  exit
+fi
 # Deleting the workspace, or archiving the unit, would turn every later answer into the same refusal.
 skipped+=(--exclude-path-regex '^/api/v1/(auth|health|server-info)')
 python3 infra/scripts/fuzz_fixtures.py "$url" >"$scratch/operations.toml"
@@ -66,6 +70,4 @@ enabled = false
 include-name = "POST /api/v1/business-units/{id}/archive"
 enabled = false
 TOML
-say "Ids of things that are there:"
-hostile "$scratch/known.toml" || status=1
-exit "$status"
+hostile "$scratch/known.toml"

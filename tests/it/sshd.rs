@@ -1,7 +1,7 @@
 //! OpenSSH's real server on loopback, with a host key of its own and one user's key: ours.
 
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
