@@ -17,20 +17,22 @@ fn value<'a>(text: &'a str, name: &str) -> &'a str {
 
 #[test]
 fn images_have_the_versions_that_the_rest_of_the_tree_names() {
-    let (dockerfile, recipes, manifest) =
-        (read("infra/images/Dockerfile"), read("infra/scripts/lib.sh"), read("Cargo.toml"));
+    let (dockerfile, manifest) = (read("infra/images/Dockerfile"), read("Cargo.toml"));
+    let tables = read("core/crates/tools/tools.yaml") + &read("infra/tools.yaml");
     let image = |name: &str| value(&dockerfile, &format!("ARG {name}"));
-    assert_eq!(image("TERRAFORM_VERSION"), value(&recipes, "TERRAFORM_DOWNLOADED"));
+    for name in ["TERRAFORM_VERSION", "KUBECTL_VERSION"] {
+        assert!(
+            tables.contains(&format!("version: {}\n", image(name))),
+            "the tool tables have another {name}"
+        );
+    }
     let quoted = |name: &str| value(&manifest, &format!("{name} ")).trim().trim_matches('"');
     assert_eq!(image("VERSION"), quoted("version"));
     assert!(image("RUST_IMAGE").contains(&format!("rust:{}.", quoted("rust-version"))));
     let helms: BTreeSet<&str> = image("HELM_VERSIONS").split(' ').collect();
-    for tested in recipes.split("kubernetes-helm=").skip(1) {
-        let version = tested.split(|c: char| !(c.is_ascii_digit() || c == '.')).next().unwrap_or_default();
-        assert!(
-            version.is_empty() || helms.contains(version),
-            "tests run helm {version}, the image has {helms:?}"
-        );
+    for tested in tables.split("kubernetes-helm=").skip(1) {
+        let version = tested.split('=').next().unwrap_or_default();
+        assert!(helms.contains(version), "tests run helm {version}, the image has {helms:?}");
     }
 
     let mut expected = BTreeSet::new();
@@ -47,6 +49,10 @@ fn images_have_the_versions_that_the_rest_of_the_tree_names() {
     let sums = read("infra/images/SHA256SUMS");
     let has: BTreeSet<String> = sums.lines().map(|line| line[66..].to_owned()).collect();
     assert_eq!(has, expected, "every download has a checksum, and nothing else has");
+    for line in sums.lines().filter(|line| !line.contains("infracost")) {
+        let machine = if line.contains("amd64") { "amd64" } else { "arm64" };
+        assert!(tables.contains(&format!("{machine}: {}", &line[..64])), "the tool tables lack {line}");
+    }
 }
 
 #[test]
