@@ -7,14 +7,17 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use clap::{Args, Parser, Subcommand, ValueEnum};
+use futures::future::OptionFuture;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use plumbline_core::delivery::gates::GateMode;
 use plumbline_core::platform::limits::Limits;
 use plumbline_emulator::{
-    Emulator, Facts, GatewayMode, GitServer, Hosting, Options, Wakes, find_running, scanner, with_postgres,
+    Emulator, Facts, GatewayMode, GitServer, Hosting, Options, Wakes, examples, find_running, scanner,
+    with_postgres,
 };
 use plumbline_runtime::Environment;
+use plumbline_tools::Tool;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::Instant;
@@ -25,7 +28,7 @@ use crate::logs::{self, Format};
 const STOP_PATIENCE: Duration = Duration::from_secs(15);
 const POLL: Duration = Duration::from_millis(50);
 
-/// Plumbline on one machine: Postgres, an object store, all functions, and executors as child processes.
+/// Run Plumbline on one machine: Postgres, an object store, all functions, and executors.
 #[derive(Debug, Parser)]
 #[command(name = "plumbline-emulator", version, args_override_self = true)]
 pub(crate) struct Arguments {
@@ -35,46 +38,65 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// Starts everything and runs until it is told to stop (Ctrl-C, SIGTERM, or the command `stop`).
+    /// Start Plumbline and run until Ctrl-C, SIGTERM or `stop`.
     Up(Up),
-    /// Shows what runs on a directory; exits 1 if nothing does.
+    /// Show the addresses of a running emulator. Exits with 1 if none is running.
     Status(Directory),
-    /// Stops what runs on a directory and waits until it has gone.
+    /// Stop a running emulator and wait for it to exit.
     Stop(Directory),
-    /// Runs a command with a scratch Postgres cluster, whose URL stands in PLUMBLINE_TEST_DATABASE_URL.
+    /// Manage external tools: terraform, helm, kubectl, checkov and postgres.
+    #[command(subcommand)]
+    Tools(Tools),
+    /// Run a command with a temporary Postgres server, whose URL is set in PLUMBLINE_TEST_DATABASE_URL.
     WithPostgres {
-        /// `on` for measurements that must survive a crash of the machine.
+        /// Flush database writes to disk. Use `on` for benchmarks.
         #[arg(long, value_enum, default_value = "off")]
         fsync: Switch,
-        /// Where downloaded programs are kept.
-        #[arg(long, default_value = ".cache/postgres")]
+        /// Directory in which Postgres is installed if this machine has none.
+        #[arg(long, default_value_os_t = plumbline_tools::default_cache().join("postgres"))]
         cache: PathBuf,
         /// The command and its arguments.
         #[arg(last = true, required = true)]
         command: Vec<OsString>,
     },
-    /// Serves the bare Git repositories below a directory over smart HTTP, on loopback.
+    /// Serve bare Git repositories over HTTP on loopback, without authentication.
     GitServe {
-        /// The directory.
+        /// Directory that contains the repositories.
         #[arg(long)]
         root: PathBuf,
-        /// 0 takes any free port; the address is the first line printed.
+        /// Port to listen on; 0 selects a free port. The URL is printed to stdout.
         #[arg(long, default_value_t = 0)]
         port: u16,
     },
-    /// Prints the schema that the migrations make.
+    /// Print the database schema that the migrations create.
     Schema {
-        /// A superuser's URL of a running cluster.
+        /// Superuser connection URL of a running Postgres server.
         #[arg(long, env = "PLUMBLINE_TEST_DATABASE_URL", hide_env_values = true)]
         database_url: String,
     },
-    /// Prints the API's document.
+    /// Print the OpenAPI document.
     Openapi,
+}
+
+#[derive(Debug, Subcommand)]
+enum Tools {
+    /// Find or install tools and print one path per tool. PLUMBLINE_TOOL_SOURCES limits the sources.
+    Install {
+        /// Tool names.
+        #[arg(required = true, value_name = "NAME")]
+        names: Vec<String>,
+        /// Directory for installed tools.
+        #[arg(long, default_value_os_t = plumbline_tools::default_cache())]
+        cache: PathBuf,
+        /// YAML file that defines additional tools.
+        #[arg(long, value_name = "FILE")]
+        table: Option<PathBuf>,
+    },
 }
 
 #[derive(Debug, Args)]
 struct Directory {
-    /// The emulator's directory.
+    /// Data directory: database, object store and keys.
     #[arg(long, default_value = ".plumbline")]
     dir: PathBuf,
 }
@@ -83,54 +105,58 @@ struct Directory {
 struct Up {
     #[command(flatten)]
     directory: Directory,
-    /// Where downloaded programs are kept.
-    #[arg(long, default_value = ".cache")]
+    /// Directory for installed tools.
+    #[arg(long, default_value_os_t = plumbline_tools::default_cache())]
     cache: PathBuf,
-    /// Port of the API; 0 takes any free port.
+    /// Install terraform, helm, kubectl and Checkov if they are missing. With `off`, runs use PATH.
+    #[arg(long, value_enum, env = "PLUMBLINE_INSTALL_TOOLS", default_value = "on")]
+    install_tools: Switch,
+    /// Serve an example repository and chart, and register them as workspace `example` and service `web`.
+    #[arg(long)]
+    examples: bool,
+    /// API port; 0 selects a free port.
     #[arg(long, default_value_t = 8080)]
     port: u16,
-    /// Port of the object store.
+    /// Object store port; 0 selects a free port.
     #[arg(long, default_value_t = 8081)]
     store_port: u16,
-    /// Port of Postgres.
+    /// Postgres port; 0 selects a free port.
     #[arg(long, default_value_t = 8082)]
     pg_port: u16,
-    /// `off` is faster, and a crash of the machine may lose the database.
+    /// Flush database writes to disk. `off` is faster, but a machine crash can lose the database.
     #[arg(long, value_enum, default_value = "on")]
     fsync: Switch,
-    /// `aws` enforces API Gateway's and Lambda's limits; `open` lets LOCK, UNLOCK and large bodies through.
+    /// Request limits: `aws` enforces those of API Gateway and Lambda; `open` enforces none.
     #[arg(long, value_enum, default_value = "aws")]
     gateway: GatewayMode,
-    /// Seconds between two sweeps.
+    /// Reconciler interval in seconds.
     #[arg(long, default_value_t = 60)]
     sweep_seconds: u64,
-    /// How often each wake-up of the worker arrives.
+    /// Delivery of worker wake-ups, for fault testing.
     #[arg(long, value_enum, default_value = "once")]
     wakes: Wakes,
-    /// Runs the functions' own programs behind Lambda's runtime API instead of in this process.
+    /// Run each function as a separate binary behind the Lambda runtime API.
     #[arg(long)]
     lambda: bool,
-    /// Local Git repositories below this directory may be imported by path.
+    /// Allow importing Git repositories under this directory by path.
     #[arg(long)]
     repositories: Option<PathBuf>,
-    /// Executors take the Terraform providers that lie in this directory from there, and all others from their
-    /// registry.
+    /// Filesystem mirror of Terraform providers. Other providers come from their registry.
     #[arg(long)]
     provider_mirror: Option<PathBuf>,
-    /// Where AWS's token service answers, instead of its public addresses.
+    /// AWS STS endpoint to use instead of the public one.
     #[arg(long, env = "PLUMBLINE_STS_ENDPOINT", value_name = "URL")]
     sts_endpoint: Option<String>,
-    /// How code is scanned where a business unit has not said: `off`, `warn` or `enforce`. Without it `enforce`, or `off` if
-    /// there is no Checkov here.
+    /// Default scan mode: `off`, `warn` or `enforce`. Default: `enforce`, or `off` if Checkov is unavailable.
     #[arg(long, value_parser = gate_mode)]
     scan: Option<GateMode>,
-    /// How the log is written.
+    /// Log format.
     #[arg(long, value_enum, default_value = "text")]
     log: Format,
 }
 
 fn gate_mode(word: &str) -> Result<GateMode, String> {
-    GateMode::parse(word).ok_or_else(|| "off, warn or enforce".into())
+    GateMode::parse(word).ok_or_else(|| "expected off, warn or enforce".into())
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -154,8 +180,16 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<u8> {
             logs::init(Format::Text, "info");
             stop(&dir).await
         }
+        Verb::Tools(Tools::Install { names, cache, table }) => {
+            logs::init(Format::Text, "info");
+            let tools = names.iter().map(|name| Tool::named(name, table.as_deref()));
+            for tool in tools.collect::<anyhow::Result<Vec<_>>>()? {
+                print(&format!("{}\n", tool.ensure(&cache.join(&tool.name)).await?.display()))?;
+            }
+            Ok(0)
+        }
         Verb::WithPostgres { fsync, cache, command } => {
-            logs::init(Format::Text, "warn");
+            logs::init(Format::Text, "warn,plumbline_tools=info");
             with_postgres(&command, cache, fsync == Switch::On).await
         }
         Verb::GitServe { root, port } => {
@@ -175,17 +209,22 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<u8> {
 }
 
 async fn run_emulator(up: Up) -> anyhow::Result<u8> {
+    let tools = if up.install_tools == Switch::On { ensure_tools(&up).await? } else { Vec::new() };
+    let has = |program: &str| tools.iter().any(|path| path.ends_with(program));
+    let on_path = Vec::from_iter(std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default()));
+    let directories = tools.iter().filter_map(|path| path.parent()).map(Path::to_owned);
     // Before anything is started: a signal must find somebody who tidies up.
     let mut interrupted = signal(SignalKind::interrupt())?;
     let mut terminated = signal(SignalKind::terminate())?;
-    let own = std::env::current_exe().context("this program has no path")?;
-    let programs = own.parent().context("this program lies nowhere")?.to_owned();
-    let unscanned = if up.scan.is_none() { scanner::missing() } else { None };
+    let own = std::env::current_exe().context("cannot locate this binary")?;
+    let programs = own.parent().context("this binary has no directory")?.to_owned();
+    let unscanned = if up.scan.is_none() && !has("checkov") { scanner::missing() } else { None };
     let scan_mode = up.scan.unwrap_or(if unscanned.is_some() { GateMode::Off } else { GateMode::Enforce });
     let limits = Limits { scan_mode, instance_ttl_min: Duration::from_secs(1), ..Limits::default() };
     let options = Options {
-        directory: up.directory.dir,
+        directory: up.directory.dir.clone(),
         cache: std::path::absolute(&up.cache)?,
+        tool_dirs: directories.filter(|directory| !on_path.contains(directory)).collect(),
         port: up.port,
         store_port: up.store_port,
         postgres_port: up.pg_port,
@@ -201,13 +240,26 @@ async fn run_emulator(up: Up) -> anyhow::Result<u8> {
         sts_endpoint: up.sts_endpoint,
         limits: plumbline_runtime::limits(&Environment::of_process(), limits)?,
     };
-    let mut emulator = tokio::select! {
-        started = Emulator::start(options) => started?,
+    let start = async {
+        let emulator = Emulator::start(options).await?;
+        let tool = if has("tofu") { "tofu" } else { "terraform" };
+        let serving = up.examples.then(|| examples::serve(&up.directory.dir, &emulator.facts, tool));
+        let served = OptionFuture::from(serving).await;
+        let warn = |error: &anyhow::Error| tracing::warn!("the examples are unavailable: {error:#}");
+        anyhow::Ok((served.and_then(|served| served.inspect_err(warn).ok()), emulator))
+    };
+    let (examples, mut emulator) = tokio::select! {
+        started = Box::pin(start) => started?,
         // Children end with this process.
         _ = interrupted.recv() => return Ok(128 + 2),
         _ = terminated.recv() => return Ok(128 + 15),
     };
-    print(&greeting(&emulator.facts, emulator.new_password.as_deref(), unscanned.as_deref()))?;
+    print(&greeting(
+        &emulator.facts,
+        emulator.new_password.as_deref(),
+        unscanned.as_deref(),
+        examples.is_some(),
+    ))?;
     let code = tokio::select! {
         _ = interrupted.recv() => 0,
         _ = terminated.recv() => 0,
@@ -223,17 +275,39 @@ async fn run_emulator(up: Up) -> anyhow::Result<u8> {
     Ok(code)
 }
 
-fn greeting(facts: &Facts, new_password: Option<&str>, unscanned: Option<&str>) -> String {
+/// The paths of the tools that runs use. A tool that cannot be installed fails only the runs that need it.
+async fn ensure_tools(up: &Up) -> anyhow::Result<Vec<PathBuf>> {
+    let find = async |name| Tool::named(name, None)?.find(&up.cache.join(name)).await;
+    let use_tofu = find("terraform").await?.is_none() && find("tofu").await?.is_some();
+    if use_tofu {
+        tracing::info!(
+            "using OpenTofu: set `tool: tofu` in plumbline.yaml, or run `tools install terraform`"
+        );
+    }
+    let mut paths = Vec::new();
+    for name in [if use_tofu { "tofu" } else { "terraform" }, "helm", "kubectl", "checkov"] {
+        let found = Tool::named(name, None)?.ensure(&up.cache.join(name)).await;
+        paths.extend(found.inspect_err(|error| tracing::warn!("{error:#}")));
+    }
+    Ok(paths)
+}
+
+fn greeting(facts: &Facts, new_password: Option<&str>, unscanned: Option<&str>, examples: bool) -> String {
     let file = facts.password_file.display();
     let password = match new_password {
-        Some(password) => format!("{password}  (shown this once; kept in {file})"),
+        Some(password) => format!("{password}  (shown only once; stored in {file})"),
         None => format!("in {file}"),
     };
     let scan = unscanned.map_or_else(String::new, |why| format!("\nCode is not scanned: {why}.\n"));
+    let next = if examples {
+        "run plan example\n  plumb instance order web --size small --wait"
+    } else {
+        "workspace import URL"
+    };
     format!(
         "\nPlumbline is ready.\n\n  API       {url}\n  user      {user}\n  password  {password}\n\n\
-         Next:\n  plumb login --server {url} --email {user}\n  plumb workspace import <repository URL>\n  \
-         plumb run apply <workspace>\n{scan}\nCtrl-C stops everything.\n",
+         Next:\n  plumb login --server {url} --email {user} --password-stdin < {file}\n  \
+         plumb {next}\n{scan}\nCtrl-C stops everything.\n",
         url = facts.url,
         user = facts.admin_email,
     )
@@ -241,7 +315,7 @@ fn greeting(facts: &Facts, new_password: Option<&str>, unscanned: Option<&str>) 
 
 fn show_status(directory: &Path) -> anyhow::Result<u8> {
     let Some(facts) = find_running(directory)? else {
-        print(&format!("nothing runs on {}\n", directory.display()))?;
+        print(&format!("no emulator is running in {}\n", directory.display()))?;
         return Ok(1);
     };
     print(&format!(
@@ -259,7 +333,7 @@ fn show_status(directory: &Path) -> anyhow::Result<u8> {
 
 async fn stop(directory: &Path) -> anyhow::Result<u8> {
     let Some(facts) = find_running(directory)? else {
-        return print(&format!("nothing runs on {}\n", directory.display()));
+        return print(&format!("no emulator is running in {}\n", directory.display()));
     };
     kill(Pid::from_raw(i32::try_from(facts.pid)?), Signal::SIGTERM).context("cannot signal the emulator")?;
     let deadline = Instant::now() + STOP_PATIENCE;

@@ -88,8 +88,7 @@ impl Emulator {
         let home = Home::take(&options.directory)?;
         if !nix::unistd::geteuid().is_root() {
             tracing::warn!(
-                "isolation is off: without root, what a run executes has the rights of this account; run only code that \
-                 you trust"
+                "isolation is off: without root, runs have your permissions; run only trusted code"
             );
         }
         let sockets = Sockets {
@@ -163,13 +162,13 @@ impl Running {
         self.stop.cancel();
         self.tracker.close();
         if tokio::time::timeout(REQUESTS_PATIENCE, self.tracker.wait()).await.is_err() {
-            tracing::warn!("requests were still open at the stop");
+            tracing::warn!("requests were still in flight at shutdown");
         }
         if let Some(hosted) = self.hosted {
             hosted.stop().await;
         }
         if let Err(error) = self.kubernetes.stop().await {
-            tracing::warn!(error = %error, "the local Kubernetes API did not stop as it should");
+            tracing::warn!(error = %error, "the local Kubernetes API did not stop cleanly");
         }
     }
 }
@@ -291,7 +290,7 @@ async fn ensure_admin(deps: &Deps, password: &str) -> anyhow::Result<Option<Stri
     match bootstrap_admin(deps, ADMIN_EMAIL, password).await {
         Ok(_) => Ok(Some(password.to_owned())),
         Err(UserError::NotFirst) => Ok(None),
-        Err(error) => Err(error).context("cannot make the admin"),
+        Err(error) => Err(error).context("cannot create the admin user"),
     }
 }
 
@@ -301,6 +300,6 @@ async fn serve(listener: TcpListener, router: axum::Router, stop: CancellationTo
         .with_graceful_shutdown(async move { stop.cancelled().await })
         .await;
     if let Err(error) = served {
-        tracing::error!(error = %error, "the gateway ended");
+        tracing::error!(error = %error, "the gateway failed");
     }
 }

@@ -124,7 +124,7 @@ pub(crate) fn launcher(options: &Options, directory: &Path) -> anyhow::Result<Lo
     let program = options.programs.join("executor-task");
     anyhow::ensure!(
         program.is_file(),
-        "the program executor-task is missing: {} does not exist; build it with `cargo build --workspace --bins`",
+        "{} is missing; install executor-task in the same directory as plumbline-emulator",
         program.display()
     );
     let launcher = LocalLauncher::new(program, directory.to_owned(), executor_environment(options));
@@ -135,6 +135,11 @@ pub(crate) fn launcher(options: &Options, directory: &Path) -> anyhow::Result<Lo
 /// What executors find in their environment, beside what the launcher itself sets.
 pub(crate) fn executor_environment(options: &Options) -> Vec<(String, String)> {
     let mut variables = [own_variables("OTEL_"), own_variables("PLUMBLINE_TOOL_")].concat();
+    if !options.tool_dirs.is_empty() {
+        let named = variables.extract_if(.., |(name, _)| name == "PLUMBLINE_TOOL_DIRS").map(|(_, dirs)| dirs);
+        let all = Vec::from_iter(named.chain(options.tool_dirs.iter().map(|dir| dir.display().to_string())));
+        variables.push(("PLUMBLINE_TOOL_DIRS".to_owned(), all.join(":")));
+    }
     // A stop of the emulator waits four seconds for executors.
     variables.push(("PLUMBLINE_DRAIN_SECONDS".to_owned(), "1".to_owned()));
     if let Some(root) = &options.repositories {

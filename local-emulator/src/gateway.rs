@@ -57,7 +57,7 @@ async fn pass(timeout: Duration, request: Request, next: Next) -> Result<Respons
             StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
             "headers-too-large",
             "Headers too large",
-            format!("Request line and headers may have {HEAD_BYTES_MAX} bytes together."),
+            format!("The request line and headers exceed {HEAD_BYTES_MAX} bytes."),
         ));
     }
     let body = read(body, BODY_BYTES_MAX).await?;
@@ -70,17 +70,17 @@ async fn pass(timeout: Duration, request: Request, next: Next) -> Result<Respons
     // Six bytes is the most that JSON makes of one.
     if body.len() > PAYLOAD_BYTES_MAX / 8 && events::request_event(&parts, &body).len() > PAYLOAD_BYTES_MAX {
         return Err(too_large(format!(
-            "The request is larger than {PAYLOAD_BYTES_MAX} bytes once it is wrapped for a function."
+            "The request exceeds {PAYLOAD_BYTES_MAX} bytes when encoded as a Lambda event."
         )));
     }
     let request = Request::from_parts(parts, Body::from(body));
     let Ok(response) = tokio::time::timeout(timeout, next.run(request)).await else {
-        tracing::error!("a function did not answer within {} s", timeout.as_secs());
+        tracing::error!("a function did not respond within {} s", timeout.as_secs());
         return Err(Problem::new(
             StatusCode::SERVICE_UNAVAILABLE,
             "gateway-timeout",
-            "No answer in time",
-            format!("The function did not answer within {} s.", timeout.as_secs()),
+            "Gateway timeout",
+            format!("The function did not respond within {} s.", timeout.as_secs()),
         ));
     };
     check_answer(response).await
@@ -90,13 +90,13 @@ async fn read(body: Body, bytes_max: usize) -> Result<Bytes, Problem> {
     match Limited::new(body, bytes_max).collect().await {
         Ok(collected) => Ok(collected.to_bytes()),
         Err(error) if error.is::<LengthLimitError>() => {
-            Err(too_large(format!("A request body may have {bytes_max} bytes.")))
+            Err(too_large(format!("The request body exceeds {bytes_max} bytes.")))
         }
         Err(error) => Err(Problem::new(
             StatusCode::BAD_REQUEST,
             "malformed-request",
             "Malformed request",
-            format!("The request's body broke off: {error}"),
+            format!("The request body is incomplete: {error}"),
         )),
     }
 }
@@ -110,13 +110,13 @@ async fn check_answer(response: Response) -> Result<Response, Problem> {
         tracing::error!(
             status = parts.status.as_u16(),
             body_bytes = body.len(),
-            "DEFECT: an answer is larger than a function may give; it would fail on AWS"
+            "DEFECT: a response exceeds the Lambda payload limit; it would fail on AWS"
         );
         return Err(Problem::new(
             StatusCode::INTERNAL_SERVER_ERROR,
             "internal",
             "Internal error",
-            "The answer is larger than a function may give.",
+            "The response exceeds the Lambda payload limit.",
         ));
     }
     Ok(Response::from_parts(parts, Body::from(body)))
@@ -132,9 +132,9 @@ fn method_not_routed(method: &Method) -> Problem {
     Problem::new(
         StatusCode::METHOD_NOT_ALLOWED,
         "method-not-routed",
-        "The gateway does not route this method",
+        "Method not supported by the gateway",
         format!(
-            "API Gateway knows seven methods, and {method} is not one of them. In a Terraform http backend set \
+            "API Gateway does not support the {method} method. In a Terraform http backend, set \
              lock_method = \"POST\", unlock_method = \"DELETE\" and update_method = \"PUT\"."
         ),
     )

@@ -51,11 +51,14 @@ impl GitServer {
         stop: impl Future<Output = ()> + Send + 'static,
     ) -> anyhow::Result<()> {
         let root = std::fs::canonicalize(&self.root)
-            .with_context(|| format!("there is no directory {}", self.root.display()))?;
-        let server = Arc::new(Self { root, ..self });
-        let router = Router::new().fallback(answer).with_state(server);
+            .with_context(|| format!("cannot open the directory {}", self.root.display()))?;
+        let router = Self { root, ..self }.router();
         let listener = listener.tap_io(send_at_once);
         axum::serve(listener, router).with_graceful_shutdown(stop).await.context("the Git server failed")
+    }
+
+    pub(crate) fn router(self) -> Router {
+        Router::new().fallback(answer).with_state(Arc::new(self))
     }
 
     fn lets_in(&self, request: &Request) -> bool {
@@ -110,7 +113,7 @@ async fn run_backend(root: &Path, request: Request) -> anyhow::Result<Response> 
         .kill_on_drop(true)
         .spawn()
         .context("cannot run git")?;
-    let mut input = backend.stdin.take().context("git has no input")?;
+    let mut input = backend.stdin.take().context("cannot write to git")?;
     let sent = body.to_bytes();
     // Both at once: git may answer before it has read everything.
     let (written, output) = tokio::join!(
@@ -130,10 +133,10 @@ async fn run_backend(root: &Path, request: Request) -> anyhow::Result<Response> 
 
 /// A CGI answer: headers, an empty line, the body. The status is a header.
 fn parse(output: Bytes) -> anyhow::Result<Response> {
-    let (end, gap) = find_gap(&output).context("git answered without headers")?;
+    let (end, gap) = find_gap(&output).context("the git response has no headers")?;
     let mut response = Response::new(Body::from(output.slice(end + gap..)));
     for line in std::str::from_utf8(&output[..end])?.lines() {
-        let (name, value) = line.split_once(':').context("git answered with a malformed header")?;
+        let (name, value) = line.split_once(':').context("the git response has a malformed header")?;
         if name.eq_ignore_ascii_case("status") {
             let code = value.trim().split(' ').next().unwrap_or_default();
             *response.status_mut() = code.parse()?;

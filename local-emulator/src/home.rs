@@ -31,7 +31,7 @@ pub struct Facts {
 /// Another emulator holds the directory.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "an emulator already runs on {directory} (process {pid}); stop it with `plumbline-emulator stop --dir {directory}`"
+    "an emulator is already running in {directory} (process {pid}); stop it with `plumbline-emulator stop --dir {directory}`"
 )]
 pub struct AlreadyRunning {
     /// The directory.
@@ -114,7 +114,7 @@ impl Home {
         };
         let previous: Vec<&str> = previous.lines().filter(|line| !line.is_empty()).collect();
         Keyring::from_roots(&root, &previous).with_context(|| {
-            format!("{} and {} hold the root keys", self.path("root-key").display(), path.display())
+            format!("invalid root key in {} or {}", self.path("root-key").display(), path.display())
         })
     }
 
@@ -148,10 +148,10 @@ pub fn find_running(directory: &Path) -> anyhow::Result<Option<Facts>> {
         Ok(()) => Ok(None),
         Err(TryLockError::WouldBlock) => {
             let text = std::fs::read(directory.join("emulator.json"))
-                .context("an emulator is starting or stopping on this directory")?;
+                .context("an emulator is starting or stopping in this directory; retry")?;
             Ok(Some(serde_json::from_slice(&text)?))
         }
-        Err(TryLockError::Error(error)) => Err(error).context("cannot look at the lock"),
+        Err(TryLockError::Error(error)) => Err(error).context("cannot check the directory lock"),
     }
 }
 

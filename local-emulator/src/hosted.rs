@@ -48,7 +48,7 @@ impl Hosted {
         for function in Function::ALL {
             let name = function.as_str();
             let program = options.programs.join(["plumbline-", name].concat());
-            ensure!(program.is_file(), "the function's program {} does not exist", program.display());
+            ensure!(program.is_file(), "{} is missing; --lambda needs `make build`", program.display());
             let mut variables = function.keys(&deps.keys).export();
             variables.push(("DATABASE_URL".to_owned(), roles.url(function)));
             let mode = if roles.mode() == PgMode::Pooled { "pooled" } else { "direct" };

@@ -14,7 +14,7 @@ pub(crate) async fn stop_all(launcher: &LocalLauncher, patience: Duration) -> us
     let deadline = Instant::now() + patience;
     for handle in launcher.running() {
         if let Err(error) = launcher.stop(&handle, "the emulator stops").await {
-            tracing::warn!(error = %error, executor.handle = handle, "an executor cannot be asked to stop");
+            tracing::warn!(error = %error, executor.handle = handle, "cannot stop an executor");
         }
     }
     loop {

@@ -4,6 +4,7 @@
 //! Errors end at a person who reads one line, so they are `anyhow` throughout.
 
 mod emulator;
+pub mod examples;
 mod functions;
 mod gateway;
 mod git_server;

@@ -8,9 +8,9 @@ use tracing_subscriber::{EnvFilter, Layer as _};
 /// How the log is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Format {
-    /// Lines for people, coloured on a terminal.
+    /// Plain text, colored on a terminal.
     Text,
-    /// One JSON object a line.
+    /// One JSON object per line.
     Json,
 }
 

@@ -69,7 +69,7 @@ async fn accept(listener: TcpListener, service: S3Service, stop: CancellationTok
             tokio::select! {
                 ended = connection => {
                     if let Err(error) = ended {
-                        tracing::debug!(error = %error, "a connection to the object store broke");
+                        tracing::debug!(error = %error, "a connection to the object store failed");
                     }
                 }
                 () = stop.cancelled() => {}

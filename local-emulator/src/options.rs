@@ -10,20 +10,20 @@ use plumbline_core::platform::limits::Limits;
 /// Which requests the gateway lets through.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum GatewayMode {
-    /// AWS's limits: seven methods, 6 MB per event and answer, 10 MB, 30 s, 10,240 bytes of headers.
+    /// Enforce AWS limits: seven HTTP methods, 6 MB per event and response, 30 s, 10,240 bytes of headers.
     Aws,
-    /// None of them: also for clients that send LOCK and UNLOCK.
+    /// Enforce no limits, and accept the LOCK and UNLOCK methods.
     Open,
 }
 
 /// What a wake-up does here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Wakes {
-    /// Each wakes the worker once.
+    /// Deliver each wake-up once.
     Once,
-    /// Each is lost: only the sweep finds work.
+    /// Drop all wake-ups, so that only the reconciler starts tasks.
     Never,
-    /// Each arrives three times, at the same time.
+    /// Deliver each wake-up three times concurrently.
     Thrice,
 }
 
@@ -43,6 +43,8 @@ pub struct Options {
     pub directory: PathBuf,
     /// Where downloaded programs are kept.
     pub cache: PathBuf,
+    /// Directories in which executors look for tools after `PLUMBLINE_TOOL_DIRS` and before `PATH`.
+    pub tool_dirs: Vec<PathBuf>,
     /// Port of the gateway: users and executors.
     pub port: u16,
     /// Port of the object store.
@@ -81,6 +83,7 @@ impl Options {
         Self {
             cache: directory.join("cache"),
             directory,
+            tool_dirs: Vec::new(),
             port: 0,
             store_port: 0,
             postgres_port: 0,

@@ -29,7 +29,7 @@ pub(crate) fn serve(listener: TcpListener, waker: InProcessWaker, outbound: Func
     let router = functions.fallback_service(queue);
     tokio::spawn(async move {
         if let Err(error) = axum::serve(listener.tap_io(send_at_once), router).await {
-            tracing::error!(error = %error, "the queue ended");
+            tracing::error!(error = %error, "the local queue failed");
         }
     })
 }

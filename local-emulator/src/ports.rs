@@ -8,7 +8,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 /// Somebody else listens on a port that was asked for.
 #[derive(Debug, thiserror::Error)]
-#[error("port {port} is busy; choose another one with {flag} (0 takes any free port)")]
+#[error("port {port} is in use; choose another with {flag} (0 selects a free port)")]
 pub struct PortBusy {
     /// The port.
     pub port: u16,
@@ -38,6 +38,6 @@ pub(crate) async fn check_free(port: u16, flag: &'static str) -> anyhow::Result<
 /// which clients put off for 40 ms.
 pub(crate) fn send_at_once(socket: &mut TcpStream) {
     if let Err(error) = socket.set_nodelay(true) {
-        tracing::debug!(%error, "a connection broke before it was served");
+        tracing::debug!(%error, "a connection closed before it was served");
     }
 }

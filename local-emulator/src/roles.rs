@@ -34,7 +34,7 @@ impl Roles {
     /// Migrates, brings the grants up to date and gives each role a password that is good until the next start.
     pub(crate) async fn prepare(owner: &Db, address: Address) -> anyhow::Result<Self> {
         let report = plumbline_migrate::handle(owner).await.context("the migrations failed")?;
-        ensure!(report.grants_applied, "the database's owner may not make the functions' roles");
+        ensure!(report.grants_applied, "the database owner cannot create the function roles");
         let passwords: BTreeMap<Function, String> =
             Function::ALL.into_iter().map(|function| (function, random_word())).collect();
         let conn = owner.conn().await?;

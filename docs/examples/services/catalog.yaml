@@ -6,8 +6,7 @@ services:
       repo: https://charts.example.com
       version: 1.0.0
       cluster: local
-      # The local Kubernetes API starts no pods; a real one needs minutes.
-      timeout: 5s
+      timeout: 5m
     sizes:
       small: { values: { replicas: 1 } }
       large: { values: { replicas: 3 } }

@@ -73,7 +73,7 @@ impl Environment {
         let router = runtime_api(Arc::new(exchange));
         let api = tokio::spawn(async move {
             if let Err(error) = axum::serve(listener.tap_io(send_at_once), router).await {
-                tracing::error!(function, error = %error, "the runtime API ended");
+                tracing::error!(function, error = %error, "the runtime API failed");
             }
         });
         let mut command = Command::new(program);
@@ -104,18 +104,18 @@ impl Environment {
     pub(super) async fn invoke(&mut self, event: Vec<u8>) -> Result<Bytes, String> {
         let (answer, answered) = oneshot::channel();
         let invocation = Invocation { id: random_word(), event, answer };
-        self.invocations.send(invocation).await.map_err(|_| "its runtime API has ended".to_owned())?;
+        self.invocations.send(invocation).await.map_err(|_| "the runtime API has stopped".to_owned())?;
         tokio::select! {
-            answered = answered => answered.unwrap_or_else(|_| Err("it dropped the invocation".into())),
+            answered = answered => answered.unwrap_or_else(|_| Err("the invocation was dropped".into())),
             status = self.process.wait() => match status {
-                Ok(status) => Err(format!("its process ended with {status}")),
-                Err(error) => Err(format!("its process cannot be watched: {error}")),
+                Ok(status) => Err(format!("the process exited with {status}")),
+                Err(error) => Err(format!("cannot wait for the process: {error}")),
             },
             () = tokio::time::sleep(self.timeout) => {
                 // As on AWS: what outlives its time is killed, and the next event gets a fresh process.
                 processes::signal_group(&self.process, Signal::SIGKILL);
                 let _ = self.process.wait().await;
-                Err(format!("it did not answer within {} s", self.timeout.as_secs()))
+                Err(format!("no response within {} s", self.timeout.as_secs()))
             }
         }
     }
@@ -128,7 +128,7 @@ impl Environment {
     /// Ends the process.
     pub(super) async fn stop(mut self) {
         if let Err(error) = processes::stop(&mut self.process, &[(Signal::SIGTERM, STOP_PATIENCE)]).await {
-            tracing::warn!(error = %error, "a function's process cannot be stopped");
+            tracing::warn!(error = %error, "cannot stop a function process");
         }
     }
 }

@@ -103,18 +103,17 @@ pub(crate) fn response_payload_bytes(parts: &http::response::Parts, body: &Bytes
 
 /// The response that a function's answer stands for; an error says what is wrong with the answer.
 pub(crate) fn response(answer: &[u8]) -> Result<Response, String> {
-    let answer: Answer =
-        serde_json::from_slice(answer).map_err(|error| format!("it is no answer: {error}"))?;
+    let answer: Answer = serde_json::from_slice(answer).map_err(|error| format!("invalid JSON: {error}"))?;
     let body = match answer.body {
         None => Vec::new(),
         Some(text) if answer.is_base64_encoded => {
-            STANDARD.decode(text).map_err(|error| format!("its body is not base64: {error}"))?
+            STANDARD.decode(text).map_err(|error| format!("invalid base64 body: {error}"))?
         }
         Some(text) => text.into_bytes(),
     };
     let mut response = Response::new(Body::from(body));
     *response.status_mut() =
-        StatusCode::from_u16(answer.status_code).map_err(|error| format!("its status is wrong: {error}"))?;
+        StatusCode::from_u16(answer.status_code).map_err(|error| format!("invalid status: {error}"))?;
     let headers = response.headers_mut();
     for (name, value) in answer.headers {
         append(headers, &name, &value)?;
@@ -136,8 +135,8 @@ pub(crate) fn response(answer: &[u8]) -> Result<Response, String> {
 
 fn append(headers: &mut http::HeaderMap, name: &str, value: &Value) -> Result<(), String> {
     let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let name = HeaderName::try_from(name).map_err(|error| format!("a header's name is wrong: {error}"))?;
-    let value = HeaderValue::try_from(text).map_err(|error| format!("a header's value is wrong: {error}"))?;
+    let name = HeaderName::try_from(name).map_err(|error| format!("invalid header name: {error}"))?;
+    let value = HeaderValue::try_from(text).map_err(|error| format!("invalid header value: {error}"))?;
     // The length is that of the decoded body, which the server counts itself.
     if name != header::CONTENT_LENGTH {
         headers.append(name, value);

@@ -24,7 +24,7 @@ async fn pass(State(function): State<FunctionHost>, request: Request<Body>) -> R
                 StatusCode::BAD_REQUEST,
                 "malformed-request",
                 "Malformed request",
-                format!("The request's body broke off: {error}"),
+                format!("The request body is incomplete: {error}"),
             );
             return problem.into_response();
         }
@@ -34,7 +34,7 @@ async fn pass(State(function): State<FunctionHost>, request: Request<Body>) -> R
         Err(error) => return Problem::internal(&error).into_response(),
     };
     events::response(&answer).unwrap_or_else(|reason| {
-        Problem::internal(&std::io::Error::other(format!("a function's answer is malformed: {reason}")))
+        Problem::internal(&std::io::Error::other(format!("malformed function response: {reason}")))
             .into_response()
     })
 }

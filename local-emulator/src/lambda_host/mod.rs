@@ -86,7 +86,7 @@ impl FunctionHost {
     pub(crate) async fn invoke(&self, event: Vec<u8>) -> Result<Bytes, InvokeError> {
         let function = self.inner.name;
         let start_error = |reason: String| InvokeError::Start { function, reason };
-        let _room = self.inner.room.acquire().await.map_err(|_| start_error("it is stopping".into()))?;
+        let _room = self.inner.room.acquire().await.map_err(|_| start_error("shutting down".into()))?;
         let mut environment = match self.take_idle() {
             Some(idle) => idle,
             None => {

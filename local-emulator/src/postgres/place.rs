@@ -38,11 +38,11 @@ impl Place {
         tracing::warn!(
             wanted = %directory.display(),
             used = %stand_in.display(),
-            "the server's account cannot reach the wanted directory: the database lies elsewhere"
+            "the Postgres user cannot access the data directory; storing the database in a temporary directory"
         );
         let directory = claim(&stand_in, account)?;
         if !reaches(account, &directory).await {
-            bail!("the account of the Postgres server cannot reach {}", directory.display());
+            bail!("the Postgres user cannot access {}; choose another --dir", directory.display());
         }
         Ok(Self { directory, account })
     }
@@ -51,7 +51,7 @@ impl Place {
     pub fn give(&self, path: &Path) -> anyhow::Result<()> {
         if let Some(Account { uid, gid }) = self.account {
             std::os::unix::fs::chown(path, Some(uid), Some(gid))
-                .with_context(|| format!("cannot give {} away", path.display()))?;
+                .with_context(|| format!("cannot change the owner of {}", path.display()))?;
         }
         Ok(())
     }
@@ -66,7 +66,7 @@ fn server_account() -> anyhow::Result<Option<Account>> {
             return Ok(Some(Account { uid: user.uid.as_raw(), gid: user.gid.as_raw() }));
         }
     }
-    bail!("Postgres does not run as root, and this machine has none of the accounts {}", ACCOUNTS.join(", "))
+    bail!("Postgres cannot run as root; create one of these users: {}", ACCOUNTS.join(", "))
 }
 
 /// Creates the directory, or takes one that is ours already. Anything else at that path is refused: in a temporary
@@ -89,7 +89,7 @@ fn claim(directory: &Path, account: Option<Account>) -> anyhow::Result<PathBuf> 
     let owner = account.map_or_else(|| nix::unistd::geteuid().as_raw(), |account| account.uid);
     if !meta.is_dir() || meta.uid() != owner || meta.permissions().mode() & 0o077 != 0 {
         bail!(
-            "{} must be a directory of the user id {owner} with mode 0700; move it away, or choose another one",
+            "{} must be a directory owned by uid {owner} with mode 0700; move it or choose another --dir",
             directory.display()
         );
     }

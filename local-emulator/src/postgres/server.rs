@@ -12,7 +12,7 @@ use nix::unistd::Pid;
 use tokio::process::{Child, Command};
 use tokio::time::Instant;
 
-use super::{Place, find_or_install};
+use super::{Place, install};
 use crate::processes::{self, run_as};
 
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -68,9 +68,9 @@ impl std::fmt::Debug for Cluster {
 impl Cluster {
     /// Starts the cluster, creating it first if it does not exist.
     pub async fn start(settings: &Settings) -> anyhow::Result<Self> {
-        let programs = find_or_install(&settings.cache).await?;
         let place = Place::prepare(&settings.directory).await?;
         let data = place.directory.join("data");
+        let programs = install::for_data(&settings.cache, &data).await?;
         stop_stale(&data).await?;
         if !data.join("PG_VERSION").exists() {
             create(&programs, &place, &data, settings).await?;
@@ -107,8 +107,8 @@ impl Cluster {
     /// Resolves when the server ends without having been asked to.
     pub async fn ended(&mut self) -> String {
         match self.server.wait().await {
-            Ok(status) => format!("Postgres ended with {status}"),
-            Err(error) => format!("Postgres cannot be watched: {error}"),
+            Ok(status) => format!("Postgres exited with {status}"),
+            Err(error) => format!("cannot wait for Postgres: {error}"),
         }
     }
 }
@@ -129,7 +129,7 @@ pub(crate) fn free_port() -> anyhow::Result<u16> {
 async fn create(programs: &Path, place: &Place, data: &Path, settings: &Settings) -> anyhow::Result<()> {
     let half = place.directory.join("data.new");
     if half.exists() {
-        std::fs::remove_dir_all(&half).context("cannot remove a half-made cluster")?;
+        std::fs::remove_dir_all(&half).context("cannot remove an incomplete data directory")?;
     }
     let password_file = place.directory.join("password");
     crate::home::write_private(&password_file, settings.password.as_bytes())?;
@@ -149,12 +149,12 @@ async fn create(programs: &Path, place: &Place, data: &Path, settings: &Settings
     }
     run_as(&mut command, place.account);
     let output = command.output().await.context("cannot run initdb");
-    std::fs::remove_file(&password_file).context("cannot remove the password's file")?;
+    std::fs::remove_file(&password_file).context("cannot remove the password file")?;
     let output = output?;
     if !output.status.success() {
         bail!("initdb failed: {}", String::from_utf8_lossy(&output.stderr).trim());
     }
-    std::fs::rename(&half, data).context("cannot put the new cluster in its place")
+    std::fs::rename(&half, data).context("cannot rename the new data directory")
 }
 
 fn option(name: &str, path: &Path) -> std::ffi::OsString {
@@ -211,7 +211,7 @@ async fn wait_ready(server: &mut Child, data: &Path) -> anyhow::Result<()> {
     let deadline = Instant::now() + READY_TIMEOUT;
     while Instant::now() < deadline {
         if let Some(status) = server.try_wait()? {
-            bail!("Postgres ended at its start with {status}");
+            bail!("Postgres exited during startup with {status}");
         }
         let text = std::fs::read_to_string(data.join("postmaster.pid")).unwrap_or_default();
         let mut lines = text.lines().map(str::trim);
@@ -235,7 +235,7 @@ async fn stop_stale(data: &Path) -> anyhow::Result<()> {
         if !processes::is_alive(pid, &ours) {
             return Ok(());
         }
-        tracing::warn!(pid, "stopping the Postgres server that an earlier process left behind");
+        tracing::warn!(pid, "stopping the Postgres server of a previous emulator");
         let _ = kill(Pid::from_raw(pid), signal);
         let deadline = Instant::now() + patience;
         while Instant::now() < deadline && processes::is_alive(pid, &ours) {
@@ -243,7 +243,7 @@ async fn stop_stale(data: &Path) -> anyhow::Result<()> {
         }
     }
     if processes::is_alive(pid, &ours) {
-        bail!("the Postgres server {pid} of {} does not stop", data.display());
+        bail!("Postgres (process {pid}) on {} did not stop; stop it manually", data.display());
     }
     Ok(())
 }

@@ -3,7 +3,7 @@ terraform {
 }
 
 variable "services" {
-  description = "What runs here, by name."
+  description = "Services to run, by name."
   type = map(object({
     replicas = number
     port     = number
@@ -11,7 +11,7 @@ variable "services" {
 }
 
 variable "admin_token" {
-  description = "Given per run; never shown."
+  description = "Set per run; hidden in logs and plans."
   type        = string
   sensitive   = true
   default     = "unset"
@@ -31,7 +31,7 @@ resource "terraform_data" "admin" {
 }
 
 output "addresses" {
-  description = "Where each service listens."
+  description = "Address of each service."
   value       = { for name, service in module.service : name => service.address }
 }
 
