@@ -1,0 +1,63 @@
+//! `plumb doctor`: what fails, what only warns, and the remedies.
+
+use serde_json::{Value, json};
+
+use super::server::{FakeServer, Plumb, Ran, Reply, ran};
+use crate::executor::fake_tool;
+
+async fn healthy_server() -> FakeServer {
+    let server = FakeServer::start().await;
+    server.on("GET", "/server-info", [Reply::json(&json!({ "version": env!("CARGO_PKG_VERSION") }))]);
+    server.on("GET", "/health/ready", [Reply::json(&json!({ "status": "ok" }))]);
+    server.on("GET", "/workspaces", [Reply::json(&json!({ "items": [] }))]);
+    server
+}
+
+/// Runs it with only `program` on PATH.
+async fn doctor(plumb: &Plumb, program: &str, more: &[&str]) -> Ran {
+    let tools = tempfile::tempdir().expect("a directory");
+    fake_tool::install(tools.path(), ".", program, &fake_tool::script("1.11.4", ""));
+    let mut command = plumb.command(&["doctor", "--cache"]);
+    ran(command.arg(tools.path()).args(more).env("PATH", tools.path()).output().await.expect("plumb runs"))
+}
+
+fn check(ran: &Ran, name: &str) -> Value {
+    let checks = ran.json()["checks"].as_array().cloned().expect("checks");
+    checks.into_iter().find(|check| check["name"] == name).unwrap_or_else(|| panic!("{name}: {ran:?}"))
+}
+
+#[tokio::test]
+async fn optional_tools_and_another_server_version_are_only_warnings() {
+    let server = healthy_server().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let text = doctor(&plumb, "terraform", &[]).await;
+    assert_eq!((text.code, text.stdout.lines().count()), (0, 9), "{text:?}");
+    assert!(text.stdout.contains("plumbline-emulator tools install helm"), "{text:?}");
+
+    server.on("GET", "/server-info", [Reply::json(&json!({ "version": "99.0.0" }))]);
+    let done = doctor(&plumb, "tofu", &["--json"]).await;
+    assert_eq!((done.code, &done.json()["ok"]), (0, &json!(true)), "{done:?}");
+    for (status, names) in
+        [("ok", &["server", "health", "sign-in", "terraform"][..]), ("warning", &["version", "helm"])]
+    {
+        names.iter().for_each(|name| assert_eq!(check(&done, name)["status"], status, "{name}"));
+    }
+}
+
+#[tokio::test]
+async fn each_required_check_fails_with_a_remedy() {
+    let server = healthy_server().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let fails = async |plumb: &Plumb, program: &str, name: &str, remedy: &str| {
+        let failed = doctor(plumb, program, &["--json"]).await;
+        let check = check(&failed, name);
+        assert_eq!((failed.code, &check["status"]), (1, &json!("failed")), "{failed:?}");
+        assert!(check["remedy"].as_str().is_some_and(|text| text.contains(remedy)), "{check}");
+    };
+    fails(&plumb, "other", "terraform", "tools install terraform").await;
+    fails(&Plumb::new(&server.url()), "terraform", "sign-in", "plumb login").await;
+    server.on("GET", "/health/ready", [Reply::problem(500, "internal", "")]);
+    fails(&plumb, "terraform", "health", "server log").await;
+    server.on("GET", "/server-info", [Reply::empty(404)]);
+    fails(&plumb, "terraform", "server", "--server").await;
+}
