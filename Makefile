@@ -1,46 +1,52 @@
-# Everything a person or a CI job does here. Recipes find or install what they need; see infra/scripts/lib.sh.
+# Entry points for developers and CI. The scripts install the tools that they need; see infra/scripts/lib.sh.
 .DEFAULT_GOAL := help
 SHELL := /bin/bash
-.PHONY: demo up test ci bench soak conformance clean help build fmt lint schema openapi
+.PHONY: demo up test test-all ci dist bench soak conformance clean help build fmt lint schema openapi
 
-demo: ## A change from Git to applied and a service from order to expiry, here, in under two minutes
+demo: ## Apply a Terraform change and run a service from order to expiry
 	@infra/scripts/demo.sh
 
-up: ## Start Plumbline here and leave it running; UP='--port 9000' passes options
+up: ## Start Plumbline with the examples; UP='--port 9000' passes options
 	@infra/scripts/up.sh $(UP)
 
-test: ## Every test, with a private Postgres; TEST='queue::' runs what matches
+test: ## Run the tests with a private Postgres; TEST='queue::' filters by name
 	@infra/scripts/test.sh $(TEST)
 
-ci: ## All that CI checks: format, lints, migrations, documents, tests, demo
+test-all: ## Also run the fault schedules, client matrices, scale and pooler tests
+	@infra/scripts/test.sh --all $(TEST)
+
+ci: ## Run all CI checks: format, lints, migrations, docs, tests and demo
 	@infra/scripts/ci.sh
 
-bench: ## Measure the budgets of the design; fails over budget; BENCH='queue state' runs some
+dist: ## Build a release tarball and its SHA256SUMS in target/dist
+	@infra/scripts/dist.sh
+
+bench: ## Run the benchmarks and fail over budget; BENCH='queue state' selects groups
 	@infra/scripts/bench.sh $(BENCH)
 
-soak: ## Run seeded fault schedules and histories; SEED, MINUTES and WHAT may be set
+soak: ## Run seeded fault schedules; set SEED, MINUTES or WHAT to adjust
 	@infra/scripts/soak.sh
 
-conformance: ## Real terraform against any state backend: URL=https://host/state/{} or a Plumbline; TOKEN, USER_NAME, METHODS=twins
+conformance: ## Test a state backend with terraform: URL=https://host/state/{} [TOKEN, USER_NAME, METHODS=twins]
 	@infra/scripts/conformance.sh
 
-build: ## Build every program
+build: ## Build all binaries
 	@. infra/scripts/lib.sh && need_cargo && cargo build --workspace --bins
 
 fmt: ## Format the code
 	@. infra/scripts/lib.sh && need_cargo && cargo fmt --all && cargo fmt --manifest-path tests/provider/Cargo.toml
 
-lint: ## Clippy, warnings are errors
+lint: ## Run Clippy with warnings as errors
 	@. infra/scripts/lib.sh && need_cargo && cargo clippy --workspace --all-targets -- -D warnings
 
-schema: ## Write migrations/schema.sql from the migrations
+schema: ## Generate migrations/schema.sql from the migrations
 	@infra/scripts/generate.sh schema
 
-openapi: ## Write docs/openapi.json from the handlers
+openapi: ## Generate docs/openapi.json from the handlers
 	@infra/scripts/generate.sh openapi
 
-clean: ## Remove what was built and cached; what 'make up' keeps stays
+clean: ## Remove build output and installed tools; keep the data of 'make up'
 	@infra/scripts/clean.sh
 
-help: ## This list
-	@awk -F':.*## ' '/^[a-z-]+:.*## / { printf "  make %-8s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+help: ## Show this list
+	@awk -F':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)

@@ -4,10 +4,11 @@
 # workspace). TOKEN is the password, USER_NAME the user name of Basic authentication; METHODS=twins for gateways that know
 # neither LOCK nor UNLOCK; CASES runs those whose name contains it.
 set -euo pipefail
+# shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 need_cargo
 [ -n "${URL:-}" ] || die "URL is missing: make conformance URL='https://host/state/{}' TOKEN=…"
-find_terraform || die "neither terraform nor tofu is on PATH: there is no client to run"
+command -v tofu >/dev/null || use_tool terraform
 
 cargo build -q -p plumbline-tests --bin conformance
 export CONFORMANCE_TOKEN=${TOKEN:-} CONFORMANCE_USER=${USER_NAME:-terraform}

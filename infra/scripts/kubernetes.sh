@@ -2,11 +2,12 @@
 # Runs a command, by default the tests of local-kubernetes, against a real Kubernetes API server with its controllers. Both come
 # from conda-forge and listen on loopback; pods run nowhere, infra/scripts/kubernetes_nodes.py says that they do.
 set -euo pipefail
+# shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 
 # etcd is of an older release than the API server would like; what is asked of it here has been the same for years.
-apiserver=$(conda_tool kubernetes-server=1.34 kube-apiserver) || die "kube-apiserver could not be had from conda-forge"
-etcd=$(conda_tool etcd=3.4 etcd) || die "etcd could not be had from conda-forge"
+apiserver=$(tool kube-apiserver)
+etcd=$(tool etcd)
 place=$(mktemp -d)
 started=()
 trap 'kill "${started[@]}" 2>/dev/null || true; wait; rm -rf "$place"' EXIT
@@ -46,7 +47,7 @@ start apiserver "$apiserver" --etcd-servers="$store" --bind-address=127.0.0.1 --
   --service-account-signing-key-file="$place/accounts.key" --disable-admission-plugins=ServiceAccount
 
 export KUBECONFIG=$place/kubeconfig
-kubectl=$(kubectl_tool)
+kubectl=$(tool kubectl)
 for _ in $(seq 120); do
   "$kubectl" get namespace default >/dev/null 2>&1 && break
   sleep 0.5
@@ -62,9 +63,8 @@ start controllers "${apiserver%/*}/kube-controller-manager" --kubeconfig="$KUBEC
 start nodes python3 infra/scripts/kubernetes_nodes.py "https://127.0.0.1:$port" "$token"
 
 export PLUMBLINE_TEST_KUBECONFIG=$KUBECONFIG PLUMBLINE_TEST_KUBECTL=$kubectl
-PLUMBLINE_TEST_HELM3=${PLUMBLINE_TEST_HELM3:-$(helm_tool 3 || true)}
-PLUMBLINE_TEST_HELM4=${PLUMBLINE_TEST_HELM4:-$(helm_tool 4 || true)}
-export PLUMBLINE_TEST_HELM3 PLUMBLINE_TEST_HELM4
+export_tool PLUMBLINE_TEST_HELM3 helm3
+export_tool PLUMBLINE_TEST_HELM4 helm4
 if [ $# -gt 0 ]; then
   "$@"
 else

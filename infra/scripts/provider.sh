@@ -2,13 +2,11 @@
 # Builds the Terraform provider that only the tests use, and lays it out as a mirror that terraform installs from.
 # The first build takes its crates from the registry; later ones need no network.
 set -euo pipefail
+# shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 need_cargo
 
-if ! command -v protoc >/dev/null; then
-  say "protoc is missing: the tests with a provider of our own are skipped"
-  exit 0
-fi
+export_tool PROTOC protoc
 
 target=${CARGO_TARGET_DIR:-$ROOT/target}/provider
 case $(uname -m) in

@@ -4,6 +4,7 @@
 # schedule. Then services: MINUTES of random kills with that seed, and bad versions on a fleet of 200 real releases.
 # WHAT=schedule, states, services or fleet runs only one of them.
 set -euo pipefail
+# shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 need_cargo
 export PLUMBLINE_TEST_MINUTES=${MINUTES:-10}
@@ -19,18 +20,20 @@ soak() {
   "$BIN/plumbline-emulator" with-postgres -- cargo test -q --workspace --test it -- \
     "$test" --nocapture 2>&1 | tee "$log" || status=$?
   [ "$status" -eq 0 ] ||
-    die "$what: a seed failed; again with: make soak WHAT=$what MINUTES=$again SEED=$(sed -n 's/^seed //p' "$log" | tail -n 1)"
+    die "$what: a seed failed; reproduce it with: make soak WHAT=$what MINUTES=$again SEED=$(sed -n 's/^seed //p' "$log" | tail -n 1)"
   say "$what: $(grep -c '^seed ' "$log" || true) seeds passed"
 }
 
 # The functions' own programs are what is killed.
 cargo build -q --workspace --bins --tests
+use_postgres
+use_tool terraform
 case ${WHAT:-all} in
   all | schedule) soak schedule faults::schedule::no_schedule_breaks_an_invariant ;;&
   all | states) soak states faults::states::no_history_breaks_a_promise_of_the_state_service ;;&
-  all | services | fleet) use_helm || die "helm and kubectl are neither on PATH nor to be had from a registry" ;;&
+  all | services | fleet) use_helm ;;&
   all | services) soak services instances::storm::whoever_is_killed "$PLUMBLINE_TEST_MINUTES" ;;&
   all | fleet) "$BIN/plumbline-emulator" with-postgres -- cargo test -q --workspace --test it -- instances::rollouts:: --nocapture ;;&
   all | schedule | states | services | fleet) ;;
-  *) die "WHAT is schedule, states, services or fleet" ;;
+  *) die "WHAT must be schedule, states, services or fleet" ;;
 esac
