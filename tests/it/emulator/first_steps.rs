@@ -6,7 +6,15 @@ const README_REPOSITORY: &str = "https://git.example.com/infrastructure.git";
 
 #[tokio::test]
 async fn the_commands_of_the_readme_work_as_printed() {
-    let terminal = Terminal::signed_in().await;
+    let Some(helm) = std::env::var_os("PLUMBLINE_TEST_HELM3") else {
+        eprintln!("SKIP: PLUMBLINE_TEST_HELM3 is not set");
+        return;
+    };
+    let tool_dirs = vec![std::path::Path::new(&helm).with_file_name("")];
+    let terminal = Terminal::adjusted(|options| options.tool_dirs = tool_dirs).await;
+    let home = terminal.checkout.join(".plumbline");
+    let examples = plumbline_emulator::examples::serve(&home, &terminal.emulator.facts, "terraform").await;
+    let _examples = examples.expect("the examples are served");
     let repository = terminal.repository(&[("main.tf", "resource \"terraform_data\" \"it\" {}\n")]).await;
     let (mut name, mut run) = (String::new(), String::new());
 
