@@ -154,6 +154,8 @@ pub enum Command {
     /// Manage Kubernetes clusters and their credentials.
     #[command(subcommand)]
     Cluster(cloud_accounts::ClusterCommand),
+    /// Check the server, your sign-in and the local tools.
+    Doctor(crate::commands::doctor::DoctorArgs),
     /// Print a shell completion script.
     Completions(completions::CompletionsArgs),
 }

@@ -35,6 +35,8 @@ impl Sshd {
         if nix::unistd::geteuid().is_root() {
             // Where the system's own server would keep its children away from everything.
             std::fs::create_dir_all("/run/sshd").unwrap();
+            // The same for the conda-forge build.
+            std::fs::create_dir_all("/var/empty").unwrap();
             std::fs::set_permissions("/run/sshd", std::fs::Permissions::from_mode(0o755)).unwrap();
         }
         let port = crate::ports::reserved_port();

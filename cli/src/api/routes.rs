@@ -94,6 +94,8 @@ macro_rules! routes {
 }
 
 routes! {
+    SERVER_INFO: 0 = Get "/api/v1/server-info";
+    HEALTH_READY: 0 = Get "/api/v1/health/ready";
     AUTH_CONFIG: 0 = Get "/api/v1/auth/config";
     SIGN_IN: 0 = Post "/api/v1/auth/token";
     TRADE_CODE: 0 = Post "/api/v1/auth/oidc/token";

@@ -12,6 +12,7 @@ pub mod ci_logins;
 pub mod cloud_accounts;
 pub mod completions;
 pub mod config;
+pub mod doctor;
 pub mod git_credentials;
 pub mod instances;
 pub mod integrations;
@@ -55,6 +56,7 @@ pub async fn run(args: Args) -> anyhow::Result<Outcome> {
         Command::Audit(audit::AuditCommand::Verify(audit::VerifyArgs { file: Some(file), public_key })) => {
             return audit::verify_file(&args.global, &file, &public_key);
         }
+        Command::Doctor(doctor) => return doctor::run(&args.global, &doctor).await,
         command => command,
     };
     let app = App::new(&args.global)?;
@@ -62,6 +64,7 @@ pub async fn run(args: Args) -> anyhow::Result<Outcome> {
         Command::Completions(completions) => completions::print(&completions),
         Command::Login(login) => logins::login(&app, &login).await,
         Command::Logout(logout) => sessions::logout(&app, &logout).await,
+        Command::Doctor(doctor) => doctor::run(&args.global, &doctor).await,
         Command::Whoami => sessions::whoami(&app).await,
         Command::Password(password) => passwords::change(&app, &password).await,
         Command::AcceptInvite(accept) => passwords::accept_invite(&app, &accept).await,

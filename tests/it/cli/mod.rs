@@ -8,6 +8,7 @@ mod catalog;
 mod cloud_accounts;
 mod config;
 mod contract;
+mod doctor;
 mod downloads;
 mod git_credentials;
 mod help;

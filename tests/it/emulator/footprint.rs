@@ -106,7 +106,7 @@ async fn the_admins_password_is_shown_once_at_the_first_start_and_never_logged()
     let greeting = first.out();
     assert_eq!(greeting.matches(&password).count(), 1, "{greeting}");
     assert!(
-        greeting.contains("admin@localhost") && greeting.contains("(shown this once; kept in "),
+        greeting.contains("admin@localhost") && greeting.contains("(shown only once; stored in "),
         "{greeting}"
     );
     assert!(!first.log().contains(&password));

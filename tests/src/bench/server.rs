@@ -228,7 +228,7 @@ async fn launch(scratch: &Path, more: &[&str]) -> anyhow::Result<(Child, Facts, 
     let home = scratch.join("home");
     let mut child = Command::new(plumbline_tests::bin("plumbline-emulator"))
         .args(["up", "--port", "0", "--store-port", "0", "--pg-port", "0", "--gateway", "open"])
-        .args(["--wakes", "never", "--sweep-seconds", "86400"])
+        .args(["--wakes", "never", "--sweep-seconds", "86400", "--install-tools", "off"])
         .arg("--dir")
         .arg(&home)
         .arg("--cache")
