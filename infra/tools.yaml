@@ -34,6 +34,22 @@ archive-provider:
       sha256: { amd64: 31a8a808bb8c8d534578a0648669b511e6ec8a6fca35772e242cbbf4090c0f7c }
       bin: .
 
+aws-provider:
+  program: plugins
+  shared: true
+  sources:
+    - from: conda
+      package: terraform-provider-aws=5.100.0=h520bb56_0
+      sha256: { amd64: c38b4cb0e755103ffc7aacc88ea3afa914aaf12389fa672843f524587f494dd4 }
+      bin: .
+
+cargo-nextest:
+  accept: ">=0.9.100"
+  sources:
+    - from: conda
+      package: cargo-nextest=0.9.132=hb17b654_0
+      sha256: { amd64: a77214b86490ccf69d3f3fe90cdd25fb537d9b55a717b9ba86cc1b7ade0e45a1 }
+
 helm3:
   program: helm
   accept: "3"

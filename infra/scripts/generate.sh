@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Writes what is generated and checked in: `schema`, `openapi`, or both. With --check it compares instead.
 set -euo pipefail
+# shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 need_cargo
 
@@ -13,6 +14,7 @@ fi
 
 # As `make test` builds: the emulator alone would have other features, and much would be built twice.
 cargo build -q --workspace --bins --tests
+use_postgres
 emulator=$BIN/plumbline-emulator
 fresh=$(mktemp)
 trap 'rm -f "$fresh"' EXIT

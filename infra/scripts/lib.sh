@@ -95,6 +95,11 @@ use_test_tools() {
   export_tool PLUMBLINE_TEST_OLDER_TERRAFORM terraform-1.5
   export_tool PLUMBLINE_TEST_PGBOUNCER pgbouncer
   export_tool PLUMBLINE_TEST_SSHD sshd
+  # Started by root, sshd needs its privilege separation account, which only a system-wide installation creates.
+  if [ "$(id -u)" -eq 0 ] && ! id sshd >/dev/null 2>&1; then
+    say "Creating the system account sshd for the SSH tests." >&2
+    useradd --system --no-create-home --home-dir /run/sshd --shell /usr/sbin/nologin sshd
+  fi
   export_tool PLUMBLINE_TEST_TOFU tofu
   export_tool PROTOC protoc
 }

@@ -7,26 +7,30 @@ set -euo pipefail
 need_cargo
 need_git
 
-profile=default
+selection=()
 case ${1:-} in
-  --all | --extended) profile=${1#--} && shift ;;
-  ?*) profile=all ;;
+  '') ;;
+  --all) selection=(--ignore-default-filter "${@:2}") ;;
+  --extended) selection=(--ignore-default-filter --filterset 'not default()' "${@:2}") ;;
+  *) selection=(--ignore-default-filter "$@") ;;
 esac
 
 cargo build --locked --workspace --bins --tests
 use_test_tools
 use_tool cargo-nextest
-[ "$profile" = default ] || export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
+# A large download that only the extended suite needs.
+[[ ${1:-} != --all && ${1:-} != --extended ]] ||
+  export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
 infra/scripts/provider.sh
 
-report=$ROOT/target/nextest/$profile/junit.xml
+report=$ROOT/target/nextest/default/junit.xml
 rm -f "$report"
 status=0
 # Every test copies a database, which is faster in memory.
 memory=/dev/shm
 [ "$(df --output=avail --block-size=G "$memory" 2>/dev/null | tr -dc 0-9)" -ge 4 ] 2>/dev/null || memory=${TMPDIR:-/tmp}
 TMPDIR=$memory "$BIN/plumbline-emulator" with-postgres -- env TMPDIR="${TMPDIR:-/tmp}" \
-  cargo nextest run --workspace --profile "$profile" "$@" || status=$?
+  cargo nextest run --workspace "${selection[@]}" || status=$?
 [ -f "$report" ] || die "no test ran"
 python3 infra/scripts/test_report.py "$report" ${CI:+--allowed-skips .config/allowed-skips.txt} || status=1
 exit "$status"

@@ -9,7 +9,7 @@ use crate::executor::helm::world::helms;
 use crate::ports::reserved_port;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_service_is_ordered_resized_patched_and_cleans_itself_up_with_helm_3_and_4() {
+async fn a_service_is_ordered_resized_patched_and_cleans_itself_up() {
     for helm in helms() {
         let live = Live::with(&helm).await;
         let world = &live.world;

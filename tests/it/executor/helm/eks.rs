@@ -6,7 +6,7 @@ use plumbline_core::formats::protocol::{AwsCredentials, AwsRole, EksAccess};
 use plumbline_local_kubernetes::{Options, Server};
 use serde_json::{Value, json};
 
-use super::world::{HelmWorld, helms, kubectl};
+use super::world::{HelmWorld, helms, helms_of, kubectl};
 use crate::executor::credentials::{EXTERNAL_ID, ROLE, USER, aws, keys_of, role};
 use crate::fake_sts::FakeSts;
 
@@ -86,5 +86,5 @@ async fn tokens_and_role_keys_are_renewed_during_an_install() {
 /// This takes a real minute, because the interval at which Helm reads the token file is fixed in client-go.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_release_that_takes_longer_than_a_token_lives_is_installed_all_the_same() {
-    futures::future::join_all(helms().into_iter().map(|helm| install(helm, true))).await;
+    futures::future::join_all(helms_of("3,4").into_iter().map(|helm| install(helm, true))).await;
 }

@@ -10,3 +10,15 @@ mod secrets;
 mod sources;
 mod variables;
 pub(crate) mod world;
+
+#[tokio::test]
+async fn the_same_tests_pass_with_helm_4() {
+    let filters = [
+        "executor::helm::",
+        "instances::clusters::a_service_is_ordered",
+        "--skip=with_helm_4",
+        "--skip=longer_than_a_token_lives",
+    ];
+    let passed = crate::again::run_again(&filters, &[(world::MAJORS_VARIABLE, "4")]).await;
+    assert!(passed >= 22, "only {passed} tests ran");
+}

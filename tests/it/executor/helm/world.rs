@@ -46,16 +46,23 @@ pub(super) struct HelmWorld {
     _state: tempfile::TempDir,
 }
 
-/// The programs of 3 and 4, which `PLUMBLINE_TEST_HELM3` and `PLUMBLINE_TEST_HELM4` name.
+/// Selects the Helm major versions under test, separated by commas. Default: 3.
+pub(super) const MAJORS_VARIABLE: &str = "PLUMBLINE_TEST_HELM_MAJORS";
+
+/// The Helm binaries under test.
 pub(crate) fn helms() -> Vec<PathBuf> {
-    let find = |name: &str| {
-        let found = std::env::var_os(name).map(PathBuf::from);
+    helms_of(&std::env::var(MAJORS_VARIABLE).unwrap_or_else(|_| "3".into()))
+}
+
+pub(super) fn helms_of(majors: &str) -> Vec<PathBuf> {
+    let find = |major| {
+        let found = std::env::var_os(format!("PLUMBLINE_TEST_HELM{major}")).map(PathBuf::from);
         if found.is_none() {
-            eprintln!("SKIP: {name} does not name a helm");
+            eprintln!("SKIP: PLUMBLINE_TEST_HELM{major} is not set");
         }
         found
     };
-    ["PLUMBLINE_TEST_HELM3", "PLUMBLINE_TEST_HELM4"].into_iter().filter_map(find).collect()
+    majors.split(',').filter_map(find).collect()
 }
 
 /// For what does not depend on the version.
