@@ -33,7 +33,7 @@ static PROVIDER: OnceLock<SdkTracerProvider> = OnceLock::new();
 /// Writes the log through `lines`, and sends traces as `service` if a collector is named. A second call changes nothing.
 pub fn init(service: &str, lines: impl Layer<Registry> + Send + Sync) {
     let is_set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
-    let logs = tracing_subscriber::registry().with(lines);
+    let logs = tracing_subscriber::registry().with(lines.with_filter(filter_fn(is_harmless)));
     let provider = ENDPOINT_VARIABLES.into_iter().any(is_set).then(|| provider(service));
     let Some(Ok(provider)) = provider else {
         if logs.try_init().is_ok() && provider.is_some() {
@@ -46,6 +46,12 @@ pub fn init(service: &str, lines: impl Layer<Registry> + Send + Sync) {
     let ours = filter_fn(|what| what.is_span() && what.target().starts_with("plumbline"));
     let spans = tracing_opentelemetry::layer().with_tracer(tracer).with_threads(false).with_location(false);
     let _ = logs.with(spans.with_filter(ours.with_max_level_hint(Level::INFO))).try_init();
+}
+
+/// At trace level, Lambda's runtime logs whole requests and the AWS signer logs access key IDs. No filter can enable that.
+fn is_harmless(line: &tracing::Metadata<'_>) -> bool {
+    *line.level() != Level::TRACE
+        || !["lambda_", "aws_sigv4"].iter().any(|name| line.target().starts_with(name))
 }
 
 fn provider(service: &str) -> Result<SdkTracerProvider, ExporterBuildError> {
