@@ -26,6 +26,11 @@ infra/scripts/provider.sh
 report=$ROOT/target/nextest/default/junit.xml
 rm -f "$report"
 status=0
+PLUMBLINE_TEST_SHARED=$(mktemp -d)
+export PLUMBLINE_TEST_SHARED
+trap 'rm -rf "$PLUMBLINE_TEST_SHARED"' EXIT
+# Started by root, Postgres runs as another user.
+chmod 711 "$PLUMBLINE_TEST_SHARED"
 # Every test copies a database, which is faster in memory.
 memory=/dev/shm
 [ "$(df --output=avail --block-size=G "$memory" 2>/dev/null | tr -dc 0-9)" -ge 4 ] 2>/dev/null || memory=${TMPDIR:-/tmp}

@@ -8,6 +8,7 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use axum::extract::{Path as UrlPath, State};
 use axum::routing::get;
+use axum::serve::ListenerExt as _;
 use http::{Method, StatusCode};
 use serde_json::{Value, json};
 use tokio_util::task::AbortOnDropHandle;
@@ -60,7 +61,9 @@ pub async fn serve(
     });
     let git = GitServer { root: root.join("git"), credentials: None }.router();
     let router = git.route("/charts/{file}", charts.with_state(root.join("charts")));
-    let server = AbortOnDropHandle::new(tokio::spawn(axum::serve(listener, router).into_future()));
+    let server = AbortOnDropHandle::new(tokio::spawn(
+        axum::serve(listener.tap_io(ports::send_at_once), router).into_future(),
+    ));
     if !registered.exists() {
         tokio::time::timeout(IMPORT_TIMEOUT, register(&root, &url, facts, tool)).await??;
         std::fs::write(registered, "")?;

@@ -2,14 +2,15 @@
 
 use std::process::Output;
 
-use plumbline_emulator::{Emulator, Options};
+use plumbline_emulator::Emulator;
 use plumbline_tests::bin;
 use tokio::process::Command;
 
 use super::naive::{self, Defect};
 use super::program;
-use crate::emulator::program::{programs, scratch};
+use crate::emulator::program::scratch;
 use crate::emulator::session::Session;
+use crate::emulator::template::initialised;
 
 async fn conformance(arguments: &[&str]) -> Output {
     Command::new(bin("conformance")).args(arguments).output().await.unwrap()
@@ -21,7 +22,7 @@ async fn the_emulator_passes_behind_the_gateway_of_aws() {
         return;
     }
     let scratch = scratch();
-    let emulator = Emulator::start(Options::scratch(scratch.path(), programs())).await.expect("it starts");
+    let emulator = Emulator::start(initialised(scratch.path()).await).await.expect("it starts");
     let session = Session::sign_in(&emulator.facts).await;
     // The answers that get lost stand for all: every call of the protocol is among them.
     let options =

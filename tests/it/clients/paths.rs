@@ -9,8 +9,9 @@ use rand::{Rng as _, SeedableRng as _};
 use serde_json::json;
 
 use super::socket::Socket;
-use crate::emulator::program::{programs, scratch};
+use crate::emulator::program::scratch;
 use crate::emulator::session::Session;
+use crate::emulator::template::initialised;
 use crate::store::state_client::{Backend, basic, lock_info, state};
 
 const METHODS: [&str; 14] = [
@@ -127,7 +128,7 @@ async fn no_method_on_any_spelling_of_the_path_is_redirected_or_a_server_error()
 async fn no_gateway_of_the_emulator_redirects_a_spelling_of_the_path_or_fails_at_it() {
     for gateway in [GatewayMode::Open, GatewayMode::Aws] {
         let scratch = scratch();
-        let options = Options { gateway, ..Options::scratch(scratch.path(), programs()) };
+        let options = Options { gateway, ..initialised(scratch.path()).await };
         let emulator = Emulator::start(options).await.expect("it starts");
         let session = Session::sign_in(&emulator.facts).await;
         let workspace = session

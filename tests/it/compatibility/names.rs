@@ -20,6 +20,10 @@ fn every_released_setting_problem_slug_and_executor_route_still_exists() {
             current.extend(literals.flat_map(|text| [format!("setting {text}"), format!("problem {text}")]));
         }
     }
+    let tools = include_str!("../../../core/crates/tools/tools.yaml").lines();
+    current.extend(
+        tools.filter_map(|line| line.trim().strip_prefix("setting: ")).map(|name| format!("setting {name}")),
+    );
     let limits = format!("{:#?}", Limits::default());
     let limits = limits.lines().filter_map(|line| line.trim().split_once(':'));
     current.extend(limits.map(|(name, _)| format!("setting PLUMBLINE_LIMIT_{}", name.to_uppercase())));

@@ -3,8 +3,9 @@
 use plumbline_emulator::{Emulator, GatewayMode, Options};
 use serde_json::{Value, json};
 
-use super::program::{programs, scratch};
+use super::program::scratch;
 use super::session::{Session, client};
+use super::template::initialised;
 
 async fn problem(request: reqwest::RequestBuilder) -> (u16, String) {
     let answer = request.send().await.expect("an answer");
@@ -16,7 +17,7 @@ async fn problem(request: reqwest::RequestBuilder) -> (u16, String) {
 #[tokio::test]
 async fn the_gateway_refuses_what_aws_refuses() {
     let scratch = scratch();
-    let emulator = Emulator::start(Options::scratch(scratch.path(), programs())).await.expect("it starts");
+    let emulator = Emulator::start(initialised(scratch.path()).await).await.expect("it starts");
     let (http, url) = (client(), format!("{}/api/v1/nowhere", emulator.url()));
     let post = |body: Vec<u8>, kind: &str| http.post(&url).header("content-type", kind).body(body);
 
@@ -46,7 +47,7 @@ async fn lock_and_unlock_pass_an_open_gateway_to_the_state_and_not_that_of_aws()
         [(GatewayMode::Open, [(200, true), (200, false)]), (GatewayMode::Aws, [(405, false), (405, false)])]
     {
         let scratch = scratch();
-        let options = Options { gateway, ..Options::scratch(scratch.path(), programs()) };
+        let options = Options { gateway, ..initialised(scratch.path()).await };
         let emulator = Emulator::start(options).await.expect("it starts");
         let session = Session::sign_in(&emulator.facts).await;
         let workspace = session

@@ -3,11 +3,12 @@
 use std::path::Path;
 
 use plumbline_core::platform::db::Query as _;
-use plumbline_emulator::{Emulator, Options};
+use plumbline_emulator::Emulator;
 use serde_json::{Value, json};
 
-use super::program::{programs, scratch};
+use super::program::scratch;
 use super::session::{Session, commit_and_push, git, serve};
+use crate::emulator::template::initialised;
 use crate::fake_sts::{FakeSts, REGION, Trust};
 
 const ACCOUNT: &str = "123456789012";
@@ -36,7 +37,7 @@ async fn put(session: &Session, path: &str, body: Value) {
 /// Imports the stack, lets its account trust the emulator, applies it, and gives the state that came out of it.
 async fn apply(sts: &FakeSts, stack: &str, mirror: Option<&Path>) -> Value {
     let scratch = scratch();
-    let mut options = Options::scratch(scratch.path().join("home"), programs());
+    let mut options = initialised(scratch.path().join("home")).await;
     options.sts_endpoint = Some(sts.url.clone());
     options.provider_mirror = mirror.map(Path::to_owned);
     let emulator = Emulator::start(options).await.expect("it starts");

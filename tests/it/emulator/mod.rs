@@ -21,6 +21,7 @@ mod reviews;
 pub mod session;
 mod shared_outputs;
 mod sign_in;
+pub mod template;
 mod terminal;
 mod tofu;
 mod tools;

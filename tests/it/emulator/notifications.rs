@@ -1,10 +1,11 @@
 //! A unit's webhook hears of a real run, through every function, and no secret of it.
 
-use plumbline_emulator::{Emulator, Options};
+use plumbline_emulator::Emulator;
 use serde_json::json;
 
-use super::program::{programs, scratch};
+use super::program::scratch;
 use super::session::{Session, commit_and_push, git, serve};
+use crate::emulator::template::initialised;
 use crate::ports::reserved_port;
 use crate::receiver::Receiver;
 
@@ -24,7 +25,7 @@ async fn set(session: &Session, integration: &str, url: &str) {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_webhook_hears_once_of_each_event_of_a_real_run_while_another_channel_is_dead() {
     let scratch = scratch();
-    let emulator = Emulator::start(Options::scratch(scratch.path().join("home"), programs())).await;
+    let emulator = Emulator::start(initialised(scratch.path().join("home")).await).await;
     let emulator = emulator.expect("it starts");
     let root = scratch.path().join("git");
     std::fs::create_dir(&root).expect("created");

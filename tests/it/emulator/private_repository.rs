@@ -1,11 +1,12 @@
 //! A private repository from import to applied with a stored credential, and that its secret is nowhere afterwards.
 
 use plumbline_core::platform::db::Query as _;
-use plumbline_emulator::{Emulator, Options};
+use plumbline_emulator::Emulator;
 use serde_json::json;
 
-use super::program::{programs, scratch};
+use super::program::scratch;
 use super::session::{Session, git, serve};
+use super::template::initialised;
 
 /// Long, and with signs that every encoding changes.
 const SECRET: &str = "pl4nted/secret+of=the&forge";
@@ -36,7 +37,7 @@ fn forms() -> Vec<String> {
 async fn a_private_repository_goes_from_import_to_applied_and_its_secret_shows_nowhere() {
     let scratch = scratch();
     let home = scratch.path().join("home");
-    let emulator = Emulator::start(Options::scratch(&home, programs())).await.expect("it starts");
+    let emulator = Emulator::start(initialised(&home).await).await.expect("it starts");
     let root = scratch.path().join("git");
     std::fs::create_dir(&root).expect("created");
     let served = serve(&root, Some(("robot".to_owned(), SECRET.to_owned()))).await;

@@ -36,6 +36,7 @@ pub fn command(arguments: &[&str]) -> Command {
     command.args(arguments).env("PLUMBLINE_INSTALL_TOOLS", "off").stdin(Stdio::null());
     // Tests ask faster than anybody may: their requests are counted and never refused.
     command.env("PLUMBLINE_LIMIT_REQUESTS_PER_SECOND", "100000");
+    command.env("PLUMBLINE_LIMIT_BCRYPT_COST", "4");
     command
 }
 

@@ -1,15 +1,16 @@
 //! From dev to staging with the real terraform.
 
-use plumbline_emulator::{Emulator, Options};
+use plumbline_emulator::Emulator;
 use serde_json::json;
 
-use super::program::{programs, scratch};
+use super::program::scratch;
 use super::session::{Session, commit_and_push, demo_repository};
+use super::template::initialised;
 
 #[tokio::test]
 async fn the_commit_that_was_applied_is_planned_and_applied_in_staging_with_a_state_of_its_own() {
     let scratch = scratch();
-    let options = Options::scratch(scratch.path().join("home"), programs());
+    let options = initialised(scratch.path().join("home")).await;
     let emulator = Emulator::start(options).await.expect("it starts");
     let root = scratch.path().join("git");
     std::fs::create_dir(&root).expect("created");

@@ -3,11 +3,12 @@
 use std::path::Path;
 
 use plumbline_core::delivery::runs::pipeline::names;
-use plumbline_emulator::{Emulator, Options};
+use plumbline_emulator::Emulator;
 use serde_json::{Value, json};
 
-use super::program::{programs, scratch};
+use super::program::scratch;
 use super::session::{Session, commit_and_push, git, serve};
+use super::template::initialised;
 
 const PRODUCER: &str = r#"
 resource "terraform_data" "hidden" { input = "never-shared-7f31" }
@@ -71,7 +72,7 @@ fn holding(directory: &Path, words: &str) -> Vec<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_run_reads_the_outputs_that_another_workspace_shares_and_nothing_else() {
     let scratch = scratch();
-    let options = Options::scratch(scratch.path().join("home"), programs());
+    let options = initialised(scratch.path().join("home")).await;
     let emulator = Emulator::start(options).await.expect("it starts");
     let root = scratch.path().join("git");
     std::fs::create_dir(&root).expect("created");

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::program::{DEADLINE, programs, scratch};
 use super::session::{Repository, git, serve};
+use super::template::initialised;
 
 const README_SERVER: &str = "http://127.0.0.1:8080";
 
@@ -41,7 +42,7 @@ impl Terminal {
         let checkout = scratch.path().to_owned();
         std::fs::create_dir(checkout.join("target")).expect("created");
         std::os::unix::fs::symlink(programs(), checkout.join("target/debug")).expect("linked");
-        let mut options = Options::scratch(checkout.join(".plumbline"), programs());
+        let mut options = initialised(checkout.join(".plumbline")).await;
         adjust(&mut options);
         let emulator = Emulator::start(options).await.expect("it starts");
         let mut terminal = Self { emulator, checkout, exports: String::new(), scratch };

@@ -1,11 +1,12 @@
 //! Terraform variables and environment variables from `plumb` to the real terraform.
 
-use plumbline_emulator::{Emulator, Options};
+use plumbline_emulator::Emulator;
 use serde_json::json;
 
-use super::program::{programs, scratch};
+use super::program::scratch;
 use super::session::{Session, commit_and_push, git, serve};
 use crate::cli::server::{Plumb, Ran, ran};
+use crate::emulator::template::initialised;
 
 const TOKEN: &str = "planted-cloudflare-token";
 const RUN_TOKEN: &str = "planted-token-of-one-run";
@@ -34,7 +35,7 @@ async fn call(plumb: &Plumb, line: &str, code: i32) -> Ran {
 #[tokio::test(flavor = "multi_thread")]
 async fn variables_of_every_scope_and_category_reach_terraform_and_unused_ones_are_reported() {
     let scratch = scratch();
-    let options = Options::scratch(scratch.path().join("home"), programs());
+    let options = initialised(scratch.path().join("home")).await;
     let emulator = Emulator::start(options).await.expect("it starts");
     let (root, work) = (scratch.path().join("git"), scratch.path().join("git/work"));
     std::fs::create_dir(&root).expect("created");

@@ -106,7 +106,7 @@ async fn a_state_that_is_not_the_pinned_one_is_refused() {
     let fake = super::fake_callback::FakeCallback::start(world.bundle.clone()).await;
     fake.told().states.push(bytes::Bytes::from_static(b"{\"version\":4}"));
     let planned = world.start_against(fake).finish().await;
-    assert!(planned.fake.told().failed.as_ref().expect("a report").error.contains("not the version"));
+    assert!(planned.fake.told().failed.as_ref().expect("a report").error.contains("the state changed"));
 }
 
 #[tokio::test]

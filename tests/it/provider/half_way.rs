@@ -5,8 +5,9 @@ use plumbline_emulator::{Emulator, Options};
 use serde_json::{Value, json};
 
 use super::{Mirror, stack};
-use crate::emulator::program::{programs, scratch};
+use crate::emulator::program::scratch;
 use crate::emulator::session::Session;
+use crate::emulator::template::initialised;
 use crate::executor::world::git;
 
 /// An emulator with one workspace, whose stack uses our provider.
@@ -29,7 +30,7 @@ impl Plane {
         let mut options = Options {
             repositories: Some(repositories),
             provider_mirror: Some(mirror.path().to_owned()),
-            ..Options::scratch(directory.path().join("home"), programs())
+            ..initialised(directory.path().join("home")).await
         };
         options.limits = Limits { heartbeat: std::time::Duration::from_secs(1), ..options.limits };
         let emulator = Emulator::start(options).await.expect("it starts");

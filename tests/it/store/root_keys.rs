@@ -77,6 +77,7 @@ async fn the_emulator_refuses_a_root_key_that_was_damaged_before_it_starts_anyth
         std::fs::write(home.join("root-key"), root).unwrap();
         let mut command =
             program::command(&["up", "--fsync", "off", "--port", "0", "--store-port", "0", "--pg-port", "0"]);
+        command.args(["--install-tools", "off"]);
         command.arg("--dir").arg(&home).arg("--cache").arg(scratch.path().join("cache"));
         let output = started(command, &[]).await;
         let said = said(&output);

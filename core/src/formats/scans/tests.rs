@@ -54,7 +54,7 @@ fn a_scanner_that_has_not_looked_is_an_error_and_never_a_pass() {
         "Traceback (most recent call last):\nModuleNotFoundError: No module named 'checkov.common'\n";
     let ends: [(Option<i32>, &[u8], &str, &str); 9] = [
         (None, FINDINGS, "", "killed"),
-        (Some(2), NONE, "usage: checkov", "exit code 2: usage: checkov"),
+        (Some(2), NONE, "usage: checkov", "exited with code 2: usage: checkov"),
         (Some(1), b"", traceback, "crashed: ModuleNotFoundError: No module named 'checkov.common'"),
         (Some(0), b"\n", "Directory /code does not exist; skipping it", "does not exist"),
         (Some(1), NONE, "", "without reporting a finding"),

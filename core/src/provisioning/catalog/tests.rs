@@ -96,7 +96,7 @@ fn a_module_is_checked_as_its_workspace_would_be() {
         ("https://", "https://me:secret@", "terraform.repo"),
         ("path: db", "path: ../db", "terraform.path"),
         ("v1", "../heads/main", "terraform.version"),
-        ("disk", "a disk", "the variable \"a disk\""),
+        ("disk", "a disk", "invalid variable \"a disk\""),
         ("disk: 1", r#"disk: "\0""#, "NUL"),
         ("D,", "D, endpoint: here,", "endpoint_output"),
         ("D,", "D, helm: { chart: a, version: 1.0.0, cluster: a },", "either helm or terraform"),

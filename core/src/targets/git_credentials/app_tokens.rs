@@ -147,7 +147,7 @@ async fn resolve(url: &Url, allow_private: bool) -> Result<Vec<SocketAddr>, AppT
 }
 
 fn away(host: &str) -> AppTokenError {
-    AppTokenError::Unavailable(format!("the GitHub API at {host} is unreachable"))
+    AppTokenError::Unavailable(format!("the GitHub App's API at {host} is unreachable"))
 }
 
 #[derive(Deserialize)]
@@ -158,7 +158,7 @@ struct Answer {
 async fn read(mut answer: reqwest::Response, host: &str) -> Result<InstallationToken, AppTokenError> {
     let status = answer.status();
     if status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS {
-        return Err(AppTokenError::Unavailable(format!("the GitHub API at {host} returned {status}")));
+        return Err(AppTokenError::Unavailable(format!("the GitHub App's API at {host} returned {status}")));
     }
     if !status.is_success() {
         return Err(AppTokenError::Refused(format!(

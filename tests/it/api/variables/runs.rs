@@ -185,7 +185,7 @@ async fn more_than_a_run_may_have_when_it_begins_fails_it_with_the_numbers() {
     }
     let run = begun_after(&world, &id, "SELECT 1").await;
     assert_eq!(run["status"], "failed", "{run}");
-    assert!(text(&run["error"]).contains("at most 524288 bytes"), "{run}");
+    assert!(text(&run["error"]).contains("the limit is 524288"), "{run}");
 }
 
 #[tokio::test]

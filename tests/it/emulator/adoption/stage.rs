@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use plumbline_emulator::{Emulator, Options};
+use plumbline_emulator::Emulator;
 use serde_json::Value;
 use tokio::process::Command;
 
 use crate::cli::server::{Ran, ran};
-use crate::emulator::program::{programs, scratch};
+use crate::emulator::program::scratch;
 use crate::emulator::session::{Repository, Session, commit_and_push, git, serve};
+use crate::emulator::template::initialised;
 use crate::store::object_stores::serve_s3s_to;
 
 pub struct Stage {
@@ -34,8 +35,7 @@ impl Stage {
         for directory in [&root, &outside.join("tmp"), &bucket] {
             std::fs::create_dir_all(directory).unwrap();
         }
-        let emulator =
-            Emulator::start(Options::scratch(scratch.path().join("home"), programs())).await.unwrap();
+        let emulator = Emulator::start(initialised(scratch.path().join("home")).await).await.unwrap();
         let (session, repository) = (Session::sign_in(&emulator.facts).await, serve(&root, None).await);
         let s3_url = serve_s3s_to(scratch.path().join("s3"), "key", "s3-secret")
             .await

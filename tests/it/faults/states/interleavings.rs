@@ -88,7 +88,7 @@ fn every_checker_has_a_planted_defect() {
 async fn each_planted_defect_is_reported_by_its_checker() {
     let mut missed = Vec::new();
     for (defect, turns, checker) in CASES {
-        let found = violations(turns, Some(defect)).await;
+        let found = Box::pin(violations(turns, Some(defect))).await;
         if !found.iter().any(|(name, _)| *name == checker) {
             missed.push((defect, found));
         }
@@ -101,7 +101,7 @@ async fn the_same_interleavings_pass_without_a_defect() {
     let mut checked = Vec::new();
     for (_, turns, _) in CASES {
         if !checked.contains(&turns) {
-            assert_eq!(violations(turns, None).await, [], "{turns:?}");
+            assert_eq!(Box::pin(violations(turns, None)).await, [], "{turns:?}");
             checked.push(turns);
         }
     }
