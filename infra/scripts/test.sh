@@ -32,9 +32,9 @@ trap 'rm -rf "$PLUMBLINE_TEST_SHARED"' EXIT
 # Started by root, Postgres runs as another user.
 chmod 711 "$PLUMBLINE_TEST_SHARED"
 # Every test copies a database, which is faster in memory.
-memory=/dev/shm
-[ "$(df --output=avail --block-size=G "$memory" 2>/dev/null | tr -dc 0-9)" -ge 4 ] 2>/dev/null || memory=${TMPDIR:-/tmp}
-TMPDIR=$memory "$BIN/plumbline-emulator" with-postgres -- env TMPDIR="${TMPDIR:-/tmp}" \
+memory=/dev/shm disk=${TMPDIR:-/tmp}
+[ "$(df --output=avail --block-size=G "$memory" 2>/dev/null | tr -dc 0-9)" -ge 4 ] 2>/dev/null || memory=$disk
+TMPDIR=$memory "$BIN/plumbline-emulator" with-postgres -- env TMPDIR="$disk" \
   cargo nextest run --workspace "${selection[@]}" || status=$?
 [ -f "$report" ] || die "no test ran"
 python3 infra/scripts/test_report.py "$report" ${CI:+--allowed-skips .config/allowed-skips.txt} || status=1
