@@ -96,7 +96,7 @@ check "migrations" run squawk --config .squawk.toml migrations/[0-9]*.sql
 check "images" run hadolint infra/images/Dockerfile
 check "alerts" run promtool test rules infra/observability/alerts.test.yaml
 check "schema and OpenAPI document are current" infra/scripts/generate.sh --check
-check "make test" make test
+check "make test" make --no-print-directory test
 counts=$(tail -n 1 "$output")
 check "the rest of make test-all" infra/scripts/test.sh --extended
 extended_counts=$(tail -n 1 "$output")
