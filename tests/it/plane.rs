@@ -37,8 +37,8 @@ pub struct TestPlane {
     /// Holds the objects; goes with the plane.
     _directory: tempfile::TempDir,
     admin: tokio::sync::OnceCell<String>,
-    /// The API's router with the dependencies it was built from.
-    api: std::sync::Mutex<Option<(Deps, axum::Router)>>,
+    /// Each router with the dependencies it was built from.
+    routers: std::sync::Mutex<BTreeMap<Function, (Deps, axum::Router)>>,
 }
 
 /// Names the port of a transaction pooler before the cluster: planes then go through it, with unnamed statements.
@@ -109,7 +109,7 @@ impl TestPlane {
             roles,
             _directory: directory,
             admin: tokio::sync::OnceCell::new(),
-            api: std::sync::Mutex::default(),
+            routers: std::sync::Mutex::default(),
         }
     }
 
@@ -151,7 +151,7 @@ impl TestPlane {
             roles: BTreeMap::new(),
             _directory: tempfile::tempdir().expect("a scratch directory"),
             admin: tokio::sync::OnceCell::new(),
-            api: std::sync::Mutex::default(),
+            routers: std::sync::Mutex::default(),
         }
     }
 }

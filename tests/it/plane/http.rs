@@ -10,6 +10,7 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::{BusinessUnitId, UserId};
 use plumbline_core::identity::users;
 use plumbline_core::platform::access::Role;
+use plumbline_core::platform::attempts::TaskIdentity;
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
@@ -29,24 +30,24 @@ impl TestPlane {
     /// Sends a request to the function that the gateway would send it to.
     pub async fn send(&self, request: Request<Body>) -> Response<Body> {
         let path = request.uri().path();
-        let router: Router = if path.starts_with("/executor/") {
-            plumbline_callback::router(self.as_function(Function::Callback))
+        let (function, build): (Function, fn(Deps) -> Router) = if path.starts_with("/executor/") {
+            (Function::Callback, plumbline_callback::router)
         } else if path.starts_with("/api/v1/state/") {
-            plumbline_tfstate::router(self.as_function(Function::Tfstate))
+            (Function::Tfstate, plumbline_tfstate::router)
         } else if plumbline_signin::serves(path) {
-            plumbline_signin::router(self.as_function(Function::Signin))
+            (Function::Signin, plumbline_signin::router)
         } else {
-            self.api_router()
+            (Function::Api, plumbline_api::router)
         };
-        router.oneshot(request).await.expect("a router cannot fail")
+        self.router(function, build).oneshot(request).await.expect("a router cannot fail")
     }
 
-    /// Building the router costs more than most requests, so it is reused until a test changes the dependencies.
-    fn api_router(&self) -> Router {
-        let mut cached = self.api.lock().unwrap();
-        cached.take_if(|(deps, _)| !is_same(deps, &self.deps));
-        let build = || (self.deps.clone(), plumbline_api::router(self.as_function(Function::Api)));
-        cached.get_or_insert_with(build).1.clone()
+    /// Building a router costs more than most requests, so it is reused until a test changes the dependencies.
+    fn router(&self, function: Function, build: fn(Deps) -> Router) -> Router {
+        let mut routers = self.routers.lock().unwrap();
+        routers.retain(|_, (deps, _)| is_same(deps, &self.deps));
+        let build = || (self.deps.clone(), build(self.as_function(function)));
+        routers.entry(function).or_insert_with(build).1.clone()
     }
 
     /// Calls a path with a JSON body.
@@ -146,7 +147,7 @@ impl TestPlane {
     }
 }
 
-/// Whether nothing was replaced. The database is replaced only by `TestPlane::share`, which drops the router.
+/// Whether nothing was replaced. The database is replaced only by `TestPlane::share`, which drops the routers.
 fn is_same(old: &Deps, new: &Deps) -> bool {
     // Exhaustive, so that a new field must be considered here.
     let Deps {
@@ -167,6 +168,7 @@ fn is_same(old: &Deps, new: &Deps) -> bool {
         sts_endpoint,
         endpoints,
     } = old;
+    let identify = |tasks: &TaskIdentity| (Arc::as_ptr(&tasks.callers).cast::<()>(), tasks.role.clone());
     Arc::ptr_eq(blobs, &new.blobs)
         && Arc::ptr_eq(state_stores, &new.state_stores)
         && Arc::ptr_eq(waker, &new.waker)
@@ -175,7 +177,7 @@ fn is_same(old: &Deps, new: &Deps) -> bool {
         && Arc::ptr_eq(overrides, &new.overrides)
         && Arc::ptr_eq(issuer_signers, &new.issuer_signers)
         && audit_signer.as_ref().map(Arc::as_ptr) == new.audit_signer.as_ref().map(Arc::as_ptr)
-        && task_identity.is_some() == new.task_identity.is_some()
+        && task_identity.as_ref().map(identify) == new.task_identity.as_ref().map(identify)
         && (public_url, local_repos_root) == (&new.public_url, &new.local_repos_root)
         && (sts_endpoint, endpoints) == (&new.sts_endpoint, &new.endpoints)
         && *allow_private_addresses == new.allow_private_addresses

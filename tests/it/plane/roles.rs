@@ -57,7 +57,7 @@ impl TestPlane {
     /// From now on every function has these connections, which are watched: the owner's.
     pub fn share(&mut self, db: Db) {
         self.roles.clear();
-        self.api = std::sync::Mutex::default();
+        self.routers = std::sync::Mutex::default();
         self.deps.db = db;
     }
 
