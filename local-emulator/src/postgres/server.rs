@@ -1,7 +1,7 @@
 //! Creating, starting and stopping one cluster.
 
 use std::fmt::Write as _;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context as _, bail};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use tokio::net::TcpSocket;
 use tokio::process::{Child, Command};
 use tokio::time::Instant;
 
@@ -19,8 +20,6 @@ const READY_TIMEOUT: Duration = Duration::from_secs(60);
 const FAST_SHUTDOWN: Duration = Duration::from_secs(5);
 const IMMEDIATE_SHUTDOWN: Duration = Duration::from_secs(2);
 const POLL: Duration = Duration::from_millis(20);
-/// Other programs may take a free port between finding it and listening on it.
-const RANDOM_PORT_ATTEMPTS: usize = 5;
 const LOG_LINES_SHOWN: usize = 5;
 
 /// How a cluster is run.
@@ -75,16 +74,13 @@ impl Cluster {
         if !data.join("PG_VERSION").exists() {
             create(&programs, &place, &data, settings).await?;
         }
-        let attempts = if settings.port == 0 { RANDOM_PORT_ATTEMPTS } else { 1 };
-        let mut last = anyhow::anyhow!("no free port was found");
-        for _ in 0..attempts {
-            let port = if settings.port == 0 { free_port()? } else { settings.port };
-            match start_server(&programs, &place, &data, settings, port).await {
-                Ok(server) => return Ok(Self { server, port, password: settings.password.clone() }),
-                Err(error) => last = error,
-            }
-        }
-        Err(last)
+        let reserved = (settings.port == 0).then(reserve_port).transpose()?;
+        let port = match &reserved {
+            Some(socket) => socket.local_addr()?.port(),
+            None => settings.port,
+        };
+        let server = start_server(&programs, &place, &data, settings, port).await?;
+        Ok(Self { server, port, password: settings.password.clone() })
     }
 
     /// Stops the server that an earlier process left on the cluster of this directory, if there is one.
@@ -120,9 +116,12 @@ impl Drop for Cluster {
     }
 }
 
-/// A port that was free a moment ago.
-pub(crate) fn free_port() -> anyhow::Result<u16> {
-    Ok(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?.port())
+/// While this socket is bound, the kernel assigns its port to no other socket, but Postgres can listen on it.
+fn reserve_port() -> std::io::Result<TcpSocket> {
+    let socket = TcpSocket::new_v4()?;
+    socket.set_reuseaddr(true)?;
+    socket.bind((Ipv4Addr::LOCALHOST, 0).into())?;
+    Ok(socket)
 }
 
 /// Runs `initdb` beside the final place and renames: a half-made cluster is never taken for a whole one.
