@@ -15,7 +15,7 @@ use opentelemetry_sdk::propagation::TraceContextPropagator;
 use opentelemetry_sdk::trace::SdkTracerProvider;
 use tracing::{Level, Span};
 use tracing_opentelemetry::OpenTelemetrySpanExt as _;
-use tracing_subscriber::filter::filter_fn;
+use tracing_subscriber::filter::{LevelFilter, filter_fn};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{Layer, Registry};
@@ -33,7 +33,9 @@ static PROVIDER: OnceLock<SdkTracerProvider> = OnceLock::new();
 /// Writes the log through `lines`, and sends traces as `service` if a collector is named. A second call changes nothing.
 pub fn init(service: &str, lines: impl Layer<Registry> + Send + Sync) {
     let is_set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
-    let logs = tracing_subscriber::registry().with(lines.with_filter(filter_fn(is_harmless)));
+    let level = lines.max_level_hint().unwrap_or(LevelFilter::TRACE);
+    let harmless = filter_fn(is_harmless).with_max_level_hint(level);
+    let logs = tracing_subscriber::registry().with(lines.with_filter(harmless));
     let provider = ENDPOINT_VARIABLES.into_iter().any(is_set).then(|| provider(service));
     let Some(Ok(provider)) = provider else {
         if logs.try_init().is_ok() && provider.is_some() {
