@@ -15,7 +15,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
     ("Administration", &["business-unit", "user", "integration", "config", "audit", "tasks", "admin"]),
 ];
 
-/// The command line's definition with the grouped help. A listed command that does not exist is skipped.
+/// The command line's definition with the grouped help.
 pub(crate) fn command() -> Command {
     let root = Args::command();
     let (header, literal) = (root.get_styles().get_header(), root.get_styles().get_literal());
@@ -23,7 +23,8 @@ pub(crate) fn command() -> Command {
     let mut template = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
     for (heading, names) in GROUPS {
         template += &format!("\n{header}{heading}:{header:#}\n");
-        for command in names.iter().filter_map(|name| root.find_subcommand(name)) {
+        for command in names.iter().map(|name| root.find_subcommand(name).expect("groups list only commands"))
+        {
             let about = command.get_about().map(ToString::to_string).unwrap_or_default();
             let aliases = command.get_visible_aliases().collect::<Vec<_>>().join(", ");
             let aliases = if aliases.is_empty() { aliases } else { format!(" [alias: {aliases}]") };

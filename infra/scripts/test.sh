@@ -18,9 +18,8 @@ esac
 cargo build --locked --workspace --bins --tests
 use_test_tools
 use_tool cargo-nextest
-# A large download that only the extended suite needs.
-[[ ${1:-} != --all && ${1:-} != --extended ]] ||
-  export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
+# A large download that only the extended suite needs, which a filter can select too.
+[ $# -eq 0 ] || export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
 infra/scripts/provider.sh
 
 report=$ROOT/target/nextest/default/junit.xml

@@ -16,9 +16,11 @@ pub fn has_openssl() -> bool {
     found
 }
 
-fn openssl(directory: &Path, arguments: &[&str]) {
+/// Runs `openssl` in a directory and returns its output.
+pub fn openssl(directory: &Path, arguments: &[&str]) -> String {
     let output = Command::new("openssl").current_dir(directory).args(arguments).output().unwrap();
     assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
 }
 
 /// Writes an RSA key in PKCS #1 format, different from all that this process wrote before. Generating a key takes

@@ -13,6 +13,8 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::{StatusCode, header};
 use serde_json::{Value, json};
 
+use crate::certificates::{has_openssl, openssl, write_rsa_key};
+
 /// The app that it knows.
 pub const APP_ID: &str = "Iv1.plumbline";
 /// Its installation.
@@ -54,15 +56,14 @@ pub struct FakeGithub {
 impl FakeGithub {
     /// `None`, with the reason printed, where there is no `openssl`.
     pub async fn start() -> Option<Self> {
-        if Command::new("openssl").arg("version").output().is_err() {
-            eprintln!("SKIP: openssl is not on the PATH");
+        if !has_openssl() {
             return None;
         }
         let keys = Arc::new(tempfile::tempdir().unwrap());
         for name in ["app", "stranger"] {
             let at = |ending: &str| keys.path().join(format!("{name}.{ending}")).display().to_string();
-            crate::certificates::write_rsa_key(at("pem").as_ref());
-            openssl(&["rsa", "-in", &at("pem"), "-pubout", "-out", &at("pub")]);
+            write_rsa_key(at("pem").as_ref());
+            openssl(keys.path(), &["rsa", "-in", &at("pem"), "-pubout", "-out", &at("pub")]);
         }
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
@@ -86,11 +87,6 @@ impl FakeGithub {
     fn key(&self, name: &str) -> PathBuf {
         self.keys.path().join(name)
     }
-}
-
-fn openssl(arguments: &[&str]) {
-    let output = Command::new("openssl").args(arguments).output().unwrap();
-    assert!(output.status.success(), "openssl {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
 async fn answer(State(fake): State<FakeGithub>, request: Request) -> Response {

@@ -3,7 +3,6 @@
 
 mod flow;
 
-use std::process::Command;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use axum::extract::State;
@@ -17,6 +16,8 @@ use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde_json::{Value, json};
 
 use flow::Flow;
+
+use crate::certificates::{has_openssl, openssl, write_rsa_key};
 pub use flow::{CLIENT_ID, CLIENT_SECRET, Fault};
 
 /// How it answers when it is asked for its documents.
@@ -71,8 +72,7 @@ pub struct Idp {
 impl Idp {
     /// `None`, with the reason printed, where there is no `openssl` to make keys with.
     pub async fn start() -> Option<Self> {
-        if Command::new("openssl").arg("version").output().is_err() {
-            eprintln!("SKIP: openssl is not on the PATH");
+        if !has_openssl() {
             return None;
         }
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -190,19 +190,16 @@ async fn keys(State(idp): State<Idp>) -> Response {
 fn new_key(id: &str) -> Key {
     let directory = tempfile::tempdir().unwrap();
     let at = |name: &str| directory.path().join(name).display().to_string();
-    crate::certificates::write_rsa_key(at("pem").as_ref());
-    openssl(&["rsa", "-in", &at("pem"), "-traditional", "-outform", "DER", "-out", &at("der")]);
-    let modulus = openssl(&["rsa", "-in", &at("pem"), "-noout", "-modulus"]);
+    write_rsa_key(at("pem").as_ref());
+    openssl(
+        directory.path(),
+        &["rsa", "-in", &at("pem"), "-traditional", "-outform", "DER", "-out", &at("der")],
+    );
+    let modulus = openssl(directory.path(), &["rsa", "-in", &at("pem"), "-noout", "-modulus"]);
     let modulus = hex::decode(modulus.trim().trim_start_matches("Modulus=")).unwrap();
     let der = std::fs::read(at("der")).unwrap();
     let id = format!("{id}-{}", hex::encode(&modulus[..4]));
     let n = URL_SAFE_NO_PAD.encode(&modulus);
     let jwk = json!({ "kty": "RSA", "use": "sig", "alg": "RS256", "kid": id, "n": n, "e": "AQAB" });
     Key { id, der, jwk }
-}
-
-fn openssl(arguments: &[&str]) -> String {
-    let output = Command::new("openssl").args(arguments).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).unwrap()
 }

@@ -33,7 +33,10 @@ fn offences(files: &[PathBuf], forbidden: &[&str]) -> Vec<String> {
 
 fn is_pure(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default();
-    ["model.rs", "lifecycle.rs", "rules.rs"].iter().any(|pure| name == *pure)
+    let is_format = path.starts_with(root().join("core/src/formats"))
+        && name != "tests.rs"
+        && !path.ends_with("configurations/files.rs");
+    is_format || ["model.rs", "lifecycle.rs", "rules.rs"].iter().any(|pure| name == *pure)
 }
 
 #[test]

@@ -3,13 +3,13 @@
 use std::fs::Permissions;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use plumbline_core::platform::db::{Conn, Connect, Db, DbError, PgMode, Query as _};
 use plumbline_emulator::postgres::{Cluster, Settings};
 use plumbline_runtime::{Environment, deps_from};
 
+use crate::certificates::{has_openssl, openssl, write_rsa_key};
 use crate::plane::{ROOT_KEY, cluster_url};
 
 const PASSWORD: &str = "for-tests-only";
@@ -22,8 +22,7 @@ struct Server {
 
 /// `None`, with the reason printed, where there is no `openssl`.
 async fn start() -> Option<Server> {
-    if Command::new("openssl").arg("version").output().is_err() {
-        eprintln!("SKIP: openssl is not on the PATH");
+    if !has_openssl() {
         return None;
     }
     let scratch = tempfile::Builder::new().prefix("plumbline-test-").tempdir().unwrap();
@@ -121,16 +120,11 @@ fn refusal(outcome: Result<Conn, DbError>) -> String {
     text
 }
 
-fn openssl(directory: &Path, arguments: &[&str]) {
-    let output = Command::new("openssl").current_dir(directory).args(arguments).output().unwrap();
-    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
-}
-
 /// A key and a certificate for the name, signed by the authority.
 fn make_certificate(directory: &Path, authority: &str, name: &str) {
     std::fs::write(directory.join("names"), format!("subjectAltName={name}")).unwrap();
-    let request = ["-newkey", "rsa:2048", "-nodes", "-subj", "/CN=db", "-keyout", "db.key", "-out", "db.csr"];
-    openssl(directory, &[&["req"], &request[..]].concat());
+    write_rsa_key(&directory.join("db.key"));
+    openssl(directory, &["req", "-new", "-key", "db.key", "-subj", "/CN=db", "-out", "db.csr"]);
     let (certificate, key) = (format!("{authority}.pem"), format!("{authority}.key"));
     let signers = ["-CA", &certificate, "-CAkey", &key, "-CAcreateserial", "-days", "2"];
     let files = ["-in", "db.csr", "-extfile", "names", "-out", "db.pem"];
