@@ -18,7 +18,6 @@ use plumbline_core::platform::ports::LaunchRequest;
 use plumbline_core::platform::tasks::{ClaimedTask, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
-use tower::ServiceExt;
 
 use crate::plane::TestPlane;
 
@@ -88,8 +87,7 @@ pub async fn send(
         request = request.header("authorization", format!("Bearer {token}"));
     }
     let request = request.body(Body::from(body)).unwrap();
-    let response =
-        plumbline_callback::router(plane.as_function(Function::Callback)).oneshot(request).await.unwrap();
+    let response = plane.send(request).await;
     let status = response.status();
     let bytes = response.into_body().collect().await.unwrap().to_bytes();
     assert!(!status.is_server_error(), "{path}: {status} {}", String::from_utf8_lossy(&bytes));
