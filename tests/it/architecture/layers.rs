@@ -35,6 +35,7 @@ fn is_pure(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default();
     let is_format = path.starts_with(root().join("core/src/formats"))
         && name != "tests.rs"
+        && !path.parent().is_some_and(|folder| folder.ends_with("tests"))
         && !path.ends_with("configurations/files.rs");
     is_format || ["model.rs", "lifecycle.rs", "rules.rs"].iter().any(|pure| name == *pure)
 }

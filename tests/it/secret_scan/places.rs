@@ -6,11 +6,13 @@ use std::process::Command;
 
 use super::scanner::{Hit, Scanner};
 
-/// `pg_dump` of the usual places; `None`, with the reason printed, where there is none.
+/// The server's own `pg_dump`, since an older one refuses it, or else one of the usual places; `None`, with the reason printed, where there is none.
 fn pg_dump() -> Option<PathBuf> {
     let usual = (14..30).rev().map(|version| PathBuf::from(format!("/usr/lib/postgresql/{version}/bin")));
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let found = usual.chain(std::env::split_paths(&path)).map(|place| place.join("pg_dump"));
+    let own = std::env::var_os("PLUMBLINE_PG_BIN").map(PathBuf::from);
+    let found =
+        own.into_iter().chain(usual).chain(std::env::split_paths(&path)).map(|place| place.join("pg_dump"));
     let found = found.into_iter().find(|program| program.is_file());
     if found.is_none() {
         eprintln!("SKIP: no pg_dump was found, so no dump is scanned");
