@@ -47,9 +47,12 @@ pub async fn serve(
     let (url_file, registered) = (root.join("url"), root.join("registered"));
     // The workspace and the catalog store the URL, so the port must stay the same.
     let port = std::fs::read_to_string(&url_file).ok().and_then(|url| url.rsplit(':').next()?.parse().ok());
-    let listener = ports::listen(port.unwrap_or(0), "")
-        .await
-        .map_err(|_| anyhow::anyhow!("the port in {} is in use; free it and restart", url_file.display()))?;
+    let listener = match port {
+        Some(port) => ports::listen(port, "").await.map_err(|_| {
+            anyhow::anyhow!("the port in {} is in use; free it and restart", url_file.display())
+        })?,
+        None => ports::listen_on_reusable_port().await?,
+    };
     let url = format!("http://{}", listener.local_addr()?);
     if port.is_none() {
         create(&root, &url).await?;

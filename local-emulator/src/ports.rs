@@ -6,6 +6,10 @@ use std::net::Ipv4Addr;
 use anyhow::bail;
 use tokio::net::{TcpListener, TcpStream};
 
+/// Below Linux's default range of ephemeral ports.
+const REUSABLE: std::ops::Range<u16> = 20_000..30_000;
+const REUSABLE_ATTEMPTS: usize = 20;
+
 /// Somebody else listens on a port that was asked for.
 #[derive(Debug, thiserror::Error)]
 #[error("port {port} is in use; choose another with {flag} (0 selects a free port)")]
@@ -23,6 +27,17 @@ pub(crate) async fn listen(port: u16, flag: &'static str) -> anyhow::Result<TcpL
         Err(error) if error.kind() == ErrorKind::AddrInUse => bail!(PortBusy { port, flag }),
         Err(error) => bail!("cannot listen on 127.0.0.1:{port} ({flag}): {error}"),
     }
+}
+
+/// Listens on a port that is likely to be free after a restart too. A port that the kernel picks is in the range
+/// that it also uses for outgoing connections.
+pub(crate) async fn listen_on_reusable_port() -> anyhow::Result<TcpListener> {
+    for _ in 0..REUSABLE_ATTEMPTS {
+        if let Ok(listener) = TcpListener::bind((Ipv4Addr::LOCALHOST, rand::random_range(REUSABLE))).await {
+            return Ok(listener);
+        }
+    }
+    bail!("found no free port between {} and {}", REUSABLE.start, REUSABLE.end)
 }
 
 /// Refuses a busy port that another program will listen on.
