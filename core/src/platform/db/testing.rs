@@ -71,7 +71,9 @@ impl TestDatabase {
     async fn create_from(admin: Db, cluster_url: &str, template: &str) -> Result<Self, DbError> {
         drop_abandoned(&admin.conn().await?).await?;
         let name = format!("test_{}_{}", std::process::id(), uuid::Uuid::now_v7().simple());
-        admin.conn().await?.batch(&["CREATE DATABASE ", &name, " TEMPLATE ", template].concat()).await?;
+        // The default strategy also writes the whole template to the write-ahead log.
+        let create = ["CREATE DATABASE ", &name, " STRATEGY FILE_COPY TEMPLATE ", template].concat();
+        admin.conn().await?.batch(&create).await?;
         Ok(Self { url: url_of(cluster_url, &name), name, admin })
     }
 
