@@ -5,10 +5,13 @@ pub mod gates;
 pub mod notifications;
 pub mod policies;
 pub mod promotions;
+pub mod repositories;
 pub mod runs;
 pub mod schedules;
 
 #[cfg(feature = "store")]
 pub mod identity_tokens;
+#[cfg(feature = "store")]
+pub mod pull_requests;
 #[cfg(feature = "store")]
 pub mod workspace_locks;

@@ -134,6 +134,16 @@ ids! {
     VariableId;
     /// ID of a variable set.
     VariableSetId;
+    /// ID of a Git repository.
+    RepositoryId;
+    /// ID of a webhook delivery.
+    DeliveryId;
+    /// ID of a pull request.
+    PullRequestId;
+    /// ID of a link between a user and a forge account.
+    ForgeIdentityId;
+    /// ID of a changelog entry.
+    ChangelogEntryId;
 }
 
 /// Makes ids. The only place where ids come from.

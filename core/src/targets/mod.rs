@@ -1,7 +1,10 @@
 //! What is deployed and where: workspaces, their variables and repositories, and cloud accounts.
 
+#[cfg(feature = "store")]
+pub mod changes;
 pub mod cloud_accounts;
 pub mod discovery;
+pub mod forges;
 pub mod git_credentials;
 pub mod issuer_keys;
 pub mod state_stores;

@@ -26,7 +26,7 @@ pub use crate::targets::variables::RunVariable;
 #[cfg(feature = "store")]
 pub use error::RunError;
 pub use model::{
-    ArtifactName, ArtifactView, BreakGlass, EndReason, LogPage, NewRun, Run, RunFilter, Step, StepPhase,
+    ArtifactName, ArtifactView, BreakGlass, CarryOver, EndReason, LogPage, NewRun, Run, RunFilter, Step, StepPhase,
     Waiting,
 };
 pub use pipeline::steps_of;

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{PlanSummary, RunOptions, RunStatus};
 use crate::delivery::gates::GateResult;
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::{BusinessUnitId, RunId, StateVersionId, UserId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, PullRequestId, RunId, StateVersionId, UserId, WorkspaceId};
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::{ArtifactKind, RunCommand, StepStatus};
 use crate::targets::cloud_accounts::UsedCredential;
@@ -64,10 +64,12 @@ pub enum EndReason {
     UnitArchived,
     /// The scan, policy or budget gate failed.
     GateClosed,
+    /// A newer commit, or closing the pull request, made the run obsolete.
+    Superseded,
 }
 
 impl EndReason {
-    const ALL: [Self; 11] = [
+    const ALL: [Self; 12] = [
         Self::Cancelled,
         Self::Rejected,
         Self::Expired,
@@ -79,6 +81,7 @@ impl EndReason {
         Self::NoChanges,
         Self::UnitArchived,
         Self::GateClosed,
+        Self::Superseded,
     ];
 
     /// The word in the database and on the wire.
@@ -95,6 +98,7 @@ impl EndReason {
             Self::NoChanges => "no_changes",
             Self::UnitArchived => "unit_archived",
             Self::GateClosed => "gate_closed",
+            Self::Superseded => "superseded",
         }
     }
 
@@ -144,8 +148,21 @@ pub struct Run {
     pub credentials: Vec<UsedCredential>,
     /// ID of the user who started the run. Null if Plumbline started it.
     pub triggered_by: Option<UserId>,
-    /// What started the run: `user`, `promotion`, `repetition`, `schedule` or `instance`.
+    /// What started the run: `user`, `promotion`, `repetition`, `schedule`, `instance`, `push`, `pull_request` or
+    /// `dependency`.
     pub trigger_source: String,
+    /// The open pull request whose head the run plans or applies.
+    #[serde(default)]
+    pub pull_request_id: Option<PullRequestId>,
+    /// The commit of `branch` that `commit_sha` is merged into. Set only for a pull request.
+    #[serde(default)]
+    pub base_sha: Option<String>,
+    /// Identifies what the plan would do. Set for runs that Git started.
+    #[serde(default)]
+    pub effect_digest: Option<Sha256Digest>,
+    /// The result of comparing the plan with the one that was approved in a pull request.
+    #[serde(default)]
+    pub carry_over: Option<CarryOver>,
     /// Set while the run is queued for its workspace.
     pub waiting: Option<Waiting>,
     /// Number of planned changes by action.
@@ -188,6 +205,19 @@ pub struct Run {
     pub planned_at: Option<DateTime<Utc>>,
     /// When the run ended. A plan-only run ends in status `planned`.
     pub completed_at: Option<DateTime<Utc>>,
+}
+
+/// The result of comparing a plan with the one that was approved in a pull request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct CarryOver {
+    /// The pull request's plan.
+    pub from_run_id: RunId,
+    /// Whether its approvals were enough to approve this run.
+    pub is_approved: bool,
+    /// What differs between the plans, such as `state`, `files` or resource addresses. Empty if they are equivalent.
+    pub differences: Vec<String>,
+    /// Why approvals of an equivalent plan were not enough.
+    pub reason: Option<String>,
 }
 
 /// An admin's emergency override of the policy gate, the budget gate and approval rules for a run.

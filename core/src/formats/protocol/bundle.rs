@@ -67,6 +67,12 @@ pub struct Bundle {
     pub lease: LeaseTerms,
     /// What to clone.
     pub source: Source,
+    /// Set if the source's commit is to be merged into a base before it is planned.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub merge: Option<super::Merge>,
+    /// Set if the plan's effect is to be reported.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub effect: Option<super::EffectSettings>,
     /// Terraform or OpenTofu, and which version.
     pub tool: Tool,
     /// Settings of a Terraform workspace.

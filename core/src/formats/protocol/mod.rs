@@ -5,6 +5,7 @@
 //! `callback` accepts [`VERSION`] and the one before it.
 
 mod bundle;
+mod changes;
 mod chart_logins;
 mod credentials;
 mod gates;
@@ -18,6 +19,7 @@ pub use bundle::{
     Bundle, GitCredential, LeaseTerms, PinnedState, PlanReference, RunCommand, RunPhase, Source, StepSpec,
     TerraformSettings, Tool, TradeRequest, Variable,
 };
+pub use changes::{Effect, EffectSettings, Merge};
 pub use chart_logins::{ChartLogin, ChartLogins, ChartLoginsRequest};
 pub use credentials::{AwsCredentials, AwsKeys, AwsRole, ClusterAccess, EksAccess};
 pub use gates::{CostSettings, GateSettings, PlanBlocked, PolicyRepository, PolicySet, PolicyText, Waiver};

@@ -214,6 +214,9 @@ pub struct PlanDone {
     /// Digest of all results with their findings; `None` if no gate was asked.
     #[serde(default)]
     pub gates_sha256: Option<Sha256Digest>,
+    /// The plan's effect, if the bundle asked for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub effect: Option<super::Effect>,
 }
 
 /// `POST apply/begin`: asks to start changing things. Checks the approval and that the state has not

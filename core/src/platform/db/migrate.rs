@@ -65,6 +65,7 @@ migrations! {
     1090 "workspace_inputs";
     1091 "variable_categories";
     1092 "state_adoptions";
+    1093 "git_flow";
 }
 
 const CREATE_TABLE: &str = "

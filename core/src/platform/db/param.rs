@@ -77,5 +77,6 @@ ids! {
     BusinessUnitId UserId WorkspaceId RunId TaskId ExecutorId StateVersionId QuarantinedStateId StateUploadId BlobId
     ArtifactId SessionId ApiKeyId TrustRuleId JwtSecretId IssuerKeyId GitCredentialId AwsAccountId AzureSubscriptionId
     GcpProjectId StateStoreId ScheduleId ClusterId InstanceId VariableId VariableSetId
-    RunCommentId ResourceId GateWaiverId ApprovalRuleId PreviewId PolicyId
+    RunCommentId ResourceId GateWaiverId ApprovalRuleId PreviewId PolicyId RepositoryId DeliveryId PullRequestId
+    ForgeIdentityId ChangelogEntryId
 }

@@ -1,0 +1,180 @@
+//! Pull requests, linked forge accounts, comment commands and reports, as plain data.
+
+use chrono::{DateTime, Utc};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::delivery::repositories::ApplyMode;
+use crate::delivery::runs::Run;
+use crate::formats::forges::PullRequestStatus;
+use crate::formats::ids::{
+    BusinessUnitId, ForgeIdentityId, PullRequestId, RepositoryId, RunId, UserId, WorkspaceId,
+};
+use crate::formats::plans::PlanChange;
+
+/// A pull request or merge request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct PullRequest {
+    /// Pull request ID.
+    pub id: PullRequestId,
+    /// Business unit that owns the repository's workspaces.
+    pub business_unit_id: BusinessUnitId,
+    /// Repository ID.
+    pub repository_id: RepositoryId,
+    /// Its number on the forge.
+    pub number: i64,
+    /// Open, merged or closed.
+    pub status: PullRequestStatus,
+    /// Title.
+    pub title: String,
+    /// Its web page.
+    pub url: String,
+    /// Login of the account that opened it.
+    pub author: String,
+    /// Whether it is a draft.
+    pub is_draft: bool,
+    /// Whether it comes from a fork.
+    pub is_fork: bool,
+    /// Source branch.
+    pub head_branch: String,
+    /// Head commit.
+    pub head_sha: String,
+    /// Target branch.
+    pub base_branch: String,
+    /// The commit that the merge produced.
+    pub merge_commit_sha: Option<String>,
+    /// Why its plans do not start automatically.
+    pub notice: Option<String>,
+    /// Why the comment or a commit status could not be published.
+    pub report_error: Option<String>,
+    /// The workspaces that it affects.
+    pub workspaces: Vec<PullRequestWorkspace>,
+}
+
+/// A workspace that a pull request affects.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct PullRequestWorkspace {
+    /// Workspace ID.
+    pub workspace_id: WorkspaceId,
+    /// Workspace name.
+    pub name: String,
+    /// The workspace's environment.
+    pub environment: String,
+    /// When the change is applied.
+    pub apply_mode: ApplyMode,
+    /// The plan of the current head.
+    pub plan_run_id: Option<RunId>,
+    /// The run that applies the change. For a `plan_only` workspace, the plan of the merged change.
+    pub apply_run_id: Option<RunId>,
+    /// Whether the pull request removes the working directory. No resources are destroyed for that.
+    pub is_removed: bool,
+    /// Whether the base branch or the state has changed since the plan.
+    pub is_outdated: bool,
+    /// Whether the pull request also affects an upstream workspace, whose apply may change this plan.
+    pub is_provisional: bool,
+    /// Whether the pull request holds the workspace because it was applied before merging.
+    pub is_held: bool,
+}
+
+/// A link between a user and an account on a forge.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct ForgeIdentity {
+    /// Link ID.
+    pub id: ForgeIdentityId,
+    /// The user that the account's comment commands act as.
+    pub user_id: UserId,
+    /// Host name of the forge.
+    pub host: String,
+    /// Login of the account when it was linked.
+    pub login: String,
+    /// Whether the account has posted the code.
+    pub is_confirmed: bool,
+    /// Creation time.
+    pub created_at: DateTime<Utc>,
+}
+
+/// Request to link the caller to an account on a forge.
+#[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewForgeIdentity {
+    /// Host name of the forge, such as `github.com`.
+    pub host: String,
+    /// Login of the account.
+    pub login: String,
+}
+
+/// A link that awaits confirmation.
+#[derive(Clone, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct ForgeLinkCode {
+    /// The link.
+    pub identity: ForgeIdentity,
+    /// Post `plumb link CODE` from the account, in any pull request of a connected repository, within an hour.
+    pub code: String,
+}
+
+/// A command in the first line of a comment.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Command {
+    pub(crate) verb: Verb,
+    /// The value of `-w`: a workspace name or ID.
+    pub(crate) workspace: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Verb {
+    Plan { commit_sha: Option<String>, allow_destroy: bool },
+    Approve { code: String },
+    Apply { code: String },
+    Cancel,
+    Unlock,
+    Link { code: String },
+    Help,
+}
+
+/// How much of a plan a comment shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Detail {
+    /// A public repository: no addresses, error messages or reasons.
+    Counts,
+    Addresses,
+    /// Addresses and redacted attribute values.
+    Diffs,
+}
+
+/// Everything that the comment and the commit statuses are rendered from.
+#[derive(Clone, Debug)]
+pub(crate) struct Report {
+    pub(crate) unit_slug: String,
+    pub(crate) public_url: String,
+    /// Its `workspaces` are in `rows`.
+    pub(crate) pull: PullRequest,
+    /// The commit of the pull request in a GitHub merge queue.
+    pub(crate) queue_commit_sha: Option<String>,
+    /// False between a merge and the sync that starts its runs.
+    pub(crate) is_landed: bool,
+    /// Whether any opted-in workspace of the repository applies before merging.
+    pub(crate) has_before_merge: bool,
+    pub(crate) detail: Detail,
+    pub(crate) rows: Vec<ReportRow>,
+    /// Names the plans that can be approved now; `None` if there are none.
+    pub(crate) code: Option<String>,
+    /// Replies to the latest commands as login and plain text, oldest first.
+    pub(crate) replies: Vec<(String, String)>,
+}
+
+/// One workspace of a report.
+#[derive(Clone, Debug)]
+pub(crate) struct ReportRow {
+    pub(crate) workspace: PullRequestWorkspace,
+    pub(crate) plan: Option<Run>,
+    pub(crate) apply: Option<Run>,
+    /// The remaining fields describe the apply run if there is one, and otherwise the plan.
+    pub(crate) approvals: usize,
+    /// Names of unmet approval rules, each with what is missing.
+    pub(crate) missing_approvals: Vec<(String, String)>,
+    /// The summary of the cost step.
+    pub(crate) cost: Option<Value>,
+    /// The first changes, highest risk first.
+    pub(crate) changes: Vec<PlanChange>,
+    pub(crate) changes_left_out: usize,
+}
