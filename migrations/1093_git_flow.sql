@@ -12,12 +12,12 @@ CREATE TABLE repositories (
     allow_forks       boolean NOT NULL DEFAULT false,
     trusted_bots      text[] NOT NULL DEFAULT '{}',
     show_diffs        boolean NOT NULL DEFAULT false,
-    is_private        boolean NOT NULL DEFAULT false,
     -- By branch: the commit that was read last, and a digest of the workspace settings it was read with.
     branches          jsonb NOT NULL DEFAULT '{}',
     -- Pull requests are listed from this time, which is on the forge's clock.
     pull_requests_since timestamptz,
     sync_version      bigint NOT NULL DEFAULT 0,
+    attempted_at      timestamptz,
     synced_at         timestamptz,
     last_error        text,
     polled_at         timestamptz,
@@ -67,7 +67,6 @@ CREATE TABLE pull_requests (
     head_branch       text NOT NULL DEFAULT '',
     head_sha          text NOT NULL DEFAULT '',
     base_branch       text NOT NULL DEFAULT '',
-    base_sha          text,
     merge_commit_sha  text,
     queue_commit_sha  text,
     -- Why plans do not start automatically.

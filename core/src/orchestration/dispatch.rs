@@ -55,6 +55,11 @@ pub async fn dead_lettered(
         | TaskKind::ChannelTest
         | TaskKind::Notification
         | TaskKind::IssuerKeys
+        | TaskKind::RepositorySync
+        | TaskKind::PullRequestSync
+        | TaskKind::ForgeReport
+        | TaskKind::ApprovalCarryOver
+        | TaskKind::DependencyCheck
         | TaskKind::ReleaseScan => Ok(()),
         TaskKind::PolicyCheck => policies::tasks::dead_lettered(tx, task, error).await,
         TaskKind::StateIndex => resources::tasks::dead_lettered(tx, task).await,
@@ -89,6 +94,11 @@ pub async fn lock_subject(tx: &Tx<'_>, kind: TaskKind, subject_id: uuid::Uuid) -
         | TaskKind::ChannelTest
         | TaskKind::Notification
         | TaskKind::IssuerKeys
+        | TaskKind::RepositorySync
+        | TaskKind::PullRequestSync
+        | TaskKind::ForgeReport
+        | TaskKind::ApprovalCarryOver
+        | TaskKind::DependencyCheck
         | TaskKind::ReleaseScan
         | TaskKind::StateIndex => Ok(()),
     }

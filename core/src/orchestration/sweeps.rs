@@ -5,7 +5,7 @@ use std::future::Future;
 use std::time::{Duration, Instant};
 
 use crate::Deps;
-use crate::delivery::{runs, schedules};
+use crate::delivery::{repositories, runs, schedules};
 use crate::identity::{api_keys, oidc_logins, presence, sessions};
 use crate::orchestration::{executors, leases};
 use crate::platform::ports::Launcher;
@@ -38,6 +38,8 @@ pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
         run("runs.archived", runs::sweeps::end_archived(deps)).await,
         run("runs.waiting", runs::sweeps::start_waiting(deps)).await,
         run("schedules.due", schedules::sweeps::start_due(deps)).await,
+        run("repositories.due", repositories::sweeps::enqueue_due(deps)).await,
+        run("repositories.dependencies", repositories::dependencies::sweep(deps)).await,
         run("runs.plan_expiry", runs::sweeps::expire_plans(deps)).await,
         run("instances.expiry", instances::sweeps::expire(deps)).await,
         run("instances.removals", instances::sweeps::resume_removals(deps)).await,
@@ -53,6 +55,7 @@ pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
         run("rate_limits.retention", async { rate_limits::service::forget(deps).await.map(rows) }).await,
         run("api_keys.retention", async { api_keys::service::forget(deps).await.map(rows) }).await,
         run("idempotency.retention", async { idempotency::service::forget(deps).await.map(rows) }).await,
+        run("deliveries.retention", async { repositories::sweeps::purge_deliveries(deps).await.map(rows) }).await,
         run("runs.values", runs::sweeps::forget_values(deps)).await,
         run("tasks.logins", tasks::sweeps::forget_logins(deps)).await,
         run("tasks.counters", tasks::sweeps::repair_counters(deps)).await,

@@ -99,6 +99,8 @@ pub struct Limits {
     pub git_file_bytes_max: u64,
     /// Longest list of branches or files that it may print, in bytes.
     pub git_output_bytes_max: u64,
+    /// Shortest time between two updates of a pull request's comment.
+    pub forge_report_gap: Duration,
     /// How code is scanned where a business unit has not said.
     pub scan_mode: GateMode,
 }
@@ -153,6 +155,7 @@ impl Default for Limits {
             git_timeout: Duration::from_secs(40),
             git_file_bytes_max: 256 << 20,
             git_output_bytes_max: 32 << 20,
+            forge_report_gap: Duration::from_secs(10),
             scan_mode: GateMode::Enforce,
         }
     }

@@ -268,3 +268,32 @@ GRANT SELECT ON task_counters TO plumbline_api;
 GRANT SELECT, INSERT, UPDATE ON task_counters TO plumbline_callback, plumbline_worker, plumbline_reconciler;
 GRANT SELECT, INSERT, UPDATE ON rate_limits TO plumbline_api;
 GRANT SELECT, DELETE ON rate_limits TO plumbline_reconciler;
+
+-- The Git flow. outbound reads forges and publishes reports; only the worker, and the reconciler in its place, turn what it saw
+-- into runs and votes.
+GRANT SELECT ON repositories, deliveries, pull_requests, pull_request_workspaces, pull_request_commands
+    TO plumbline_api, plumbline_worker, plumbline_reconciler, plumbline_outbound;
+GRANT INSERT, UPDATE ON repositories TO plumbline_api, plumbline_reconciler;
+GRANT UPDATE (branches, pull_requests_since, sync_version, attempted_at, synced_at, last_error) ON repositories TO plumbline_worker;
+GRANT UPDATE (verdict, reason) ON deliveries TO plumbline_worker, plumbline_reconciler;
+GRANT DELETE ON deliveries TO plumbline_reconciler;
+GRANT INSERT, UPDATE ON pull_requests TO plumbline_worker, plumbline_reconciler;
+GRANT INSERT, UPDATE, DELETE ON pull_request_workspaces TO plumbline_worker, plumbline_reconciler;
+GRANT INSERT ON pull_request_commands TO plumbline_worker, plumbline_reconciler;
+GRANT SELECT, INSERT, UPDATE, DELETE ON forge_identities TO plumbline_api;
+GRANT SELECT, UPDATE (account, code_hash, code_expires_at) ON forge_identities TO plumbline_worker, plumbline_reconciler;
+-- Comment commands and carried-over votes count with the user's current role.
+GRANT SELECT (id, email, is_superadmin, disabled_at) ON users TO plumbline_worker, plumbline_reconciler;
+GRANT SELECT ON memberships TO plumbline_worker, plumbline_reconciler;
+GRANT SELECT, INSERT, UPDATE (digest, comment, created_at) ON run_approvals TO plumbline_worker, plumbline_reconciler;
+-- What a report shows.
+GRANT SELECT ON approval_rules, run_approvals, run_steps, artifacts TO plumbline_outbound;
+GRANT SELECT (business_unit_id, account, user_id) ON forge_identities TO plumbline_outbound;
+GRANT SELECT (workspace_id, head_lineage, head_serial) ON tfstates TO plumbline_outbound;
+GRANT UPDATE (comment_id, published, reporting_task_id, reported_at, report_error) ON pull_requests TO plumbline_outbound;
+GRANT UPDATE (is_acknowledged) ON pull_request_commands TO plumbline_outbound;
+GRANT UPDATE (paused_until) ON git_credentials TO plumbline_outbound;
+-- callback queues the reports of the runs it advances, and withholds API credentials from executors.
+GRANT SELECT ON pull_request_workspaces TO plumbline_callback;
+GRANT SELECT (id, status) ON pull_requests TO plumbline_callback;
+GRANT SELECT (business_unit_id, api_credential_id) ON repositories TO plumbline_callback;

@@ -16,6 +16,7 @@ mod releases;
 use std::time::Duration;
 
 use plumbline_core::Deps;
+use plumbline_core::delivery::{pull_requests, repositories};
 use plumbline_core::formats::ids::TaskId;
 use plumbline_core::identity::ci_logins;
 use plumbline_core::platform::tasks::{self, ClaimedTask, FailedAttempt, Lease, TaskError, TaskKind};
@@ -43,6 +44,9 @@ pub async fn handle(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
         TaskKind::Notification => channels::notify(deps, task).await,
         TaskKind::IssuerKeys => ci_logins::tasks::fetch_keys(deps, task).await,
         TaskKind::ReleaseScan => releases::scan(deps, task).await,
+        TaskKind::RepositorySync => Box::pin(repositories::observation::observe(deps, task)).await,
+        TaskKind::PullRequestSync => Box::pin(pull_requests::observation::observe(deps, task)).await,
+        TaskKind::ForgeReport => Box::pin(pull_requests::publishing::publish(deps, task)).await,
         TaskKind::RunPlan
         | TaskKind::RunApply
         | TaskKind::InstanceProvision
@@ -52,7 +56,7 @@ pub async fn handle(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
         | TaskKind::InstanceDeprovision => {
             Err(FailedAttempt::Permanent("this task kind must run in an executor".into()))
         }
-        TaskKind::StateIndex => Err(FailedAttempt::Permanent("this task kind must run in the worker".into())),
+        TaskKind::StateIndex | TaskKind::ApprovalCarryOver | TaskKind::DependencyCheck => Err(FailedAttempt::Permanent("this task kind must run in the worker".into())),
     }
 }
 
@@ -79,6 +83,8 @@ pub enum TaskAnswer {
     Permanent(String),
     /// The work was not begun.
     NotBegun(String),
+    /// The work must wait for this long.
+    Postponed(String, Duration),
 }
 
 impl From<Result<Value, FailedAttempt>> for TaskAnswer {
@@ -89,6 +95,7 @@ impl From<Result<Value, FailedAttempt>> for TaskAnswer {
             Err(FailedAttempt::RetryAfter(why, after)) => Self::RetryAfter(why, after),
             Err(FailedAttempt::Permanent(why)) => Self::Permanent(why),
             Err(FailedAttempt::NotBegun(why)) => Self::NotBegun(why),
+            Err(FailedAttempt::Postponed(why, delay)) => Self::Postponed(why, delay),
         }
     }
 }
@@ -101,6 +108,7 @@ impl From<TaskAnswer> for Result<Value, FailedAttempt> {
             TaskAnswer::RetryAfter(why, after) => Err(FailedAttempt::RetryAfter(why, after)),
             TaskAnswer::Permanent(why) => Err(FailedAttempt::Permanent(why)),
             TaskAnswer::NotBegun(why) => Err(FailedAttempt::NotBegun(why)),
+            TaskAnswer::Postponed(why, delay) => Err(FailedAttempt::Postponed(why, delay)),
         }
     }
 }

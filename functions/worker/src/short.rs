@@ -8,6 +8,7 @@ use futures::channel::mpsc;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use plumbline_core::Deps;
+use plumbline_core::delivery::{pull_requests, repositories};
 use plumbline_core::orchestration::dispatch;
 use plumbline_core::platform::db::DbError;
 use plumbline_core::platform::tasks::{
@@ -126,11 +127,23 @@ async fn work(
         let advanced = Box::pin(instances::modules::advance(deps, task)).await;
         return advanced.map(|()| None).map_err(|error| FailedAttempt::Retry(error.to_string()));
     }
-    let result = match task.kind {
-        TaskKind::StateIndex => resources::tasks::index(deps, task).await?,
-        _ => outbound.handle(deps, task).await?,
+    // These change runs, in the transaction that also finishes the task.
+    let settled = match task.kind {
+        TaskKind::RepositorySync => {
+            Box::pin(repositories::sync::complete(deps, task, outbound.handle(deps, task).await?)).await
+        }
+        TaskKind::PullRequestSync => {
+            Box::pin(pull_requests::sync::complete(deps, task, outbound.handle(deps, task).await?)).await
+        }
+        TaskKind::ApprovalCarryOver => Box::pin(pull_requests::carry_over::complete(deps, task)).await,
+        TaskKind::DependencyCheck => Box::pin(repositories::dependencies::complete(deps, task)).await,
+        TaskKind::StateIndex => return bounded(resources::tasks::index(deps, task).await?).map(Some),
+        _ => return bounded(outbound.handle(deps, task).await?).map(Some),
     };
-    bounded(result).map(Some)
+    settled.map(|()| None).map_err(|error| {
+        tracing::warn!(?error, "failed to complete a task");
+        FailedAttempt::Retry(error.to_string())
+    })
 }
 
 /// Lets the handler work and renews the lease meanwhile.

@@ -60,18 +60,26 @@ pub fn turned_away(
 
 /// Where a run stands with a rule that fits it.
 pub fn standing(rule: &ApprovalRule, votes: &[Vote], author: Option<UserId>) -> RuleState {
+    standing_with(rule, votes, &Vec::from_iter(author.map(Some)))
+}
+
+/// [`standing`] for any number of authors. Any approver might be an unknown author, so `not_author` then needs one more.
+pub(super) fn standing_with(rule: &ApprovalRule, votes: &[Vote], authors: &[Option<UserId>]) -> RuleState {
     let asked = &rule.asked;
     let counts = |vote: &&Vote| {
-        !(asked.not_author && author == Some(vote.user_id))
+        !(asked.not_author && authors.contains(&Some(vote.user_id)))
             && (asked.approvers.is_empty() || asked.approvers.contains(&vote.user_id))
     };
     let counted = i16::try_from(votes.iter().filter(counts).count()).unwrap_or(i16::MAX);
-    let missing = match asked.approvers_min - counted {
+    let is_unknown = asked.not_author && authors.contains(&None);
+    let needed = asked.approvers_min + i16::from(is_unknown);
+    let why = if is_unknown { ", because the author is unknown or has no linked forge account" } else { "" };
+    let missing = match needed - counted {
         ..=0 => None,
-        1 => Some("1 more approval required".to_owned()),
-        more => Some(format!("{more} more approvals required")),
+        1 => Some(format!("1 more approval required{why}")),
+        more => Some(format!("{more} more approvals required{why}")),
     };
-    RuleState { name: asked.name.clone(), counted, needed: asked.approvers_min, missing }
+    RuleState { name: asked.name.clone(), counted, needed, missing }
 }
 
 impl Window {

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{ApprovalRule, NewApprovalRule, RuleState, Vote, rules, store};
+use super::{ApprovalRule, Moment, NewApprovalRule, RuleState, Vote, rules, store};
 use crate::Deps;
 use crate::delivery::gates::GateError;
 use crate::formats::digest::Sha256Digest;
@@ -124,19 +124,20 @@ pub async fn vote(
     who: Option<UserId>,
     comment: Option<&str>,
 ) -> Result<Result<Vec<RuleState>, String>, DbError> {
-    let found = store::of_workspace(tx, approved.workspace).await?;
-    let about: Vec<_> = found.into_iter().filter(|(rule, _)| rules::applies(rule, approved.risk)).collect();
-    if let Some(why) =
-        about.iter().find_map(|(rule, now)| rules::turned_away(rule, who, approved.author, *now))
-    {
-        return Ok(Err(why));
-    }
-    if let Some(user) = who {
-        let unit = approved.workspace.business_unit_id;
-        store::vote(tx, unit, approved.run_id, user, approved.digest, comment).await?;
-    }
-    let votes = store::votes(tx, approved.run_id, approved.digest).await?;
-    Ok(Ok(about.iter().map(|(rule, _)| rules::standing(rule, &votes, approved.author)).collect()))
+    let about = rules_about(tx, approved).await?;
+    vote_under(tx, approved, &about, who, comment).await
+}
+
+/// [`vote`] for the plan of a pull request. Time windows are checked when the vote is carried over.
+pub(crate) async fn vote_in_advance(
+    tx: &Tx<'_>,
+    approved: &Approved<'_>,
+    who: UserId,
+    comment: Option<&str>,
+) -> Result<Result<Vec<RuleState>, String>, DbError> {
+    let mut about = rules_about(tx, approved).await?;
+    about.rules.iter_mut().for_each(|(rule, _)| rule.asked.window = None);
+    vote_under(tx, approved, &about, Some(who), comment).await
 }
 
 /// Who has approved, and where the run stands with each rule about it.
@@ -145,10 +146,59 @@ pub async fn standing(
     approved: &Approved<'_>,
 ) -> Result<(Vec<Vote>, Vec<RuleState>), DbError> {
     let votes = store::votes(query, approved.run_id, approved.digest).await?;
-    let found = store::of_workspace(query, approved.workspace).await?;
-    let about = found.iter().filter(|(rule, _)| rules::applies(rule, approved.risk));
-    let states = about.map(|(rule, _)| rules::standing(rule, &votes, approved.author)).collect();
+    let states = rules_about(query, approved).await?.states(&votes);
     Ok((votes, states))
+}
+
+/// The votes for a plan that are recent enough, and whose users can still approve in its business unit.
+pub(crate) async fn valid_votes(
+    query: &impl Query,
+    run: RunId,
+    digest: Sha256Digest,
+    age_max: std::time::Duration,
+) -> Result<Vec<Vote>, DbError> {
+    store::valid_votes(query, run, digest, age_max).await
+}
+
+/// The rules that apply to a plan, and the authors that they may exclude.
+struct About {
+    rules: Vec<(ApprovalRule, Moment)>,
+    /// `None` stands for an author who is unknown.
+    authors: Vec<Option<UserId>>,
+}
+
+impl About {
+    fn states(&self, votes: &[Vote]) -> Vec<RuleState> {
+        self.rules.iter().map(|(rule, _)| rules::standing_with(rule, votes, &self.authors)).collect()
+    }
+}
+
+async fn rules_about(query: &impl Query, approved: &Approved<'_>) -> Result<About, DbError> {
+    let mut found = store::of_workspace(query, approved.workspace).await?;
+    found.retain(|(rule, _)| rules::applies(rule, approved.risk));
+    let mut authors = Vec::from_iter(approved.author.map(Some));
+    if found.iter().any(|(rule, _)| rule.asked.not_author) {
+        authors.extend(store::authors(query, approved.run_id).await?);
+    }
+    Ok(About { rules: found, authors })
+}
+
+async fn vote_under(
+    tx: &Tx<'_>,
+    approved: &Approved<'_>,
+    about: &About,
+    who: Option<UserId>,
+    comment: Option<&str>,
+) -> Result<Result<Vec<RuleState>, String>, DbError> {
+    let author = who.filter(|_| about.authors.contains(&who));
+    if let Some(why) = about.rules.iter().find_map(|(rule, now)| rules::turned_away(rule, who, author, *now)) {
+        return Ok(Err(why));
+    }
+    if let Some(user) = who {
+        let unit = approved.workspace.business_unit_id;
+        store::vote(tx, unit, approved.run_id, user, approved.digest, comment).await?;
+    }
+    Ok(Ok(about.states(&store::votes(tx, approved.run_id, approved.digest).await?)))
 }
 
 /// Whether any rule is about a plan of this risk in the workspace.

@@ -160,12 +160,32 @@ pub(super) async fn votes(
     digest: Sha256Digest,
 ) -> Result<Vec<Vote>, DbError> {
     let digest: &[u8] = &digest.0;
-    let vote = |row: &Row| Vote {
-        user_id: row.get("user_id"),
-        comment: row.get("comment"),
-        at: row.get("created_at"),
-    };
-    Ok(query.query(VOTES, &[&run, &digest]).await?.iter().map(vote).collect())
+    Ok(query.query(VOTES, &[&run, &digest]).await?.iter().map(read_vote).collect())
+}
+
+const VALID_VOTES: &str = "
+    SELECT a.user_id, a.comment, a.created_at FROM run_approvals a JOIN users u ON u.id = a.user_id
+    LEFT JOIN memberships m ON m.user_id = a.user_id AND m.business_unit_id = a.business_unit_id
+    WHERE a.run_id = $1 AND a.digest = $2 AND a.created_at > plumbline_now() - make_interval(secs => $3)
+      AND u.disabled_at IS NULL AND (u.is_superadmin OR m.role IN ('operator', 'admin'))
+    ORDER BY a.created_at, a.user_id";
+
+pub(super) async fn valid_votes(
+    query: &impl Query,
+    run: RunId,
+    digest: Sha256Digest,
+    age_max: std::time::Duration,
+) -> Result<Vec<Vote>, DbError> {
+    let digest: &[u8] = &digest.0;
+    Ok(query.query(VALID_VOTES, &[&run, &digest, &age_max.as_secs_f64()]).await?.iter().map(read_vote).collect())
+}
+
+pub(super) async fn authors(query: &impl Query, run: RunId) -> Result<Vec<Option<UserId>>, DbError> {
+    Ok(query.query(include_str!("sql/authors.sql"), &[&run]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+fn read_vote(row: &Row) -> Vote {
+    Vote { user_id: row.get("user_id"), comment: row.get("comment"), at: row.get("created_at") }
 }
 
 fn rule(row: &Row) -> Result<ApprovalRule, DbError> {

@@ -43,7 +43,9 @@ pub struct Facts<'a> {
 
 /// How the unit's gates are set now.
 pub async fn modes(query: &impl Query, unit: BusinessUnitId, limits: &Limits) -> Result<GateModes, DbError> {
-    Ok(modes_of(&config::service::of_unit(query, unit, &MODES).await?, limits))
+    // Without the sealed columns, which the worker cannot read.
+    let values = config::service::shown_of_unit(query, unit, &MODES).await?;
+    Ok(modes_of(|setting| values.text_or_default(setting, limits)))
 }
 
 /// Everything that an executor needs to ask them, and what was opened for it.
@@ -55,7 +57,7 @@ pub async fn for_attempt(
 ) -> Result<(GateSettings, Vec<Opened>), GateError> {
     let unit = workspace.business_unit_id;
     let values = config::service::of_unit(tx, unit, &SETTINGS).await?;
-    let modes = modes_of(&values, &deps.limits);
+    let modes = modes_of(|setting| values.text(setting, &deps.limits));
     let off = GateSettings { costs: costs(deps, &values)?, ..GateSettings::off() };
     if modes == GateModes::OFF {
         return Ok((off, Vec::new()));
@@ -68,10 +70,10 @@ pub async fn for_attempt(
     Ok((GateSettings { modes, waivers, policies, ..off }, opened))
 }
 
-fn modes_of(values: &Values, limits: &Limits) -> GateModes {
+fn modes_of(text: impl Fn(&Setting) -> Option<String>) -> GateModes {
     // What an older program wrote and nobody knows any more is the strictest.
     let mode = |setting| {
-        values.text(setting, limits).and_then(|word| GateMode::parse(&word)).unwrap_or(GateMode::Enforce)
+        text(setting).and_then(|word| GateMode::parse(&word)).unwrap_or(GateMode::Enforce)
     };
     GateModes {
         scan: mode(&registry::CHECKOV_MODE),

@@ -59,8 +59,6 @@ pub struct Repository {
     pub trusted_bots: Vec<String>,
     /// Whether comments include redacted attribute diffs. Has no effect while the repository is public.
     pub show_diffs: bool,
-    /// Whether the forge reported the repository as private.
-    pub is_private: bool,
     /// Start time of the last successful sync.
     pub synced_at: Option<DateTime<Utc>>,
     /// Why the last sync failed or was incomplete.

@@ -32,7 +32,7 @@ pub use model::{
 pub use pipeline::steps_of;
 pub use rules::{ApprovalFacts, approval_digest, has_changes};
 #[cfg(feature = "store")]
-pub(crate) use service::ordered;
+pub(crate) use service::{batches, carry_over, followers, ordered};
 #[cfg(feature = "store")]
 pub use service::{
     approvals, artifacts, chart_logins, comments, downloads, gates, locks, logs, plans, reports, retention,

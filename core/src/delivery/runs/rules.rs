@@ -2,6 +2,7 @@
 
 use super::{EndReason, PlanSummary, RunStatus};
 use crate::formats::digest::Sha256Digest;
+use crate::formats::protocol::Effect;
 use crate::targets::workspaces::DriftStatus;
 
 /// What keeps a workspace from taking a run that waits for it.
@@ -15,6 +16,10 @@ pub(super) enum Hold {
         /// In their words.
         reason: String,
     },
+    /// An upstream workspace, described by this phrase.
+    Upstream(String),
+    /// A pull request that was applied before merging.
+    PullRequest,
     /// Another run.
     Run,
 }
@@ -24,6 +29,10 @@ pub(super) fn waiting_reason(position: i64, hold: Hold) -> String {
     let holder = match hold {
         Hold::Blocked(reason) => format!("the workspace is blocked ({reason})"),
         Hold::Locked { who, reason } => format!("the workspace is locked by {who} ({reason})"),
+        Hold::Upstream(reason) => reason,
+        Hold::PullRequest => "an open pull request was applied here and holds the workspace until it is merged, closed \
+            or unlocked"
+            .to_owned(),
         Hold::Run => "another run is active in the workspace".to_owned(),
     };
     match position {
@@ -131,4 +140,26 @@ pub(super) fn with_working_directory(digest: Sha256Digest, archive: Option<Sha25
     archive.map_or(digest, |archive| {
         Sha256Digest::of(format!("plumbline-approval-v2\n{digest}\n{archive}\n").as_bytes())
     })
+}
+
+/// Most differences that are named.
+const DIFFERENCES_MAX: usize = 30;
+
+/// What keeps two plans from being equivalent; empty only if they are.
+pub(super) fn differences(approved: Option<&Effect>, now: Option<&Effect>, is_same_state: bool) -> Vec<String> {
+    let mut found = Vec::from_iter((!is_same_state).then(|| "state".to_owned()));
+    let (Some(approved), Some(now)) = (approved, now) else {
+        found.push("plan (it could not be compared)".into());
+        return found;
+    };
+    if approved.digest != now.digest {
+        let names: std::collections::BTreeSet<_> = approved.parts.keys().chain(now.parts.keys()).collect();
+        let mut differing: Vec<_> =
+            names.into_iter().filter(|name| approved.parts.get(*name) != now.parts.get(*name)).cloned().collect();
+        // Addresses have a dot or a slash, and must not crowd out the general parts.
+        differing.sort_by_key(|name| name.contains(['.', '/']));
+        differing.truncate(DIFFERENCES_MAX);
+        found.extend(if differing.is_empty() { vec!["plan".into()] } else { differing });
+    }
+    found
 }

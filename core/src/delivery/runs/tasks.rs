@@ -3,6 +3,7 @@
 
 use serde_json::json;
 
+use super::service::effects;
 use super::service::ending::{self, Ending};
 use super::store::{self, StoredRun};
 use super::{RunError, RunOptions, RunStatus, StepPhase, gates, ordered, pipeline, rules, variables};
@@ -31,6 +32,10 @@ pub struct Attempt {
     pub options: RunOptions,
     /// What to clone.
     pub source: protocol::Source,
+    /// The base that a pull request is merged into.
+    pub merge: Option<protocol::Merge>,
+    /// Asks for the plan's effect.
+    pub effect: Option<protocol::EffectSettings>,
     /// What lets git in there, to be recorded as handed out.
     pub git_credentials: Vec<Opened>,
     /// The same for the policies' repository.
@@ -82,6 +87,11 @@ pub fn phase_of(kind: TaskKind) -> Option<RunPhase> {
         | TaskKind::ChannelTest
         | TaskKind::Notification
         | TaskKind::IssuerKeys
+        | TaskKind::RepositorySync
+        | TaskKind::PullRequestSync
+        | TaskKind::ForgeReport
+        | TaskKind::ApprovalCarryOver
+        | TaskKind::DependencyCheck
         | TaskKind::StateIndex => None,
     }
 }
@@ -135,7 +145,13 @@ pub async fn begin_attempt(
         RunPhase::Apply => (GateSettings::off(), Vec::new()),
     };
     let (variables, environment_variables) = variables::for_attempt(tx, deps, &run).await?;
+    let effect = match phase {
+        RunPhase::Plan => effects::settings(tx, deps, &run, &workspace).await?,
+        RunPhase::Apply => None,
+    };
     Ok(Attempt {
+        merge: effects::merge(&run),
+        effect,
         granted,
         command: run.run.command,
         options: run.run.options.clone(),

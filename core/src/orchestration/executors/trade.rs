@@ -136,6 +136,8 @@ async fn issue_run(
             wall_clock_seconds: wall_clock.as_secs(),
         },
         source: attempt.source,
+        merge: attempt.merge,
+        effect: attempt.effect,
         tool: attempt.tool,
         terraform: attempt.terraform,
         variables: attempt.variables,

@@ -92,6 +92,14 @@ impl ShownValues {
         self.0.contains_key(setting.name)
     }
 
+    /// [`Self::text`], also for a setting whose default comes from the limits.
+    pub(crate) fn text_or_default(&self, setting: &Setting, limits: &Limits) -> Option<String> {
+        self.text(setting).or_else(|| match setting.default_value(limits) {
+            Some(Value::Text(text)) => Some(text),
+            _ => None,
+        })
+    }
+
     /// What holds for a word, text or address that is no secret.
     pub fn text(&self, setting: &Setting) -> Option<String> {
         let set = self.0.get(setting.name).and_then(Option::as_ref);

@@ -89,4 +89,14 @@ kinds! {
     ReleaseScan => "release_scan", Short;
     /// Bring the index of resources to the newest version of a workspace's state.
     StateIndex => "state_index", Short;
+    /// Read a repository's branches and pull request list, and start runs for changed workspaces.
+    RepositorySync => "repository_sync", Short;
+    /// Read one pull request, start its plans and execute its comment commands.
+    PullRequestSync => "pull_request_sync", Short;
+    /// Publish the comment and commit statuses of a pull request.
+    ForgeReport => "forge_report", Short;
+    /// Compare a plan with those approved in pull requests, and approve it if one is equivalent.
+    ApprovalCarryOver => "approval_carry_over", Short;
+    /// Start or release the runs of workspaces that depend on one whose run has ended.
+    DependencyCheck => "dependency_check", Short;
 }

@@ -245,13 +245,15 @@ pub enum FailedAttempt {
     Permanent(String),
     /// Whoever should have begun the work refused for now: the attempt does not count.
     NotBegun(String),
+    /// The work must wait for this long. The attempt does not count.
+    Postponed(String, Duration),
 }
 
 impl FailedAttempt {
     /// One sentence for people.
     pub fn why(&self) -> &str {
         match self {
-            Self::Retry(why) | Self::RetryAfter(why, _) | Self::Permanent(why) | Self::NotBegun(why) => why,
+            Self::Retry(why) | Self::RetryAfter(why, _) | Self::Permanent(why) | Self::NotBegun(why) | Self::Postponed(why, _) => why,
         }
     }
 }

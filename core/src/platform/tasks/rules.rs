@@ -31,7 +31,8 @@ pub fn attempts_max(kind: TaskKind) -> i32 {
         | TaskKind::InstancePreview
         | TaskKind::ReleaseScan
         | TaskKind::StateIndex => 2,
-        TaskKind::Notification => 8,
+        TaskKind::RepositorySync | TaskKind::PullRequestSync => 3,
+        TaskKind::Notification | TaskKind::ForgeReport | TaskKind::ApprovalCarryOver | TaskKind::DependencyCheck => 8,
     }
 }
 
@@ -46,9 +47,14 @@ pub(super) fn replay_needs(kind: TaskKind) -> Option<Permission> {
         | TaskKind::InstanceVerify
         | TaskKind::InstancePreview
         | TaskKind::InstanceDeprovision => None,
-        TaskKind::WorkspaceBranches | TaskKind::StateIndex | TaskKind::Notification => {
-            Some(Permission::ReplayTasks)
-        }
+        TaskKind::WorkspaceBranches
+        | TaskKind::StateIndex
+        | TaskKind::Notification
+        | TaskKind::RepositorySync
+        | TaskKind::PullRequestSync
+        | TaskKind::ForgeReport
+        | TaskKind::ApprovalCarryOver
+        | TaskKind::DependencyCheck => Some(Permission::ReplayTasks),
         TaskKind::RepositoryDiscover | TaskKind::WorkspaceImport => Some(Permission::AdministerWorkspaces),
         TaskKind::GitCredentialTest => Some(Permission::AdministerGitCredentials),
         TaskKind::AwsAccountTest
@@ -86,6 +92,7 @@ pub fn after_failure(failure: &FailedAttempt, attempts: i32, attempts_max: i32, 
         FailedAttempt::Retry(_) => Backoff::Requeued(wait),
         FailedAttempt::RetryAfter(_, after) => Backoff::Requeued(wait.max(*after)),
         FailedAttempt::NotBegun(_) => Backoff::GivenBack(NOT_BEGUN_DELAY),
+        FailedAttempt::Postponed(_, delay) => Backoff::GivenBack(*delay),
     }
 }
 

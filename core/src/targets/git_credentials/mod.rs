@@ -10,6 +10,8 @@ mod app_keys;
 pub mod app_tokens;
 #[cfg(feature = "store")]
 mod error;
+#[cfg(feature = "store")]
+pub(crate) mod forge_apis;
 mod model;
 mod pem;
 mod places;

@@ -95,9 +95,11 @@ pub(super) async fn list(
     rows.iter().map(|row| Ok(stored(row)?.shown)).collect()
 }
 
-// Never all units: a credential is for its own alone.
+// Never all units: a credential is for its own alone. One that is reserved for a forge's API must not reach executors.
 const OF_HOST: &str = select!(
-    "WHERE business_unit_id = $1 AND transport = $2 AND host = $3 ORDER BY length(path_prefix) DESC, id LIMIT $4"
+    "WHERE business_unit_id = $1 AND transport = $2 AND host = $3
+       AND NOT EXISTS (SELECT 1 FROM repositories r WHERE r.business_unit_id = $1 AND r.api_credential_id = git_credentials.id)
+     ORDER BY length(path_prefix) DESC, id LIMIT $4"
 );
 
 /// The credentials of one unit for one host, longest prefix first.
@@ -196,4 +198,18 @@ const USED: &str = "
 pub(super) async fn used(tx: &Tx<'_>, id: GitCredentialId) -> Result<(), DbError> {
     tx.execute(USED, &[&id]).await?;
     Ok(())
+}
+
+const PAUSE: &str =
+    "UPDATE git_credentials SET paused_until = plumbline_now() + make_interval(secs => $2) WHERE id = $1";
+
+pub(super) async fn pause(query: &impl Query, id: GitCredentialId, seconds: f64) -> Result<(), DbError> {
+    query.execute(PAUSE, &[&id, &seconds]).await.map(drop)
+}
+
+const PAUSED: &str = "SELECT extract(epoch FROM paused_until - plumbline_now())::float8 FROM git_credentials WHERE id = $1";
+
+/// Negative or `None` if the credential is not paused.
+pub(super) async fn paused_seconds(query: &impl Query, id: GitCredentialId) -> Result<Option<f64>, DbError> {
+    Ok(query.query_opt(PAUSED, &[&id]).await?.and_then(|row| row.get(0)))
 }

@@ -90,7 +90,7 @@ async fn look(deps: &Deps, opened: Opened, repository: &RepoUrl) -> Result<(), G
 }
 
 /// What Git can use. The token of an app is made now.
-async fn log_in(deps: &Deps, opened: Opened) -> Result<GitLogin, GitError> {
+pub(crate) async fn log_in(deps: &Deps, opened: Opened) -> Result<GitLogin, GitError> {
     Ok(match opened.secret {
         GitSecret::Token { username, token } => GitLogin::Password { username, token: token.into() },
         GitSecret::SshKey { private_key, host_keys } => {

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::comments::{self, Decision};
 use super::ending::{self, Ending};
-use super::{check_break_glass, check_words, gates};
+use super::{check_break_glass, check_words, followers, gates};
 use crate::Deps;
 use crate::delivery::approval_rules;
 use crate::delivery::approval_rules::service::Approved;
@@ -15,13 +15,13 @@ use crate::delivery::approval_rules::{RuleState, Vote};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{EndReason, Run, RunError, RunStatus};
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::RunId;
+use crate::formats::ids::{IdSource, RunId};
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::StepStatus;
 use crate::platform::access::{Actor, Ctx, Permission};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
-use crate::platform::db::{Query, Tx};
+use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::tasks::TaskKind;
 use crate::state_backend::tfstates;
 use crate::targets::workspaces;
@@ -40,6 +40,24 @@ pub struct Approval {
 
 /// Approves exactly the plan that is there. The run waits on as long as a rule wants more people.
 pub async fn approve(deps: &Deps, ctx: &Ctx, id: RunId, approval: &Approval) -> Result<Run, RunError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    approve_in(&tx, deps, ctx, id, approval).await?;
+    tx.commit().await?;
+    // Given back before the next one is taken: a function has one connection.
+    drop(conn);
+    deps.waker.wake(Duration::ZERO).await;
+    super::get(deps, ctx, id).await
+}
+
+/// [`approve`] in the caller's transaction. Without break-glass, a refusal has written nothing but the comment.
+pub(crate) async fn approve_in(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+    approval: &Approval,
+) -> Result<(), RunError> {
     ctx.require(Permission::ApplyRuns)?;
     if approval.break_glass.is_some() {
         ctx.require(Permission::BreakGlass)?;
@@ -47,19 +65,18 @@ pub async fn approve(deps: &Deps, ctx: &Ctx, id: RunId, approval: &Approval) -> 
     let comment = approval.comment.as_deref();
     check_words("comment", comment)?;
     check_break_glass(approval.break_glass.as_deref())?;
-    let mut conn = deps.db.conn().await?;
-    let tx = conn.begin().await?;
-    let peek = store::find(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    let peek = store::find(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
     // A lock and an approval at once: whoever is second sees the first.
-    let workspace = workspaces::service::lock(&tx, ctx.scope, peek.run.workspace_id).await?;
+    let workspace = workspaces::service::lock(tx, ctx.scope, peek.run.workspace_id).await?;
     // Two approvals at once: the second waits above and then finds the run applying.
-    let mut run = store::lock(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    business_units::service::require_in_use::<RunError>(&tx, ctx, run.run.business_unit_id).await?;
-    if !run.run.status.may_become(RunStatus::Applying) {
+    let mut run = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    business_units::service::require_in_use::<RunError>(tx, ctx, run.run.business_unit_id).await?;
+    let is_in_advance = is_pull_request_plan(tx, &run.run).await?;
+    if !is_in_advance && !run.run.status.may_become(RunStatus::Applying) {
         return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Applying });
     }
     let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
-    if let Some(locked) = workspace.locked.clone() {
+    if let Some(locked) = workspace.locked.clone().filter(|_| !is_in_advance) {
         return Err(RunError::WorkspaceLocked(locked));
     }
     if run.plan_expired {
@@ -69,60 +86,70 @@ pub async fn approve(deps: &Deps, ctx: &Ctx, id: RunId, approval: &Approval) -> 
     if approval.seen.is_some_and(|seen| seen != actual) {
         return Err(RunError::DigestMismatch { actual });
     }
-    check_not_stale(&tx, &run).await?;
+    check_not_stale(tx, &run).await?;
     if let Some(reason) = &approval.break_glass {
-        store::break_glass(&tx, id, ctx.actor.user_id(), reason).await?;
-        run = store::find(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+        if is_in_advance {
+            let reason = "does not carry over from a pull request; use it on the run that applies the change".into();
+            return Err(RunError::Invalid { field: "break_glass".into(), reason });
+        }
+        store::break_glass(tx, id, ctx.actor.user_id(), reason).await?;
+        run = store::find(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
     }
-    gates::check_now(&tx, deps, &run).await?;
-    comments::keep(&tx, deps.ids, ctx, &run, Decision::Approved, comment).await?;
-    if run.run.break_glass.is_none() && !is_enough(&tx, ctx, &run, &workspace, actual, comment).await? {
-        tx.commit().await?;
-        drop(conn);
-        return super::get(deps, ctx, id).await;
+    gates::check_now(tx, deps, &run).await?;
+    comments::keep(tx, deps.ids, ctx, &run, Decision::Approved, comment).await?;
+    if run.run.break_glass.is_none() && !is_enough(tx, deps, ctx, &run, &workspace, actual, comment).await? {
+        return Ok(());
     }
-    ending::enqueue(&tx, deps.ids, TaskKind::RunApply, run.run.business_unit_id, id, ctx.traceparent.clone())
+    ending::enqueue(tx, deps.ids, TaskKind::RunApply, run.run.business_unit_id, id, ctx.traceparent.clone())
         .await?;
     if let Some(reason) = &approval.break_glass {
-        record_break_glass(&tx, &run.run, ctx.actor.clone(), reason).await?;
+        record_break_glass(tx, &run.run, ctx.actor.clone(), reason).await?;
     }
     // Last, for it ends with the audit entry, which locks the chain.
-    approve_as(&tx, &run, ctx.actor.clone(), comment, Action::RunApprove).await?;
-    tx.commit().await?;
-    // Given back before the next one is taken: a function has one connection.
-    drop(conn);
-    deps.waker.wake(Duration::ZERO).await;
-    super::get(deps, ctx, id).await
+    approve_as(tx, deps.ids, &run, ctx.actor.clone(), comment, Action::RunApprove).await
 }
 
-/// Keeps the approval for the rules about this plan. Returns whether they want nobody else.
+/// Whether the run is the latest plan of an open pull request, which can be approved in advance or rejected.
+async fn is_pull_request_plan(tx: &Tx<'_>, run: &Run) -> Result<bool, RunError> {
+    Ok(run.status == RunStatus::Planned
+        && run.pull_request_id.is_some()
+        && store::git::is_current_plan(tx, run.workspace_id, run.id).await?)
+}
+
+/// Keeps the approval for the rules about this plan. Returns whether the run can be applied now.
 async fn is_enough(
     tx: &Tx<'_>,
+    deps: &Deps,
     ctx: &Ctx,
     run: &StoredRun,
     workspace: &Workspace,
     digest: Sha256Digest,
     comment: Option<&str>,
 ) -> Result<bool, RunError> {
-    let approved = approved(run, workspace, digest);
-    let states = approval_rules::service::vote(tx, &approved, ctx.actor.user_id(), comment).await?;
+    let approved = approved(&run.run, workspace, digest);
+    let is_in_advance = run.run.status == RunStatus::Planned;
+    let states = match is_in_advance {
+        true => approval_rules::service::vote_in_advance(tx, &approved, ctx.person()?, comment).await?,
+        false => approval_rules::service::vote(tx, &approved, ctx.actor.user_id(), comment).await?,
+    };
     let states = states.map_err(RunError::NotCounted)?;
-    if states.iter().all(|state| state.missing.is_none()) {
+    if !is_in_advance && states.iter().all(|state| state.missing.is_none()) {
         return Ok(true);
     }
+    followers::progressed(tx, deps.ids, &run.run).await?;
     let details = json!({ "digest": digest, "comment": comment, "rules": states });
     let entry = ending::entry(&run.run, ctx.actor.clone(), Action::RunVote, details);
     audit::service::record(tx, &entry).await?;
     Ok(false)
 }
 
-fn approved<'a>(run: &StoredRun, workspace: &'a Workspace, digest: Sha256Digest) -> Approved<'a> {
+pub(super) fn approved<'a>(run: &Run, workspace: &'a Workspace, digest: Sha256Digest) -> Approved<'a> {
     Approved {
         workspace,
-        run_id: run.run.id,
-        author: run.run.triggered_by,
+        run_id: run.id,
+        author: run.triggered_by,
         // Of a plan that nobody could read the worst is assumed.
-        risk: run.run.risk.unwrap_or(RiskClass::StatefulDestroy),
+        risk: run.risk.unwrap_or(RiskClass::StatefulDestroy),
         digest,
     }
 }
@@ -143,11 +170,15 @@ pub async fn standing(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Approvals, Ru
     let run = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
     let workspace = workspaces::service::find(&conn, ctx.scope, run.run.workspace_id).await?;
     let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
-    let Some(digest) = run.run.approval_digest else {
+    Ok(standing_of(&conn, &run.run, &workspace).await?)
+}
+
+/// [`standing`] of a run that the caller has read.
+pub(crate) async fn standing_of(query: &impl Query, run: &Run, workspace: &Workspace) -> Result<Approvals, DbError> {
+    let Some(digest) = run.approval_digest else {
         return Ok(Approvals { approvals: Vec::new(), rules: Vec::new() });
     };
-    let (approvals, rules) =
-        approval_rules::service::standing(&conn, &approved(&run, &workspace, digest)).await?;
+    let (approvals, rules) = approval_rules::service::standing(query, &approved(run, workspace, digest)).await?;
     Ok(Approvals { approvals, rules })
 }
 
@@ -173,7 +204,7 @@ pub async fn reject(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) ->
     let peek = store::find(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
     workspaces::service::lock(&tx, ctx.scope, peek.run.workspace_id).await?;
     let run = store::lock(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    if run.run.status != RunStatus::AwaitingApproval {
+    if run.run.status != RunStatus::AwaitingApproval && !is_pull_request_plan(&tx, &run.run).await? {
         return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Cancelled });
     }
     comments::keep(&tx, deps.ids, ctx, &run, Decision::Rejected, comment).await?;
@@ -195,6 +226,7 @@ pub async fn reject(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) ->
 /// Stores the approval and its audit entry; the run is `applying` afterwards.
 pub(super) async fn approve_as(
     tx: &Tx<'_>,
+    ids: IdSource,
     run: &StoredRun,
     actor: Actor,
     comment: Option<&str>,
@@ -205,6 +237,11 @@ pub(super) async fn approve_as(
         return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Applying });
     }
     store::steps::set_approval_step(tx, run.run.id, StepStatus::Succeeded).await?;
+    // From here on the infrastructure may be ahead of the base branch, whose next apply would undo the pull request.
+    if let Some(pull_request) = run.run.pull_request_id {
+        store::git::hold_workspace(tx, run.run.workspace_id, pull_request).await?;
+    }
+    followers::progressed(tx, ids, &run.run).await?;
     let details = json!({"digest": digest, "comment": comment, "summary": run.run.plan_summary});
     audit::service::record(tx, &ending::entry(&run.run, actor, action, details)).await?;
     Ok(())

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::ordered;
+use super::{followers, ordered};
 use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::store::{self, StoredRun, waiting};
 use crate::delivery::runs::{EndReason, RunError, RunStatus};
@@ -58,6 +58,7 @@ pub(crate) async fn end(
         let (unit, workspace_id) = (run.run.business_unit_id, run.run.workspace_id);
         resources::tasks::enqueue(tx, ids, unit, workspace_id).await?;
     }
+    followers::ended(tx, ids, run, ending.to).await?;
     let news = News::Ended { to: ending.to, reason: ending.reason, error: ending.error };
     notifications::service::announce(tx, ids, &run.run, news).await?;
     let details = json!({

@@ -2,11 +2,15 @@
 
 pub mod approvals;
 pub mod artifacts;
+pub(crate) mod batches;
+pub(crate) mod carry_over;
 pub mod chart_logins;
 pub mod comments;
 pub mod downloads;
 mod drift;
+pub(super) mod effects;
 pub(super) mod ending;
+pub(crate) mod followers;
 pub mod gates;
 pub mod locks;
 pub mod logs;
@@ -31,7 +35,7 @@ use super::store::insertion::{self, InsertRun};
 use super::store::{self, StoredRun, waiting};
 use super::{EndReason, NewRun, Run, RunError, RunFilter, RunStatus, Step, rules};
 use crate::Deps;
-use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, RunId, UserId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::{Actor, Ctx, Permission, Scope, TraceParent};
 use crate::platform::audit::{self, Action};
@@ -112,6 +116,11 @@ pub async fn repeat(
 
 /// What a person would send to get the same run again.
 async fn as_asked(tx: &Tx<'_>, deps: &Deps, from: &StoredRun) -> Result<NewRun, RunError> {
+    // Only a comment or the merge may run the code of a pull request again: they check who asks, and for which commit.
+    if from.run.pull_request_id.is_some() {
+        let reason = "belongs to a pull request; comment `plumb plan` or `plumb apply` there, or merge it".into();
+        return Err(RunError::Invalid { field: "run".into(), reason });
+    }
     // It would be another run without the values that it was given.
     if variables::removed_at(tx, from.run.id).await?.is_some() {
         return Err(RunError::PlanExpired);
@@ -146,6 +155,13 @@ struct Asker {
     traceparent: Option<TraceParent>,
     /// What the audit log says beyond the run.
     details: Value,
+    /// See the column `runs.authors`.
+    authors: Vec<String>,
+}
+
+/// Names the user on whose behalf the system starts a run, for `not_author` rules.
+fn author(user: Option<UserId>) -> Vec<String> {
+    vec![user.map_or_else(|| "unknown".to_owned(), |user| format!("user/{user}"))]
 }
 
 async fn create(
@@ -165,6 +181,7 @@ async fn create(
         actor: ctx.actor.clone(),
         traceparent: ctx.traceparent.clone(),
         details: json!({}),
+        authors: Vec::new(),
     };
     create_in(tx, deps, &workspace, asker, new, origin).await
 }
@@ -182,7 +199,7 @@ async fn create_in(
     if let Some(blocked) = workspace.blocked.as_ref().filter(|_| mutates) {
         return Err(RunError::WorkspaceBlocked { reason: blocked.reason.clone() });
     }
-    let waiting = mutates && !workspace.takes_next_run();
+    let waiting = mutates && (!workspace.takes_next_run() || store::git::is_workspace_held(tx, workspace.id).await?);
     if waiting {
         let already = waiting::count_waiting(tx, workspace.id).await?;
         if already >= deps.limits.waiting_runs_max {
@@ -214,6 +231,7 @@ async fn create_in(
         break_glass: new.break_glass.as_deref(),
         options: &new.options,
         commit: commit.as_deref(),
+        authors: asker.authors,
     };
     insertion::insert(tx, &insert).await?;
     if mutates && !waiting {
@@ -282,6 +300,11 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, RunError> {
     Ok(found.ok_or(RunError::NotFound("run"))?.run)
 }
 
+/// Those of the runs that exist, in no order.
+pub(crate) async fn find_all(query: &impl Query, ids: Vec<RunId>) -> Result<Vec<Run>, DbError> {
+    store::find_all(query, ids).await
+}
+
 /// The workspace of a run of the unit.
 pub async fn find_workspace_of(
     query: &impl Query,
@@ -341,23 +364,34 @@ pub async fn steps(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<Step>, RunEr
 /// Stops a run. Before its apply has begun it is over at once; a begun apply is asked to stop and ends as failed,
 /// with the reason `cancelled`, when Terraform has put down what it holds.
 pub async fn cancel(deps: &Deps, ctx: &Ctx, id: RunId, reason: Option<&str>) -> Result<Run, RunError> {
-    ctx.require(Permission::PlanRuns)?;
-    check_words("reason", reason)?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    let peek = store::find(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    ctx.require(permission_for(peek.run.command))?;
-    workspaces::service::lock(&tx, ctx.scope, peek.run.workspace_id).await?;
-    let run = store::lock(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    if run.run.completed_at.is_some() {
-        return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Cancelled });
-    }
-    cancel_in(&tx, deps, &run, ctx.actor.clone(), EndReason::Cancelled, reason).await?;
+    cancel_by(&tx, deps, ctx, id, reason).await?;
     tx.commit().await?;
     // Given back before the next one is taken: a function has one connection.
     drop(conn);
     deps.waker.wake(Duration::ZERO).await;
     get(deps, ctx, id).await
+}
+
+/// [`cancel`] in the caller's transaction.
+pub(crate) async fn cancel_by(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+    reason: Option<&str>,
+) -> Result<(), RunError> {
+    ctx.require(Permission::PlanRuns)?;
+    check_words("reason", reason)?;
+    let peek = store::find(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    ctx.require(permission_for(peek.run.command))?;
+    workspaces::service::lock(tx, ctx.scope, peek.run.workspace_id).await?;
+    let run = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    if run.run.completed_at.is_some() {
+        return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Cancelled });
+    }
+    cancel_in(tx, deps, &run, ctx.actor.clone(), EndReason::Cancelled, reason).await
 }
 
 /// Stops a run that has not ended. The caller has locked workspace and run, in this order, and says what it read.

@@ -4,7 +4,7 @@
 use serde_json::{Value, json};
 
 use super::approvals::approve_as;
-use super::{Asker, Origin, artifacts, cancel_in, create_in, ending};
+use super::{Asker, Origin, artifacts, author, cancel_in, create_in, ending};
 use crate::Deps;
 use crate::delivery::approval_rules;
 use crate::delivery::notifications::{self, News};
@@ -58,6 +58,7 @@ pub(crate) async fn trigger(
         actor: Actor::System,
         traceparent: task.traceparent.clone(),
         details: json!({ "instance_id": task.subject_id }),
+        authors: author(task.requested_by),
     };
     let run =
         create_in(tx, deps, workspace, asker, &new, &Origin { source: SOURCE, from: None, commit: None })
@@ -111,7 +112,7 @@ pub(crate) async fn approve(tx: &Tx<'_>, deps: &Deps, id: RunId) -> Result<(), R
     let run = store::lock(tx, None, id).await?.ok_or(RunError::NotFound("run"))?;
     ending::enqueue(tx, deps.ids, TaskKind::RunApply, run.run.business_unit_id, id, run.traceparent.clone())
         .await?;
-    approve_as(tx, &run, Actor::System, Some("requested through the catalog"), Action::RunAutoApprove).await
+    approve_as(tx, deps.ids, &run, Actor::System, Some("requested through the catalog"), Action::RunAutoApprove).await
 }
 
 /// Ends a run that has changed nothing yet. A begun apply goes on: an interrupted one could leave what no state names.

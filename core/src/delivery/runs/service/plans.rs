@@ -124,6 +124,18 @@ pub async fn changes(
     Ok(PlanChanges { items, next_cursor: cursor.map(|at| at.to_string()) })
 }
 
+/// The first changes of a plan, highest risk first, and how many more there are. None if the plan has no views.
+pub(crate) async fn first_changes(deps: &Deps, id: RunId) -> Result<(Vec<PlanChange>, usize), RunError> {
+    let found = artifacts::find(&deps.db.conn().await?, id, ArtifactKind::PlanViews).await?;
+    let Some(found) = found else { return Ok((Vec::new(), 0)) };
+    let views = Views::open(deps, found.key).await?;
+    let page = views.index.page(None, None, CHANGES_MAX);
+    let changes = page.read(&views.read(deps, &page.range).await?).map_err(unreadable)?;
+    let total: usize = views.index.counts.iter().map(|count| count.changes).sum();
+    let left_out = total.saturating_sub(changes.len());
+    Ok((changes, left_out))
+}
+
 /// What needs what.
 pub async fn graph(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<PlanGraph, RunError> {
     let views = find(deps, ctx, id).await?.1;
@@ -139,6 +151,11 @@ struct Views {
 }
 
 impl Views {
+    async fn open(deps: &Deps, key: String) -> Result<Self, RunError> {
+        let start = deps.blobs.get_part(&key, 0..INDEX_BYTES_MAX).await?;
+        Ok(Self { key, index: PlanIndex::read(&start).map_err(unreadable)?, start })
+    }
+
     async fn read(&self, deps: &Deps, range: &Range<u64>) -> Result<Bytes, RunError> {
         let known = usize::try_from(range.start).ok().zip(usize::try_from(range.end).ok());
         match known {
@@ -156,9 +173,7 @@ async fn find(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<(Run, Views), RunErro
     let views = artifacts::find(&conn, id, ArtifactKind::PlanViews).await?;
     drop(conn);
     let views = views.filter(|_| run.plan_sha256.is_some()).ok_or(RunError::NotFound("plan"))?;
-    let start = deps.blobs.get_part(&views.key, 0..INDEX_BYTES_MAX).await?;
-    let index = PlanIndex::read(&start).map_err(unreadable)?;
-    Ok((run.run, Views { key: views.key, index, start }))
+    Ok((run.run, Views::open(deps, views.key).await?))
 }
 
 /// An executor wrote it and its digest was checked: whoever reads it finds a fault of ours.

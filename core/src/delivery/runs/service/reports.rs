@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::approvals::{approve_as, check_not_stale};
 use super::ending::{self, Ending};
-use super::{artifacts, drift, gates, ordered};
+use super::{artifacts, drift, followers, gates, ordered};
 use crate::Deps;
 use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::store::{self, StoredRun};
@@ -91,8 +91,13 @@ pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) ->
     let needs_people =
         !ordered::is_ordered(&planned.run) && (locked.is_some() || !approves_itself(&planned.run));
     if to == RunStatus::AwaitingApproval && needs_people {
-        notifications::service::announce(&tx, deps.ids, &planned.run, News::AwaitingApproval).await?;
+        if followers::is_from_git(&planned.run) {
+            followers::enqueue_carry_overs(&tx, deps.ids, caller.business_unit_id, &[caller.run_id], true).await?;
+        } else {
+            notifications::service::announce(&tx, deps.ids, &planned.run, News::AwaitingApproval).await?;
+        }
     }
+    followers::progressed(&tx, deps.ids, &planned.run).await?;
     if planned.run.command == RunCommand::Drift {
         drift::conclude(&tx, deps, &planned).await?;
     }
@@ -137,6 +142,10 @@ async fn check_plan(
     if base != run.base() {
         return Err(RunError::Artifact { kind: "plan_file", reason: "is based on a different state" });
     }
+    // An executor that does not know effects has not merged the pull request into its base either.
+    if run.run.base_sha.is_some() && done.effect.is_none() {
+        return Err(RunError::Artifact { kind: "plan_file", reason: "needs a newer executor for a pull request" });
+    }
     if run.run.commit_sha.is_none() || run.run.tool_version.is_none() {
         return Err(RunError::Artifact {
             kind: "plan_file",
@@ -167,6 +176,9 @@ async fn keep_plan(tx: &Tx<'_>, run: &StoredRun, done: &PlanDone) -> Result<(), 
         &done.working_directory_sha256.map(bytes),
     ];
     tx.execute(KEEP_PLAN, &params).await?;
+    if let Some(effect) = &done.effect {
+        store::git::set_effect(tx, run.run.id, effect).await?;
+    }
     Ok(())
 }
 
@@ -195,7 +207,7 @@ pub(super) async fn auto_approve(tx: &Tx<'_>, deps: &Deps, run: &StoredRun) -> R
         return Ok(());
     }
     notifications::service::announce(tx, deps.ids, &run.run, News::AutoApproved).await?;
-    approve_as(tx, run, Actor::System, None, Action::RunAutoApprove).await?;
+    approve_as(tx, deps.ids, run, Actor::System, None, Action::RunAutoApprove).await?;
     let unit = run.run.business_unit_id;
     if !run.run.auto_approve_skip_apply {
         let trace = run.traceparent.clone();

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{Asker, Origin, create_in};
+use super::{Asker, Origin, author, create_in};
 use crate::Deps;
 use crate::delivery::runs::{NewRun, RunError, RunOptions, store};
 use crate::formats::ids::{BusinessUnitId, RunId, ScheduleId};
@@ -10,6 +10,8 @@ use crate::formats::protocol::RunCommand;
 use crate::platform::access::Actor;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::workspaces::Workspace;
+
+const CREATOR: &str = "SELECT created_by FROM schedules WHERE id = $1";
 
 /// What a schedule asks for.
 pub struct Scheduled<'a> {
@@ -48,6 +50,7 @@ pub async fn trigger(
         actor: Actor::System,
         traceparent: None,
         details: json!({ "schedule": { "id": scheduled.schedule_id, "name": scheduled.name } }),
+        authors: author(tx.query_opt(CREATOR, &[&scheduled.schedule_id]).await?.and_then(|row| row.get(0))),
     };
     let origin = Origin { source: "schedule", from: None, commit: None };
     create_in(tx, deps, workspace, asker, &new, &origin).await?;

@@ -32,6 +32,8 @@ pub(crate) struct InsertRun<'a> {
     pub(crate) options: &'a RunOptions,
     /// Known from the beginning only if an earlier run was at it.
     pub(crate) commit: Option<&'a str>,
+    /// See the column `runs.authors`. Those of `promoted_from` are added.
+    pub(crate) authors: Vec<String>,
 }
 
 /// Inserts the run and all of its steps.
@@ -65,6 +67,7 @@ pub(crate) async fn insert(query: &impl Query, new: &InsertRun<'_>) -> Result<()
                 &new.break_glass,
                 &json!(new.options),
                 &new.commit,
+                &new.authors,
             ],
         )
         .await?;

@@ -1,6 +1,7 @@
 //! SQL of runs and their steps.
 
 pub(super) mod comments;
+pub(super) mod git;
 pub(super) mod insertion;
 pub(super) mod ordered;
 pub(super) mod steps;
@@ -37,6 +38,7 @@ pub(super) struct StoredRun {
     pub(super) traceparent: Option<TraceParent>,
     pub(super) plan_expired: bool,
     pub(super) allow_destroy: bool,
+    pub(super) head_ref: Option<String>,
     /// How the gates were to be asked; `None` before the plan began.
     pub(super) gate_modes: Option<GateModes>,
 }
@@ -53,7 +55,9 @@ macro_rules! run_columns {
          r.traceparent, coalesce(r.plan_expires_at <= plumbline_now(), false) AS plan_expired,
          CASE WHEN r.waiting THEN 1 + (SELECT count(*) FROM runs w WHERE w.workspace_id = r.workspace_id
              AND w.waiting AND w.id < r.id) END AS waiting_position,
-         held.blocked_reason, held.locked_who, held.locked_reason"
+         r.pull_request_id, r.base_sha, r.head_ref, r.effect_digest, r.carry_over, r.hold_reason,
+         held.blocked_reason, held.locked_who, held.locked_reason,
+         nullif(held.held_by_pull_request_id, r.pull_request_id) IS NOT NULL AS is_workspace_held"
     };
 }
 
@@ -114,7 +118,11 @@ fn hold(row: &Row) -> Hold {
     match (blocked, locked) {
         (Some(reason), _) => Hold::Blocked(reason),
         (None, Some(who)) => Hold::Locked { who, reason: row.get("locked_reason") },
-        (None, None) => Hold::Run,
+        (None, None) => match row.get("hold_reason") {
+            Some(reason) => Hold::Upstream(reason),
+            None if row.get("is_workspace_held") => Hold::PullRequest,
+            None => Hold::Run,
+        },
     }
 }
 
@@ -148,6 +156,10 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         credentials: serde_json::from_value(row.get("credentials")).unwrap_or_default(),
         triggered_by: row.get("triggered_by"),
         trigger_source: row.get("trigger_source"),
+        pull_request_id: row.get("pull_request_id"),
+        base_sha: row.get("base_sha"),
+        effect_digest: digest(row, "effect_digest"),
+        carry_over: row.get::<_, Option<Value>>("carry_over").and_then(|result| serde_json::from_value(result).ok()),
         waiting: waiting_position
             .map(|position| Waiting { position, reason: rules::waiting_reason(position, hold(row)) }),
         plan_summary: summary.and_then(|summary| serde_json::from_value::<PlanSummary>(summary).ok()),
@@ -185,6 +197,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         traceparent: row.get::<_, Option<&str>>("traceparent").and_then(TraceParent::parse),
         plan_expired: row.get("plan_expired"),
         allow_destroy: row.get("allow_destroy"),
+        head_ref: row.get("head_ref"),
         gate_modes: row
             .get::<_, Option<Value>>("gate_modes")
             .map(serde_json::from_value)
@@ -230,6 +243,12 @@ pub(super) async fn find(
     id: RunId,
 ) -> Result<Option<StoredRun>, DbError> {
     query.query_opt(FIND, &[&unit, &id]).await?.as_ref().map(stored_run).transpose()
+}
+
+const FIND_ALL: &str = concat!("SELECT ", run_columns!(), " FROM runs r", held!(), " WHERE r.id = ANY ($1)");
+
+pub(super) async fn find_all(query: &impl Query, ids: Vec<RunId>) -> Result<Vec<Run>, DbError> {
+    query.query(FIND_ALL, &[&ids]).await?.iter().map(|row| Ok(stored_run(row)?.run)).collect()
 }
 
 // Part of a workspace, or its state alone, proves nothing of a commit.

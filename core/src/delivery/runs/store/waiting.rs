@@ -4,9 +4,19 @@ use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::platform::access::TraceParent;
 use crate::platform::db::{DbError, Query};
 
-const NEXT_WAITING: &str = "
-    SELECT id, business_unit_id, traceparent FROM runs WHERE workspace_id = $1 AND waiting
-    ORDER BY id LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED";
+// A waiting run that neither an upstream workspace nor another pull request holds back.
+macro_rules! eligible {
+    () => {
+        " FROM runs r JOIN workspaces w ON w.id = r.workspace_id
+          WHERE r.waiting AND r.hold_reason IS NULL AND nullif(w.held_by_pull_request_id, r.pull_request_id) IS NULL "
+    };
+}
+
+const NEXT_WAITING: &str = concat!(
+    "SELECT r.id, r.business_unit_id, r.traceparent",
+    eligible!(),
+    "AND r.workspace_id = $1 ORDER BY r.id LIMIT 1 FOR NO KEY UPDATE OF r SKIP LOCKED"
+);
 const STOP_WAITING: &str = "UPDATE runs SET waiting = false WHERE id = $1 AND waiting";
 
 /// What is needed to start a run that has waited.
@@ -33,6 +43,20 @@ pub(crate) async fn stop_waiting(query: &impl Query, id: RunId) -> Result<bool, 
     Ok(query.execute(STOP_WAITING, &[&id]).await? == 1)
 }
 
+const START_ALL: &str = concat!(
+    "WITH next AS MATERIALIZED (SELECT DISTINCT ON (r.workspace_id) r.id, r.workspace_id",
+    eligible!(),
+    "AND w.id = ANY ($1) AND w.active_run_id IS NULL AND w.blocked_at IS NULL AND w.locked_at IS NULL
+     ORDER BY r.workspace_id, r.id
+    ), taken AS (UPDATE workspaces w SET active_run_id = next.id FROM next WHERE w.id = next.workspace_id)
+    UPDATE runs r SET waiting = false FROM next WHERE r.id = next.id RETURNING r.id"
+);
+
+/// Gives each free workspace to its next waiting run, and returns those runs. The caller holds the workspaces' rows.
+pub(crate) async fn start_all(query: &impl Query, workspaces: &[WorkspaceId]) -> Result<Vec<RunId>, DbError> {
+    Ok(query.query(START_ALL, &[&workspaces.to_vec()]).await?.iter().map(|row| row.get(0)).collect())
+}
+
 const WAIT_AGAIN: &str = "UPDATE runs SET waiting = true WHERE id = $1 AND status = 'pending'";
 
 /// A run that has not begun waits once more, at the place that its age gives it.
@@ -47,10 +71,11 @@ pub(crate) async fn count_waiting(query: &impl Query, workspace: WorkspaceId) ->
     Ok(query.query_one(COUNT_WAITING, &[&workspace]).await?.get(0))
 }
 
-const WORKSPACES_WITH_WAITING: &str = "
-    SELECT DISTINCT r.workspace_id FROM runs r JOIN workspaces w ON w.id = r.workspace_id
-    WHERE r.waiting AND w.active_run_id IS NULL AND w.blocked_at IS NULL AND w.locked_at IS NULL
-    LIMIT $1";
+const WORKSPACES_WITH_WAITING: &str = concat!(
+    "SELECT DISTINCT r.workspace_id",
+    eligible!(),
+    "AND w.active_run_id IS NULL AND w.blocked_at IS NULL AND w.locked_at IS NULL LIMIT $1"
+);
 
 /// Free workspaces that runs wait for: only after a crash between two transactions is there any.
 pub(crate) async fn free_workspaces_with_waiting(

@@ -1,0 +1,22 @@
+-- The users who wrote the change of a run that the system started; NULL for an author who is unknown or not linked. This is
+-- resolved at each vote, so the order in which pushes, merges and links are seen does not matter.
+WITH run AS (
+    SELECT r.id, r.business_unit_id, r.workspace_id, r.authors, w.repository_id
+    FROM runs r JOIN workspaces w ON w.id = r.workspace_id WHERE r.id = $1
+), named AS (
+    -- A merge belongs to the author of its pull request, and any other commit to its pushers.
+    SELECT coalesce('account/' || p.author_account, 'account/' || d.sender_account, author) AS author
+    FROM run CROSS JOIN unnest(run.authors) author
+    LEFT JOIN pull_requests p ON p.repository_id = run.repository_id AND p.merge_commit_sha = substr(author, 8)
+        AND starts_with(author, 'commit/')
+    LEFT JOIN deliveries d ON d.repository_id = run.repository_id AND d.commit_sha = substr(author, 8)
+        AND starts_with(author, 'commit/') AND p.id IS NULL
+    UNION
+    SELECT 'account/' || p.author_account
+    FROM run
+    JOIN pull_request_workspaces l ON l.workspace_id = run.workspace_id AND l.apply_run_id = run.id
+    JOIN pull_requests p ON p.id = l.pull_request_id
+)
+SELECT CASE WHEN starts_with(author, 'user/') THEN substr(author, 6)::uuid ELSE i.user_id END
+FROM run CROSS JOIN named
+LEFT JOIN forge_identities i ON i.business_unit_id = run.business_unit_id AND 'account/' || i.account = author

@@ -1,0 +1,288 @@
+//! What a sync does to the runs of a pull request, by itself or for a comment command.
+
+use serde_json::json;
+
+use super::model::{Command, Verb};
+use super::observation::{Posted, Seen};
+use super::{PullRequestWorkspace, commands, identities, rules, store};
+use crate::Deps;
+use crate::delivery::repositories::push_runs::{self, Wanted};
+use crate::delivery::repositories::tracked::{self, Tracked};
+use crate::delivery::repositories::{ApplyMode, Repository, dependencies};
+use crate::delivery::runs::approvals::{self, Approval};
+use crate::delivery::runs::batches::{Batch, GitRun, PULL_REQUEST, PUSH, PullRequestMerge};
+use crate::delivery::runs::{self, Run, RunError, RunStatus};
+use crate::formats::forges::{PullRequestStatus, account_key};
+use crate::formats::ids::{PullRequestId, RunId, WorkspaceId};
+use crate::formats::protocol::RunCommand;
+use crate::platform::access::{Actor, Ctx, Permission};
+use crate::platform::audit::{Action, Entry};
+use crate::platform::db::{DbError, Tx};
+
+/// Refusals that one reply lists.
+const REFUSALS_MAX: usize = 3;
+
+/// One sync's transaction, with the pull request, its workspaces and its runs locked.
+pub(super) struct Session<'a, 't> {
+    pub(super) tx: &'a Tx<'t>,
+    pub(super) deps: &'a Deps,
+    pub(super) batch: &'a mut Batch,
+    pub(super) repository: &'a Repository,
+    pub(super) id: PullRequestId,
+    pub(super) seen: &'a Seen,
+    pub(super) workspaces: Vec<Tracked>,
+    /// The runs that have `allow_destroy`.
+    pub(super) destroying: Vec<RunId>,
+}
+
+/// Why a command stopped.
+enum Stop {
+    /// The reply.
+    Refused(String),
+    Db(DbError),
+}
+
+impl From<DbError> for Stop {
+    fn from(error: DbError) -> Self {
+        Self::Db(error)
+    }
+}
+
+impl From<RunError> for Stop {
+    fn from(error: RunError) -> Self {
+        match error {
+            RunError::Db(error) => Self::Db(error),
+            other => Self::Refused(other.to_string()),
+        }
+    }
+}
+
+fn refuse<T>(reply: impl Into<String>) -> Result<T, Stop> {
+    Err(Stop::Refused(reply.into()))
+}
+
+impl Session<'_, '_> {
+    /// Executes a command and records it. Returns the reply, if there is one.
+    pub(super) async fn execute(&mut self, posted: &Posted) -> Result<Option<String>, DbError> {
+        let (reply, is_accepted) = match self.dispatch(posted).await {
+            Ok(reply) => (reply, true),
+            Err(Stop::Refused(reply)) => (Some(reply), false),
+            Err(Stop::Db(error)) => return Err(error),
+        };
+        let (pull, comment) = ((self.repository.business_unit_id, self.id), (posted.comment_id, &*posted.author.login));
+        store::add_command(self.tx, pull, comment, reply.as_deref(), is_accepted).await?;
+        Ok(reply)
+    }
+
+    /// Supersedes the unfinished runs of the pull request's own head.
+    pub(super) async fn supersede(&mut self, why: &str) -> Result<(), DbError> {
+        let rows = store::workspaces_of(self.tx, self.id).await?;
+        self.batch.supersede(self.tx, run_ids(&rows), why).await
+    }
+
+    /// Plans workspaces again or for the first time. Returns how many.
+    pub(super) async fn plan(
+        &mut self,
+        actor: &Actor,
+        rows: &[PullRequestWorkspace],
+        allow_destroy: bool,
+    ) -> Result<usize, DbError> {
+        let (mut runs, mut plans, mut older) = (Vec::new(), Vec::new(), Vec::new());
+        for (id, impact) in self.seen.changes.iter().flat_map(|changes| &changes.impacts) {
+            let Some(row) = rows.iter().find(|row| row.workspace_id == *id && !impact.is_removed) else { continue };
+            let run = self.new_run(*id, RunCommand::Plan, allow_destroy);
+            plans.push((*id, run.id, *impact));
+            runs.push(run);
+            older.extend(run_ids(std::slice::from_ref(row)));
+        }
+        if !runs.is_empty() {
+            self.batch.supersede(self.tx, older, "the pull request was planned again").await?;
+            self.batch.create(self.tx, actor, &runs).await?;
+            store::set_plans(self.tx, self.id, &plans).await?;
+        }
+        Ok(runs.len())
+    }
+
+    /// Ends the pull request's holds and queues runs of the base branch, which offer to revert it. Returns how many.
+    pub(super) async fn release(&mut self, actor: &Actor, only: Option<&[WorkspaceId]>) -> Result<usize, DbError> {
+        let mut held = tracked::find_all(self.tx, self.workspaces.iter().map(|one| one.id).collect()).await?;
+        held.retain(|one| one.held_by == Some(self.id) && only.is_none_or(|only| only.contains(&one.id)));
+        tracked::release(self.tx, held.iter().map(|one| one.id).collect()).await?;
+        let mut wanted = Vec::new();
+        for workspace in &held {
+            self.batch.include(workspace.id);
+            self.batch.record(Entry {
+                business_unit_id: Some(self.repository.business_unit_id),
+                actor: actor.clone(),
+                action: Action::PullRequestUnlock,
+                resource_type: "pull_request",
+                resource_id: self.id.to_string(),
+                workspace_id: Some(workspace.id),
+                run_id: None,
+                details: json!({ "repository": self.repository.key, "number": self.seen.pull.number }),
+            });
+            let message = format!("pull request {} was applied but not merged", self.seen.pull.number);
+            wanted.push(Wanted { workspace, source: PUSH, message, authors: Vec::new(), allow_destroy: false });
+        }
+        push_runs::queue(self.tx, self.batch, wanted).await?;
+        Ok(held.len())
+    }
+
+    async fn dispatch(&mut self, posted: &Posted) -> Result<Option<String>, Stop> {
+        let Command { verb, workspace } = posted.command.as_ref().map_err(|reply| Stop::Refused(reply.clone()))?;
+        let permission = match verb {
+            Verb::Help => return Ok(Some(commands::HELP.into())),
+            Verb::Link { code } => {
+                let linked = identities::confirm(self.tx, self.repository, &posted.author, code).await?;
+                self.batch.record(linked.map_err(|reply| Stop::Refused(reply.into()))?);
+                return Ok(Some("Your account is linked.".into()));
+            }
+            Verb::Plan { .. } | Verb::Cancel => Permission::PlanRuns,
+            Verb::Approve { .. } | Verb::Apply { .. } | Verb::Unlock => Permission::ApplyRuns,
+        };
+        let ctx = identities::caller(self.tx, self.repository, &posted.author).await?.map_err(Stop::Refused)?;
+        ctx.require(permission).map_err(RunError::from)?;
+        let all = store::workspaces_of(self.tx, self.id).await?;
+        let is_named = |row: &&PullRequestWorkspace| {
+            workspace.as_ref().is_none_or(|name| row.name == *name || row.workspace_id.to_string() == *name)
+        };
+        let rows = Vec::from_iter(all.iter().filter(is_named).cloned());
+        if rows.is_empty() && (workspace.is_some() || *verb != Verb::Unlock) {
+            return refuse("This pull request affects no such workspace.");
+        }
+        let runs = runs::service::find_all(self.tx, run_ids(&all)).await?;
+        let done = match verb {
+            Verb::Plan { commit_sha, allow_destroy } => {
+                if !self.is_open() {
+                    return refuse("Only an open pull request can be planned. To retry a run, use plumb run repeat in the CLI.");
+                }
+                if let Some(reply) = rules::plan_refusal(self.repository, &self.seen.pull, commit_sha.as_deref()) {
+                    return refuse(reply);
+                }
+                self.plan(&ctx.actor, &rows, *allow_destroy).await?
+            }
+            Verb::Approve { code } | Verb::Apply { code } => {
+                match rules::code(&all, &runs, self.is_open()) {
+                    None => return refuse("There is no plan to approve or apply."),
+                    Some(current) if current != *code => {
+                        return refuse("That code does not name the current plans. Review them and use the code shown here.");
+                    }
+                    Some(_) => {}
+                }
+                let applies = matches!(verb, Verb::Apply { .. }) && self.is_open();
+                self.approve(&ctx, &rows, &runs, applies).await?
+            }
+            Verb::Cancel => self.cancel(&ctx, &rows, &runs).await?,
+            Verb::Unlock => {
+                let only = workspace.as_ref().map(|_| Vec::from_iter(rows.iter().map(|row| row.workspace_id)));
+                self.release(&ctx.actor, only.as_deref()).await?
+            }
+            Verb::Help | Verb::Link { .. } => 0,
+        };
+        if done == 0 { refuse("There is nothing for that command to do.") } else { Ok(None) }
+    }
+
+    /// Votes for each plan and, with `applies`, creates the runs that apply them before the merge.
+    async fn approve(
+        &mut self,
+        ctx: &Ctx,
+        rows: &[PullRequestWorkspace],
+        runs: &[Run],
+        applies: bool,
+    ) -> Result<usize, Stop> {
+        let mut plans = Vec::from_iter(rows.iter().filter_map(|row| Some((row, rules::approvable(row, runs, self.is_open())?))));
+        if applies {
+            plans.retain(|(row, _)| row.apply_mode == ApplyMode::BeforeMerge);
+        }
+        // An approval of an apply run of an open pull request starts the apply too.
+        if applies || (self.is_open() && plans.iter().any(|(_, run)| run.status == RunStatus::AwaitingApproval)) {
+            self.check_ready(plans.is_empty())?;
+        }
+        let (mut refusals, mut created) = (Vec::new(), Vec::new());
+        for (row, run) in &plans {
+            let approval = Approval { seen: run.approval_digest, ..Approval::default() };
+            let is_plan = run.status == RunStatus::Planned;
+            match approvals::approve_in(self.tx, self.deps, ctx, run.id, &approval).await {
+                Ok(()) => {}
+                // The author may apply what others have approved.
+                Err(RunError::NotCounted(_)) if applies && is_plan && store::has_votes(self.tx, run.id).await? => {}
+                Err(RunError::Db(error)) => return Err(error.into()),
+                Err(RunError::StalePlan { .. }) if is_plan => {
+                    refusals.push(format!("{}: the state has changed; comment plumb plan", row.name));
+                    continue;
+                }
+                Err(error) => {
+                    refusals.push(format!("{}: {error}", row.name));
+                    continue;
+                }
+            }
+            if applies && is_plan {
+                let new = self.new_run(row.workspace_id, RunCommand::Apply, self.destroying.contains(&run.id));
+                store::set_apply(self.tx, self.id, row.workspace_id, new.id).await?;
+                created.push(new);
+            }
+        }
+        self.batch.create(self.tx, &ctx.actor, &created).await?;
+        dependencies::refresh_new(self.tx, self.batch, &created).await?;
+        if refusals.is_empty() {
+            return Ok(plans.len());
+        }
+        let count = refusals.len();
+        refusals.truncate(REFUSALS_MAX);
+        refuse(format!("{count} of {} plans were not approved. {}.", plans.len(), refusals.join(". ")))
+    }
+
+    fn check_ready(&self, has_nothing: bool) -> Result<(), Stop> {
+        let pull = &self.seen.pull;
+        if has_nothing {
+            return refuse("Nothing here is applied before merging. Approve the plan and merge the pull request.");
+        }
+        let own = [(pull.is_draft, "it is a draft"), (pull.is_fork, "it is from a fork")];
+        let own = own.into_iter().filter(|(holds, _)| *holds).map(|(_, why)| why);
+        let obstacles = Vec::from_iter(own.chain(self.seen.obstacles.iter().map(String::as_str)));
+        match obstacles.is_empty() {
+            true => Ok(()),
+            false => refuse(format!("This pull request cannot be applied: {}.", obstacles.join("; "))),
+        }
+    }
+
+    async fn cancel(&self, ctx: &Ctx, rows: &[PullRequestWorkspace], runs: &[Run]) -> Result<usize, Stop> {
+        let ids = run_ids(rows);
+        let unfinished = Vec::from_iter(runs.iter().filter(|run| ids.contains(&run.id) && run.completed_at.is_none()));
+        for run in &unfinished {
+            runs::service::cancel_by(self.tx, self.deps, ctx, run.id, Some("cancelled in the pull request")).await?;
+        }
+        Ok(unfinished.len())
+    }
+
+    fn is_open(&self) -> bool {
+        self.seen.pull.status == PullRequestStatus::Open
+    }
+
+    fn new_run(&self, workspace_id: WorkspaceId, command: RunCommand, allow_destroy: bool) -> GitRun {
+        let pull = &self.seen.pull;
+        let workspace = self.workspaces.iter().find(|one| one.id == workspace_id);
+        GitRun {
+            id: self.deps.ids.mint(),
+            workspace_id,
+            command,
+            source: PULL_REQUEST,
+            branch: pull.base_branch.clone(),
+            commit_sha: pull.head_sha.clone(),
+            message: format!("pull request {}", pull.number),
+            allow_destroy,
+            authors: vec![format!("account/{}", account_key(&self.repository.key, pull.author.id))],
+            hold_reason: workspace.and_then(dependencies::initial_hold).filter(|_| command.mutates()),
+            replaces: None,
+            merge: Some(PullRequestMerge {
+                pull_request_id: self.id,
+                base_sha: self.seen.changes.as_ref().map(|changes| changes.base_sha.clone()).unwrap_or_default(),
+                head_ref: self.repository.forge.head_ref(pull.number),
+            }),
+        }
+    }
+}
+
+pub(super) fn run_ids(rows: &[PullRequestWorkspace]) -> Vec<RunId> {
+    rows.iter().flat_map(|row| [row.plan_run_id, row.apply_run_id]).flatten().collect()
+}

@@ -1,0 +1,94 @@
+//! Gathers what the comment and the commit statuses of a pull request show.
+
+use super::actions::run_ids;
+use super::model::{Detail, Report, ReportRow};
+use super::{PullRequest, rules, store};
+use crate::Deps;
+use crate::delivery::runs::pipeline::names;
+use crate::delivery::runs::{self, Run, RunError, approvals, plans};
+use crate::formats::forges::PullRequestStatus;
+use crate::formats::ids::RunId;
+use crate::platform::access::Scope;
+use crate::platform::business_units;
+use crate::platform::db::Query as _;
+use crate::targets::workspaces;
+
+/// Workspaces whose changes are read. A comment has no room for more.
+const DETAILED_ROWS_MAX: usize = 30;
+
+// Each user's latest command, so that a refusal disappears once they have succeeded.
+const REPLIES: &str = "
+    SELECT login, reply FROM (
+        SELECT DISTINCT ON (login) login, reply, comment_id FROM pull_request_commands WHERE pull_request_id = $1
+        ORDER BY login, comment_id DESC) latest
+    WHERE reply IS NOT NULL ORDER BY comment_id DESC LIMIT 3";
+const COSTS: &str = "SELECT run_id, summary FROM run_steps WHERE run_id = ANY ($1) AND name = $2 AND summary IS NOT NULL";
+const HAS_BEFORE_MERGE: &str =
+    "SELECT 1 FROM workspaces WHERE repository_id = $1 AND webhook_enabled AND apply_mode = 'before_merge' LIMIT 1";
+
+pub(super) async fn gather(deps: &Deps, stored: &store::Stored, pull: PullRequest, detail: Detail) -> Result<Report, RunError> {
+    let conn = deps.db.conn().await?;
+    let affected = store::workspaces_of(&conn, pull.id).await?;
+    let ids = run_ids(&affected);
+    let runs = runs::service::find_all(&conn, ids.clone()).await?;
+    let costs = conn.query(COSTS, &[&ids, &names::COST]).await?;
+    let is_open = pull.status == PullRequestStatus::Open;
+    let code = rules::code(&affected, &runs, is_open);
+    let find = |id: Option<RunId>| runs.iter().find(|run| Some(run.id) == id).cloned();
+    let mut rows = Vec::new();
+    for workspace in affected {
+        let is_approvable = rules::approvable(&workspace, &runs, is_open).is_some();
+        let shown = workspace.apply_run_id.or(workspace.plan_run_id);
+        let mut row = ReportRow {
+            plan: find(workspace.plan_run_id),
+            apply: find(workspace.apply_run_id),
+            approvals: 0,
+            missing_approvals: Vec::new(),
+            cost: costs.iter().find(|cost| cost.get::<_, Option<RunId>>(0) == shown).map(|cost| cost.get(1)),
+            changes: Vec::new(),
+            changes_left_out: 0,
+            workspace,
+        };
+        if let Some(run) = find(shown).filter(|_| is_approvable)
+            && let Some(workspace) = workspaces::service::find(&conn, Scope::All, run.workspace_id).await?
+        {
+            let standing = approvals::standing_of(&conn, &run, &workspace).await?;
+            row.approvals = standing.approvals.len();
+            row.missing_approvals = standing.rules.into_iter().filter_map(|rule| Some((rule.name, rule.missing?))).collect();
+        }
+        rows.push(row);
+    }
+    let replies = conn.query(REPLIES, &[&pull.id]).await?.iter().rev().map(|row| (row.get(0), row.get(1))).collect();
+    let has_before_merge = conn.query_opt(HAS_BEFORE_MERGE, &[&pull.repository_id]).await?.is_some();
+    let unit_slug = business_units::service::find_slug(&conn, pull.business_unit_id).await?.unwrap_or_default();
+    drop(conn);
+    if detail != Detail::Counts {
+        add_changes(deps, &mut rows).await?;
+    }
+    Ok(Report {
+        unit_slug,
+        public_url: deps.public_url.to_string(),
+        pull,
+        queue_commit_sha: stored.queue_commit_sha.clone(),
+        is_landed: stored.is_landed,
+        has_before_merge,
+        detail,
+        rows,
+        code,
+        replies,
+    })
+}
+
+async fn add_changes(deps: &Deps, rows: &mut [ReportRow]) -> Result<(), RunError> {
+    let shown = |row: &ReportRow| {
+        let run: &Run = row.apply.as_ref().or(row.plan.as_ref())?;
+        (run.has_changes == Some(true)).then_some((std::cmp::Reverse(run.risk), run.id))
+    };
+    let mut wanted = Vec::from_iter(rows.iter().enumerate().filter_map(|(at, row)| Some((shown(row)?, at))));
+    wanted.sort();
+    wanted.truncate(DETAILED_ROWS_MAX);
+    for ((_, run), at) in wanted {
+        (rows[at].changes, rows[at].changes_left_out) = plans::first_changes(deps, run).await?;
+    }
+    Ok(())
+}

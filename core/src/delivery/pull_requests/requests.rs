@@ -1,0 +1,26 @@
+//! Queues pull request syncs.
+
+use crate::formats::ids::{BusinessUnitId, IdSource, PullRequestId, RepositoryId};
+use crate::platform::db::{DbError, Query as _, Tx};
+use crate::platform::tasks::{self, NewTask, TaskKind};
+
+// The flag outlives a task that fails: the next poll queues another.
+const MARK: &str = "
+    INSERT INTO pull_requests (id, business_unit_id, repository_id, number) VALUES ($1, $2, $3, $4)
+    ON CONFLICT (repository_id, number) DO UPDATE SET needs_sync = true RETURNING id";
+
+/// Queues a sync unless one is queued. Wake the worker after the commit.
+pub(crate) async fn sync(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    unit: BusinessUnitId,
+    repository: RepositoryId,
+    number: i64,
+) -> Result<(), DbError> {
+    let id = tx.query_one(MARK, &[&ids.mint::<PullRequestId>(), &unit, &repository, &number]).await?.get(0);
+    tasks::service::enqueue(tx, ids, &sync_task(unit, id)).await.map(drop)
+}
+
+pub(super) fn sync_task(unit: BusinessUnitId, id: PullRequestId) -> NewTask {
+    NewTask::new(TaskKind::PullRequestSync, unit, id, format!("pull_request_sync:{id}"))
+}

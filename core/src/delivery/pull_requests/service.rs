@@ -1,0 +1,37 @@
+//! Use cases of pull requests in the API.
+
+use super::{PullRequest, store};
+use crate::Deps;
+use crate::delivery::repositories::RepositoryError;
+use crate::formats::forges::PullRequestStatus;
+use crate::formats::ids::{PullRequestId, RepositoryId};
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::page::{Page, PageRequest};
+
+/// One pull request.
+pub async fn get(deps: &Deps, ctx: &Ctx, id: PullRequestId) -> Result<PullRequest, RepositoryError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let found = store::find(&conn, ctx.scope.unit(), id).await?.and_then(|stored| stored.shown);
+    let pull = found.ok_or(RepositoryError::NotFound("pull request"))?;
+    Ok(PullRequest { workspaces: store::workspaces_of(&conn, id).await?, ..pull })
+}
+
+/// Pull requests, newest first.
+pub async fn list(
+    deps: &Deps,
+    ctx: &Ctx,
+    repository: Option<RepositoryId>,
+    status: Option<PullRequestStatus>,
+    page: PageRequest,
+) -> Result<Page<PullRequest>, RepositoryError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let mut all = store::list(&conn, ctx.scope.unit(), (repository, status), page).await?;
+    for (id, workspace) in store::workspaces(&conn, all.iter().map(|pull| pull.id).collect()).await? {
+        if let Some(pull) = all.iter_mut().find(|pull| pull.id == id) {
+            pull.workspaces.push(workspace);
+        }
+    }
+    Ok(Page::from_rows(all, page.limit, |pull| pull.id.0))
+}

@@ -1,0 +1,128 @@
+//! The second half of a pull request sync, in the worker: stores what was seen, and starts and supersedes runs.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::actions::Session;
+use super::observation::{Observation, Seen, has_same_code};
+use super::{requests, rules, store};
+use crate::Deps;
+use crate::delivery::repositories::deliveries::{self, Subject};
+use crate::delivery::repositories::{self, DeliveryVerdict, Repository, RepositoryError, tracked};
+use crate::delivery::runs::batches::Batch;
+use crate::formats::forges::{PullRequestStatus, account_key};
+use crate::formats::ids::PullRequestId;
+use crate::platform::access::Actor;
+use crate::platform::db::{DbError, Tx};
+use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
+
+/// Applies the result of [`super::observation::observe`] and finishes the task, in one transaction.
+pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Result<(), RepositoryError> {
+    let observed: Observation = serde_json::from_value(observed).map_err(|error| DbError::Row(error.to_string()))?;
+    let (unit, id) = (task.business_unit_id, PullRequestId(task.subject_id));
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let stored = store::lock(&tx, unit, id).await?.ok_or(RepositoryError::NotFound("pull request"))?;
+    if stored.sync_version != observed.sync_version {
+        // The other sync may have seen a newer head, and has executed the commands that it saw.
+        tasks::service::park(&tx, task.lease, Duration::ZERO).await?;
+        return Ok(tx.commit().await?);
+    }
+    let repository = repositories::store::find(&tx, Some(unit), stored.repository_id).await?;
+    let repository = repository.ok_or(RepositoryError::NotFound("repository"))?.shown;
+    let mut batch = Batch::new(deps.ids, unit);
+    let (verdict, reason) = match &observed.seen {
+        Ok(seen) => follow(&tx, deps, &mut batch, &repository, (id, &stored), seen).await?,
+        Err((why, retries)) => {
+            store::sync_failed(&tx, id, *retries, why).await?;
+            (DeliveryVerdict::Failed, why.clone())
+        }
+    };
+    let subject = Subject::PullRequest(stored.number);
+    deliveries::resolve(&tx, repository.id, observed.started_at, subject, (verdict, &reason)).await?;
+    let result = json!({ "runs_started": batch.created(), "reason": reason });
+    tasks::service::finish(&tx, task.lease, FinishedOutcome::Done, None, Some(&result)).await?;
+    batch.finish(&tx).await?;
+    tx.commit().await?;
+    deps.waker.wake(Duration::ZERO).await;
+    Ok(())
+}
+
+/// Returns the result for the deliveries that asked for this sync.
+async fn follow(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    batch: &mut Batch,
+    repository: &Repository,
+    (id, stored): (PullRequestId, &store::Stored),
+    seen: &Seen,
+) -> Result<(DeliveryVerdict, String), RepositoryError> {
+    let (unit, pull, known) = (repository.business_unit_id, &seen.pull, stored.shown.as_ref());
+    let impacts = seen.changes.iter().flat_map(|changes| &changes.impacts);
+    let notice = match &seen.changes {
+        Some(changes) => rules::notice(repository, pull, changes.impacts.len()).filter(|_| !changes.impacts.is_empty()),
+        None => known.and_then(|known| known.notice.clone()),
+    };
+    store::synced(tx, id, pull, &account_key(&repository.key, pull.author.id), notice.as_deref()).await?;
+    let mut involved = store::involved(tx, vec![id]).await?;
+    involved.extend(impacts.clone().map(|(id, _)| *id));
+    let workspaces = tracked::lock(tx, involved).await?;
+    // Approvals lock the audit chain, so every run that a later command may change is locked now.
+    let destroying = store::lock_runs(tx, id).await?;
+    let mut session = Session { tx, deps, batch, repository, id, seen, workspaces, destroying };
+
+    let has_new_status = known.is_none_or(|known| known.status != pull.status);
+    match pull.status {
+        PullRequestStatus::Open if !known.is_some_and(|known| has_same_code(known, pull)) => {
+            session.supersede("the pull request has a new head or target").await?;
+            store::clear_workspaces(tx, id).await?;
+        }
+        PullRequestStatus::Merged if has_new_status => {
+            session.supersede("the pull request was merged").await?;
+            repositories::requests::sync(tx, deps.ids, unit, repository.id).await?;
+        }
+        PullRequestStatus::Closed if has_new_status => {
+            session.supersede("the pull request was closed").await?;
+            session.release(&Actor::System, None).await?;
+        }
+        _ => {}
+    }
+    if seen.changes.is_some() {
+        // A workspace may have been deleted since it was compared.
+        let existing = impacts.filter(|(id, _)| session.workspaces.iter().any(|one| one.id == *id));
+        store::put_workspaces(tx, unit, id, &Vec::from_iter(existing.copied())).await?;
+        if notice.is_none() {
+            let mut unplanned = store::workspaces_of(tx, id).await?;
+            unplanned.retain(|one| one.plan_run_id.is_none());
+            session.plan(&Actor::System, &unplanned, false).await?;
+        }
+    }
+    let mut reply = None;
+    for posted in &seen.commands {
+        reply = session.execute(posted).await?;
+    }
+    if seen.commands.len() >= super::observation::COMMANDS_MAX {
+        tasks::service::enqueue(tx, deps.ids, &requests::sync_task(unit, id)).await?;
+    }
+    if has_new_status || seen.changes.is_some() || !seen.commands.is_empty() || known.is_some_and(|known| known.report_error.is_some()) {
+        batch.report([id]);
+    }
+    Ok(match batch.created() {
+        0 => (DeliveryVerdict::NoRun, reply.unwrap_or_else(|| why_no_run(seen, notice))),
+        1 => (DeliveryVerdict::Started, "started 1 run".into()),
+        runs => (DeliveryVerdict::Started, format!("started {runs} runs")),
+    })
+}
+
+fn why_no_run(seen: &Seen, notice: Option<String>) -> String {
+    match (seen.pull.status, &seen.changes) {
+        _ if !seen.commands.is_empty() => "the command was executed".into(),
+        (PullRequestStatus::Merged, _) => "the pull request is merged; the push to its base branch starts the runs".into(),
+        (PullRequestStatus::Closed, _) => "the pull request is closed".into(),
+        (PullRequestStatus::Open, Some(changes)) if changes.impacts.is_empty() => {
+            "the pull request changes no input of an opted-in workspace that tracks its base branch".into()
+        }
+        (PullRequestStatus::Open, _) => notice.unwrap_or_else(|| "an earlier sync has already handled this head".into()),
+    }
+}

@@ -1,0 +1,123 @@
+//! Opens a repository's Git remote and forge API for a task in `outbound`.
+
+use super::Repository;
+use crate::Deps;
+use crate::formats::ids::GitCredentialId;
+use crate::formats::repositories::RepoUrl;
+use crate::platform::adapters::{GitError, GitLogin};
+use crate::platform::db::DbError;
+use crate::platform::tasks::{ClaimedTask, FailedAttempt};
+use crate::targets::forges::{self, Forge, ForgeError};
+use crate::targets::git_credentials::uses::{self, Opened, UsedBy};
+use crate::targets::git_credentials::{self, GitCredentialError, forge_apis};
+
+/// One task's access to one repository.
+#[derive(Clone, Copy)]
+pub(crate) struct Access<'a> {
+    pub(crate) deps: &'a Deps,
+    pub(crate) task: &'a ClaimedTask,
+    pub(crate) repository: &'a Repository,
+    /// Whether the use of a credential is written to the audit log.
+    pub(crate) is_audited: bool,
+}
+
+/// A forge's API and the credential that it is called with.
+pub(crate) struct Client {
+    pub(crate) forge: Box<dyn Forge>,
+    credential: GitCredentialId,
+}
+
+impl Access<'_> {
+    /// The repository's URL and the unit's login for it.
+    pub(crate) async fn git(&self) -> Result<(RepoUrl, Option<GitLogin>), GitError> {
+        let url = self.url().map_err(GitError::Refused)?;
+        let found = async {
+            let found = uses::find(&self.deps.db.conn().await?, self.deps, self.repository.business_unit_id, &url).await?;
+            self.record(found.as_slice()).await?;
+            Ok(found)
+        };
+        let login = match found.await.map_err(|error| unusable(error, GitError::Unavailable, GitError::Refused))? {
+            Some(opened) => Some(git_credentials::tasks::log_in(self.deps, opened).await?),
+            None => None,
+        };
+        Ok((url, login))
+    }
+
+    /// The forge's API, unless its credential is paused for a rate limit.
+    pub(crate) async fn forge(&self) -> Result<Client, ForgeError> {
+        let Repository { business_unit_id: unit, api_credential_id: named, forge: kind, .. } = *self.repository;
+        let url = self.url().map_err(ForgeError::Refused)?;
+        let found = async {
+            let conn = self.deps.db.conn().await?;
+            let Some((opened, url)) = forge_apis::find(&conn, self.deps, unit, &url, named).await? else { return Ok(None) };
+            let pause = forge_apis::paused_for(&conn, opened.shown.id).await?;
+            drop(conn);
+            if pause.is_none() {
+                self.record(std::slice::from_ref(&opened)).await?;
+            }
+            Ok(Some((opened, url, pause)))
+        };
+        match found.await.map_err(|error| unusable(error, ForgeError::Unavailable, ForgeError::Refused))? {
+            None => Err(ForgeError::Refused(
+                "no Git credential can call the forge's API; add a token or a GitHub App for the repository's host".into(),
+            )),
+            Some((_, _, Some(pause))) => Err(ForgeError::RateLimited(pause)),
+            Some((opened, url, None)) => {
+                let connected = forges::connect(self.deps, kind, &url, &opened.secret).await;
+                let forge = pause_if_limited(self.deps, opened.shown.id, connected).await?;
+                Ok(Client { forge, credential: opened.shown.id })
+            }
+        }
+    }
+
+    fn url(&self) -> Result<RepoUrl, String> {
+        RepoUrl::parse(&self.repository.url, self.deps.local_repos()).map_err(|reason| format!("url: {reason}"))
+    }
+
+    async fn record(&self, opened: &[Opened]) -> Result<(), GitCredentialError> {
+        if self.is_audited && !opened.is_empty() {
+            let mut conn = self.deps.db.conn().await?;
+            let tx = conn.begin().await?;
+            uses::record(&tx, opened, UsedBy::Task(self.task.lease.task_id), &self.repository.url).await?;
+            tx.commit().await?;
+        }
+        Ok(())
+    }
+}
+
+impl Client {
+    /// Passes on the result of calls, and pauses the credential for every task if they hit a rate limit.
+    pub(crate) async fn settle<T>(&self, deps: &Deps, result: Result<T, ForgeError>) -> Result<T, ForgeError> {
+        pause_if_limited(deps, self.credential, result).await
+    }
+}
+
+/// How a task fails for a forge error. A rate limit costs no attempt.
+pub(crate) fn failure(error: &ForgeError) -> FailedAttempt {
+    match error {
+        ForgeError::RateLimited(pause) => FailedAttempt::Postponed(error.to_string(), *pause),
+        ForgeError::Unavailable(why) => FailedAttempt::Retry(why.clone()),
+        ForgeError::NotFound(why) | ForgeError::Refused(why) => FailedAttempt::Permanent(why.clone()),
+    }
+}
+
+/// A database error between forge calls.
+pub(crate) fn interrupted(error: DbError) -> ForgeError {
+    ForgeError::Unavailable(crate::platform::tasks::service::database(error).why().to_owned())
+}
+
+async fn pause_if_limited<T>(deps: &Deps, id: GitCredentialId, result: Result<T, ForgeError>) -> Result<T, ForgeError> {
+    let pause = match result {
+        Err(ForgeError::RateLimited(pause)) => pause,
+        other => return other,
+    };
+    forge_apis::pause(&deps.db.conn().await.map_err(interrupted)?, id, pause).await.map_err(interrupted)?;
+    Err(ForgeError::RateLimited(pause))
+}
+
+fn unusable<E>(error: GitCredentialError, passing: fn(String) -> E, lasting: fn(String) -> E) -> E {
+    match error {
+        GitCredentialError::Db(error) => passing(interrupted(error).to_string()),
+        other => lasting(format!("the Git credential cannot be used: {other}")),
+    }
+}

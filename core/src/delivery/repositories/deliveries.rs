@@ -1,0 +1,97 @@
+//! SQL of stored webhook deliveries. `delivery::webhooks` inserts them.
+
+use chrono::{DateTime, Utc};
+
+use super::{Delivery, DeliveryVerdict};
+use crate::formats::forges::ForgeKind;
+use crate::formats::ids::{BusinessUnitId, RepositoryId};
+use crate::platform::db::{DbError, Query, Row};
+use crate::platform::page::PageRequest;
+
+const LIST: &str = "
+    SELECT id, repository_id, forge, delivery_key, event, branch, commit_sha, pull_request_number, verdict, reason, created_at
+    FROM deliveries
+    WHERE ($1::uuid IS NULL OR business_unit_id = $1) AND ($2::uuid IS NULL OR repository_id = $2)
+      AND ($3::uuid IS NULL OR id < $3)
+    ORDER BY id DESC LIMIT $4";
+
+pub(super) async fn list(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+    repository: Option<RepositoryId>,
+    page: PageRequest,
+) -> Result<Vec<Delivery>, DbError> {
+    query.query(LIST, &[&unit, &repository, &page.cursor, &(page.limit + 1)]).await?.iter().map(delivery).collect()
+}
+
+fn delivery(row: &Row) -> Result<Delivery, DbError> {
+    let invalid = |column: &str| DbError::Row(format!("deliveries.{column} has an unknown value"));
+    Ok(Delivery {
+        id: row.get("id"),
+        repository_id: row.get("repository_id"),
+        forge: ForgeKind::parse(row.get("forge")).ok_or_else(|| invalid("forge"))?,
+        delivery_key: row.get("delivery_key"),
+        event: row.get("event"),
+        branch: row.get("branch"),
+        commit_sha: row.get("commit_sha"),
+        pull_request_number: row.get("pull_request_number"),
+        verdict: DeliveryVerdict::parse(row.get("verdict")).ok_or_else(|| invalid("verdict"))?,
+        reason: row.get("reason"),
+        created_at: row.get("created_at"),
+    })
+}
+
+/// Selects deliveries by what they were about.
+#[derive(Clone, Copy)]
+pub(crate) enum Subject<'a> {
+    Branch(&'a str),
+    /// Everything but pull requests and these branches.
+    Repository(&'a [&'a str]),
+    PullRequest(i64),
+}
+
+const RESOLVE: &str = "
+    UPDATE deliveries SET verdict = $5, reason = $6
+    WHERE repository_id = $1 AND created_at <= $2 AND verdict IN ('queued', 'failed')
+      AND ($3::text IS NULL OR branch = $3) AND pull_request_number IS NOT DISTINCT FROM $4
+      AND coalesce(branch, '') <> ALL ($7)";
+
+/// Records the result of a sync on the deliveries that arrived before it started.
+pub(crate) async fn resolve(
+    query: &impl Query,
+    repository: RepositoryId,
+    started_at: DateTime<Utc>,
+    subject: Subject<'_>,
+    (verdict, reason): (DeliveryVerdict, &str),
+) -> Result<(), DbError> {
+    let (branch, number, except): (_, _, &[&str]) = match subject {
+        Subject::Branch(branch) => (Some(branch), None, &[]),
+        Subject::Repository(except) => (None, None, except),
+        Subject::PullRequest(number) => (None, Some(number), &[]),
+    };
+    let verdict = verdict.as_str();
+    query.execute(RESOLVE, &[&repository, &started_at, &branch, &number, &verdict, &reason, &except]).await.map(drop)
+}
+
+const PUSHED: &str = "
+    SELECT DISTINCT commit_sha FROM deliveries
+    WHERE repository_id = $1 AND branch = $2 AND commit_sha IS NOT NULL AND created_at <= $3 AND verdict IN ('queued', 'failed')
+    LIMIT 100";
+
+/// The commits of the pushes to a branch that no sync has handled.
+pub(super) async fn pushed(
+    query: &impl Query,
+    repository: RepositoryId,
+    branch: &str,
+    until: DateTime<Utc>,
+) -> Result<Vec<String>, DbError> {
+    Ok(query.query(PUSHED, &[&repository, &branch, &until]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+const PURGE: &str = "
+    DELETE FROM deliveries
+    WHERE id IN (SELECT id FROM deliveries WHERE created_at < plumbline_now() - interval '30 days' LIMIT 10000)";
+
+pub(super) async fn purge(query: &impl Query) -> Result<u64, DbError> {
+    query.execute(PURGE, &[]).await
+}

@@ -1,0 +1,151 @@
+//! Holds the apply runs that Git starts until their upstream workspaces have applied, and reruns dependents.
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::RepositoryError;
+use super::push_runs::{self, Wanted};
+use super::tracked::{self, Tracked};
+use crate::Deps;
+use crate::delivery::runs::batches::{Batch, DEPENDENCY, GitRun};
+use crate::delivery::runs::{self, Run, RunStatus};
+use crate::formats::fields::InvalidField;
+use crate::formats::ids::{BusinessUnitId, RunId, TaskId, WorkspaceId};
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::audit::{Action, Entry};
+use crate::platform::business_units;
+use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
+
+const HELD: &str = "
+    SELECT DISTINCT business_unit_id, workspace_id FROM runs
+    WHERE waiting AND hold_reason IS NOT NULL AND ($1::uuid IS NULL OR business_unit_id = $1) ORDER BY business_unit_id";
+const DEPENDENTS: &str = "SELECT id FROM workspaces WHERE business_unit_id = $1 AND depends_on <> '{}' AND $2 = ANY (depends_on)";
+const IS_HELD: &str = "SELECT 1 FROM runs WHERE id = $1 AND waiting AND hold_reason IS NOT NULL";
+
+/// The hold with which a new apply run is created.
+pub(crate) fn initial_hold(workspace: &Tracked) -> Option<&'static str> {
+    (!workspace.depends_on.is_empty()).then_some("waiting for upstream workspaces")
+}
+
+/// Releases those of the new runs that have nothing to wait for.
+pub(crate) async fn refresh_new(tx: &Tx<'_>, batch: &mut Batch, runs: &[GitRun]) -> Result<(), DbError> {
+    let held = runs.iter().filter(|run| run.hold_reason.is_some()).map(|run| run.workspace_id);
+    refresh(tx, batch, held.collect(), None).await
+}
+
+/// Does a `dependency_check` task, whose subject is a workspace in which a run has ended, and finishes it.
+pub async fn complete(deps: &Deps, task: &ClaimedTask) -> Result<(), RepositoryError> {
+    let (unit, upstream) = (task.business_unit_id, WorkspaceId(task.subject_id));
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let mut ids: Vec<WorkspaceId> = tx.query(HELD, &[&unit]).await?.iter().map(|row| row.get(1)).collect();
+    ids.extend(tx.query(DEPENDENTS, &[&unit, &upstream]).await?.iter().map(|row| row.get::<_, WorkspaceId>(0)));
+    let locked = tracked::lock(&tx, ids).await?;
+    let mut batch = Batch::new(deps.ids, unit);
+    if task.payload["changes_outputs"] == true {
+        let dependents = Vec::from_iter(locked.iter().filter(|one| one.depends_on.contains(&upstream)));
+        let latest = runs::service::find_all(&tx, dependents.iter().filter_map(|one| one.push_run_id).collect()).await?;
+        // A run that has not started will read the new outputs.
+        let will_plan = |id| latest.iter().any(|run| run.workspace_id == id && run.status == RunStatus::Pending);
+        let wanted = dependents.into_iter().filter(|one| !will_plan(one.id)).map(|workspace| Wanted {
+            workspace,
+            source: DEPENDENCY,
+            message: "the outputs of an upstream workspace changed".into(),
+            authors: Vec::new(),
+            allow_destroy: false,
+        });
+        push_runs::queue(&tx, &mut batch, Vec::from_iter(wanted)).await?;
+    }
+    refresh(&tx, &mut batch, locked.iter().map(|one| one.id).collect(), Some(task.lease.task_id)).await?;
+    let result = json!({ "runs_started": batch.created() });
+    tasks::service::finish(&tx, task.lease, FinishedOutcome::Done, None, Some(&result)).await?;
+    batch.finish(&tx).await?;
+    tx.commit().await?;
+    deps.waker.wake(Duration::ZERO).await;
+    Ok(())
+}
+
+/// Releases held runs whose reason ended without a run ending, such as by an edit of `depends_on`.
+pub async fn sweep(deps: &Deps) -> Result<usize, DbError> {
+    let mut conn = deps.db.conn().await?;
+    let held = conn.query(HELD, &[&None::<BusinessUnitId>]).await?;
+    let unit_of = |row: &Row| row.get::<_, BusinessUnitId>(0);
+    let units: Vec<(_, Vec<WorkspaceId>)> = held
+        .chunk_by(|one, other| unit_of(one) == unit_of(other))
+        .map(|rows| (unit_of(&rows[0]), rows.iter().map(|row| row.get(1)).collect()))
+        .collect();
+    let mut changed = 0;
+    for (unit, ids) in units {
+        let tx = conn.begin().await?;
+        let mut batch = Batch::new(deps.ids, unit);
+        tracked::lock(&tx, ids.clone()).await?;
+        refresh(&tx, &mut batch, ids, None).await?;
+        changed += batch.changed();
+        batch.finish(&tx).await?;
+        tx.commit().await?;
+    }
+    Ok(changed)
+}
+
+/// Lets a held run start although an upstream workspace has not applied.
+pub async fn release(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, RepositoryError> {
+    ctx.require(Permission::ApplyRuns)?;
+    let run = runs::service::get(deps, ctx, id).await?;
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    business_units::service::require_in_use::<RepositoryError>(&tx, ctx, run.business_unit_id).await?;
+    tracked::lock(&tx, [run.workspace_id]).await?;
+    if tx.query_opt(IS_HELD, &[&id]).await?.is_none() {
+        return Err(InvalidField::new("id", "the run is not waiting for an upstream workspace").into());
+    }
+    let mut batch = Batch::new(deps.ids, run.business_unit_id);
+    batch.set_holds(&tx, vec![(id, None)]).await?;
+    batch.record(Entry {
+        business_unit_id: Some(run.business_unit_id),
+        actor: ctx.actor.clone(),
+        action: Action::RunRelease,
+        resource_type: "run",
+        resource_id: id.to_string(),
+        workspace_id: Some(run.workspace_id),
+        run_id: Some(id),
+        details: json!({ "reason": run.waiting.map(|waiting| waiting.reason) }),
+    });
+    batch.finish(&tx).await?;
+    tx.commit().await?;
+    drop(conn);
+    deps.waker.wake(Duration::ZERO).await;
+    Ok(runs::service::get(deps, ctx, id).await?)
+}
+
+const UPSTREAM: &str = "
+    WITH RECURSIVE upstream (id) AS (
+        SELECT unnest($1::uuid[]) UNION SELECT unnest(w.depends_on) FROM upstream JOIN workspaces w USING (id))
+    SELECT id FROM upstream JOIN workspaces USING (id) WHERE business_unit_id = $2 AND instance_id IS NULL";
+
+/// Those of the workspaces that exist in the unit, and all that they depend on.
+pub(super) async fn closure(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    ids: &[WorkspaceId],
+) -> Result<Vec<WorkspaceId>, DbError> {
+    Ok(query.query(UPSTREAM, &[&ids.to_vec(), &unit]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+async fn refresh(tx: &Tx<'_>, batch: &mut Batch, ids: Vec<WorkspaceId>, check: Option<TaskId>) -> Result<(), DbError> {
+    if ids.is_empty() {
+        return Ok(());
+    }
+    let rows = tx.query(include_str!("sql/blockers.sql"), &[&ids, &check]).await?;
+    let reason = |row: &Row| {
+        let name: String = row.get::<_, Option<_>>("name")?;
+        Some(match row.get("status") {
+            "failed" | "cancelled" => format!(
+                "upstream workspace {name} did not apply its latest change; apply it, or start this run with `plumb run release`"
+            ),
+            _ => format!("waiting for upstream workspace {name} to apply"),
+        })
+    };
+    batch.set_holds(tx, rows.iter().map(|row| (row.get("id"), reason(row))).collect()).await
+}

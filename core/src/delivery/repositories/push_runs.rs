@@ -1,0 +1,59 @@
+//! The one run per workspace that follows the tip of its branch. The caller has locked the workspaces.
+
+use super::tracked::{self, Tracked};
+use super::{ApplyMode, dependencies};
+use crate::delivery::runs::batches::{Batch, GitRun};
+use crate::formats::protocol::RunCommand;
+use crate::platform::access::Actor;
+use crate::platform::db::{DbError, Tx};
+
+/// A run of the tip that the last sync handled.
+pub(crate) struct Wanted<'a> {
+    pub(crate) workspace: &'a Tracked,
+    pub(crate) source: &'static str,
+    pub(crate) message: String,
+    pub(crate) authors: Vec<String>,
+    pub(crate) allow_destroy: bool,
+}
+
+/// Creates the runs, each in place of its workspace's previous one. Skips workspaces that are not opted in or are orphaned.
+pub(crate) async fn queue(tx: &Tx<'_>, batch: &mut Batch, wanted: Vec<Wanted<'_>>) -> Result<(), DbError> {
+    let run = |wanted: Wanted<'_>| {
+        let workspace = wanted.workspace;
+        let has_code = workspace.fingerprint.as_ref().is_some_and(|fingerprint| !fingerprint.is_empty());
+        let applies = workspace.apply_mode != ApplyMode::PlanOnly;
+        Some(GitRun {
+            commit_sha: workspace.tip.clone().filter(|_| workspace.is_opted_in && has_code)?,
+            id: batch.ids.mint(),
+            workspace_id: workspace.id,
+            command: if applies { RunCommand::Apply } else { RunCommand::Plan },
+            source: wanted.source,
+            branch: workspace.branch.clone(),
+            message: wanted.message,
+            allow_destroy: wanted.allow_destroy,
+            authors: wanted.authors,
+            hold_reason: dependencies::initial_hold(workspace).filter(|_| applies),
+            replaces: workspace.push_run_id,
+            merge: None,
+        })
+    };
+    let runs: Vec<GitRun> = wanted.into_iter().filter_map(run).collect();
+    if runs.is_empty() {
+        return Ok(());
+    }
+    let older = runs.iter().filter_map(|run| run.replaces).collect();
+    batch.supersede(tx, older, "a newer run follows the branch").await?;
+    batch.create(tx, &Actor::System, &runs).await?;
+    tracked::set_push_runs(tx, runs.iter().map(|run| (run.workspace_id, Some(run.id))).collect()).await?;
+    dependencies::refresh_new(tx, batch, &runs).await
+}
+
+/// Ends the runs of workspaces whose directory is gone.
+pub(super) async fn withdraw(tx: &Tx<'_>, batch: &mut Batch, workspaces: &[&Tracked]) -> Result<(), DbError> {
+    if workspaces.is_empty() {
+        return Ok(());
+    }
+    let runs = workspaces.iter().filter_map(|one| one.push_run_id).collect();
+    batch.supersede(tx, runs, "the working directory was removed from the branch").await?;
+    tracked::set_push_runs(tx, workspaces.iter().map(|one| (one.id, None)).collect()).await
+}

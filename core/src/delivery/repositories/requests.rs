@@ -1,0 +1,46 @@
+//! Queues repository syncs, and links workspaces to their repositories.
+
+use super::{store, tracked};
+use crate::Deps;
+use crate::formats::forges::repository_key;
+use crate::formats::ids::{BusinessUnitId, IdSource, RepositoryId, WorkspaceId};
+use crate::formats::repositories::{LocalRepos, RepoUrl};
+use crate::platform::db::{DbError, Tx};
+use crate::platform::tasks::{self, NewTask, TaskKind};
+
+/// Queues a sync unless one is queued. Wake the worker after the commit.
+pub(crate) async fn sync(tx: &Tx<'_>, ids: IdSource, unit: BusinessUnitId, id: RepositoryId) -> Result<(), DbError> {
+    tasks::service::enqueue(tx, ids, &sync_task(unit, id)).await.map(drop)
+}
+
+pub(super) fn sync_task(unit: BusinessUnitId, id: RepositoryId) -> NewTask {
+    NewTask::new(TaskKind::RepositorySync, unit, id, format!("repository_sync:{id}"))
+}
+
+/// Links the workspaces that are new or have a new URL, in one transaction per URL. Returns how many there were.
+pub(super) async fn link_workspaces(deps: &Deps, unit: Option<BusinessUnitId>) -> Result<usize, DbError> {
+    let unlinked = tracked::unlinked(&deps.db.conn().await?, unit).await?;
+    for (unit, url, ids) in &unlinked {
+        let mut conn = deps.db.conn().await?;
+        let tx = conn.begin().await?;
+        link(&tx, deps.ids, *unit, url, ids).await?;
+        tx.commit().await?;
+    }
+    Ok(unlinked.iter().map(|(.., ids)| ids.len()).sum())
+}
+
+/// Links workspaces with this URL to its repository, which is created if necessary.
+pub(super) async fn link(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    unit: BusinessUnitId,
+    url: &str,
+    workspaces: &[WorkspaceId],
+) -> Result<(), DbError> {
+    // Whether this installation may read a local path is decided when it is read.
+    let repository = match RepoUrl::parse(url, LocalRepos::Allowed) {
+        Ok(parsed) => Some(store::ensure(tx, ids.mint(), unit, &repository_key(&parsed), url).await?),
+        Err(_) => None,
+    };
+    tracked::link(tx, workspaces, url, repository).await
+}

@@ -1,0 +1,208 @@
+//! Use cases of repositories: connect, inspect, edit and sync.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::{
+    ConnectRepository, ConnectedRepository, Delivery, Repository, RepositoryChange, RepositoryError, deliveries, requests,
+    settings, store, tracked,
+};
+use crate::Deps;
+use crate::formats::fields::InvalidField;
+use crate::formats::forges::{ForgeKind, host_of_key, repository_key};
+use crate::formats::ids::{RepositoryId, TaskId};
+use crate::formats::repositories::{LocalRepos, RepoUrl, Transport};
+use crate::formats::text::is_line;
+use crate::platform::access::{AccessError, Ctx, Permission};
+use crate::platform::audit::{self, Action, Entry};
+use crate::platform::business_units;
+use crate::platform::config::{self, registry};
+use crate::platform::db::{DbError, Tx};
+use crate::platform::page::{Page, PageRequest};
+use crate::platform::tasks;
+use crate::targets::git_credentials::forge_apis;
+
+const TRUSTED_BOTS_MAX: usize = 20;
+const LOGIN_CHARS_MAX: usize = 100;
+const NOT_FOUND: RepositoryError = RepositoryError::NotFound("repository");
+
+/// Sets a repository's forge, opts its workspaces in, and queues the task that registers the webhook and runs the first sync.
+/// Repeating it is safe. Wake the worker after the commit.
+pub async fn connect(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    request: &ConnectRepository,
+) -> Result<ConnectedRepository, RepositoryError> {
+    ctx.require(Permission::AdministerWorkspaces)?;
+    let unit = ctx.unit()?;
+    let url = RepoUrl::parse(&request.url, deps.local_repos()).map_err(|reason| InvalidField::new("url", reason))?;
+    let key = repository_key(&url);
+    if !business_units::service::lock(tx, unit).await? {
+        return Err(AccessError::UnitArchived.into());
+    }
+    let id = store::ensure(tx, deps.ids.mint(), unit, &key, url.as_str()).await?;
+    for (_, other, ids) in tracked::unlinked(tx, Some(unit)).await? {
+        if RepoUrl::parse(&other, LocalRepos::Allowed).is_ok_and(|other| repository_key(&other) == key) {
+            tracked::link(tx, &ids, &other, Some(id)).await?;
+        }
+    }
+    let known = store::find(tx, Some(unit), id).await?.ok_or(NOT_FOUND)?.shown;
+    let implied = match url.transport() {
+        Transport::Local => Some(ForgeKind::None),
+        _ if known.version > 1 => Some(known.forge),
+        _ => ForgeKind::of_host(host_of_key(&key)),
+    };
+    let unknown = || InvalidField::new("forge", "is required for this host: github, forgejo, gitlab or none");
+    let forge = request.forge.or(implied).ok_or_else(unknown)?;
+    let api_credential_id = request.api_credential_id.or(known.api_credential_id);
+    let wanted = Repository { url: url.as_str().to_owned(), forge, api_credential_id, ..known };
+    let repository = save(tx, deps, &wanted, request.api_credential_id.is_some()).await?;
+
+    let members = Vec::from_iter(tracked::of_repository(tx, id).await?.iter().map(|one| one.id));
+    let workspace_ids = request.workspace_ids.clone().unwrap_or_else(|| members.clone());
+    if let Some(other) = workspace_ids.iter().find(|id| !members.contains(id)) {
+        return Err(InvalidField::new("workspace_ids", format!("the repository has no workspace {other}")).into());
+    }
+    tracked::lock(tx, workspace_ids.clone()).await?;
+    tracked::opt_in(tx, &workspace_ids).await?;
+    let mut warnings = settings::warnings(tx, &workspace_ids).await?;
+    if members.is_empty() {
+        warnings.push("no workspace uses this repository yet; import some, then connect it again".into());
+    }
+    let webhook_url = match request.poll_only || forge == ForgeKind::None {
+        true => None,
+        false => Some(webhook_url(tx, deps, &repository).await?),
+    };
+    let task_id = enqueue(tx, deps, ctx, &repository, webhook_url.as_deref()).await?;
+    let details = json!({ "repository": repository, "webhook_url": webhook_url, "workspaces": workspace_ids.len() });
+    record(tx, ctx, &repository, Action::RepositoryConnect, details).await?;
+    Ok(ConnectedRepository { repository, task_id, webhook_url, workspace_ids, warnings })
+}
+
+/// One repository.
+pub async fn get(deps: &Deps, ctx: &Ctx, id: RepositoryId) -> Result<Repository, RepositoryError> {
+    ctx.require(Permission::Read)?;
+    Ok(store::find(&deps.db.conn().await?, ctx.scope.unit(), id).await?.ok_or(NOT_FOUND)?.shown)
+}
+
+/// Repositories, newest first.
+pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Repository>, RepositoryError> {
+    ctx.require(Permission::Read)?;
+    let rows = store::list(&deps.db.conn().await?, ctx.scope.unit(), page).await?;
+    Ok(Page::from_rows(rows, page.limit, |repository| repository.id.0))
+}
+
+/// Edits a repository. `version` is the one that the caller saw; `None` skips that check.
+pub async fn update(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RepositoryId,
+    version: Option<i32>,
+    change: RepositoryChange,
+) -> Result<Repository, RepositoryError> {
+    ctx.require(Permission::AdministerWorkspaces)?;
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let old = store::lock(&tx, ctx.scope.unit(), id).await?.ok_or(NOT_FOUND)?.shown;
+    business_units::service::require_in_use::<RepositoryError>(&tx, ctx, old.business_unit_id).await?;
+    if version.is_some_and(|seen| seen != old.version) {
+        return Err(RepositoryError::VersionMismatch { actual: old.version });
+    }
+    let wanted = Repository {
+        forge: change.forge.unwrap_or(old.forge),
+        api_credential_id: change.api_credential_id.unwrap_or(old.api_credential_id),
+        allow_forks: change.allow_forks.unwrap_or(old.allow_forks),
+        trusted_bots: change.trusted_bots.unwrap_or(old.trusted_bots),
+        show_diffs: change.show_diffs.unwrap_or(old.show_diffs),
+        ..old
+    };
+    let repository = save(&tx, deps, &wanted, change.api_credential_id.is_some()).await?;
+    record(&tx, ctx, &repository, Action::RepositoryUpdate, json!({ "repository": repository })).await?;
+    tx.commit().await?;
+    Ok(repository)
+}
+
+/// Queues a sync. The task's result has `runs_started` and `error`.
+pub async fn request_sync(deps: &Deps, ctx: &Ctx, id: RepositoryId) -> Result<TaskId, RepositoryError> {
+    ctx.require(Permission::PlanRuns)?;
+    let repository = get(deps, ctx, id).await?;
+    requests::link_workspaces(deps, Some(repository.business_unit_id)).await?;
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    business_units::service::require_in_use::<RepositoryError>(&tx, ctx, repository.business_unit_id).await?;
+    let task_id = enqueue(&tx, deps, ctx, &repository, None).await?;
+    tx.commit().await?;
+    deps.waker.wake(Duration::ZERO).await;
+    Ok(task_id)
+}
+
+/// Webhook deliveries of the last 30 days, newest first.
+pub async fn list_deliveries(
+    deps: &Deps,
+    ctx: &Ctx,
+    repository: Option<RepositoryId>,
+    page: PageRequest,
+) -> Result<Page<Delivery>, RepositoryError> {
+    ctx.require(Permission::Read)?;
+    let rows = deliveries::list(&deps.db.conn().await?, ctx.scope.unit(), repository, page).await?;
+    Ok(Page::from_rows(rows, page.limit, |delivery| delivery.id.0))
+}
+
+async fn save(tx: &Tx<'_>, deps: &Deps, new: &Repository, checks_credential: bool) -> Result<Repository, RepositoryError> {
+    let url = RepoUrl::parse(&new.url, LocalRepos::Allowed).map_err(|reason| InvalidField::new("url", reason))?;
+    if new.forge != ForgeKind::None && url.transport() == Transport::Local {
+        return Err(InvalidField::new("forge", "must be none for a local repository").into());
+    }
+    if new.trusted_bots.len() > TRUSTED_BOTS_MAX || !new.trusted_bots.iter().all(|bot| is_line(bot, LOGIN_CHARS_MAX)) {
+        return Err(InvalidField::new("trusted_bots", "must list at most 20 logins of at most 100 characters").into());
+    }
+    if let Some(id) = new.api_credential_id.filter(|_| checks_credential)
+        && !forge_apis::can_serve(tx, deps, new.business_unit_id, &url, id).await?
+    {
+        let reason = "must be a token or GitHub App credential of this business unit for the repository's host";
+        return Err(InvalidField::new("api_credential_id", reason).into());
+    }
+    store::update(tx, new).await?;
+    Ok(store::find(tx, None, new.id).await?.ok_or(NOT_FOUND)?.shown)
+}
+
+async fn webhook_url(tx: &Tx<'_>, deps: &Deps, repository: &Repository) -> Result<String, RepositoryError> {
+    let (unit, secret) = (repository.business_unit_id, &registry::WEBHOOK_SECRET);
+    if !config::service::shown_of_unit(tx, unit, &[secret]).await?.has(secret) {
+        let reason = "a webhook needs the secret of the webhook integration; set it first, or rely on polling";
+        return Err(InvalidField::new("poll_only", reason).into());
+    }
+    let slug = business_units::service::find_slug(tx, unit).await?.ok_or(NOT_FOUND)?;
+    Ok(format!("{}/api/v1/webhooks/{}/{slug}", deps.public_url, repository.forge))
+}
+
+async fn enqueue(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    repository: &Repository,
+    webhook_url: Option<&str>,
+) -> Result<TaskId, DbError> {
+    let mut task = requests::sync_task(repository.business_unit_id, repository.id);
+    // A queued poll has a lower priority and would not register the webhook.
+    task.dedupe_key += &format!(":requested:{}", webhook_url.unwrap_or_default());
+    task.payload = json!({ "webhook_url": webhook_url });
+    (task.requested_by, task.traceparent) = (ctx.actor.user_id(), ctx.traceparent.clone());
+    Ok(tasks::service::enqueue(tx, deps.ids, &task).await?.task_id())
+}
+
+async fn record(tx: &Tx<'_>, ctx: &Ctx, repository: &Repository, action: Action, details: Value) -> Result<(), DbError> {
+    let entry = Entry {
+        business_unit_id: Some(repository.business_unit_id),
+        actor: ctx.actor.clone(),
+        action,
+        resource_type: "repository",
+        resource_id: repository.id.to_string(),
+        workspace_id: None,
+        run_id: None,
+        details,
+    };
+    audit::service::record(tx, &entry).await
+}

@@ -1,0 +1,29 @@
+-- For each held run of the workspaces $1, the first upstream workspace that has not applied its latest change, if there is one.
+-- $2 is the dependency check that is asking, if one is.
+WITH RECURSIVE held AS (
+    SELECT id, workspace_id, pull_request_id FROM runs WHERE workspace_id = ANY ($1) AND waiting AND hold_reason IS NOT NULL
+), upstream (run_id, workspace_id) AS (
+    SELECT held.id, unnest(w.depends_on) FROM held JOIN workspaces w ON w.id = held.workspace_id
+    UNION
+    SELECT upstream.run_id, unnest(w.depends_on) FROM upstream JOIN workspaces w ON w.id = upstream.workspace_id
+)
+SELECT held.id, blocker.name, blocker.status
+FROM held
+LEFT JOIN LATERAL (
+    SELECT w.name, latest.status
+    FROM upstream
+    JOIN workspaces w ON w.id = upstream.workspace_id
+    -- Before a merge, the upstream workspace's latest change is the one in the same pull request.
+    LEFT JOIN pull_request_workspaces l ON l.pull_request_id = held.pull_request_id AND l.workspace_id = w.id
+    JOIN runs latest ON latest.id = coalesce(l.apply_run_id, w.push_run_id) AND latest.command = 'apply'
+    WHERE upstream.run_id = held.id AND (
+        -- A later apply of the whole workspace, such as a repeat of a failed run, counts too.
+        NOT EXISTS (
+            SELECT 1 FROM runs r
+            WHERE r.workspace_id = w.id AND r.id >= latest.id AND r.status = 'applied'
+              AND NOT r.options ?| ARRAY['targets', 'refresh_only'])
+        -- Its check may yet start a run in a workspace between the two.
+        OR EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = w.id AND t.kind = 'dependency_check' AND t.id IS DISTINCT FROM $2))
+    ORDER BY latest.status IN ('failed', 'cancelled') DESC, w.name
+    LIMIT 1
+) blocker ON true

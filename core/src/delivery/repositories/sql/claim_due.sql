@@ -1,0 +1,20 @@
+-- Every minute for a repository with an opted-in workspace, or every ten minutes while its deliveries arrive and its syncs work.
+-- Otherwise daily, for `path_status`. The periods are a little short so that jitter does not skip a sweep.
+UPDATE repositories SET polled_at = plumbline_now()
+WHERE id IN (
+    SELECT r.id
+    FROM repositories r
+    JOIN business_units u ON u.id = r.business_unit_id AND u.archived_at IS NULL
+    CROSS JOIN LATERAL (SELECT bool_or(w.webhook_enabled) AS is_opted_in FROM workspaces w WHERE w.repository_id = r.id) used
+    WHERE CASE
+        WHEN used.is_opted_in IS NULL THEN false
+        WHEN NOT used.is_opted_in THEN coalesce(r.polled_at, r.created_at) < plumbline_now() - interval '1 day'
+        WHEN r.polled_at IS NULL THEN true
+        WHEN r.last_error IS NULL AND EXISTS (
+            SELECT 1 FROM deliveries d WHERE d.repository_id = r.id AND d.created_at > plumbline_now() - interval '1 hour')
+            THEN r.polled_at < plumbline_now() - interval '590 seconds'
+        ELSE r.polled_at < plumbline_now() - interval '50 seconds' END
+    ORDER BY r.polled_at NULLS FIRST
+    LIMIT $1
+    FOR NO KEY UPDATE OF r SKIP LOCKED)
+RETURNING business_unit_id, id

@@ -1,0 +1,158 @@
+//! SQL of repositories.
+
+use std::collections::BTreeMap;
+
+use chrono::{DateTime, Utc};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::Repository;
+use crate::formats::digest::Sha256Digest;
+use crate::formats::forges::ForgeKind;
+use crate::formats::ids::{BusinessUnitId, RepositoryId};
+use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::page::PageRequest;
+
+/// A repository with the progress of its syncs.
+#[derive(Clone, Debug)]
+pub(crate) struct Stored {
+    pub(crate) shown: Repository,
+    pub(crate) branches: BTreeMap<String, SeenBranch>,
+    pub(crate) pull_requests_since: Option<DateTime<Utc>>,
+    pub(crate) sync_version: i64,
+    /// When the last sync started, whether or not it succeeded.
+    pub(crate) attempted_at: Option<DateTime<Utc>>,
+    /// The database's time when the row was read.
+    pub(crate) now: DateTime<Utc>,
+}
+
+/// A branch need not be read again while both values are unchanged.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SeenBranch {
+    pub(crate) commit: String,
+    pub(crate) settings: Sha256Digest,
+}
+
+macro_rules! select {
+    ($rest:literal) => {
+        concat!(
+            "SELECT id, business_unit_id, key, url, forge, api_credential_id, allow_forks, trusted_bots, show_diffs, branches,
+                    pull_requests_since, sync_version, attempted_at, synced_at, last_error, version, created_at, plumbline_now() AS now
+             FROM repositories WHERE ($1::uuid IS NULL OR business_unit_id = $1) ",
+            $rest
+        )
+    };
+}
+
+fn stored(row: &Row) -> Result<Stored, DbError> {
+    let invalid = |column: &str| DbError::Row(format!("repositories.{column} has an unknown value"));
+    let shown = Repository {
+        id: row.get("id"),
+        business_unit_id: row.get("business_unit_id"),
+        key: row.get("key"),
+        url: row.get("url"),
+        forge: ForgeKind::parse(row.get("forge")).ok_or_else(|| invalid("forge"))?,
+        api_credential_id: row.get("api_credential_id"),
+        allow_forks: row.get("allow_forks"),
+        trusted_bots: row.get("trusted_bots"),
+        show_diffs: row.get("show_diffs"),
+        synced_at: row.get("synced_at"),
+        last_error: row.get("last_error"),
+        version: row.get("version"),
+        created_at: row.get("created_at"),
+    };
+    Ok(Stored {
+        shown,
+        branches: serde_json::from_value(row.get("branches")).map_err(|_| invalid("branches"))?,
+        pull_requests_since: row.get("pull_requests_since"),
+        sync_version: row.get("sync_version"),
+        attempted_at: row.get("attempted_at"),
+        now: row.get("now"),
+    })
+}
+
+const FIND: &str = select!("AND id = $2");
+
+pub(crate) async fn find(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+    id: RepositoryId,
+) -> Result<Option<Stored>, DbError> {
+    query.query_opt(FIND, &[&unit, &id]).await?.as_ref().map(stored).transpose()
+}
+
+const LOCK: &str = select!("AND id = $2 FOR NO KEY UPDATE");
+
+pub(super) async fn lock(
+    tx: &Tx<'_>,
+    unit: Option<BusinessUnitId>,
+    id: RepositoryId,
+) -> Result<Option<Stored>, DbError> {
+    tx.query_opt(LOCK, &[&unit, &id]).await?.as_ref().map(stored).transpose()
+}
+
+const LIST: &str = select!("AND ($2::uuid IS NULL OR id < $2) ORDER BY id DESC LIMIT $3");
+
+pub(super) async fn list(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+    page: PageRequest,
+) -> Result<Vec<Repository>, DbError> {
+    let rows = query.query(LIST, &[&unit, &page.cursor, &(page.limit + 1)]).await?;
+    rows.iter().map(|row| Ok(stored(row)?.shown)).collect()
+}
+
+// The no-op update returns and locks an existing row.
+const ENSURE: &str = "
+    INSERT INTO repositories (id, business_unit_id, key, url) VALUES ($1, $2, $3, $4)
+    ON CONFLICT (business_unit_id, key) DO UPDATE SET key = repositories.key RETURNING id";
+
+/// The unit's repository with this key, created if necessary, and locked.
+pub(super) async fn ensure(
+    tx: &Tx<'_>,
+    id: RepositoryId,
+    unit: BusinessUnitId,
+    key: &str,
+    url: &str,
+) -> Result<RepositoryId, DbError> {
+    Ok(tx.query_one(ENSURE, &[&id, &unit, &key, &url]).await?.get(0))
+}
+
+// A sync that began under the old settings must start again.
+const UPDATE: &str = "
+    UPDATE repositories
+    SET url = $2, forge = $3, api_credential_id = $4, allow_forks = $5, trusted_bots = $6, show_diffs = $7,
+        pull_requests_since = CASE WHEN forge = $3 THEN pull_requests_since END,
+        version = version + 1, sync_version = sync_version + 1
+    WHERE id = $1";
+
+pub(super) async fn update(tx: &Tx<'_>, new: &Repository) -> Result<(), DbError> {
+    let (forge, bots) = (new.forge.as_str(), &new.trusted_bots);
+    tx.execute(UPDATE, &[&new.id, &new.url, &forge, &new.api_credential_id, &new.allow_forks, bots, &new.show_diffs])
+        .await
+        .map(drop)
+}
+
+const SYNCED: &str = "
+    UPDATE repositories
+    SET branches = $2, pull_requests_since = $3, attempted_at = $4, synced_at = CASE WHEN $6 THEN $4 ELSE synced_at END,
+        last_error = $5, sync_version = sync_version + 1
+    WHERE id = $1";
+
+/// Stores the progress of a sync.
+pub(super) async fn synced(
+    tx: &Tx<'_>,
+    repository: &Stored,
+    started_at: DateTime<Utc>,
+    has_read_git: bool,
+    error: Option<&str>,
+) -> Result<(), DbError> {
+    let (id, branches) = (repository.shown.id, json!(repository.branches));
+    tx.execute(SYNCED, &[&id, &branches, &repository.pull_requests_since, &started_at, &error, &has_read_git]).await.map(drop)
+}
+
+/// Marks the repositories whose poll is due as polled, and returns them.
+pub(super) async fn claim_due(tx: &Tx<'_>, limit: i64) -> Result<Vec<(BusinessUnitId, RepositoryId)>, DbError> {
+    let rows = tx.query(include_str!("sql/claim_due.sql"), &[&limit]).await?;
+    Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())
+}

@@ -1,0 +1,194 @@
+//! SQL of the columns of `workspaces` that belong to the Git flow.
+
+use std::collections::BTreeSet;
+
+use super::ApplyMode;
+use crate::formats::ids::{BusinessUnitId, PullRequestId, RepositoryId, RunId, WorkspaceId};
+use crate::formats::inputs::InputSpec;
+use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::targets::workspaces::WorkspaceKind;
+
+/// A workspace as the Git flow sees it.
+#[derive(Clone, Debug)]
+pub(crate) struct Tracked {
+    pub(crate) id: WorkspaceId,
+    pub(crate) repository_id: Option<RepositoryId>,
+    pub(crate) branch: String,
+    /// `nested` is filled only by [`of_repository`].
+    pub(crate) spec: InputSpec,
+    pub(crate) is_opted_in: bool,
+    pub(crate) apply_mode: ApplyMode,
+    pub(crate) depends_on: Vec<WorkspaceId>,
+    /// `None` before the first sync, and empty while the directory is missing.
+    pub(crate) fingerprint: Option<Vec<u8>>,
+    pub(crate) path_status: String,
+    pub(crate) push_run_id: Option<RunId>,
+    pub(crate) held_by: Option<PullRequestId>,
+    /// The commit of its branch that the last sync handled.
+    pub(crate) tip: Option<String>,
+}
+
+// A workspace whose URL has changed belongs to no repository until it is linked again.
+macro_rules! select {
+    ($rest:literal) => {
+        concat!(
+            "SELECT w.id, r.id AS repository_id, w.repo_ref, w.kind, w.tf_working_dir, w.var_files, w.trigger_paths,
+                    w.webhook_enabled, w.apply_mode, w.depends_on, w.fingerprint, w.path_status, w.push_run_id,
+                    w.held_by_pull_request_id, r.branches -> w.repo_ref ->> 'commit' AS tip
+             FROM workspaces w LEFT JOIN repositories r ON r.id = w.repository_id AND w.linked_url = w.repo_url ",
+            $rest
+        )
+    };
+}
+
+fn tracked(row: &Row) -> Result<Tracked, DbError> {
+    let invalid = |column: &str| DbError::Row(format!("workspaces.{column} has an unknown value"));
+    Ok(Tracked {
+        id: row.get("id"),
+        repository_id: row.get("repository_id"),
+        branch: row.get("repo_ref"),
+        spec: InputSpec {
+            kind: WorkspaceKind::parse(row.get("kind")).ok_or_else(|| invalid("kind"))?,
+            working_dir: row.get("tf_working_dir"),
+            var_files: serde_json::from_value(row.get("var_files")).map_err(|_| invalid("var_files"))?,
+            trigger_paths: row.get("trigger_paths"),
+            nested: Vec::new(),
+        },
+        is_opted_in: row.get("webhook_enabled"),
+        apply_mode: ApplyMode::parse(row.get("apply_mode")).ok_or_else(|| invalid("apply_mode"))?,
+        depends_on: row.get("depends_on"),
+        fingerprint: row.get("fingerprint"),
+        path_status: row.get("path_status"),
+        push_run_id: row.get("push_run_id"),
+        held_by: row.get("held_by_pull_request_id"),
+        tip: row.get("tip"),
+    })
+}
+
+const OF_REPOSITORY: &str = select!("WHERE w.repository_id = $1 AND r.id IS NOT NULL ORDER BY w.id");
+
+/// The workspaces of a repository, by ID.
+pub(crate) async fn of_repository(query: &impl Query, id: RepositoryId) -> Result<Vec<Tracked>, DbError> {
+    let mut all: Vec<Tracked> = query.query(OF_REPOSITORY, &[&id]).await?.iter().map(tracked).collect::<Result<_, _>>()?;
+    let directories: BTreeSet<String> = all.iter().map(|one| one.spec.working_dir.clone()).collect();
+    for one in &mut all {
+        one.spec.nested = InputSpec::nested_in(&one.spec.working_dir, &directories);
+    }
+    Ok(all)
+}
+
+const FIND_ALL: &str = select!("WHERE w.id = ANY ($1) ORDER BY w.id");
+
+pub(crate) async fn find_all(query: &impl Query, ids: Vec<WorkspaceId>) -> Result<Vec<Tracked>, DbError> {
+    query.query(FIND_ALL, &[&ids]).await?.iter().map(tracked).collect()
+}
+
+const LOCK: &str = "SELECT 1 FROM workspaces WHERE id = ANY ($1) ORDER BY id FOR NO KEY UPDATE";
+
+/// Locks workspaces and then reads them, so that joined rows are as new as the locked ones.
+pub(crate) async fn lock(tx: &Tx<'_>, ids: impl IntoIterator<Item = WorkspaceId>) -> Result<Vec<Tracked>, DbError> {
+    let ids = Vec::from_iter(ids);
+    if ids.is_empty() {
+        return Ok(Vec::new());
+    }
+    tx.execute(LOCK, &[&ids]).await?;
+    find_all(tx, ids).await
+}
+
+const SET_SEEN: &str = "
+    UPDATE workspaces w SET fingerprint = seen.fingerprint, path_status = seen.status, path_checked_at = plumbline_now()
+    FROM unnest($1, $2, $3) AS seen (id, fingerprint, status) WHERE w.id = seen.id";
+
+/// Stores `fingerprint` and `path_status`.
+pub(super) async fn set_seen(tx: &Tx<'_>, all: &[&Tracked]) -> Result<(), DbError> {
+    let ids = Vec::from_iter(all.iter().map(|one| one.id));
+    let fingerprints = Vec::from_iter(all.iter().map(|one| one.fingerprint.clone()));
+    let statuses = Vec::from_iter(all.iter().map(|one| one.path_status.as_str()));
+    tx.execute(SET_SEEN, &[&ids, &fingerprints, &statuses]).await.map(drop)
+}
+
+// A merged pull request follows its change into the next run, unless it was applied or somebody decided against it.
+const SET_PUSH_RUNS: &str = "
+    WITH new AS (SELECT * FROM unnest($1, $2) AS new (workspace_id, run_id)), followed AS (
+        UPDATE pull_request_workspaces l SET apply_run_id = new.run_id
+        FROM new JOIN workspaces w ON w.id = new.workspace_id JOIN runs old ON old.id = w.push_run_id
+        WHERE l.workspace_id = w.id AND l.apply_run_id = old.id AND (old.status = 'failed' OR old.status_reason = 'superseded')
+    )
+    UPDATE workspaces w SET push_run_id = new.run_id FROM new WHERE w.id = new.workspace_id";
+
+pub(super) async fn set_push_runs(tx: &Tx<'_>, runs: Vec<(WorkspaceId, Option<RunId>)>) -> Result<(), DbError> {
+    let (workspaces, runs): (Vec<_>, Vec<_>) = runs.into_iter().map(|(id, run)| (id, run.map(|run| run.0))).unzip();
+    tx.execute(SET_PUSH_RUNS, &[&workspaces, &runs]).await.map(drop)
+}
+
+const RELEASE: &str = "UPDATE workspaces SET held_by_pull_request_id = NULL WHERE id = ANY ($1)";
+
+/// Ends the hold of a pull request on workspaces that the caller has locked.
+pub(crate) async fn release(tx: &Tx<'_>, ids: Vec<WorkspaceId>) -> Result<(), DbError> {
+    tx.execute(RELEASE, &[&ids]).await.map(drop)
+}
+
+const SET_SETTINGS: &str = "
+    UPDATE workspaces
+    SET webhook_enabled = $2, apply_mode = $3, trigger_paths = $4, depends_on = $5, version = version + 1,
+        updated_at = plumbline_now()
+    WHERE id = $1";
+
+pub(super) async fn set_settings(tx: &Tx<'_>, new: &Tracked) -> Result<(), DbError> {
+    let mode = new.apply_mode.as_str();
+    tx.execute(SET_SETTINGS, &[&new.id, &new.is_opted_in, &mode, &new.spec.trigger_paths, &new.depends_on]).await.map(drop)
+}
+
+const OPT_IN: &str = "
+    UPDATE workspaces SET webhook_enabled = true, version = version + 1, updated_at = plumbline_now()
+    WHERE id = ANY ($1) AND NOT webhook_enabled";
+
+pub(super) async fn opt_in(tx: &Tx<'_>, ids: &[WorkspaceId]) -> Result<(), DbError> {
+    tx.execute(OPT_IN, &[&ids.to_vec()]).await.map(drop)
+}
+
+const UNLINKED: &str = "
+    SELECT business_unit_id, repo_url, array_agg(id) FROM workspaces
+    WHERE linked_url IS DISTINCT FROM repo_url AND instance_id IS NULL AND ($1::uuid IS NULL OR business_unit_id = $1)
+    GROUP BY business_unit_id, repo_url ORDER BY business_unit_id, repo_url LIMIT 1000";
+
+/// The workspaces that are new or have a new URL, by unit and URL.
+pub(super) async fn unlinked(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+) -> Result<Vec<(BusinessUnitId, String, Vec<WorkspaceId>)>, DbError> {
+    Ok(query.query(UNLINKED, &[&unit]).await?.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
+}
+
+// In another repository the first sync only records the fingerprint again.
+const LINK: &str = "
+    UPDATE workspaces
+    SET repository_id = $3, linked_url = repo_url, fingerprint = CASE WHEN repository_id = $3 THEN fingerprint END,
+        held_by_pull_request_id = CASE WHEN repository_id = $3 THEN held_by_pull_request_id END
+    WHERE id IN (SELECT id FROM workspaces WHERE id = ANY ($1) AND repo_url = $2 ORDER BY id FOR NO KEY UPDATE)";
+// The polled URL follows the workspaces, such as from HTTPS to SSH, unless a user has chosen it.
+const FOLLOW_URL: &str = "
+    UPDATE repositories r SET url = $2
+    WHERE id = $1 AND version = 1 AND NOT EXISTS (SELECT 1 FROM workspaces WHERE repository_id = $1 AND repo_url = r.url)";
+
+pub(super) async fn link(
+    tx: &Tx<'_>,
+    ids: &[WorkspaceId],
+    url: &str,
+    repository: Option<RepositoryId>,
+) -> Result<(), DbError> {
+    tx.execute(LINK, &[&ids.to_vec(), &url, &repository]).await?;
+    tx.execute(FOLLOW_URL, &[&repository, &url]).await.map(drop)
+}
+
+const WITHOUT_PLAN_ROLE: &str = "
+    SELECT DISTINCT a.account_id FROM workspaces w
+    JOIN aws_accounts a ON a.business_unit_id = w.business_unit_id
+        AND a.account_id = coalesce(w.state_aws_account_id, w.aws_account_id)
+    WHERE w.id = ANY ($1) AND w.webhook_enabled AND (a.plan_role_arn IS NULL OR a.plan_role_arn = a.apply_role_arn)
+    ORDER BY a.account_id";
+
+/// The AWS accounts of opted-in workspaces in which a plan has the same access as an apply.
+pub(super) async fn accounts_without_plan_role(query: &impl Query, ids: &[WorkspaceId]) -> Result<Vec<String>, DbError> {
+    Ok(query.query(WITHOUT_PLAN_ROLE, &[&ids.to_vec()]).await?.iter().map(|row| row.get(0)).collect())
+}

@@ -1,0 +1,53 @@
+//! What the executor of a run that Git started is told beyond other runs.
+
+use hmac::{Hmac, Mac};
+use serde_json::json;
+use sha2::Sha256;
+
+use super::followers;
+use crate::Deps;
+use crate::delivery::runs::RunError;
+use crate::delivery::runs::store::{StoredRun, git};
+use crate::formats::inputs::InputSpec;
+use crate::formats::protocol::{EffectSettings, Merge};
+use crate::platform::db::{DbError, Query};
+use crate::targets::workspaces::Workspace;
+
+/// The base that the head of a pull request is merged into.
+pub(in crate::delivery::runs) fn merge(run: &StoredRun) -> Option<Merge> {
+    Some(Merge { base_commit: run.run.base_sha.clone()?, head_ref: run.head_ref.clone()? })
+}
+
+/// Asks for the plan's effect if an approval may be carried over from or to the run.
+pub(in crate::delivery::runs) async fn settings(
+    query: &impl Query,
+    deps: &Deps,
+    run: &StoredRun,
+    workspace: &Workspace,
+) -> Result<Option<EffectSettings>, RunError> {
+    if !followers::is_from_git(&run.run) {
+        return Ok(None);
+    }
+    let root = deps.keys.key(crate::platform::secrets::Domain::Executors);
+    let root = root.map_err(|error| DbError::Row(error.to_string()))?;
+    let mac = <Hmac<Sha256> as Mac>::new_from_slice(root).expect("HMAC takes a key of any length");
+    let key = hex::encode(mac.chain_update(format!("effect/{}", workspace.id)).finalize().into_bytes());
+    let target = json!([
+        workspace.aws_account_id,
+        workspace.state_aws_account_id,
+        workspace.region,
+        workspace.azure_subscription_id,
+        workspace.gcp_project_id,
+        workspace.cluster_id,
+        workspace.terraform_workspace,
+    ]);
+    let (trigger_paths, directories) = git::triggers(query, workspace.id).await?;
+    let inputs = InputSpec {
+        kind: workspace.kind,
+        working_dir: workspace.tf_working_dir.clone(),
+        var_files: workspace.var_files.clone(),
+        trigger_paths,
+        nested: InputSpec::nested_in(&workspace.tf_working_dir, &directories),
+    };
+    Ok(Some(EffectSettings { key, target: target.to_string(), inputs }))
+}

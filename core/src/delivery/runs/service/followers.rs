@@ -1,0 +1,83 @@
+//! Queues the tasks through which pull requests and dependent workspaces follow a run.
+
+use serde_json::json;
+
+use super::batches::{DEPENDENCY, PULL_REQUEST, PUSH};
+use crate::delivery::runs::store::{StoredRun, git};
+use crate::delivery::runs::{Run, RunStatus};
+use crate::formats::ids::{BusinessUnitId, IdSource, PullRequestId, RunId};
+use crate::platform::db::{DbError, Tx};
+use crate::platform::tasks::{self, NewTask, TaskKind};
+
+/// Reports yield to the syncs that start runs.
+const REPORT_PRIORITY: i32 = 150;
+
+/// Whether a push, a pull request or an upstream workspace started the run.
+pub(crate) fn is_from_git(run: &Run) -> bool {
+    [PUSH, PULL_REQUEST, DEPENDENCY].contains(&run.trigger_source.as_str())
+}
+
+/// Queues a report for each pull request. They must be sorted, because queued duplicates are locked.
+pub(crate) async fn enqueue_reports(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    unit: BusinessUnitId,
+    pull_requests: &[PullRequestId],
+) -> Result<(), DbError> {
+    if pull_requests.is_empty() {
+        return Ok(());
+    }
+    let task = |id: &PullRequestId| NewTask {
+        priority: REPORT_PRIORITY,
+        ..NewTask::new(TaskKind::ForgeReport, unit, *id, format!("forge_report:{id}"))
+    };
+    tasks::service::enqueue_all(tx, ids, &Vec::from_iter(pull_requests.iter().map(task))).await
+}
+
+/// Queues the comparison of a plan with those approved in pull requests. With `notifies`, the task also sends the
+/// notification that the run awaits approval, if it still does.
+pub(crate) async fn enqueue_carry_overs(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    unit: BusinessUnitId,
+    runs: &[RunId],
+    notifies: bool,
+) -> Result<(), DbError> {
+    if runs.is_empty() {
+        return Ok(());
+    }
+    let task = |id: &RunId| NewTask {
+        payload: json!({ "notifies": notifies }),
+        ..NewTask::new(TaskKind::ApprovalCarryOver, unit, *id, format!("approval_carry_over:{id}:{notifies}"))
+    };
+    tasks::service::enqueue_all(tx, ids, &Vec::from_iter(runs.iter().map(task))).await
+}
+
+/// A run has a plan, a vote or an approval.
+pub(super) async fn progressed(tx: &Tx<'_>, ids: IdSource, run: &Run) -> Result<(), DbError> {
+    report(tx, ids, run, false).await
+}
+
+/// A run has ended in this status.
+pub(super) async fn ended(tx: &Tx<'_>, ids: IdSource, stored: &StoredRun, to: RunStatus) -> Result<(), DbError> {
+    let run = &stored.run;
+    // An apply outdates the plans of the workspace's open pull requests.
+    report(tx, ids, run, stored.apply_begun_at.is_some()).await?;
+    if run.command.mutates() && git::has_dependents(tx, run.business_unit_id, run.workspace_id).await? {
+        let changes_outputs =
+            to == RunStatus::Applied && run.plan_summary.as_ref().is_none_or(|plan| plan.outputs > 0);
+        let key = format!("dependency_check:{}", run.id);
+        let mut task = NewTask::new(TaskKind::DependencyCheck, run.business_unit_id, run.workspace_id, key);
+        task.payload = json!({ "changes_outputs": changes_outputs });
+        tasks::service::enqueue(tx, ids, &task).await?;
+    }
+    Ok(())
+}
+
+async fn report(tx: &Tx<'_>, ids: IdSource, run: &Run, includes_open: bool) -> Result<(), DbError> {
+    if !includes_open && !is_from_git(run) {
+        return Ok(());
+    }
+    let showing = git::pull_requests_showing(tx, vec![run.workspace_id], vec![run.id], includes_open).await?;
+    enqueue_reports(tx, ids, run.business_unit_id, &showing).await
+}

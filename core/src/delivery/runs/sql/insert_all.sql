@@ -1,0 +1,24 @@
+-- Runs that Git starts, with their steps. A run that can change its workspace is inserted as waiting.
+WITH run AS (
+    INSERT INTO runs (id, business_unit_id, workspace_id, command, waiting, hold_reason, branch, message, trigger_source,
+                      auto_approve_if_no_changes, auto_approve_skip_apply, allow_destroy, commit_sha, pull_request_id,
+                      base_sha, head_ref, authors)
+    SELECT new.id, $1, new.workspace_id, new.command, new.mutates, new.hold_reason, new.branch, new.message, new.source,
+           new.mutates, new.mutates, new.allow_destroy, new.commit_sha, new.pull_request_id, new.base_sha, new.head_ref,
+           -- The change of a run that was never applied is part of the run that replaces it.
+           ARRAY(SELECT unnest(new.authors)
+                 UNION
+                 SELECT unnest(old.authors) FROM runs old
+                 WHERE old.id = new.replaces AND old.command = 'apply' AND old.status NOT IN ('applying', 'applied'))
+    FROM jsonb_to_recordset($2) AS new (
+        id uuid, workspace_id uuid, command text, mutates boolean, hold_reason text, branch text, message text, source text,
+        allow_destroy boolean, commit_sha text, pull_request_id uuid, base_sha text, head_ref text, authors text[],
+        replaces uuid)
+    RETURNING id, workspace_id, waiting
+)
+INSERT INTO run_steps (business_unit_id, run_id, position, phase, name)
+SELECT $1, run.id, step.position, step.phase, step.name
+FROM run
+JOIN workspaces w ON w.id = run.workspace_id
+JOIN jsonb_to_recordset($3) AS step (kind text, mutates boolean, position smallint, phase text, name text)
+    ON step.kind = w.kind AND step.mutates = run.waiting

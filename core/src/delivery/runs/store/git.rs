@@ -1,0 +1,181 @@
+//! SQL of runs that Git starts, mostly for many workspaces at once.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+
+use super::digest;
+use crate::delivery::runs::{CarryOver, RunStatus, pipeline};
+use crate::formats::digest::Sha256Digest;
+use crate::formats::ids::{BusinessUnitId, PullRequestId, RunId, WorkspaceId};
+use crate::formats::protocol::Effect;
+use crate::platform::db::{DbError, Query};
+use crate::targets::workspaces::WorkspaceKind;
+
+pub(crate) async fn insert_all(query: &impl Query, unit: BusinessUnitId, runs: &Value) -> Result<(), DbError> {
+    let mut steps = Vec::new();
+    for kind in [WorkspaceKind::Terraform, WorkspaceKind::Helm] {
+        for mutates in [false, true] {
+            steps.extend(pipeline::steps_of(kind, mutates).into_iter().map(|(position, phase, name)| {
+                json!({"kind": kind, "mutates": mutates, "position": position, "phase": phase, "name": name})
+            }));
+        }
+    }
+    query.execute(include_str!("../sql/insert_all.sql"), &[&unit, runs, &json!(steps)]).await?;
+    Ok(())
+}
+
+const SUPERSEDE: &str = "
+    WITH old AS MATERIALIZED (
+        SELECT id, workspace_id, status FROM runs WHERE id = ANY ($1) AND completed_at IS NULL AND status = ANY ($3)
+        ORDER BY id FOR NO KEY UPDATE
+    ), ended AS (
+        UPDATE runs r SET status = 'cancelled', status_reason = 'superseded', error = $2, waiting = false,
+            cancel_requested_at = plumbline_now(), completed_at = plumbline_now()
+        FROM old WHERE r.id = old.id
+    ), freed AS (
+        UPDATE workspaces w SET active_run_id = NULL FROM old WHERE w.id = old.workspace_id AND w.active_run_id = old.id
+    )
+    SELECT id, workspace_id, status FROM old";
+const SKIP_STEPS: &str = "
+    UPDATE run_steps SET status = 'skipped', completed_at = plumbline_now()
+    WHERE run_id = ANY ($1) AND status IN ('pending', 'running')";
+
+/// Cancels those of the runs that are unfinished and not approved. Returns each with its previous status.
+pub(crate) async fn supersede(
+    query: &impl Query,
+    runs: Vec<RunId>,
+    why: &str,
+) -> Result<Vec<(RunId, WorkspaceId, String)>, DbError> {
+    let rows = query.query(SUPERSEDE, &[&runs, &why, &RunStatus::Cancelled.sources()]).await?;
+    // A second statement, so that it sees steps that were reported while the first waited for a run's lock.
+    query.execute(SKIP_STEPS, &[&Vec::from_iter(rows.iter().map(|row| row.get::<_, RunId>(0)))]).await?;
+    Ok(rows.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
+}
+
+const PENDING: &str = "SELECT id FROM runs WHERE id = ANY ($1) AND status = 'pending' ORDER BY id";
+
+/// Those of the runs that have neither started nor ended.
+pub(crate) async fn pending(query: &impl Query, runs: Vec<RunId>) -> Result<Vec<RunId>, DbError> {
+    Ok(query.query(PENDING, &[&runs]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+const SET_HOLDS: &str = "
+    UPDATE runs r SET hold_reason = held.reason FROM unnest($1, $2) AS held (id, reason)
+    WHERE r.id = held.id AND r.waiting AND r.hold_reason IS NOT NULL AND r.hold_reason IS DISTINCT FROM held.reason
+    RETURNING r.id, r.workspace_id";
+
+/// Changes or clears the reasons of held runs. Returns the runs that changed.
+pub(crate) async fn set_holds(
+    query: &impl Query,
+    holds: Vec<(RunId, Option<String>)>,
+) -> Result<Vec<(RunId, WorkspaceId)>, DbError> {
+    let (runs, reasons): (Vec<_>, Vec<_>) = holds.into_iter().unzip();
+    Ok(query.query(SET_HOLDS, &[&runs, &reasons]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
+
+const SHOWING: &str = "
+    SELECT DISTINCT p.id FROM pull_request_workspaces l JOIN pull_requests p ON p.id = l.pull_request_id
+    WHERE l.workspace_id = ANY ($1) AND (l.plan_run_id = ANY ($2) OR l.apply_run_id = ANY ($2) OR ($3 AND p.status = 'open'))
+    ORDER BY p.id";
+
+/// The pull requests that show one of the runs, and optionally all open ones of the workspaces.
+pub(crate) async fn pull_requests_showing(
+    query: &impl Query,
+    workspaces: Vec<WorkspaceId>,
+    runs: Vec<RunId>,
+    includes_open: bool,
+) -> Result<Vec<PullRequestId>, DbError> {
+    Ok(query.query(SHOWING, &[&workspaces, &runs, &includes_open]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+const HAS_DEPENDENTS: &str =
+    "SELECT 1 FROM workspaces WHERE business_unit_id = $1 AND depends_on <> '{}' AND $2 = ANY (depends_on) LIMIT 1";
+
+pub(crate) async fn has_dependents(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    workspace: WorkspaceId,
+) -> Result<bool, DbError> {
+    Ok(query.query_opt(HAS_DEPENDENTS, &[&unit, &workspace]).await?.is_some())
+}
+
+const IS_CURRENT_PLAN: &str = "
+    SELECT 1 FROM pull_request_workspaces l JOIN pull_requests p ON p.id = l.pull_request_id
+    WHERE l.workspace_id = $1 AND l.plan_run_id = $2 AND p.status = 'open'";
+
+/// Whether a run is the latest plan of an open pull request.
+pub(crate) async fn is_current_plan(
+    query: &impl Query,
+    workspace: WorkspaceId,
+    run: RunId,
+) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_CURRENT_PLAN, &[&workspace, &run]).await?.is_some())
+}
+
+const HOLD_WORKSPACE: &str = "UPDATE workspaces SET held_by_pull_request_id = $2 WHERE id = $1";
+
+pub(crate) async fn hold_workspace(
+    query: &impl Query,
+    workspace: WorkspaceId,
+    pull_request: PullRequestId,
+) -> Result<(), DbError> {
+    query.execute(HOLD_WORKSPACE, &[&workspace, &pull_request]).await.map(drop)
+}
+
+const IS_HELD: &str = "SELECT 1 FROM workspaces WHERE id = $1 AND held_by_pull_request_id IS NOT NULL";
+
+pub(crate) async fn is_workspace_held(query: &impl Query, workspace: WorkspaceId) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_HELD, &[&workspace]).await?.is_some())
+}
+
+const TRIGGERS: &str = "
+    SELECT w.trigger_paths, ARRAY(
+        SELECT o.tf_working_dir FROM workspaces o
+        WHERE o.repository_id = w.repository_id AND (w.tf_working_dir = '.' OR starts_with(o.tf_working_dir, w.tf_working_dir)))
+    FROM workspaces w WHERE w.id = $1";
+
+/// A workspace's trigger paths, and the working directories in its repository that may be nested in its own.
+pub(crate) async fn triggers(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<(Vec<String>, BTreeSet<String>), DbError> {
+    let row = query.query_one(TRIGGERS, &[&workspace]).await?;
+    Ok((row.get(0), row.get::<_, Vec<String>>(1).into_iter().collect()))
+}
+
+const SET_EFFECT: &str = "UPDATE runs SET effect_digest = $2, effect_parts = $3 WHERE id = $1";
+
+pub(crate) async fn set_effect(query: &impl Query, id: RunId, effect: &Effect) -> Result<(), DbError> {
+    query.execute(SET_EFFECT, &[&id, &effect.digest.0.to_vec(), &json!(effect.parts)]).await.map(drop)
+}
+
+const EFFECT: &str = "SELECT effect_digest, effect_parts FROM runs WHERE id = $1";
+
+pub(crate) async fn effect(query: &impl Query, id: RunId) -> Result<Option<Effect>, DbError> {
+    let row = query.query_one(EFFECT, &[&id]).await?;
+    let parts: BTreeMap<String, String> =
+        row.get::<_, Option<Value>>(1).and_then(|parts| serde_json::from_value(parts).ok()).unwrap_or_default();
+    Ok(digest(&row, "effect_digest").map(|digest: Sha256Digest| Effect { digest, parts }))
+}
+
+const APPROVED_PLANS: &str = "
+    SELECT r.id FROM pull_request_workspaces l JOIN runs r ON r.id = l.plan_run_id
+    WHERE l.workspace_id = $1 AND l.apply_run_id = $2 AND r.status = 'planned'
+      AND EXISTS (SELECT 1 FROM run_approvals a WHERE a.run_id = r.id)
+    ORDER BY r.id DESC";
+
+/// The plans with approvals of the pull requests that a run applies, newest first.
+pub(crate) async fn approved_plans(
+    query: &impl Query,
+    workspace: WorkspaceId,
+    run: RunId,
+) -> Result<Vec<RunId>, DbError> {
+    Ok(query.query(APPROVED_PLANS, &[&workspace, &run]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+const SET_CARRY_OVER: &str = "UPDATE runs SET carry_over = $2 WHERE id = $1";
+
+pub(crate) async fn set_carry_over(query: &impl Query, id: RunId, result: &CarryOver) -> Result<(), DbError> {
+    query.execute(SET_CARRY_OVER, &[&id, &json!(result)]).await.map(drop)
+}
