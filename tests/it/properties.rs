@@ -1,7 +1,9 @@
 //! Seeded property tests of the parsers and of plan redaction.
 
+use plumbline_core::delivery::webhooks::{RawDelivery, payloads};
 use plumbline_core::formats::configurations::Module;
 use plumbline_core::formats::costs::Decimal;
+use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::formats::plans::{Known, read_plan};
 use plumbline_core::formats::releases::Manifest;
 use plumbline_core::formats::text::parse_seconds;
@@ -204,6 +206,34 @@ proptest! {
         prop_assert_eq!(a.to_string().parse(), Ok(a));
         prop_assert_eq!(a + b - b, a);
         prop_assert_eq!(a.times(Decimal::whole(1)), Some(a));
+    }
+
+    #[test]
+    fn a_webhook_payload_is_rejected_or_safe_to_store(
+        event in select(&["push", "pull_request", "issue_comment", "merge_group", "star"][..]),
+        branch in fragments(&["main", "/", "..", "-", "é", "\0", "\n"], 4),
+        path in fragments(&["acme", "/", ".git", "%00", "İ", "\0"], 4),
+        number: i64,
+        field in select(&["ref", "after", "action", "number", "issue", "comment", "sender", "other"][..]),
+        replacement in any_json(),
+    ) {
+        let mut body = json!({
+            "ref": format!("refs/heads/{branch}"), "after": "a".repeat(40), "action": "opened", "number": number,
+            "issue": { "number": number, "pull_request": {} }, "comment": { "body": branch }, "sender": { "id": number },
+            "repository": { "clone_url": format!("https://git.example.com/a{path}") },
+        });
+        body[field] = replacement;
+        let body = body.to_string();
+        let headers = [("x-github-event", event.as_bytes()), ("x-github-delivery", branch.as_bytes())];
+        let delivery = RawDelivery { forge: ForgeKind::Github, headers: &headers, body: body.as_bytes() };
+        if let Ok(payload) = payloads::read(&delivery) {
+            let push = payload.hint.push();
+            let mut texts = vec![payload.delivery_key.clone(), payload.repository_keys.concat()];
+            texts.extend(push.map(|push| push.branch.clone()));
+            prop_assert!(!texts.concat().contains(char::is_control), "{:?}", payload);
+            let number = payload.hint.pull_request_number().or(push.and_then(|push| push.sender_id));
+            prop_assert!(number.is_none_or(|number| number > 0), "{:?}", payload);
+        }
     }
 
     #[test]

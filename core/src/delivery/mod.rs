@@ -8,6 +8,7 @@ pub mod promotions;
 pub mod repositories;
 pub mod runs;
 pub mod schedules;
+pub mod webhooks;
 
 #[cfg(feature = "store")]
 pub mod identity_tokens;
