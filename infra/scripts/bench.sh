@@ -17,7 +17,7 @@ else
 fi
 # The same packages in both commands: others would have other features, and everything would be built twice.
 packages=()
-for package in tests emulator executor api tfstate signin callback worker outbound reconciler migrate; do
+for package in tests emulator executor api tfstate signin webhooks callback worker outbound reconciler migrate; do
   packages+=(-p "plumbline-$package")
 done
 cargo build --release --bins --bench budgets "${packages[@]}"

@@ -31,6 +31,7 @@ pub(crate) struct Functions {
     pub(crate) api: Router,
     pub(crate) tfstate: Router,
     pub(crate) signin: Router,
+    pub(crate) webhooks: Router,
     pub(crate) callback: Router,
 }
 
@@ -41,6 +42,7 @@ impl Functions {
             api: plumbline_api::router(roles.deps(deps, Function::Api)?),
             tfstate: plumbline_tfstate::router(roles.deps(deps, Function::Tfstate)?),
             signin: plumbline_signin::router(roles.deps(deps, Function::Signin)?),
+            webhooks: plumbline_webhooks::router(roles.deps(deps, Function::Webhooks)?),
             callback: plumbline_callback::router(roles.deps(deps, Function::Callback)?),
         })
     }
@@ -55,6 +57,8 @@ impl Functions {
             &self.tfstate
         } else if plumbline_signin::serves(path) {
             &self.signin
+        } else if plumbline_webhooks::serves(path) {
+            &self.webhooks
         } else if path.starts_with("/executor/v1/") {
             &self.callback
         } else {

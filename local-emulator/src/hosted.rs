@@ -66,6 +66,7 @@ impl Hosted {
             api: front(Function::Api),
             tfstate: front(Function::Tfstate),
             signin: front(Function::Signin),
+            webhooks: front(Function::Webhooks),
             callback: front(Function::Callback),
         }
     }
@@ -87,7 +88,9 @@ impl Hosted {
 
 fn timeout(function: Function) -> Duration {
     match function {
-        Function::Api | Function::Tfstate | Function::Signin | Function::Callback => ANSWER_TIMEOUT,
+        Function::Api | Function::Tfstate | Function::Signin | Function::Webhooks | Function::Callback => {
+            ANSWER_TIMEOUT
+        }
         Function::Worker | Function::Outbound | Function::Reconciler => WORK_TIMEOUT,
     }
 }

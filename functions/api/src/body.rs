@@ -64,7 +64,8 @@ pub(crate) async fn read(request: Request, bytes_max: usize) -> Result<Bytes, Pr
     ))
 }
 
-pub(crate) async fn read_within(body: axum::body::Body, bytes_max: usize) -> Result<Bytes, Problem> {
+/// Reads a whole body. One of more than `bytes_max` bytes is rejected with status 413.
+pub async fn read_within(body: axum::body::Body, bytes_max: usize) -> Result<Bytes, Problem> {
     let too_large = || {
         Problem::new(
             StatusCode::PAYLOAD_TOO_LARGE,

@@ -17,6 +17,7 @@ mod schedules;
 mod tasks;
 mod tfstates;
 mod variables;
+mod webhooks;
 mod workspaces;
 
 use axum::http::{HeaderValue, StatusCode, header};

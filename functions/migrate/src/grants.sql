@@ -11,6 +11,7 @@ BEGIN
             ('plumbline_api',        '10s'),
             ('plumbline_tfstate',    '10s'),
             ('plumbline_signin',     '10s'),
+            ('plumbline_webhooks',   '10s'),
             ('plumbline_callback',   '10s'),
             ('plumbline_worker',     '30s'),
             ('plumbline_outbound',   '30s'),
@@ -34,21 +35,21 @@ END $roles$;
 
 REVOKE ALL ON ALL TABLES IN SCHEMA public
     FROM plumbline_api, plumbline_tfstate, plumbline_signin, plumbline_callback, plumbline_worker, plumbline_outbound,
-        plumbline_reconciler;
+        plumbline_reconciler, plumbline_webhooks;
 REVOKE CREATE ON SCHEMA public FROM PUBLIC;
 GRANT USAGE ON SCHEMA public
     TO plumbline_api, plumbline_tfstate, plumbline_signin, plumbline_callback, plumbline_worker, plumbline_outbound,
-        plumbline_reconciler;
+        plumbline_reconciler, plumbline_webhooks;
 
 -- Everyone: which installation this is, and the audit log, which only grows: entries are written and heads moved by
 -- the database itself.
 GRANT SELECT ON installation, sweep_ticks, schema_migrations, business_units
     TO plumbline_api, plumbline_tfstate, plumbline_signin, plumbline_callback, plumbline_worker, plumbline_outbound,
-        plumbline_reconciler;
+        plumbline_reconciler, plumbline_webhooks;
 REVOKE EXECUTE ON FUNCTION audit_append(uuid, text, text, text) FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION audit_append(uuid, text, text, text)
     TO plumbline_api, plumbline_tfstate, plumbline_signin, plumbline_callback, plumbline_worker, plumbline_outbound,
-        plumbline_reconciler;
+        plumbline_reconciler, plumbline_webhooks;
 
 -- api: people, sessions, settings, runs as people change them. Not what executors report: plans, logs, artifacts.
 GRANT SELECT ON users, memberships, invites, user_presence, sessions, login_attempts, idempotency_keys, queue_units, tasks,
@@ -144,6 +145,17 @@ GRANT SELECT ON platform_config TO plumbline_signin;
 GRANT SELECT, INSERT, UPDATE ON login_attempts, oidc_sign_ins TO plumbline_signin;
 -- api trades the codes.
 GRANT SELECT, UPDATE ON oidc_sign_ins TO plumbline_api;
+
+-- webhooks: verifies and records deliveries, and queues syncs. It cannot read Git credentials, runs or task payloads.
+GRANT SELECT ON unit_config TO plumbline_webhooks;
+GRANT SELECT (id, business_unit_id, key, forge) ON repositories TO plumbline_webhooks;
+GRANT SELECT (business_unit_id, repository_id, repo_ref, webhook_enabled) ON workspaces TO plumbline_webhooks;
+GRANT INSERT ON deliveries TO plumbline_webhooks;
+-- An upsert needs SELECT on the columns of its conflict target.
+GRANT SELECT (id, repository_id, number), INSERT (id, business_unit_id, repository_id, number), UPDATE (needs_sync)
+    ON pull_requests TO plumbline_webhooks;
+GRANT SELECT (id, business_unit_id, dedupe_key, status), INSERT, UPDATE (dedupe_key) ON tasks TO plumbline_webhooks;
+GRANT SELECT (business_unit_id, class), INSERT (business_unit_id, class) ON queue_units TO plumbline_webhooks;
 
 -- callback: what executors trade, report and upload. Nothing about people.
 GRANT SELECT ON tasks, finished_tasks, queue_units, launch_budget, executors, tickets, runs, run_steps, log_chunks,

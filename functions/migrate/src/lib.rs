@@ -8,10 +8,11 @@ use plumbline_core::platform::rekeys;
 use serde::Serialize;
 
 /// The roles that grants are given to, one per function.
-pub const ROLES: [&str; 8] = [
+pub const ROLES: [&str; 9] = [
     "plumbline_api",
     "plumbline_tfstate",
     "plumbline_signin",
+    "plumbline_webhooks",
     "plumbline_callback",
     "plumbline_worker",
     "plumbline_outbound",

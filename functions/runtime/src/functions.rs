@@ -11,6 +11,8 @@ pub enum Function {
     Tfstate,
     /// Sign-in through the identity provider.
     Signin,
+    /// Receives Git webhooks.
+    Webhooks,
     /// What executors trade, report and upload.
     Callback,
     /// Claims and launches.
@@ -23,10 +25,11 @@ pub enum Function {
 
 impl Function {
     /// Every function.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::Api,
         Self::Tfstate,
         Self::Signin,
+        Self::Webhooks,
         Self::Callback,
         Self::Worker,
         Self::Outbound,
@@ -39,6 +42,7 @@ impl Function {
             Self::Api => "api",
             Self::Tfstate => "tfstate",
             Self::Signin => "signin",
+            Self::Webhooks => "webhooks",
             Self::Callback => "callback",
             Self::Worker => "worker",
             Self::Outbound => "outbound",
@@ -52,6 +56,7 @@ impl Function {
             Self::Api => "plumbline_api",
             Self::Tfstate => "plumbline_tfstate",
             Self::Signin => "plumbline_signin",
+            Self::Webhooks => "plumbline_webhooks",
             Self::Callback => "plumbline_callback",
             Self::Worker => "plumbline_worker",
             Self::Outbound => "plumbline_outbound",
@@ -79,6 +84,8 @@ impl Function {
             Self::Tfstate => &[Domain::Sessions, Domain::Aws, Domain::Azure, Domain::Gcp],
             // The client's secret is a setting of the platform; no other sealed value can be read with its role.
             Self::Signin => &[Domain::Signin, Domain::Config],
+            // The webhook secret is a setting of the business unit.
+            Self::Webhooks => &[Domain::Config],
             // Bundles carry what lets git and clouds in; nobody else's secrets are opened there.
             Self::Callback => &[
                 Domain::Executors,

@@ -42,5 +42,6 @@ mod trials;
 mod users;
 mod variables;
 mod wakes;
+mod webhooks;
 mod workspace_locks;
 mod workspaces;

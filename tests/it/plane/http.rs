@@ -36,6 +36,8 @@ impl TestPlane {
             (Function::Tfstate, plumbline_tfstate::router)
         } else if plumbline_signin::serves(path) {
             (Function::Signin, plumbline_signin::router)
+        } else if plumbline_webhooks::serves(path) {
+            (Function::Webhooks, plumbline_webhooks::router)
         } else {
             (Function::Api, plumbline_api::router)
         };

@@ -53,6 +53,7 @@ async fn every_role_signs_in_and_is_refused_what_is_not_its_own() {
     for (role, forbidden) in [
         ("plumbline_api", ["INSERT INTO log_chunks SELECT * FROM log_chunks", "DELETE FROM sessions"]),
         ("plumbline_tfstate", ["SELECT password_hash FROM users", "UPDATE runs SET status = 'applied'"]),
+        ("plumbline_webhooks", ["SELECT * FROM git_credentials", "SELECT payload FROM tasks"]),
         ("plumbline_callback", ["SELECT email FROM users", "UPDATE memberships SET role = 'admin'"]),
         ("plumbline_worker", ["SELECT * FROM sessions", "DELETE FROM workspaces"]),
         ("plumbline_outbound", ["UPDATE runs SET approved_at = plumbline_now()", "SELECT * FROM executors"]),
@@ -196,6 +197,7 @@ async fn every_role_gives_up_waiting_after_the_time_that_its_function_has() {
         ("plumbline_api", "10s"),
         ("plumbline_tfstate", "10s"),
         ("plumbline_signin", "10s"),
+        ("plumbline_webhooks", "10s"),
         ("plumbline_callback", "10s"),
         ("plumbline_worker", "30s"),
         ("plumbline_outbound", "30s"),
@@ -212,5 +214,5 @@ async fn every_role_gives_up_waiting_after_the_time_that_its_function_has() {
             assert_eq!(row.get::<_, &str>(0), expected, "{role}: {setting}");
         }
     }
-    assert_eq!(plumbline_migrate::ROLES.len(), 8, "the table has them all");
+    assert_eq!(plumbline_migrate::ROLES.len(), 9, "the table has them all");
 }

@@ -1,0 +1,11 @@
+//! The Lambda `webhooks`.
+
+use plumbline_runtime::Function;
+
+// A function has one request at a time: a second thread would only be woken for nothing.
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> anyhow::Result<()> {
+    plumbline_runtime::init_logs(env!("CARGO_PKG_NAME"));
+    let deps = plumbline_runtime::deps_from_environment(Function::Webhooks).await?;
+    lambda_http::run(plumbline_webhooks::router(deps)).await.map_err(|error| anyhow::anyhow!(error))
+}
