@@ -1,0 +1,163 @@
+//! Decides the stage, display name and position of each workspace in the comment.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use crate::delivery::pull_requests::model::{Report, ReportRow};
+use crate::delivery::runs::{EndReason, Run, RunStatus};
+use crate::formats::forges::PullRequestStatus;
+use crate::formats::plans::RiskClass;
+
+const NAME_CHARS_MAX: usize = 120;
+const ENVIRONMENT_CHARS_MAX: usize = 40;
+
+/// How far a workspace has come, in the order of the headline.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Stage {
+    Failed,
+    Rejected,
+    Cancelled,
+    AwaitingApproval,
+    Applying,
+    Planning,
+    Waiting,
+    NotPlanned,
+    Superseded,
+    Planned,
+    Applied,
+    Removed,
+    Unchanged,
+}
+
+impl Stage {
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Self::Failed => "failed",
+            Self::Rejected => "rejected",
+            Self::Cancelled => "cancelled",
+            Self::AwaitingApproval => "awaiting approval",
+            Self::Applying => "applying",
+            Self::Planning => "planning",
+            Self::Waiting => "waiting",
+            Self::NotPlanned => "not planned",
+            Self::Superseded => "superseded",
+            Self::Planned => "planned",
+            Self::Applied => "applied",
+            Self::Removed => "removed",
+            Self::Unchanged => "unchanged",
+        }
+    }
+
+    pub(super) fn is_unsuccessful(self) -> bool {
+        matches!(self, Self::Failed | Self::Rejected | Self::Cancelled)
+    }
+
+    pub(super) fn is_in_progress(self) -> bool {
+        matches!(self, Self::Applying | Self::Planning | Self::Waiting)
+    }
+
+    fn of(run: &Run) -> Self {
+        match run.status {
+            _ if run.status_reason == Some(EndReason::Superseded) => Self::Superseded,
+            _ if run.status_reason == Some(EndReason::Rejected) => Self::Rejected,
+            RunStatus::Failed => Self::Failed,
+            RunStatus::Cancelled => Self::Cancelled,
+            RunStatus::Pending => Self::Waiting,
+            RunStatus::Running | RunStatus::Planning => Self::Planning,
+            RunStatus::AwaitingApproval => Self::AwaitingApproval,
+            RunStatus::Applying => Self::Applying,
+            RunStatus::Planned | RunStatus::Applied if run.has_changes == Some(false) => Self::Unchanged,
+            RunStatus::Planned => Self::Planned,
+            RunStatus::Applied => Self::Applied,
+        }
+    }
+}
+
+/// A workspace as the comment shows it.
+pub(super) struct Entry<'a> {
+    pub(super) row: &'a ReportRow,
+    /// The apply run, or else the plan. `None` also if the merged change had nothing to apply.
+    pub(super) run: Option<&'a Run>,
+    pub(super) stage: Stage,
+    pub(super) is_outdated: bool,
+    pub(super) is_provisional: bool,
+    has_namesake: bool,
+}
+
+impl<'a> Entry<'a> {
+    /// Failures first, then by descending risk, then by name.
+    pub(super) fn list(report: &'a Report) -> Vec<Self> {
+        let mut names: BTreeMap<&str, usize> = BTreeMap::new();
+        for row in &report.rows {
+            *names.entry(row.workspace.name.as_str()).or_default() += 1;
+        }
+        let mut entries: Vec<Self> = report
+            .rows
+            .iter()
+            .map(|row| Self::new(report, row, names[row.workspace.name.as_str()] > 1))
+            .collect();
+        entries.sort_by_key(|entry| {
+            let row: &'a ReportRow = entry.row;
+            let workspace = &row.workspace;
+            let urgency = Reverse((entry.stage.is_unsuccessful(), entry.risk()));
+            (urgency, &workspace.name, &workspace.environment, workspace.workspace_id)
+        });
+        entries
+    }
+
+    /// The name, with the environment if the name is ambiguous. `escape` formats each of them.
+    pub(super) fn name(&self, escape: fn(&str, usize) -> String) -> String {
+        let name = escape(&self.row.workspace.name, NAME_CHARS_MAX);
+        if self.has_namesake {
+            format!("{name} in {}", escape(&self.row.workspace.environment, ENVIRONMENT_CHARS_MAX))
+        } else {
+            name
+        }
+    }
+
+    /// The labels that qualify the stage, with a leading space; empty if there are none.
+    pub(super) fn labels(&self) -> String {
+        let labels = [
+            (self.is_outdated, "outdated"),
+            (self.is_provisional, "provisional"),
+            (self.row.workspace.is_held, "held"),
+            (self.row.workspace.is_removed && self.stage != Stage::Removed, "removed"),
+        ];
+        let labels: Vec<&str> =
+            labels.into_iter().filter_map(|(is_set, label)| is_set.then_some(label)).collect();
+        if labels.is_empty() { String::new() } else { format!(" ({})", labels.join(", ")) }
+    }
+
+    /// Whether the plan finished but could not be parsed.
+    pub(super) fn is_unreadable(&self) -> bool {
+        self.run.is_some_and(|run| run.has_changes == Some(true) && run.risk.is_none())
+    }
+
+    /// An unreadable plan ranks as the most dangerous.
+    fn risk(&self) -> Option<RiskClass> {
+        if self.is_unreadable() { Some(RiskClass::StatefulDestroy) } else { self.run?.risk }
+    }
+
+    fn new(report: &Report, row: &'a ReportRow, has_namesake: bool) -> Self {
+        let is_merged = report.pull.status == PullRequestStatus::Merged;
+        let is_landed = is_merged && report.is_landed;
+        let run = row.apply.as_ref().or(row.plan.as_ref().filter(|_| !is_landed));
+        let stage = match run.map(Stage::of) {
+            None | Some(Stage::Unchanged) if row.workspace.is_removed => Stage::Removed,
+            None if is_landed => Stage::Unchanged,
+            _ if is_merged && row.apply.is_none() => Stage::Waiting,
+            None => Stage::NotPlanned,
+            Some(stage) => stage,
+        };
+        let is_preview =
+            report.pull.status == PullRequestStatus::Open && row.apply.is_none() && run.is_some();
+        Self {
+            row,
+            run,
+            stage,
+            is_outdated: is_preview && row.workspace.is_outdated,
+            is_provisional: is_preview && row.workspace.is_provisional,
+            has_namesake,
+        }
+    }
+}

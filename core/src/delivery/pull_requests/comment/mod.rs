@@ -1,0 +1,152 @@
+//! Renders the comment of a pull request.
+//!
+//! The same report always gives the same text, so an unchanged comment is never posted again. All user text goes through
+//! `markdown`. The opening and the ending have a bounded size; the table and then the details get the remaining room.
+
+mod details;
+mod entries;
+mod markdown;
+mod next_step;
+mod notes;
+mod table;
+
+use std::collections::BTreeMap;
+
+use entries::{Entry, Stage};
+use markdown::{code, counted, prose};
+
+use super::model::Report;
+use crate::formats::forges::PullRequestStatus;
+use crate::formats::ids::RunId;
+
+/// GitHub rejects a comment of more than 65,536 characters.
+const COMMENT_BYTES_MAX: usize = 60_000;
+/// Room for the sentence about omitted content, without its URL.
+const OMISSION_BYTES_MAX: usize = 120;
+const UNCHANGED_NAMES_MAX: usize = 20;
+const REPLIES_MAX: usize = 5;
+/// Longest notice or reply.
+const MESSAGE_CHARS_MAX: usize = 800;
+/// Longest login or business unit slug.
+const NAME_CHARS_MAX: usize = 64;
+const SHORT_SHA_CHARS: usize = 7;
+
+/// The invisible first line of a business unit's comment.
+pub(super) fn marker(unit_slug: &str) -> String {
+    let slug = unit_slug.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').take(NAME_CHARS_MAX);
+    format!("<!-- plumbline:{} -->", slug.collect::<String>())
+}
+
+/// The comment in Markdown, starting with its marker.
+pub(super) fn render(report: &Report) -> String {
+    let entries = Entry::list(report);
+    let (unchanged, listed): (Vec<&Entry<'_>>, Vec<&Entry<'_>>) =
+        entries.iter().partition(|entry| entry.stage == Stage::Unchanged);
+    let opening = opening(report, &entries);
+    let remarks = unchanged_line(report, &unchanged) + &legend(&entries);
+    let ending = replies(report) + &next_step::render(report, &entries);
+    let url = pull_request_url(report);
+
+    let fixed = opening.len() + remarks.len() + ending.len() + OMISSION_BYTES_MAX + url.len();
+    let room = COMMENT_BYTES_MAX.saturating_sub(fixed);
+    let (table, shown) = table::render(report, &listed, room);
+    if shown < listed.len() {
+        let omitted = counted(listed.len() - shown, "more workspace");
+        return format!(
+            "{opening}{table}{omitted} did not fit. See the [full list]({url}).\n\n{remarks}{ending}"
+        );
+    }
+    let (mut details, is_cut) = details::render(report.detail, &listed, room - table.len());
+    if is_cut {
+        details += "The remaining changes did not fit. Open the runs to see them.\n\n";
+    }
+    format!("{opening}{table}{remarks}{details}{ending}")
+}
+
+/// Where a link to the pull request in Plumbline leads.
+pub(super) fn pull_request_url(report: &Report) -> String {
+    format!("{}/api/v1/pull-requests/{}", report.public_url.trim_end_matches('/'), report.pull.id)
+}
+
+fn run_url(report: &Report, id: RunId) -> String {
+    format!("{}/api/v1/runs/{id}", report.public_url.trim_end_matches('/'))
+}
+
+/// The marker, the headline, the totals and the notice.
+fn opening(report: &Report, entries: &[Entry<'_>]) -> String {
+    let pull = &report.pull;
+    let mut stages: BTreeMap<Stage, usize> = BTreeMap::new();
+    for entry in entries {
+        *stages.entry(entry.stage).or_default() += 1;
+    }
+    let stages: Vec<String> =
+        stages.iter().map(|(stage, count)| format!("{count} {}", stage.label())).collect();
+    let headline = if stages.is_empty() { "no workspace is affected".to_owned() } else { stages.join(", ") };
+
+    let short = |sha: &str| code(&sha.chars().take(SHORT_SHA_CHARS).collect::<String>(), SHORT_SHA_CHARS);
+    let commit = match pull.status {
+        PullRequestStatus::Open => format!("Commit {}", short(&pull.head_sha)),
+        PullRequestStatus::Merged => {
+            format!("Merged as {}", short(pull.merge_commit_sha.as_deref().unwrap_or(&pull.head_sha)))
+        }
+        PullRequestStatus::Closed => format!("Closed without merging at {}", short(&pull.head_sha)),
+    };
+    let summaries: Vec<_> = entries.iter().filter_map(|entry| entry.run?.plan_summary.as_ref()).collect();
+    let totals = table::counts(&summaries);
+    let totals = if totals.is_empty() { totals } else { format!(" Planned in total: {totals}.") };
+    let notice = pull.notice.as_deref().filter(|_| pull.status == PullRequestStatus::Open);
+    let notice = notice.map(|notice| format!("**Note:** {}\n\n", prose(notice, MESSAGE_CHARS_MAX)));
+    format!(
+        "{}\n### Plumbline {}: {headline}\n\n{commit}.{totals}\n\n{}",
+        marker(&report.unit_slug),
+        code(&report.unit_slug, NAME_CHARS_MAX),
+        notice.unwrap_or_default()
+    )
+}
+
+fn unchanged_line(report: &Report, unchanged: &[&Entry<'_>]) -> String {
+    if unchanged.is_empty() {
+        return String::new();
+    }
+    let shown = unchanged.iter().take(UNCHANGED_NAMES_MAX);
+    let mut names = shown.map(|entry| entry.name(code) + &entry.labels()).collect::<Vec<_>>().join(", ");
+    if unchanged.len() > UNCHANGED_NAMES_MAX {
+        names += &format!(" and {} more", unchanged.len() - UNCHANGED_NAMES_MAX);
+    }
+    let label =
+        if report.pull.status == PullRequestStatus::Merged { "Nothing to apply" } else { "No changes" };
+    format!("{label}: {names}.\n\n")
+}
+
+/// Explains the labels that are in use.
+fn legend(entries: &[Entry<'_>]) -> String {
+    let explanations = [
+        (
+            entries.iter().any(|entry| entry.is_outdated),
+            "**Outdated:** the target branch or the state has changed since the plan.\n\n",
+        ),
+        (
+            entries.iter().any(|entry| entry.is_provisional),
+            "**Provisional:** the plan may change once an upstream workspace is applied.\n\n",
+        ),
+        (
+            entries.iter().any(|entry| entry.row.workspace.is_held),
+            "**Held:** other applies wait until this pull request is merged, closed or released with \
+             `plumb unlock`.\n\n",
+        ),
+        (
+            entries.iter().any(|entry| entry.row.workspace.is_removed),
+            "**Removed:** the working directory is deleted. Nothing is destroyed; to remove the resources, \
+             start a destroy run while the directory exists.\n\n",
+        ),
+    ];
+    explanations.into_iter().filter_map(|(is_used, text)| is_used.then_some(text)).collect()
+}
+
+fn replies(report: &Report) -> String {
+    let latest = &report.replies[report.replies.len().saturating_sub(REPLIES_MAX)..];
+    let reply = |(login, text): &(String, String)| {
+        format!("> Reply to {}: {}\n\n", code(login, NAME_CHARS_MAX), prose(text, MESSAGE_CHARS_MAX))
+    };
+    latest.iter().map(reply).collect()
+}

@@ -1,0 +1,113 @@
+//! The last paragraph of the comment: what a reader can do now.
+
+use super::entries::{Entry, Stage};
+use super::markdown::code;
+use crate::delivery::pull_requests::model::Report;
+use crate::delivery::repositories::ApplyMode;
+use crate::formats::forges::PullRequestStatus;
+
+const COMMAND_CHARS_MAX: usize = 100;
+const WAIT: &str = "Wait for the runs to finish. This comment updates automatically.";
+
+pub(super) fn render(report: &Report, entries: &[Entry<'_>]) -> String {
+    let step = match report.pull.status {
+        PullRequestStatus::Open => while_open(report, entries),
+        PullRequestStatus::Merged => after_merge(report, entries),
+        PullRequestStatus::Closed if entries.iter().any(|entry| entry.stage == Stage::Applied) => {
+            "Applied changes are still in place. To revert them, approve the run of the target branch."
+                .to_owned()
+        }
+        PullRequestStatus::Closed => "Reopen the pull request to plan it again.".to_owned(),
+    };
+    format!("**Next:** {step}\n")
+}
+
+fn while_open(report: &Report, entries: &[Entry<'_>]) -> String {
+    let pull = &report.pull;
+    let mut steps: Vec<String> = plan_step(report, entries).into_iter().collect();
+    let changed: Vec<&Entry<'_>> = entries
+        .iter()
+        .filter(|entry| matches!(entry.stage, Stage::Planned | Stage::AwaitingApproval))
+        .filter(|entry| entry.row.workspace.apply_mode != ApplyMode::PlanOnly)
+        .collect();
+    let is_approved = !changed.is_empty()
+        && changed.iter().all(|entry| {
+            entry.stage == Stage::Planned && entry.row.approvals > 0 && entry.row.missing_approvals.is_empty()
+        });
+    let applies_first =
+        !pull.is_fork && changed.iter().any(|entry| entry.row.workspace.apply_mode == ApplyMode::BeforeMerge);
+    let is_running = entries.iter().any(|entry| entry.stage.is_in_progress());
+    let is_ready = steps.is_empty() && !is_running;
+
+    if let Some(plans) = &report.code {
+        let approve = command("approve", plans);
+        steps.push(match (is_approved, is_ready && !applies_first) {
+            (true, true) => {
+                format!("Merge to apply the approved plans. To add an approval, comment {approve}.")
+            }
+            (true, false) => format!("To add an approval, comment {approve}."),
+            (false, true) => format!("Comment {approve} to approve these plans, then merge to apply them."),
+            (false, false) => format!("Comment {approve} to approve the finished plans."),
+        });
+        if applies_first {
+            let start = if pull.is_draft { "Mark the draft as ready, then comment" } else { "Comment" };
+            steps.push(format!("{start} {} to apply before merging.", command("apply", plans)));
+        }
+    } else if is_ready && changed.iter().any(|entry| entry.stage == Stage::AwaitingApproval) {
+        steps.push("Open the runs that await approval, and approve or reject them.".to_owned());
+    } else if is_ready {
+        steps.push("Merge when ready.".to_owned());
+    }
+    if is_running {
+        steps.push(WAIT.to_owned());
+    }
+    steps.join(" ")
+}
+
+fn plan_step(report: &Report, entries: &[Entry<'_>]) -> Option<String> {
+    let pull = &report.pull;
+    let plan = if pull.is_fork { command("plan", &pull.head_sha) } else { "`plumb plan`".to_owned() };
+    let is_unplanned =
+        entries.iter().any(|entry| matches!(entry.stage, Stage::NotPlanned | Stage::Superseded));
+    if entries.iter().any(|entry| entry.stage.is_unsuccessful()) {
+        Some(format!("Push a fix, or comment {plan} to try again."))
+    } else if is_unplanned && pull.is_fork {
+        Some(format!(
+            "If forks are allowed, an operator can review this commit and comment {plan} to plan it."
+        ))
+    } else if is_unplanned {
+        Some(format!("Comment {plan} to start planning."))
+    } else if entries.iter().any(|entry| entry.is_outdated) {
+        Some(format!("Comment {plan} to refresh the outdated plans."))
+    } else {
+        None
+    }
+}
+
+fn after_merge(report: &Report, entries: &[Entry<'_>]) -> String {
+    let mut steps = Vec::new();
+    if entries.iter().any(|entry| entry.stage.is_unsuccessful()) {
+        steps.push("Check the runs that did not succeed, then merge a fix or start a new run.".to_owned());
+    }
+    if entries.iter().any(|entry| entry.stage == Stage::AwaitingApproval) {
+        steps.push(match &report.code {
+            Some(plans) => {
+                format!("Review the new plans, then comment {} to apply them.", command("approve", plans))
+            }
+            None => "Open the runs that await approval, and approve or reject them.".to_owned(),
+        });
+    }
+    if entries.iter().any(|entry| entry.stage == Stage::Superseded) {
+        steps.push(
+            "Follow the newer run of each superseded workspace, which includes this change.".to_owned(),
+        );
+    }
+    if !report.is_landed || entries.iter().any(|entry| entry.stage.is_in_progress()) {
+        steps.push(WAIT.to_owned());
+    }
+    if steps.is_empty() { "Nothing left to do.".to_owned() } else { steps.join(" ") }
+}
+
+fn command(verb: &str, argument: &str) -> String {
+    code(&format!("plumb {verb} {argument}"), COMMAND_CHARS_MAX)
+}

@@ -1,0 +1,96 @@
+//! Explains why a workspace failed, waits or needs approval, as far as the comment's readers may know.
+
+use super::entries::{Entry, Stage};
+use super::markdown::{code, counted, prose};
+use crate::delivery::pull_requests::model::Detail;
+use crate::delivery::runs::{CarryOver, EndReason, Run};
+
+const REASON_CHARS_MAX: usize = 300;
+const ITEM_CHARS_MAX: usize = 120;
+const DIFFERENCES_MAX: usize = 10;
+const RULES_MAX: usize = 5;
+
+/// One list item per note, each ending in a line break.
+pub(super) fn render(detail: Detail, entry: &Entry<'_>) -> String {
+    let Some(run) = entry.run else { return String::new() };
+    let mut notes = Vec::new();
+    if entry.stage.is_unsuccessful() {
+        notes.extend(failure(detail, run));
+    }
+    if let Some(waiting) = run.waiting.as_ref().filter(|_| detail != Detail::Counts) {
+        notes.push(format!("is waiting: {}", prose(&waiting.reason, REASON_CHARS_MAX)));
+    }
+    notes.extend(run.carry_over.as_ref().and_then(|carry_over| comparison(detail, carry_over)));
+    for (rule, missing) in missing_approvals(entry).iter().take(RULES_MAX) {
+        let rule = if detail == Detail::Counts {
+            "an approval rule".to_owned()
+        } else {
+            format!("the approval rule {}", code(rule, ITEM_CHARS_MAX))
+        };
+        notes.push(format!("does not meet {rule}: {}", prose(missing, ITEM_CHARS_MAX)));
+    }
+    let name = entry.name(code);
+    notes.iter().fold(String::new(), |list, note| list + "- " + &name + " " + note + "\n")
+}
+
+/// The unmet approval rules, while the plan can still be approved.
+pub(super) fn missing_approvals<'a>(entry: &Entry<'a>) -> &'a [(String, String)] {
+    if matches!(entry.stage, Stage::Planned | Stage::AwaitingApproval) {
+        &entry.row.missing_approvals
+    } else {
+        &[]
+    }
+}
+
+fn failure(detail: Detail, run: &Run) -> Option<String> {
+    // Other errors may quote logs or values, which readers of the pull request may not be allowed to see.
+    let error = run.error.as_deref().filter(|error| match detail {
+        Detail::Counts => false,
+        Detail::Addresses => run.status_reason == Some(EndReason::GateClosed) || error.contains("conflict"),
+        Detail::Diffs => true,
+    });
+    if let Some(error) = error {
+        return Some(format!("stopped: {}", code(error.trim(), REASON_CHARS_MAX)));
+    }
+    let reason = match run.status_reason? {
+        // The status column already says so.
+        EndReason::Cancelled | EndReason::Rejected | EndReason::Superseded | EndReason::NoChanges => {
+            return None;
+        }
+        EndReason::Expired => "the plan expired before it was approved",
+        EndReason::StalePlan => "the state changed after the plan was created",
+        EndReason::WorkspaceLocked => "the workspace was locked",
+        EndReason::Lost => "the executor did not start or stopped responding",
+        EndReason::Error => "the run reported an error, which is in its log",
+        EndReason::TimedOut => "the run exceeded its time limit",
+        EndReason::UnitArchived => "the business unit was archived",
+        EndReason::GateClosed => "a gate failed",
+    };
+    Some(format!("stopped: {reason}"))
+}
+
+fn comparison(detail: Detail, carry_over: &CarryOver) -> Option<String> {
+    if carry_over.is_approved {
+        return None;
+    }
+    let reason = carry_over.reason.as_deref().filter(|_| detail != Detail::Counts);
+    let reason = reason.map(|reason| prose(reason, REASON_CHARS_MAX));
+    if carry_over.differences.is_empty() {
+        return Some(format!(
+            "did not keep its approval{}",
+            reason.map(|why| format!(": {why}")).unwrap_or_default()
+        ));
+    }
+    // Categories such as `state` are lower-case words. Anything else may be an address.
+    let is_category =
+        |text: &str| text.bytes().all(|byte| byte.is_ascii_lowercase() || b" _".contains(&byte));
+    let visible = carry_over.differences.iter().filter(|text| detail != Detail::Counts || is_category(text));
+    let mut shown: Vec<String> =
+        visible.take(DIFFERENCES_MAX).map(|text| code(text, ITEM_CHARS_MAX)).collect();
+    let hidden = carry_over.differences.len() - shown.len();
+    if hidden > 0 {
+        shown.push(counted(hidden, if shown.is_empty() { "item" } else { "more item" }));
+    }
+    let reason = reason.map(|why| format!(" ({why})")).unwrap_or_default();
+    Some(format!("differs from the approved plan in {}{reason}", shown.join(", ")))
+}
