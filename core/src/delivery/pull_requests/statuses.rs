@@ -1,12 +1,151 @@
 //! Decides the commit statuses of a pull request.
 
-use super::model::Report;
-use crate::targets::forges::CommitStatus;
+use super::comment::pull_request_url;
+use super::model::{Report, ReportRow};
+use crate::delivery::repositories::ApplyMode;
+use crate::delivery::runs::{EndReason, Run, RunStatus};
+use crate::formats::forges::PullRequestStatus;
+use crate::targets::forges::{CommitStatus, StatusState};
 
 /// Every status name starts with this.
 pub(super) const CONTEXT_PREFIX: &str = "plumbline/";
 
+/// What one workspace contributes to a status.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Outcome {
+    Failed,
+    Unfinished,
+    /// No run exists, or it was superseded.
+    Missing,
+    Done,
+    Unchanged,
+}
+
 /// The statuses that the pull request's commits should have now.
 pub(super) fn decide(report: &Report) -> Vec<CommitStatus> {
-    todo!()
+    let pull = &report.pull;
+    let status =
+        |name: &str, sha: &str, branch: Option<&String>, (state, description): (StatusState, String)| {
+            CommitStatus {
+                commit_sha: sha.to_owned(),
+                branch: branch.cloned(),
+                context: format!("{CONTEXT_PREFIX}{}/{name}", report.unit_slug),
+                state,
+                description,
+                url: pull_request_url(report),
+            }
+        };
+    // A fork's branch does not exist in this repository.
+    let head_branch = (!pull.is_fork).then_some(&pull.head_branch);
+    // A fast-forward merge may have no commit of its own.
+    let merge_sha = (pull.status == PullRequestStatus::Merged)
+        .then_some(pull.merge_commit_sha.as_ref().unwrap_or(&pull.head_sha));
+
+    let plans: Vec<Outcome> = report.rows.iter().map(plan_outcome).collect();
+    let mut statuses = vec![status("plan", &pull.head_sha, head_branch, on_head(report, &plans, "planned"))];
+    // Also once merged or closed, to replace a status that would otherwise stay pending.
+    if report.has_before_merge && merge_sha != Some(&pull.head_sha) {
+        let rows = report.rows.iter().filter(|row| row.workspace.apply_mode == ApplyMode::BeforeMerge);
+        let applies: Vec<Outcome> = rows.map(|row| early_apply_outcome(row, &pull.head_sha)).collect();
+        let result = if applies.is_empty() {
+            (StatusState::Success, "Nothing to apply before merging".to_owned())
+        } else {
+            on_head(report, &applies, "applied")
+        };
+        statuses.push(status("apply", &pull.head_sha, head_branch, result));
+    }
+    if let (PullRequestStatus::Open, Some(sha)) = (pull.status, &report.queue_commit_sha) {
+        let copy = |head: CommitStatus| CommitStatus { commit_sha: sha.clone(), branch: None, ..head };
+        statuses.extend(statuses.clone().into_iter().map(copy));
+    }
+    if let Some(sha) = merge_sha {
+        statuses.push(status("apply", sha, Some(&pull.base_branch), on_merge_commit(report)));
+    }
+    statuses
+}
+
+fn outcome(run: &Run) -> Outcome {
+    match run.status {
+        _ if run.status_reason == Some(EndReason::Superseded) => Outcome::Missing,
+        RunStatus::Failed | RunStatus::Cancelled => Outcome::Failed,
+        RunStatus::Planned | RunStatus::Applied if run.has_changes == Some(false) => Outcome::Unchanged,
+        RunStatus::Planned | RunStatus::Applied => Outcome::Done,
+        RunStatus::Pending
+        | RunStatus::Running
+        | RunStatus::Planning
+        | RunStatus::AwaitingApproval
+        | RunStatus::Applying => Outcome::Unfinished,
+    }
+}
+
+fn plan_outcome(row: &ReportRow) -> Outcome {
+    match &row.plan {
+        Some(plan) => outcome(plan),
+        // A removed directory cannot be planned, so waiting for its plan would block the merge forever.
+        None if row.workspace.is_removed => Outcome::Unchanged,
+        None => Outcome::Missing,
+    }
+}
+
+fn early_apply_outcome(row: &ReportRow, head_sha: &str) -> Outcome {
+    // The apply of an earlier head does not cover what was pushed since.
+    let apply = row.apply.as_ref().filter(|run| run.commit_sha.as_deref().is_none_or(|sha| sha == head_sha));
+    match apply.map_or(Outcome::Missing, outcome) {
+        Outcome::Missing | Outcome::Failed if plan_outcome(row) == Outcome::Unchanged => Outcome::Unchanged,
+        other => other,
+    }
+}
+
+fn on_head(report: &Report, outcomes: &[Outcome], done: &str) -> (StatusState, String) {
+    let is_incomplete = outcomes.contains(&Outcome::Unfinished) || outcomes.contains(&Outcome::Missing);
+    let counts = describe(outcomes, done, &format!("not {done}"));
+    let state = final_state(outcomes);
+    match report.pull.status {
+        PullRequestStatus::Open if is_incomplete => (StatusState::Pending, counts),
+        PullRequestStatus::Merged if is_incomplete && state == StatusState::Success => {
+            (state, format!("Merged before every workspace was {done}"))
+        }
+        PullRequestStatus::Closed if is_incomplete && state == StatusState::Success => {
+            (state, format!("Closed before every workspace was {done}"))
+        }
+        _ => (state, counts),
+    }
+}
+
+fn on_merge_commit(report: &Report) -> (StatusState, String) {
+    if !report.is_landed {
+        return (StatusState::Pending, "Waiting for the runs to start".to_owned());
+    }
+    let outcomes: Vec<Outcome> =
+        report.rows.iter().map(|row| row.apply.as_ref().map_or(Outcome::Unchanged, outcome)).collect();
+    let state =
+        if outcomes.contains(&Outcome::Unfinished) { StatusState::Pending } else { final_state(&outcomes) };
+    // Not "applied": the run of a plan-only workspace ends with its plan.
+    (state, describe(&outcomes, "succeeded", "superseded"))
+}
+
+fn final_state(outcomes: &[Outcome]) -> StatusState {
+    if outcomes.contains(&Outcome::Failed) { StatusState::Failure } else { StatusState::Success }
+}
+
+fn describe(outcomes: &[Outcome], done: &str, missing: &str) -> String {
+    let labels = [
+        (Outcome::Failed, "failed or cancelled"),
+        (Outcome::Unfinished, "unfinished"),
+        (Outcome::Missing, missing),
+        (Outcome::Done, done),
+        (Outcome::Unchanged, "unchanged"),
+    ];
+    let parts: Vec<String> = labels
+        .into_iter()
+        .filter_map(|(wanted, label)| {
+            let count = outcomes.iter().filter(|outcome| **outcome == wanted).count();
+            (count > 0).then(|| format!("{count} {label}"))
+        })
+        .collect();
+    if parts.is_empty() {
+        "No workspace is affected".to_owned()
+    } else {
+        format!("Workspaces: {}", parts.join(", "))
+    }
 }
