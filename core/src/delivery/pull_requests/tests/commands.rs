@@ -1,0 +1,60 @@
+//! Parsing of comment commands.
+
+use super::HEAD;
+use crate::delivery::pull_requests::commands::parse;
+use crate::delivery::pull_requests::model::{Command, Verb};
+
+#[test]
+fn commands_are_parsed_as_users_type_and_paste_them() {
+    let plan =
+        |sha: Option<&str>, allow_destroy| Verb::Plan { commit_sha: sha.map(str::to_owned), allow_destroy };
+    let code = || "ab12".to_owned();
+    let fork = format!("plumb plan --allow-destroy {}", HEAD.to_uppercase());
+    for (comment, verb, workspace) in [
+        ("plumb plan", plan(None, false), None),
+        ("\u{feff} Plumb\u{a0}PLAN\r\nplumb cancel", plan(None, false), None),
+        ("`plumb plan —allow-destroy —workspace=Net/a`", plan(None, true), Some("Net/a")),
+        (fork.as_str(), plan(Some(HEAD), true), None),
+        ("plumb approve -w db AB12", Verb::Approve { code: code() }, Some("db")),
+        ("plumb apply ab12 --workspace db", Verb::Apply { code: code() }, Some("db")),
+        ("plumb link ab12", Verb::Link { code: code() }, None),
+        ("plumb cancel -w db", Verb::Cancel, Some("db")),
+        ("plumb unlock", Verb::Unlock, None),
+        ("```plumb help```", Verb::Help, None),
+    ] {
+        let expected = Command { verb, workspace: workspace.map(str::to_owned) };
+        assert_eq!(parse(comment), Some(Ok(expected)), "{comment}");
+    }
+}
+
+#[test]
+fn quotes_and_remarks_are_not_commands() {
+    for comment in ["", "`", "> plumb plan", "plumbing plan", "Try\nplumb plan", "`plumb plan` failed for me"]
+    {
+        assert_eq!(parse(comment), None, "{comment}");
+    }
+}
+
+#[test]
+fn a_malformed_command_gets_a_short_error() {
+    let long = "z".repeat(65);
+    for (arguments, expected) in [
+        ("", "command is missing"),
+        ("destroy\0", "Unknown command `destroy?`"),
+        (long.as_str(), "Unknown command"),
+        ("plan 0123456", "not a full commit SHA"),
+        ("plan -target=x", "Unexpected argument `-target=x`"),
+        ("plan -w", "needs a workspace"),
+        ("plan -w --allow-destroy", "needs a workspace"),
+        ("plan -w a -w b", "only once"),
+        ("approve", "`plumb approve CODE`"),
+        ("approve a-b", "`plumb approve CODE`"),
+        (format!("apply {long}").as_str(), "`plumb apply CODE`"),
+        ("apply ab12 --allow-destroy", "Unexpected argument"),
+        ("cancel db", "Unexpected argument `db`"),
+        ("link ab12 -w db", "Unexpected argument `-w`"),
+    ] {
+        let error = parse(&format!("plumb {arguments}")).unwrap().unwrap_err();
+        assert!(error.contains(expected) && !error.contains(&long[..41]), "{arguments}: {error}");
+    }
+}

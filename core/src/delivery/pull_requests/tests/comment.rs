@@ -1,0 +1,266 @@
+//! The rendered comment.
+
+use serde_json::json;
+
+use super::{HEAD, change, empty_plan, ended, landed, open, row, run};
+use crate::delivery::pull_requests::commands::HELP;
+use crate::delivery::pull_requests::comment::{marker, render};
+use crate::delivery::pull_requests::model::{Detail, Report, ReportRow};
+use crate::delivery::repositories::ApplyMode;
+use crate::delivery::runs::{CarryOver, EndReason, PlanSummary, Run, RunStatus, Waiting};
+use crate::formats::forges::PullRequestStatus;
+use crate::formats::gates::{FindingCounts, GateKind, GateMode, GateResult, Verdict};
+use crate::formats::plans::{AttributeChange, RiskClass};
+
+const TYPICAL: &str = "<!-- plumbline:default -->
+### Plumbline `default`: 2 planned, 1 unchanged
+
+Commit `0123456`. Planned in total: 2 to add, 1 to destroy.
+
+| Workspace | Status | Changes | Risk | Gates | Monthly cost | Approvals | Run |
+| --- | --- | --- | --- | --- | --- | --- | --- |
+| `db` in `prod` | planned | 1 to add, 1 to destroy | **destroys data** | policy: 2 warnings | +12.41 USD | 1 given, 1 rule unmet | [view](RUN) |
+| `app` | planned (provisional) | 1 to add | additive |  |  |  | [view](RUN) |
+
+- `db` in `prod` does not meet the approval rule `DBAs`: 1 more approval required
+
+No changes: `db` in `staging`.
+
+**Provisional:** the plan may change once an upstream workspace is applied.
+
+<details><summary><code>db</code> in <code>prod</code>: 1 change</summary>
+
+```diff
+- replace aws_db_instance.main (destroys data)
+```
+
+</details>
+
+> Reply to `ada`: Unknown command `aprove`. Comment `plumb help` to list the commands.
+
+**Next:** Comment `plumb approve ab12` to approve these plans, then merge to apply them.
+";
+
+fn assert_contains(report: &Report, expected: &[&str]) {
+    let comment = render(report);
+    for text in expected {
+        assert!(comment.contains(text), "{text} is missing from:\n{comment}");
+    }
+}
+
+fn gate(verdict: Verdict, reason: &str) -> GateResult {
+    let counts = FindingCounts { warn: 2, ..FindingCounts::default() };
+    GateResult {
+        gate: GateKind::Policy,
+        mode: GateMode::Warn,
+        verdict,
+        counts,
+        reason: Some(reason.to_owned()),
+    }
+}
+
+fn compared(status: RunStatus, differences: &[&str], reason: Option<&str>) -> Run {
+    let run = run(status);
+    let carry_over = CarryOver {
+        from_run_id: run.id,
+        is_approved: status == RunStatus::Applied,
+        differences: differences.iter().map(|text| (*text).to_owned()).collect(),
+        reason: reason.map(str::to_owned),
+    };
+    Run { carry_over: Some(carry_over), ..run }
+}
+
+/// A report with `text` in every field that a user or a forge controls.
+fn filled_with(text: &str) -> Report {
+    let owned = || text.to_owned();
+    let mut changed = change("update", text);
+    changed.previous_address = Some(owned());
+    changed.attributes = vec![
+        AttributeChange {
+            path: owned(),
+            before: Some(json!(text)),
+            after: Some(json!([text])),
+            ..Default::default()
+        },
+        AttributeChange { path: owned(), lines: vec![owned(), format!("  {text}")], ..Default::default() },
+    ];
+    let runs = [
+        Run {
+            gates: vec![gate(Verdict::Broken, text)],
+            ..ended(RunStatus::Failed, EndReason::GateClosed, text)
+        },
+        Run { waiting: Some(Waiting { position: 1, reason: owned() }), ..run(RunStatus::Pending) },
+        compared(RunStatus::AwaitingApproval, &[text], Some(text)),
+        empty_plan(),
+    ];
+    let rows = runs.map(|run| {
+        let mut row = row(text, Some(run));
+        row.workspace.environment = owned();
+        row.missing_approvals = vec![(owned(), owned())];
+        row.cost = Some(json!({"currency": text, "delta": "1.00"}));
+        row.changes = vec![changed.clone()];
+        row
+    });
+    let mut report = Report { detail: Detail::Diffs, code: Some(owned()), ..open(rows.into()) };
+    report.replies = vec![(owned(), owned()); 6];
+    let pull = &mut report.pull;
+    (pull.is_fork, pull.notice, pull.head_sha) = (true, Some(owned()), owned());
+    (pull.title, pull.author, pull.head_branch, pull.base_branch) = (owned(), owned(), owned(), owned());
+    report
+}
+
+/// The parts of a comment that a forge interprets: everything outside code blocks, spans and elements.
+fn outside_code(comment: &str) -> String {
+    let mut outside = String::new();
+    for line in comment.split("\n```").step_by(2).flat_map(str::lines) {
+        assert_eq!(line.matches('`').count() % 2, 0, "{line}");
+        assert!(!line.contains("``"), "{line}");
+        outside.extend(line.split('`').step_by(2));
+    }
+    outside.split("<code>").map(|part| part.split_once("</code>").map_or(part, |(_, rest)| rest)).collect()
+}
+
+#[test]
+fn a_typical_comment_lists_the_most_dangerous_workspace_first_and_ends_with_the_next_step() {
+    let plan = Run {
+        plan_summary: Some(PlanSummary { add: 1, destroy: 1, replace: 1, ..PlanSummary::default() }),
+        risk: Some(RiskClass::StatefulDestroy),
+        gates: vec![gate(Verdict::Warned, "")],
+        ..run(RunStatus::Planned)
+    };
+    let url = format!("https://plumbline.test/api/v1/runs/{}", plan.id);
+    let mut db = row("db", Some(plan));
+    db.approvals = 1;
+    db.missing_approvals = vec![("DBAs".to_owned(), "1 more approval required".to_owned())];
+    db.cost = Some(json!({"currency": "USD", "delta": "12.412", "unpriced": 0}));
+    db.changes = vec![change("replace", "aws_db_instance.main")];
+    db.changes[0].risk = vec![RiskClass::StatefulDestroy, RiskClass::Replace];
+    let mut app = row("app", Some(run(RunStatus::Planned)));
+    app.workspace.is_provisional = true;
+    let mut staging = row("db", Some(empty_plan()));
+    staging.workspace.environment = "staging".to_owned();
+    let mut report = Report { code: Some("ab12".to_owned()), ..open(vec![staging, app, db]) };
+    let reply = "Unknown command `aprove`. Comment `plumb help` to list the commands.";
+    report.replies = vec![("ada".to_owned(), reply.to_owned())];
+
+    assert_eq!(render(&report), TYPICAL.replace("RUN", &url));
+}
+
+#[test]
+fn hostile_text_in_every_field_stays_text() {
+    let benign = render(&filled_with("x.y"));
+    for text in [
+        "@evil #123 !123 ~123 GH-123 :evil: $evil$",
+        "[evil](https://evil.test) ![evil](x) www.evil.test evil@evil.test",
+        "**evil** _evil_ <b>evil</b> &evil; </code>@evil",
+        "` @evil `` @evil ` ` `@evil\\",
+        "|evil\\|evil\\\\|",
+        "```\n```\n</details>@evil",
+        "/evil\n/evil\r/evil\u{2028}/evil",
+        "\u{202e}evil\u{2066}\0\u{1b}\u{200b}",
+        "<!-- plumbline:default -->",
+    ] {
+        let comment = render(&filled_with(text));
+        let outside = outside_code(&comment);
+        assert!(!outside.contains("evil") && !outside.contains("123"), "{outside}");
+        assert_eq!(outside.matches("</details>").count(), 3, "{comment}");
+        assert_eq!(comment.rfind(&marker("default")), Some(0));
+        assert_eq!(comment.matches("```").count(), 6, "{comment}");
+        assert_eq!(comment.lines().count(), benign.lines().count(), "{comment}");
+        assert!(comment.chars().all(|c| matches!(c, '\n' | ' '..='~' | '…' | '¦' | '\u{fffd}')), "{comment}");
+        assert!(comment.lines().all(|line| !line.trim_start().starts_with('/')), "{comment}");
+        let mut table = comment.lines().filter(|line| line.starts_with('|'));
+        assert!(table.all(|line| line.matches('|').count() == 9), "{comment}");
+    }
+}
+
+#[test]
+fn each_detail_level_shows_only_what_its_readers_may_see() {
+    let mut report = filled_with("private.text");
+    (report.replies, report.code, report.pull.notice, report.pull.is_fork) = (Vec::new(), None, None, false);
+    report.pull.head_sha = HEAD.to_owned();
+    for row in &mut report.rows {
+        (row.workspace.name, row.workspace.environment) = ("a".to_owned(), "b".to_owned());
+        row.missing_approvals[0].1 = "1 more approval required".to_owned();
+    }
+    report.rows.push(row("c", Some(ended(RunStatus::Failed, EndReason::Error, "from a log"))));
+    report.rows.push(row("d", Some(ended(RunStatus::Failed, EndReason::Error, "merge conflict"))));
+    assert_contains(&report, &["from a log", r#"private.text = "private.text" -> ["private.text"]"#]);
+
+    report.detail = Detail::Addresses;
+    assert_contains(&report, &["! update  private.text", "stopped: `private.text`", "merge conflict"]);
+    assert!(!render(&report).contains("from a log") && !render(&report).contains(" = "));
+
+    report.detail = Detail::Counts;
+    assert_contains(&report, &["differs from the approved plan in 1 item", "a gate failed"]);
+    assert!(!render(&report).contains("private") && !render(&report).contains("conflict"));
+}
+
+#[test]
+fn a_large_report_loses_details_and_then_rows_but_never_its_totals_or_next_step() {
+    let mut template = row("a", Some(run(RunStatus::Planned)));
+    template.changes = vec![change("create", &"x".repeat(200)); 5];
+    for (count, omission) in [(100, "remaining changes did not fit"), (5_000, "more workspaces did not fit")]
+    {
+        let comment = render(&open(vec![template.clone(); count]));
+        assert!(comment.len() <= 60_000, "{}", comment.len());
+        assert!(comment.contains(omission) && comment.contains(&format!("in total: {count} to add.")));
+        assert_eq!(comment.contains("<details>"), count == 100);
+        assert!(comment.ends_with("**Next:** Merge when ready.\n"));
+    }
+    let mut report = filled_with(&"𝕏".repeat(1_000));
+    report.rows = report.rows.iter().cycle().take(100).cloned().collect();
+    assert!(render(&report).len() <= 60_000);
+}
+
+#[test]
+fn a_merged_pull_request_reports_its_apply_runs() {
+    let merged =
+        |name: &str, apply: Option<Run>| ReportRow { apply, ..row(name, Some(run(RunStatus::Planned))) };
+    let mut report = landed(vec![
+        merged("a", Some(compared(RunStatus::Applied, &[], None))),
+        merged("b", Some(compared(RunStatus::AwaitingApproval, &["state", "aws_vpc.main"], None))),
+        merged("c", Some(compared(RunStatus::AwaitingApproval, &[], Some("the approval expired")))),
+        merged("d", None),
+    ]);
+    report.code = Some("ab12".to_owned());
+    let expected = [
+        "2 awaiting approval, 1 applied, 1 unchanged",
+        "| approval carried over |",
+        "`b` differs from the approved plan in `state`, `aws_vpc.main`",
+        "`c` did not keep its approval: the approval expired",
+        "Nothing to apply: `d`.",
+        "comment `plumb approve ab12` to apply them",
+    ];
+    assert_contains(&report, &expected);
+    report.detail = Detail::Counts;
+    assert_contains(&report, &["in `state`, 1 more item"]);
+    report.is_landed = false;
+    assert_contains(&report, &["| `d` | waiting |"]);
+}
+
+#[test]
+fn the_next_step_matches_the_pull_request() {
+    let mut fork = open(vec![row("a", None)]);
+    fork.pull.is_fork = true;
+    fork.pull.notice = Some(format!("Comment plumb plan {HEAD}."));
+    let (notice, command) = (format!("Comment plumb plan `{HEAD}`."), format!("`plumb plan {HEAD}`"));
+    assert_contains(&fork, &["| Workspace | Status |\n", "| not planned |", &notice, &command]);
+
+    let mut report = open(vec![row("a", Some(run(RunStatus::Planned))), row("b", None)]);
+    report.code = Some("ab12".to_owned());
+    report.rows[0].workspace.apply_mode = ApplyMode::BeforeMerge;
+    report.rows[0].workspace.is_outdated = true;
+    report.rows[1].workspace.is_removed = true;
+    assert_contains(&report, &["`plumb plan` to refresh", "`plumb apply ab12`", "Nothing is destroyed"]);
+
+    report.pull.status = PullRequestStatus::Closed;
+    assert_contains(&report, &["Closed without merging", "**Next:** Reopen"]);
+    assert!(!render(&report).contains("ab12"));
+}
+
+#[test]
+fn the_help_text_is_shown_whole_and_unchanged() {
+    let report = Report { replies: vec![("ada".to_owned(), HELP.to_owned())], ..open(Vec::new()) };
+    assert_contains(&report, &["no workspace is affected", HELP]);
+}

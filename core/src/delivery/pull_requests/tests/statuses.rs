@@ -1,0 +1,98 @@
+//! Commit statuses.
+
+use super::{HEAD, empty_plan, ended, landed, open, row, run};
+use crate::delivery::pull_requests::model::Report;
+use crate::delivery::pull_requests::statuses::decide;
+use crate::delivery::repositories::ApplyMode;
+use crate::delivery::runs::{EndReason, Run, RunStatus};
+use crate::formats::forges::PullRequestStatus;
+use crate::targets::forges::StatusState::{self, Failure, Pending, Success};
+
+fn state(report: &Report, sha: &str, name: &str) -> Option<StatusState> {
+    let context = format!("plumbline/default/{name}");
+    let mut found = decide(report);
+    found.retain(|status| status.commit_sha == sha && status.context == context);
+    assert!(found.len() <= 1, "{found:?}");
+    found.first().map(|status| status.state)
+}
+
+fn superseded() -> Run {
+    ended(RunStatus::Cancelled, EndReason::Superseded, "")
+}
+
+#[test]
+fn the_plan_status_is_pending_only_while_the_pull_request_is_open() {
+    for (plan, while_open, afterwards) in [
+        (None, Pending, Success),
+        (Some(run(RunStatus::Planning)), Pending, Success),
+        (Some(superseded()), Pending, Success),
+        (Some(run(RunStatus::Planned)), Success, Success),
+        (Some(run(RunStatus::Failed)), Failure, Failure),
+        (Some(ended(RunStatus::Cancelled, EndReason::Rejected, "")), Failure, Failure),
+    ] {
+        let mut report = open(vec![row("a", plan), row("b", Some(empty_plan()))]);
+        assert_eq!(state(&report, HEAD, "plan"), Some(while_open));
+        assert_eq!(state(&report, HEAD, "apply"), None);
+        for status in [PullRequestStatus::Merged, PullRequestStatus::Closed] {
+            report.pull.status = status;
+            assert_eq!(state(&report, HEAD, "plan"), Some(afterwards));
+        }
+    }
+    assert_eq!(
+        decide(&landed(vec![row("a", None)]))[0].description,
+        "Merged before every workspace was planned"
+    );
+}
+
+#[test]
+fn required_statuses_succeed_when_there_is_nothing_to_plan_or_apply() {
+    let mut removed = row("a", None);
+    removed.workspace.is_removed = true;
+    removed.workspace.apply_mode = ApplyMode::BeforeMerge;
+    for rows in [vec![], vec![removed], vec![row("a", Some(run(RunStatus::Planned)))]] {
+        let report =
+            Report { has_before_merge: true, queue_commit_sha: Some("queue".to_owned()), ..open(rows) };
+        for (sha, name) in [(HEAD, "plan"), (HEAD, "apply"), ("queue", "plan"), ("queue", "apply")] {
+            assert_eq!(state(&report, sha, name), Some(Success), "{sha} {name}");
+        }
+    }
+}
+
+#[test]
+fn the_apply_status_of_the_head_waits_for_unapplied_changes() {
+    let earlier = Run { commit_sha: Some("earlier".to_owned()), ..run(RunStatus::Applied) };
+    for (plan, apply, expected) in [
+        (run(RunStatus::Planned), None, Pending),
+        (run(RunStatus::Planned), Some(run(RunStatus::Applying)), Pending),
+        (run(RunStatus::Planned), Some(earlier), Pending),
+        (run(RunStatus::Planned), Some(run(RunStatus::Failed)), Failure),
+        (run(RunStatus::Planned), Some(run(RunStatus::Applied)), Success),
+        (empty_plan(), None, Success),
+    ] {
+        let mut report = Report { has_before_merge: true, ..open(vec![row("a", Some(plan))]) };
+        report.rows[0].workspace.apply_mode = ApplyMode::BeforeMerge;
+        report.rows[0].apply = apply;
+        assert_eq!(state(&report, HEAD, "apply"), Some(expected));
+        report.pull.status = PullRequestStatus::Closed;
+        assert_ne!(state(&report, HEAD, "apply"), Some(Pending));
+    }
+}
+
+#[test]
+fn the_apply_status_of_the_merge_commit_follows_the_apply_runs() {
+    for (apply, expected) in [
+        (None, Success),
+        (Some(run(RunStatus::AwaitingApproval)), Pending),
+        (Some(run(RunStatus::Applied)), Success),
+        (Some(superseded()), Success),
+        (Some(run(RunStatus::Failed)), Failure),
+    ] {
+        let mut report = Report { has_before_merge: true, ..landed(vec![row("a", None)]) };
+        report.rows[0].apply = apply;
+        assert_eq!(state(&report, "merge", "apply"), Some(expected));
+        report.pull.merge_commit_sha = None;
+        assert_eq!(state(&report, HEAD, "apply"), Some(expected), "after a fast-forward");
+        report.is_landed = false;
+        assert_eq!(state(&report, HEAD, "apply"), Some(Pending));
+    }
+}
