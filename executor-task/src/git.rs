@@ -2,17 +2,18 @@
 //! ours, no hooks, no prompt, credentials through a private file only.
 
 mod lfs;
+mod merge;
 mod submodules;
 
 use std::ffi::OsString;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Component, Path, PathBuf};
 
-use plumbline_core::formats::protocol::Source;
+use plumbline_core::formats::protocol::{Merge, Source};
 use plumbline_core::targets::git_credentials::ssh;
 
 use crate::askpass;
-use crate::child::{Output, Program};
+use crate::child::{Ended, Output, Program};
 use crate::error::StepError;
 use crate::git_access::GitAccess;
 use crate::isolation::Isolation;
@@ -33,10 +34,32 @@ const REDIRECTED: [&str; 4] = ["error: 301", "error: 302", "error: 307", "error:
 const BRANCHES: &[&str] = &["refs/heads/"];
 const BRANCHES_AND_TAGS: &[&str] = &["refs/heads/", "refs/tags/"];
 
-/// Clones the workspace's repository into `layout.repo` and returns the commit.
+/// How a clone chooses its commit.
+#[derive(Clone, Copy)]
+enum Checkout<'a> {
+    /// The pinned commit, or else the tip of the branch.
+    Branch,
+    /// The same, but the branch may also be a tag.
+    BranchOrTag,
+    /// The merge of the pinned commit into a base.
+    Merge(&'a Merge),
+}
+
+/// Clones the workspace's repository into `layout.repo` and returns the commit. For a pull request that is its pinned
+/// head, while `HEAD` is the merge commit.
 pub(crate) async fn clone(session: &Session, log: &Log) -> Result<String, StepError> {
     let (source, into) = (&session.bundle.source, &session.layout.repo);
-    clone_into(session, log, source, &session.git_access, into, BRANCHES, 0).await
+    let checkout = session.bundle.merge.as_ref().map_or(Checkout::Branch, Checkout::Merge);
+    clone_into(session, log, source, &session.git_access, into, checkout, 0).await
+}
+
+/// Runs a local git command in the workspace's clone and returns its exact output. Git is not isolated, so no repository
+/// code may have run yet.
+pub(crate) async fn read(session: &Session, log: &Log, args: &[&str]) -> Result<Vec<u8>, StepError> {
+    let remote = remote(&session.bundle.source, session.settings.local_repos_root.as_deref())?;
+    let (into, checkout) = (&session.layout.repo, Checkout::Branch);
+    let git = Git { session, log, remote: &remote, into, checkout, answers: None, key: None };
+    git.output_bytes(args).await
 }
 
 /// Clones another repository into an empty directory and returns the commit. Its branch may be a tag.
@@ -47,7 +70,7 @@ pub(crate) async fn clone_other(
     into: &Path,
 ) -> Result<String, StepError> {
     let access = GitAccess::open(source).await;
-    clone_into(session, log, source, &access, into, BRANCHES_AND_TAGS, 0).await
+    clone_into(session, log, source, &access, into, Checkout::BranchOrTag, 0).await
 }
 
 async fn clone_into(
@@ -56,13 +79,13 @@ async fn clone_into(
     source: &Source,
     access: &GitAccess,
     into: &Path,
-    places: &[&str],
+    checkout: Checkout<'_>,
     depth: usize,
 ) -> Result<String, StepError> {
     let remote = remote(source, session.settings.local_repos_root.as_deref())?;
     access.check()?;
     let (answers, key) = (write_answers(session, access, &remote)?, write_key(session, access, &remote)?);
-    let git = Git { session, log, remote: &remote, into, places, answers, key };
+    let git = Git { session, log, remote: &remote, into, checkout, answers, key };
     let result = git.fetch(source).await;
     let removed = || StepError::machine("failed to remove the Git credential file");
     if let Some(answers) = &git.answers {
@@ -144,16 +167,19 @@ struct Git<'a> {
     log: &'a Log,
     remote: &'a Remote,
     into: &'a Path,
-    /// What a branch's name stands behind.
-    places: &'a [&'a str],
+    checkout: Checkout<'a>,
     answers: Option<PathBuf>,
     key: Option<ssh::Files>,
 }
 
 impl Git<'_> {
     async fn fetch(&self, source: &Source) -> Result<String, StepError> {
-        // A tag by its full name is that tag: no branch can stand in for it.
-        let places = if source.branch.starts_with("refs/tags/") { &[""] } else { self.places };
+        let places: &[&str] = match self.checkout {
+            // A tag by its full name is that tag: no branch can stand in for it.
+            _ if source.branch.starts_with("refs/tags/") => &[""],
+            Checkout::BranchOrTag => BRANCHES_AND_TAGS,
+            Checkout::Branch | Checkout::Merge(_) => BRANCHES,
+        };
         let branch = [places[0], &source.branch].concat();
         let check = ["check-ref-format", &branch];
         let (created, checked) =
@@ -165,6 +191,12 @@ impl Git<'_> {
             }
             other => other,
         })?;
+        if let Checkout::Merge(merge) = self.checkout {
+            let head = source.commit.clone().unwrap_or_default();
+            let merged = self.merge(&head, &branch, merge).await?;
+            self.need(&["checkout", "--quiet", "--detach", &merged]).await?;
+            return self.fetch_large_files().await.map(|()| head);
+        }
         let by_id = Some(source.branch.as_str()).filter(|name| is_commit_id(name));
         let commit = source.commit.as_deref().or(by_id);
         match commit {
@@ -190,7 +222,7 @@ impl Git<'_> {
     async fn fetch_branch(&self, name: &str, places: &[&str]) -> Result<(), StepError> {
         self.log.line(&format!("Cloning branch {name}"));
         for place in places {
-            match self.fetch_ref(&[place, name].concat(), true).await {
+            match self.fetch_refs(&[[place, name].concat().as_str()], Some(1)).await {
                 Err(StepError::Permanent(cause)) if cause == NO_SUCH_REF => {}
                 fetched => return fetched,
             }
@@ -206,34 +238,39 @@ impl Git<'_> {
             return Err(StepError::Permanent("the pinned commit is not a full commit ID".into()));
         }
         self.log.line(&format!("Cloning commit {commit}"));
-        match self.fetch_ref(commit, true).await {
-            Err(StepError::Transient(_)) => self.fetch_ref(fallback, false).await,
+        match self.fetch_refs(&[commit], Some(1)).await {
+            Err(StepError::Transient(_)) => self.fetch_refs(&[fallback], None).await,
             fetched => fetched,
         }
     }
 
-    async fn fetch_ref(&self, reference: &str, is_shallow: bool) -> Result<(), StepError> {
+    async fn fetch_refs(&self, references: &[&str], depth: Option<u32>) -> Result<(), StepError> {
+        let depth = depth.map(|depth| format!("--depth={depth}"));
         let mut args =
             vec!["fetch", "--no-tags", "--no-recurse-submodules", "--no-auto-maintenance", "--quiet"];
-        if is_shallow {
-            args.push("--depth=1");
-        }
-        args.extend(["--", self.remote.url.as_str(), reference]);
+        args.extend(depth.as_deref());
+        args.extend(["--", self.remote.url.as_str()]);
+        args.extend_from_slice(references);
         self.need(&args).await
     }
 
     async fn output(&self, args: &[&str]) -> Result<String, StepError> {
-        let mut text = Vec::new();
-        let mut keep = |bytes: &[u8]| text.extend_from_slice(bytes);
+        Ok(String::from_utf8_lossy(&self.output_bytes(args).await?).into_owned())
+    }
+
+    async fn output_bytes(&self, args: &[&str]) -> Result<Vec<u8>, StepError> {
+        let mut output = Vec::new();
+        let mut keep = |bytes: &[u8]| output.extend_from_slice(bytes);
         self.run(args, Output::Reader(&mut keep)).await?;
-        Ok(String::from_utf8_lossy(&text).into_owned())
+        Ok(output)
     }
 
     async fn need(&self, args: &[&str]) -> Result<(), StepError> {
         self.run(args, Output::Log).await
     }
 
-    async fn run(&self, args: &[&str], output: Output<'_>) -> Result<(), StepError> {
+    /// Runs git to its end, whatever its exit code.
+    async fn execute(&self, args: &[&str], output: Output<'_>) -> Result<Ended, StepError> {
         let settings = [
             "core.hooksPath=/dev/null",
             "core.fsmonitor=false",
@@ -242,6 +279,8 @@ impl Git<'_> {
             "protocol.version=2",
             "transfer.fsckObjects=false",
             "advice.detachedHead=false",
+            // A forge that merges a file added to a renamed directory leaves it at its path.
+            "merge.directoryRenames=false",
         ];
         // A redirect could take the login along.
         let redirects = self.answers.as_ref().map(|_| "http.followRedirects=false");
@@ -262,6 +301,11 @@ impl Git<'_> {
         };
         let ended = program.run(self.log, output, &self.session.stop).await?;
         ended.check_stopped(false)?;
+        Ok(ended)
+    }
+
+    async fn run(&self, args: &[&str], output: Output<'_>) -> Result<(), StepError> {
+        let ended = self.execute(args, output).await?;
         if ended.code == Some(0) {
             Ok(())
         } else if NOT_THE_HOST.iter().any(|words| ended.last_words.contains(words)) {
@@ -301,6 +345,10 @@ impl Git<'_> {
         set("GIT_TERMINAL_PROMPT", "0".into());
         set("GIT_ALLOW_PROTOCOL", self.remote.protocol.into());
         set("GIT_LFS_SKIP_SMUDGE", "1".into());
+        for (field, value) in merge::IDENTITY {
+            set(&format!("GIT_AUTHOR_{field}"), value.into());
+            set(&format!("GIT_COMMITTER_{field}"), value.into());
+        }
         // `.lfsconfig` can name an SSH server, which must not be offered this machine's keys.
         set(
             "GIT_SSH_COMMAND",

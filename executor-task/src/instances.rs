@@ -83,6 +83,8 @@ fn bundle(instance: &InstanceBundle) -> Bundle {
             credentials: Vec::new(),
             allow_private_addresses: false,
         },
+        merge: None,
+        effect: None,
         tool: Tool { name: "helm".into(), version: None, pinned: false },
         terraform: TerraformSettings::default(),
         variables: Vec::new(),

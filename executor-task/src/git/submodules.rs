@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use plumbline_core::formats::protocol::Source;
 use url::Url;
 
-use super::{BRANCHES, Git, clone_into};
+use super::{Checkout, Git, clone_into};
 use crate::error::StepError;
 use crate::git_access::GitAccess;
 use crate::remotes::remote;
@@ -70,7 +70,7 @@ impl Git<'_> {
         source.repo_url = address.into();
         let access = GitAccess::open(&source).await;
         let into = self.into.join(path);
-        Box::pin(clone_into(self.session, self.log, &source, &access, &into, BRANCHES, depth + 1))
+        Box::pin(clone_into(self.session, self.log, &source, &access, &into, Checkout::Branch, depth + 1))
             .await
             .map(drop)
     }

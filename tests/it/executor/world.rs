@@ -287,6 +287,8 @@ fn bundle(repo: &Path) -> Bundle {
             credentials: Vec::new(),
             allow_private_addresses: true,
         },
+        merge: None,
+        effect: None,
         tool: Tool { name: "terraform".into(), version: None, pinned: false },
         terraform: TerraformSettings::default(),
         variables: Vec::new(),
