@@ -9,6 +9,7 @@ mod changes;
 mod decode;
 mod diff;
 mod drift;
+mod effect;
 mod format;
 mod graph;
 mod redaction;
@@ -24,6 +25,7 @@ pub use book::{BookUnreadable, INDEX_BYTES_MAX, PageRange, PlanBook, PlanIndex, 
 pub use changes::{AttributeChange, ChangeKind, PlanChange};
 pub use decode::PlanUnreadable;
 pub(crate) use decode::decode;
+pub use effect::EffectBuilder;
 pub use graph::{EdgeKind, GraphEdge, GraphNode, PlanGraph};
 pub use redaction::{Known, Scrub};
 pub(crate) use redaction::{MASK, MASK_CHANGED, is_secret_name};

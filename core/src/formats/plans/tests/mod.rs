@@ -4,6 +4,7 @@ mod books;
 mod corpus;
 mod counts;
 mod drift;
+mod effects;
 mod goldens;
 mod redaction;
 
