@@ -21,7 +21,7 @@ use crate::session::Session;
 use crate::terraform::{self, LOCK_FILE, Terraform};
 use crate::tools::{self, Wish};
 use crate::uploads::upload;
-use crate::{archive, checkout_path, modules, outside_files, prior_state};
+use crate::{archive, checkout_path, effect, modules, outside_files, prior_state};
 
 /// `-detailed-exitcode`: nothing to do, or something.
 const PLANNED: [Option<i32>; 2] = [Some(0), Some(2)];
@@ -35,7 +35,7 @@ pub(crate) const REDACTED_JSON: &str = "plan.redacted.json";
 
 /// Runs all steps and reports the plan.
 pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
-    let (_occupied, directory) = session
+    let (_occupied, directory, mut effect) = session
         .step(names::CLONE, async |log, report| {
             let occupied = checkout_path::occupy(session, log).await?;
             terraform::write_cli_config(session)?;
@@ -43,7 +43,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
                 tokio::join!(terraform::clone(session, log), tools::ask_versions(session, log));
             let (directory, commit) = asked.and(cloned)?;
             report.commit = Some(commit);
-            Ok((occupied, directory))
+            Ok((occupied, directory, effect::begin(session, log).await?))
         })
         .await?;
     let (configuration, wish) =
@@ -63,7 +63,11 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
             terraform.init(log, &proxy).await?;
             // Before any provider has run: what providers are checked against.
             let lock_file = read_lock_file(&terraform)?;
-            Ok((proxy, lock_file, modules::prepare(session, &wish.name, &directory, log)?))
+            let modules = modules::prepare(session, &wish.name, &directory, log)?;
+            if let Some(effect) = &mut effect {
+                effect::add_terraform(effect, session, &terraform, lock_file.as_deref())?;
+            }
+            Ok((proxy, lock_file, modules))
         })
         .await?;
     session
@@ -84,6 +88,8 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
                 )));
             }
             let mut done = derive(session, &terraform, lock_file.as_deref(), log).await?;
+            done.effect =
+                effect.take().map(|effect| effect::finish_terraform(effect, session)).transpose()?;
             if lock_file.as_ref().is_some_and(|lock| String::from_utf8_lossy(lock).contains("/archive\"")) {
                 outside_files::collect(session, &directory, &session.layout.ours.join(RAW_JSON), log).await?;
             }
@@ -246,6 +252,7 @@ pub(crate) async fn publish(session: &Session, plan: &Path, log: &Log) -> Result
         risk: Some(views.risk.highest),
         gates: Vec::new(),
         gates_sha256: None,
+        effect: None,
     })
 }
 

@@ -360,6 +360,7 @@ pub(crate) fn secrets_of(bundle: &Bundle, git_access: &GitAccess, cloud: &Cloud)
         .chain(git_access.secrets())
         .chain(policies.map(|credential| credential.secret.words()))
         .chain(bundle.gates.costs.infracost_key.as_deref())
+        .chain(bundle.effect.iter().map(|effect| effect.key.as_str()))
         .chain(bundle.secrets.iter().map(String::as_str))
         .chain(of_clouds.iter().chain(&of_users).map(String::as_str))
         .chain(

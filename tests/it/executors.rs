@@ -263,6 +263,7 @@ impl<'p> FakeExecutor<'p> {
             }),
             gates,
             gates_sha256,
+            effect: None,
         };
         self.call(Method::POST, "plan/complete", serde_json::to_value(done).unwrap()).await
     }

@@ -80,7 +80,7 @@ async fn shape(
     log: &Log,
 ) -> Result<Shape, StepError> {
     let history = client.history(log, release).await?;
-    let (plan, _) = Box::pin(render(client, release, &history, package, log)).await?;
+    let (plan, ..) = Box::pin(render(client, release, &history, package, log)).await?;
     Ok(Shape::of(&plan.document(), &release.name, Some(&release.namespace)))
 }
 

@@ -8,6 +8,7 @@
 mod apply;
 mod client;
 mod cluster;
+mod effect;
 mod health;
 mod instances;
 mod package;

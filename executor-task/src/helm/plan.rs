@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use plumbline_core::delivery::gates::GateKind;
 use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::plans::EffectBuilder;
 use plumbline_core::formats::protocol::{PlanDone, RunCommand};
 use plumbline_core::formats::releases::{
     ChartSource, HelmBlock, History, LiveRelease, Manifest, ReleaseName, ReleasePlan, ReleaseSettings,
@@ -14,6 +15,7 @@ use serde::Deserialize;
 
 use super::client::{Client, Reach, parse};
 use super::cluster::Cluster;
+use super::effect::{add_objects, add_package};
 use super::package::{Package, Reviewed};
 use super::repositories::{FIRST, Repositories};
 use crate::configuration::Configuration;
@@ -24,7 +26,7 @@ use crate::hooks::{self, Point};
 use crate::logs::Log;
 use crate::plan::{RAW_JSON, RAW_TEXT, REDACTED_JSON, publish};
 use crate::session::Session;
-use crate::terraform;
+use crate::{effect, terraform};
 
 const CHART_FILE_BYTES_MAX: u64 = 1 << 20;
 /// Where a chart names what it depends on; the second by charts of Helm 2.
@@ -32,11 +34,11 @@ const CHART_FILES: [&str; 2] = ["Chart.yaml", "requirements.yaml"];
 
 /// Runs all steps and reports the plan.
 pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
-    let directory = session
+    let (directory, mut effect) = session
         .step(names::CLONE, async |log, report| {
             let (directory, commit) = terraform::clone(session, log).await?;
             report.commit = Some(commit);
-            Ok(directory)
+            Ok((directory, effect::begin(session, log).await?))
         })
         .await?;
     let (configuration, settings) = session
@@ -73,7 +75,9 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
         session.step(names::HELM_LINT, lint).await?;
     }
     let mut done = session
-        .step(names::HELM_DIFF, async |log, _| compare(&client, &settings, &package, log).await)
+        .step(names::HELM_DIFF, async |log, _| {
+            compare(&client, &settings, &package, effect.take(), log).await
+        })
         .await?;
     let plan_json = session.layout.ours.join(REDACTED_JSON);
     hooks::after_plan(session, configuration.as_ref(), &directory, &plan_json).await?;
@@ -201,11 +205,12 @@ async fn compare(
     client: &Client<'_>,
     settings: &ReleaseSettings,
     package: &Package<'_>,
+    effect: Option<EffectBuilder>,
     log: &Log,
 ) -> Result<PlanDone, StepError> {
     let (session, release) = (client.session, &settings.release);
     let history = client.history(log, release).await?;
-    let (plan, secrets) = render(client, release, &history, package, log).await?;
+    let (plan, secrets, rendered) = render(client, release, &history, package, log).await?;
     let text = plan.text();
     log.write(text.as_bytes());
 
@@ -221,17 +226,26 @@ async fn compare(
         .and_then(|()| std::fs::write(at(RAW_TEXT), text))
         .and_then(|()| std::fs::write(at(RAW_JSON), plan.document().to_string()))
         .map_err(StepError::machine("failed to save the plan"))?;
-    publish(session, &at("package.zip"), log).await
+    let mut done = publish(session, &at("package.zip"), log).await?;
+    if let Some(mut effect) = effect {
+        effect.add("tool version", format!("helm {}", client.version()));
+        add_package(&mut effect, package, &reviewed)
+            .map_err(StepError::machine("failed to read the chart package"))?;
+        add_objects(&mut effect, &plan, rendered.as_ref());
+        done.effect = Some(effect::finish(effect, session));
+    }
+    Ok(done)
 }
 
-/// Renders the package and compares three sides. Also returns the long values of the rendered and the last Secrets.
+/// Renders the package and compares three sides. Also returns the long values of the rendered and the last Secrets,
+/// and the unmasked rendered objects, which an uninstall does not have.
 pub(super) async fn render(
     client: &Client<'_>,
     release: &ReleaseName,
     history: &History,
     package: &Package<'_>,
     log: &Log,
-) -> Result<(ReleasePlan, Vec<String>), StepError> {
+) -> Result<(ReleasePlan, Vec<String>, Option<Manifest>), StepError> {
     let cluster = Cluster::ask(client, log).await?;
     let wanted = match package.chart() {
         None => None,
@@ -261,7 +275,7 @@ pub(super) async fn render(
             .map_err(|conflicts| StepError::Permanent(conflicts.to_string()))?,
         None => plan_uninstall(release, live),
     };
-    Ok((plan, secrets))
+    Ok((plan, secrets, wanted.map(|(_, manifest)| manifest)))
 }
 
 #[derive(Deserialize)]

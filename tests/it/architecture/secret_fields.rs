@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use plumbline_core::delivery::runs::RunVariable;
 use plumbline_core::formats::ids::IdSource;
 use plumbline_core::formats::protocol::{
-    AwsKeys, Bundle, ChartLogin, IdentityProof, IdentityToken, InstanceBundle, TradeRequest,
+    AwsKeys, Bundle, ChartLogin, EffectSettings, IdentityProof, IdentityToken, InstanceBundle, TradeRequest,
 };
 use plumbline_core::identity::api_keys::{ApiKeyView, MintedKey, RuleKey};
 use plumbline_core::identity::ci_logins::{CiKey, CiLogin};
@@ -201,9 +201,10 @@ fn specimens() -> BTreeMap<&'static str, Box<dyn Debug>> {
     let output: plumbline_cli::api::views::StateOutput =
         serde_json::from_value(json!({ "name": "o", "type": "string", "value": PLANTED }))
             .expect("an output");
-    let all: [(&str, Box<dyn Debug>); 25] = [
+    let all: [(&str, Box<dyn Debug>); 26] = [
         ("IdentityProof", Box::new(proof)),
         ("Bundle", Box::new(bundle)),
+        ("EffectSettings", Box::new(effect_settings())),
         ("InstanceBundle", Box::new(instance_bundle())),
         ("TradeRequest", Box::new(trade)),
         ("LaunchRequest", Box::new(launch)),
@@ -246,6 +247,13 @@ fn aws_keys() -> AwsKeys {
         secret_access_key: PLANTED.into(),
         session_token: Some(PLANTED.into()),
     }
+}
+
+fn effect_settings() -> EffectSettings {
+    let inputs =
+        json!({ "kind": "helm", "working_dir": ".", "var_files": [], "trigger_paths": [], "nested": [] });
+    serde_json::from_value(json!({ "key": PLANTED, "target": "", "inputs": inputs }))
+        .expect("effect settings")
 }
 
 fn app_key() -> serde_json::Value {

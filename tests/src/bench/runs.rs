@@ -198,6 +198,7 @@ async fn plan(server: &Server, ticket: &str) -> anyhow::Result<usize> {
         risk: Some(views.index.risk.highest),
         gates: Vec::new(),
         gates_sha256: None,
+        effect: None,
     };
     tell(Method::POST, "plan/complete", serde_json::to_value(done)?).await?;
     Ok(calls + 2)

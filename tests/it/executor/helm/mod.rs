@@ -6,6 +6,7 @@ mod eks;
 mod failures;
 mod lifecycle;
 mod private;
+mod pull_requests;
 mod secrets;
 mod sources;
 mod variables;

@@ -1,0 +1,74 @@
+//! The parts of a Helm plan's effect. They come from the package and the rendered manifests, because the plan JSON masks
+//! the data of Secrets.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io;
+
+use flate2::read::GzDecoder;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::plans::EffectBuilder;
+use plumbline_core::formats::releases::{Action, Manifest, Part, ReleasePlan};
+use serde_json::json;
+
+use super::package::{Package, Reviewed};
+use crate::effect::digest;
+
+/// `helm dependency build` writes the current time into these. The charts that they pin are in the archive.
+const LOCK_FILES: [&str; 2] = ["Chart.lock", "requirements.lock"];
+
+/// Adds the release, its current revision, the chart and the values.
+pub(super) fn add_package(
+    effect: &mut EffectBuilder,
+    package: &Package<'_>,
+    reviewed: &Reviewed,
+) -> io::Result<()> {
+    let revision = reviewed.latest.as_ref().map(ToString::to_string);
+    effect.add("release", json!([reviewed.release, revision]).to_string());
+    effect.add("options", json!(reviewed.patience).to_string());
+    if let Some(chart) = package.chart() {
+        for (path, content) in chart_files(&chart)? {
+            effect.add("chart", path);
+            effect.add("chart", content.0);
+        }
+    }
+    for values in package.values() {
+        effect.add("values", digest(File::open(values)?)?.0);
+    }
+    Ok(())
+}
+
+/// Adds the rendered objects and what happens to each object. Live objects do not count: their versions keep changing.
+pub(super) fn add_objects(effect: &mut EffectBuilder, plan: &ReleasePlan, rendered: Option<&Manifest>) {
+    let mut resources = BTreeMap::new();
+    // Tests are not installed, and often have random names.
+    for object in rendered.into_iter().flat_map(Manifest::objects).filter(|object| object.part != Part::Test)
+    {
+        let body = Sha256Digest::of(object.body.to_string().as_bytes());
+        effect.add("manifests", body.0);
+        if !matches!(object.part, Part::Hook { .. }) {
+            resources.insert(&object.key, body.0);
+        }
+    }
+    for change in plan.changes.iter().filter(|change| change.action != Action::Keep) {
+        let body = resources.get(&change.key).copied().unwrap_or_default();
+        let action = format!("{:?}", change.action);
+        effect.add_change(change.key.to_string(), Sha256Digest::of_both(&body, action.as_bytes()));
+    }
+}
+
+/// The path and digest of each file in a chart archive, sorted. The archive's own bytes contain timestamps.
+fn chart_files(chart: &str) -> io::Result<Vec<(Vec<u8>, Sha256Digest)>> {
+    let mut archive = tar::Archive::new(GzDecoder::new(File::open(chart)?));
+    let mut files = Vec::new();
+    for entry in archive.entries()? {
+        let entry = entry?;
+        let path = entry.path_bytes().into_owned();
+        let in_chart = path.splitn(2, |byte| *byte == b'/').nth(1).unwrap_or_default();
+        if !LOCK_FILES.iter().any(|name| name.as_bytes() == in_chart) {
+            files.push((path, digest(entry)?));
+        }
+    }
+    files.sort_by(|one, other| one.0.cmp(&other.0));
+    Ok(files)
+}
