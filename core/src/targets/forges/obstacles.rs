@@ -1,0 +1,117 @@
+//! Decides what keeps a pull request from being applied, from facts that each adapter collects.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Account;
+
+/// The pull request moved on while it was being checked.
+pub(super) const HEAD_CHANGED: &str = "its head commit has changed";
+pub(super) const CONFLICTS: &str = "it has merge conflicts";
+pub(super) const NOT_COMPUTED: &str = "the forge has not finished checking whether it can be merged";
+const NOT_APPROVED: &str = "it has no approval of its current head";
+const NAMES_MAX: usize = 5;
+const NAME_CHARS_MAX: usize = 100;
+
+/// A review that approves, requests changes or was dismissed. Plain comments change no verdict and are left out.
+pub(super) struct Review {
+    pub reviewer: Account,
+    pub verdict: Verdict,
+    pub is_at_head: bool,
+    pub can_write: bool,
+}
+
+/// What a review says.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Verdict {
+    Approved,
+    ChangesRequested,
+    Dismissed,
+}
+
+/// The latest result of a commit status, check run or CI job.
+pub(super) struct Check {
+    pub name: String,
+    pub has_passed: bool,
+}
+
+/// The obstacles in `reviews`, which are oldest first. A push ends an approval, but not a request for changes.
+pub(super) fn of_reviews(reviews: &[Review], author: &Account) -> Vec<String> {
+    let latest: BTreeMap<i64, &Review> = reviews.iter().map(|review| (review.reviewer.id, review)).collect();
+    let mut is_approved = false;
+    let mut objectors = BTreeSet::new();
+    for review in latest.values().filter(|review| review.can_write && review.reviewer.id > 0) {
+        match review.verdict {
+            Verdict::Approved => is_approved |= review.is_at_head && review.reviewer.id != author.id,
+            Verdict::ChangesRequested => {
+                objectors.insert(review.reviewer.login.as_str());
+            }
+            Verdict::Dismissed => {}
+        }
+    }
+    let unapproved = (!is_approved).then(|| NOT_APPROVED.to_owned());
+    let objection = names(&objectors).map(|names| format!("changes were requested by {names}"));
+    unapproved.into_iter().chain(objection).collect()
+}
+
+/// The obstacle in `checks`, if any. Those whose name starts with `own_prefix` are ours.
+pub(super) fn of_checks(checks: &[Check], own_prefix: &str) -> Option<String> {
+    let unpassed = checks.iter().filter(|check| !check.has_passed).map(|check| check.name.as_str());
+    let others: BTreeSet<&str> =
+        unpassed.filter(|name| own_prefix.is_empty() || !name.starts_with(own_prefix)).collect();
+    names(&others).map(|names| format!("it has checks that have not passed: {names}"))
+}
+
+/// A short list on one line; `None` if there are no names.
+fn names(all: &BTreeSet<&str>) -> Option<String> {
+    let shown: Vec<String> = all
+        .iter()
+        .take(NAMES_MAX)
+        .map(|name| name.chars().filter(|c| !c.is_control()).take(NAME_CHARS_MAX).collect())
+        .collect();
+    let rest =
+        if all.len() > NAMES_MAX { format!(" and {} more", all.len() - NAMES_MAX) } else { String::new() };
+    (!all.is_empty()).then(|| format!("{}{rest}", shown.join(", ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Verdict::{Approved, ChangesRequested, Dismissed};
+    use super::*;
+
+    fn user(id: i64) -> Account {
+        Account { id, login: format!("user{id}"), is_bot: false }
+    }
+
+    fn review(id: i64, verdict: Verdict) -> Review {
+        Review { reviewer: user(id), verdict, is_at_head: true, can_write: true }
+    }
+
+    #[test]
+    fn only_the_latest_review_of_another_writer_at_the_head_approves() {
+        assert!(of_reviews(&[review(2, ChangesRequested), review(2, Approved)], &user(1)).is_empty());
+        for reviews in [
+            vec![],
+            vec![review(1, Approved)],
+            vec![review(0, Approved)],
+            vec![review(2, Approved), review(2, Dismissed)],
+            vec![Review { is_at_head: false, ..review(2, Approved) }],
+            vec![Review { can_write: false, ..review(2, Approved) }],
+        ] {
+            assert_eq!(of_reviews(&reviews, &user(1)), [NOT_APPROVED]);
+        }
+    }
+
+    #[test]
+    fn a_request_for_changes_outlasts_a_push_and_another_approval() {
+        let reviews = [Review { is_at_head: false, ..review(2, ChangesRequested) }, review(3, Approved)];
+        assert_eq!(of_reviews(&reviews, &user(1)), ["changes were requested by user2"]);
+    }
+
+    #[test]
+    fn our_own_checks_are_no_obstacle() {
+        let check = |name: &str, has_passed| Check { name: name.into(), has_passed };
+        let checks = [check("plumbline/default/apply", false), check("lint", true), check("test", false)];
+        assert_eq!(of_checks(&checks[..2], "plumbline/"), None);
+        assert_eq!(of_checks(&checks, "plumbline/").unwrap(), "it has checks that have not passed: test");
+    }
+}
