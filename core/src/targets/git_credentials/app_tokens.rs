@@ -89,6 +89,13 @@ pub async fn mint(app: &AppKey, allow_private: bool) -> Result<InstallationToken
     read(answer, host).await
 }
 
+/// The JWT that mints tokens with other permissions. The forge client sends it over its own connection, so that those
+/// tokens never take the path of a clone token.
+#[cfg(feature = "store")]
+pub(crate) fn app_jwt(app: &AppKey) -> Result<String, AppTokenError> {
+    assertion(app, now_seconds())
+}
+
 /// Refuses a private key that cannot sign.
 pub fn check_key(private_key: &str) -> Result<(), &'static str> {
     signer(private_key).map(|_| ())

@@ -1,0 +1,67 @@
+//! Installation tokens for GitHub's API, each limited to one repository and one purpose.
+//!
+//! GitHub refuses to mint a token if the App lacks any requested permission. Optional permissions therefore get their own
+//! tokens, minted when they are needed.
+
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::formats::git_secrets::AppKey;
+use crate::platform::secrets::SecretText;
+use crate::targets::forges::http::Http;
+use crate::targets::forges::{ForgeError, wire};
+use crate::targets::git_credentials::app_tokens;
+
+/// Permission names with their access levels.
+pub(super) type Permissions = &'static [(&'static str, &'static str)];
+
+/// Required: pull requests, reviews, comments and commit statuses.
+pub(super) const REPORTING: Permissions = &[("pull_requests", "write"), ("statuses", "write")];
+/// Needed only to apply before merge.
+pub(super) const CHECKS: Permissions = &[("checks", "read")];
+/// Needed only to register the webhook.
+pub(super) const HOOKS: Permissions = &[("repository_hooks", "write")];
+
+/// A GitHub App's installation on one repository.
+pub(super) struct Installation {
+    pub app: AppKey,
+    /// The repository's name, without its owner.
+    pub repository_name: String,
+}
+
+#[derive(Deserialize)]
+struct Minted {
+    token: SecretText,
+}
+
+impl Installation {
+    /// A client that shares the connections of `http` and has exactly these permissions.
+    pub(super) async fn client(&self, http: &Http, permissions: Permissions) -> Result<Http, ForgeError> {
+        let jwt = app_tokens::app_jwt(&self.app).map_err(|error| ForgeError::Refused(error.to_string()))?;
+        let as_app = http.with_token(jwt.into());
+        let path = format!("/app/installations/{}/access_tokens", self.app.installation_id);
+        let mut body = json!({ "repositories": [self.repository_name], "permissions": {} });
+        for &(name, level) in permissions {
+            body["permissions"][name] = level.into();
+        }
+        match as_app.create::<Minted>(&path, body).await {
+            Ok(minted) => Ok(http.with_token(minted.token)),
+            Err(ForgeError::Refused(why) | ForgeError::NotFound(why)) => {
+                let needed: Vec<String> =
+                    permissions.iter().map(|(name, level)| format!("{name}: {level}")).collect();
+                Err(ForgeError::Refused(format!(
+                    "the GitHub App needs a valid app ID, installation ID and private key, access to the repository, \
+                     and these permissions: {}. {why}",
+                    needed.join(", ")
+                )))
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Whether `app` is this App. A credential holds either the app ID or the client ID.
+    pub(super) fn is(&self, app: &wire::App) -> bool {
+        self.app.app_id.parse::<i64>().ok() == Some(app.id)
+            || app.client_id.as_ref() == Some(&self.app.app_id)
+    }
+}
