@@ -1,0 +1,132 @@
+//! The adapter for Forgejo and Gitea.
+
+mod responses;
+
+use async_trait::async_trait;
+use chrono::{DateTime, Utc};
+use reqwest::Method;
+use serde_json::json;
+
+use self::responses::{Pull, PullReview, Repository, Statuses};
+use super::http::{Dialect, Http};
+use super::obstacles::{self, Check, Review};
+use super::wire::{self, Hook, Identified, IssueComment};
+use super::{Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, address};
+use crate::Deps;
+use crate::formats::repositories::RepoUrl;
+
+/// 50 is the default maximum of `limit`.
+const DIALECT: Dialect =
+    Dialect { headers: &[("accept", "application/json")], size_parameter: "limit", page_size: 50 };
+const NOT_MERGEABLE: &str = "it has merge conflicts, or the forge has not finished checking for them";
+
+/// One repository on Forgejo or Gitea.
+pub(super) struct Forgejo {
+    http: Http,
+    repository: String,
+}
+
+impl Forgejo {
+    pub(super) async fn connect(deps: &Deps, url: &RepoUrl, token: &str) -> Result<Self, ForgeError> {
+        let address = address::forgejo(url)?;
+        let http = Http::connect(deps, &address.api, DIALECT, token).await?;
+        Ok(Self { http, repository: address.repository })
+    }
+
+    async fn pull(&self, number: i64) -> Result<Pull, ForgeError> {
+        self.http.get(&format!("{}/pulls/{number}", self.repository)).await
+    }
+}
+
+#[async_trait]
+impl Forge for Forgejo {
+    async fn is_private(&self) -> Result<bool, ForgeError> {
+        Ok(self.http.get::<Repository>(&self.repository).await?.is_private())
+    }
+
+    async fn pull_request(&self, number: i64) -> Result<ForgePullRequest, ForgeError> {
+        self.pull(number).await?.into_model()?.ok_or_else(|| wire::no_head(number))
+    }
+
+    async fn pull_requests(&self, since: Option<DateTime<Utc>>) -> Result<Vec<ForgePullRequest>, ForgeError> {
+        let path = format!("{}/pulls?state=all&sort=recentupdate", self.repository);
+        // A pull request that the forge fails to load is listed as null.
+        let is_enough = |pull: &Option<Pull>| {
+            since.is_none_or(|since| pull.as_ref().is_some_and(|pull| pull.updated_at < since))
+        };
+        let listing = self.http.pages::<Vec<Option<Pull>>, Option<Pull>>(&path, 1, &is_enough).await?;
+        wire::updated_since(listing.items.into_iter().flatten().map(Pull::into_model), since)
+    }
+
+    async fn comments(&self, number: i64) -> Result<Vec<Comment>, ForgeError> {
+        // This list ignores paging and is always complete.
+        let path = format!("{}/issues/{number}/comments", self.repository);
+        Ok(wire::oldest_first(self.http.get::<Vec<IssueComment>>(&path).await?))
+    }
+
+    async fn find_own_comment(&self, number: i64, marker: &str) -> Result<Option<i64>, ForgeError> {
+        let user: Identified = self.http.get("/user").await?;
+        Ok(wire::first_marked(&self.comments(number).await?, user.id, marker))
+    }
+
+    async fn create_comment(&self, number: i64, body: &str) -> Result<i64, ForgeError> {
+        let path = format!("{}/issues/{number}/comments", self.repository);
+        Ok(self.http.create::<Identified>(&path, json!({ "body": body })).await?.id)
+    }
+
+    async fn edit_comment(&self, _number: i64, id: i64, body: &str) -> Result<(), ForgeError> {
+        let path = format!("{}/issues/comments/{id}", self.repository);
+        self.http.write(Method::PATCH, &path, json!({ "body": body })).await
+    }
+
+    async fn react(&self, _number: i64, id: i64) -> Result<(), ForgeError> {
+        let path = format!("{}/issues/comments/{id}/reactions", self.repository);
+        self.http.write(Method::POST, &path, json!({ "content": "eyes" })).await
+    }
+
+    async fn set_status(&self, status: &CommitStatus) -> Result<(), ForgeError> {
+        let path = format!("{}/statuses/{}", self.repository, wire::commit_id(&status.commit_sha)?);
+        self.http.write(Method::POST, &path, wire::status_body(status)).await
+    }
+
+    async fn obstacles(&self, pull: &ForgePullRequest, own_prefix: &str) -> Result<Vec<String>, ForgeError> {
+        let sha = wire::commit_id(&pull.head_sha)?;
+        let current = self.pull(pull.number).await?;
+        if current.head.sha != sha {
+            return Ok(vec![obstacles::HEAD_CHANGED.into()]);
+        }
+        let mut found: Vec<String> = Vec::new();
+        if !current.mergeable {
+            found.push(if pull.is_draft { "it is a draft" } else { NOT_MERGEABLE }.into());
+        }
+        let path = format!("{}/pulls/{}/reviews", self.repository, pull.number);
+        let reviews: Vec<PullReview> = self.http.all(&path).await?;
+        let reviews: Vec<Review> = reviews.into_iter().filter_map(|review| review.into_model(&sha)).collect();
+        found.extend(obstacles::of_reviews(&reviews, &pull.author));
+        let path = format!("{}/commits/{sha}/status", self.repository);
+        let checks = self.http.all_in::<Statuses, Check>(&path).await?;
+        found.extend(obstacles::of_checks(&checks, own_prefix));
+        Ok(found)
+    }
+
+    async fn ensure_webhook(&self, url: &str, secret: &str) -> Result<(), ForgeError> {
+        let path = format!("{}/hooks", self.repository);
+        let mut replaced: Vec<Hook> = self.http.all(&path).await?;
+        replaced.retain(|hook| hook.config.url.as_deref() == Some(url));
+        let body = json!({
+            "type": "gitea",
+            "active": true,
+            "events": ["push", "pull_request", "issue_comment"],
+            "config": { "url": url, "content_type": "json", "secret": secret },
+        });
+        // Editing a webhook silently keeps its old secret. The new one is created first, so that no event is missed.
+        self.http.write(Method::POST, &path, body).await?;
+        for hook in replaced {
+            match self.http.send(Method::DELETE, &format!("{path}/{}", hook.id), None).await {
+                Ok(_) | Err(ForgeError::NotFound(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+}
