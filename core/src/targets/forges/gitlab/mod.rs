@@ -1,0 +1,177 @@
+//! The adapter for GitLab.com and self-managed GitLab.
+
+mod readiness;
+mod responses;
+
+use async_trait::async_trait;
+use chrono::{DateTime, SecondsFormat, Utc};
+use reqwest::Method;
+use serde_json::json;
+
+use self::readiness::{Approvals, Mergeability, Reviewer, Version};
+use self::responses::{MergeRequest, Note, Project, ProjectHook};
+use super::http::{Dialect, Http, Listing};
+use super::obstacles::{self, Review};
+use super::wire::{self, Identified};
+use super::{Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, StatusState, address};
+use crate::Deps;
+use crate::formats::repositories::RepoUrl;
+use crate::formats::text::percent_encode;
+
+const DIALECT: Dialect =
+    Dialect { headers: &[("accept", "application/json")], size_parameter: "per_page", page_size: 100 };
+
+/// One project on GitLab.
+pub(super) struct Gitlab {
+    http: Http,
+    project: String,
+}
+
+impl Gitlab {
+    pub(super) async fn connect(deps: &Deps, url: &RepoUrl, token: &str) -> Result<Self, ForgeError> {
+        let address = address::gitlab(url)?;
+        let http = Http::connect(deps, &address.api, DIALECT, token).await?;
+        Ok(Self { http, project: address.repository })
+    }
+
+    /// The path of a merge request, followed by `rest`.
+    fn path(&self, number: i64, rest: &str) -> String {
+        format!("{}/merge_requests/{number}{rest}", self.project)
+    }
+
+    /// Notes by age. `sort` is `asc` or `desc`, and decides which end is kept at the page limit.
+    async fn notes(&self, number: i64, sort: &str) -> Result<Listing<Note>, ForgeError> {
+        let path = self.path(number, &format!("/notes?order_by=created_at&sort={sort}"));
+        self.http.pages::<Vec<Note>, Note>(&path, 1, &|_| false).await
+    }
+
+    /// The approvals, followed by the requests for changes.
+    async fn reviews(&self, number: i64, sha: &str, approvals: Approvals) -> Result<Vec<Review>, ForgeError> {
+        let mut reviews: Vec<Review> = Vec::new();
+        if !approvals.approved_by.is_empty() {
+            let versions: Vec<Version> = self.http.all(&self.path(number, "/versions")).await?;
+            let since = readiness::head_since(versions, sha);
+            let are_dated = approvals.approved_by.iter().all(|approval| approval.approved_at.is_some());
+            let notes = if are_dated { Vec::new() } else { self.notes(number, "desc").await?.items };
+            reviews
+                .extend(approvals.approved_by.into_iter().map(|approval| approval.into_model(since, &notes)));
+        }
+        let reviewers: Vec<Reviewer> = self.http.all(&self.path(number, "/reviewers")).await?;
+        reviews.extend(reviewers.into_iter().filter_map(Reviewer::into_model));
+        Ok(reviews)
+    }
+}
+
+#[async_trait]
+impl Forge for Gitlab {
+    async fn is_private(&self) -> Result<bool, ForgeError> {
+        Ok(self.http.get::<Project>(&self.project).await?.visibility != "public")
+    }
+
+    async fn pull_request(&self, number: i64) -> Result<ForgePullRequest, ForgeError> {
+        let request: MergeRequest = self.http.get(&self.path(number, "")).await?;
+        request.into_model()?.ok_or_else(|| wire::no_head(number))
+    }
+
+    async fn pull_requests(&self, since: Option<DateTime<Utc>>) -> Result<Vec<ForgePullRequest>, ForgeError> {
+        let mut path = format!("{}/merge_requests?state=all&order_by=updated_at&sort=desc", self.project);
+        if let Some(since) = since {
+            path.push_str("&updated_after=");
+            path.push_str(&percent_encode(&since.to_rfc3339_opts(SecondsFormat::Secs, true)));
+        }
+        let is_enough = |_: &MergeRequest| since.is_none();
+        let listing = self.http.pages::<Vec<MergeRequest>, MergeRequest>(&path, 1, &is_enough).await?;
+        wire::updated_since(listing.items.into_iter().map(MergeRequest::into_model), since)
+    }
+
+    async fn comments(&self, number: i64) -> Result<Vec<Comment>, ForgeError> {
+        Ok(conversation(self.notes(number, "desc").await?.items))
+    }
+
+    async fn find_own_comment(&self, number: i64, marker: &str) -> Result<Option<i64>, ForgeError> {
+        let user: Identified = self.http.get("/user").await?;
+        let Listing { mut items, is_truncated } = self.notes(number, "asc").await?;
+        if is_truncated {
+            items.extend(self.notes(number, "desc").await?.items);
+        }
+        Ok(wire::first_marked(&conversation(items), user.id, marker))
+    }
+
+    async fn create_comment(&self, number: i64, body: &str) -> Result<i64, ForgeError> {
+        Ok(self.http.create::<Identified>(&self.path(number, "/notes"), json!({ "body": body })).await?.id)
+    }
+
+    async fn edit_comment(&self, number: i64, id: i64, body: &str) -> Result<(), ForgeError> {
+        let path = self.path(number, &format!("/notes/{id}"));
+        self.http.write(Method::PUT, &path, json!({ "body": body })).await
+    }
+
+    async fn react(&self, number: i64, id: i64) -> Result<(), ForgeError> {
+        let path = self.path(number, &format!("/notes/{id}/award_emoji"));
+        match self.http.write(Method::POST, &path, json!({ "name": "eyes" })).await {
+            // GitLab reports a repeated reaction as 404.
+            Err(error) if error.to_string().contains("already been taken") => Ok(()),
+            other => other,
+        }
+    }
+
+    async fn set_status(&self, status: &CommitStatus) -> Result<(), ForgeError> {
+        let path = format!("{}/statuses/{}", self.project, wire::commit_id(&status.commit_sha)?);
+        let state = match status.state {
+            StatusState::Pending => "pending",
+            StatusState::Success => "success",
+            StatusState::Failure => "failed",
+        };
+        let mut body = json!({ "state": state, "name": status.context, "description": status.description, "target_url": status.url });
+        if let Some(branch) = &status.branch {
+            body["ref"] = branch.as_str().into();
+        }
+        match self.http.write(Method::POST, &path, body).await {
+            // The status already has this state.
+            Err(ForgeError::Refused(why)) if why.contains("Cannot transition status") => Ok(()),
+            other => other,
+        }
+    }
+
+    async fn obstacles(&self, pull: &ForgePullRequest, own_prefix: &str) -> Result<Vec<String>, ForgeError> {
+        let sha = wire::commit_id(&pull.head_sha)?;
+        let current: Mergeability = self.http.get(&self.path(pull.number, "")).await?;
+        if current.sha.as_ref() != Some(&sha) {
+            return Ok(vec![obstacles::HEAD_CHANGED.into()]);
+        }
+        let mut found = current.obstacles();
+        let approvals: Approvals = self.http.get(&self.path(pull.number, "/approvals")).await?;
+        if !approvals.approved_by.is_empty() && approvals.approvals_left.is_some_and(|left| left > 0) {
+            found.push("it needs more approvals to meet its approval rules".into());
+        }
+        let reviews = self.reviews(pull.number, &sha, approvals).await?;
+        found.extend(obstacles::of_reviews(&reviews, &pull.author));
+        // The status of the head pipeline includes our own statuses, so the jobs are read one by one.
+        let path = format!("{}/repository/commits/{sha}/statuses", self.project);
+        let checks = readiness::checks(self.http.all(&path).await?);
+        found.extend(obstacles::of_checks(&checks, own_prefix));
+        Ok(found)
+    }
+
+    async fn ensure_webhook(&self, url: &str, secret: &str) -> Result<(), ForgeError> {
+        let path = format!("{}/hooks", self.project);
+        let hooks: Vec<ProjectHook> = self.http.all(&path).await?;
+        let body = json!({
+            "url": url,
+            "token": secret,
+            "push_events": true,
+            "merge_requests_events": true,
+            "note_events": true,
+            "enable_ssl_verification": true,
+        });
+        let existing = hooks.iter().find(|hook| hook.url == url).map(|hook| hook.id);
+        match existing {
+            Some(id) => self.http.write(Method::PUT, &format!("{path}/{id}"), body).await,
+            None => self.http.write(Method::POST, &path, body).await,
+        }
+    }
+}
+
+fn conversation(notes: Vec<Note>) -> Vec<Comment> {
+    wire::oldest_first(notes.into_iter().filter(|note| !note.system))
+}
