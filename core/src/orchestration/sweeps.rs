@@ -55,7 +55,8 @@ pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
         run("rate_limits.retention", async { rate_limits::service::forget(deps).await.map(rows) }).await,
         run("api_keys.retention", async { api_keys::service::forget(deps).await.map(rows) }).await,
         run("idempotency.retention", async { idempotency::service::forget(deps).await.map(rows) }).await,
-        run("deliveries.retention", async { repositories::sweeps::purge_deliveries(deps).await.map(rows) }).await,
+        run("deliveries.retention", async { repositories::sweeps::purge_deliveries(deps).await.map(rows) })
+            .await,
         run("runs.values", runs::sweeps::forget_values(deps)).await,
         run("tasks.logins", tasks::sweeps::forget_logins(deps)).await,
         run("tasks.counters", tasks::sweeps::repair_counters(deps)).await,

@@ -56,7 +56,9 @@ pub async fn handle(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
         | TaskKind::InstanceDeprovision => {
             Err(FailedAttempt::Permanent("this task kind must run in an executor".into()))
         }
-        TaskKind::StateIndex | TaskKind::ApprovalCarryOver | TaskKind::DependencyCheck => Err(FailedAttempt::Permanent("this task kind must run in the worker".into())),
+        TaskKind::StateIndex | TaskKind::ApprovalCarryOver | TaskKind::DependencyCheck => {
+            Err(FailedAttempt::Permanent("this task kind must run in the worker".into()))
+        }
     }
 }
 

@@ -191,7 +191,8 @@ async fn vote_under(
     comment: Option<&str>,
 ) -> Result<Result<Vec<RuleState>, String>, DbError> {
     let author = who.filter(|_| about.authors.contains(&who));
-    if let Some(why) = about.rules.iter().find_map(|(rule, now)| rules::turned_away(rule, who, author, *now)) {
+    if let Some(why) = about.rules.iter().find_map(|(rule, now)| rules::turned_away(rule, who, author, *now))
+    {
         return Ok(Err(why));
     }
     if let Some(user) = who {

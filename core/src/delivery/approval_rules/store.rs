@@ -177,7 +177,12 @@ pub(super) async fn valid_votes(
     age_max: std::time::Duration,
 ) -> Result<Vec<Vote>, DbError> {
     let digest: &[u8] = &digest.0;
-    Ok(query.query(VALID_VOTES, &[&run, &digest, &age_max.as_secs_f64()]).await?.iter().map(read_vote).collect())
+    Ok(query
+        .query(VALID_VOTES, &[&run, &digest, &age_max.as_secs_f64()])
+        .await?
+        .iter()
+        .map(read_vote)
+        .collect())
 }
 
 pub(super) async fn authors(query: &impl Query, run: RunId) -> Result<Vec<Option<UserId>>, DbError> {

@@ -72,9 +72,7 @@ pub async fn for_attempt(
 
 fn modes_of(text: impl Fn(&Setting) -> Option<String>) -> GateModes {
     // What an older program wrote and nobody knows any more is the strictest.
-    let mode = |setting| {
-        text(setting).and_then(|word| GateMode::parse(&word)).unwrap_or(GateMode::Enforce)
-    };
+    let mode = |setting| text(setting).and_then(|word| GateMode::parse(&word)).unwrap_or(GateMode::Enforce);
     GateModes {
         scan: mode(&registry::CHECKOV_MODE),
         policy: mode(&registry::OPA_MODE),

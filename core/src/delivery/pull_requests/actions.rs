@@ -69,7 +69,8 @@ impl Session<'_, '_> {
             Err(Stop::Refused(reply)) => (Some(reply), false),
             Err(Stop::Db(error)) => return Err(error),
         };
-        let (pull, comment) = ((self.repository.business_unit_id, self.id), (posted.comment_id, &*posted.author.login));
+        let (pull, comment) =
+            ((self.repository.business_unit_id, self.id), (posted.comment_id, &*posted.author.login));
         store::add_command(self.tx, pull, comment, reply.as_deref(), is_accepted).await?;
         Ok(reply)
     }
@@ -89,7 +90,9 @@ impl Session<'_, '_> {
     ) -> Result<usize, DbError> {
         let (mut runs, mut plans, mut older) = (Vec::new(), Vec::new(), Vec::new());
         for (id, impact) in self.seen.changes.iter().flat_map(|changes| &changes.impacts) {
-            let Some(row) = rows.iter().find(|row| row.workspace_id == *id && !impact.is_removed) else { continue };
+            let Some(row) = rows.iter().find(|row| row.workspace_id == *id && !impact.is_removed) else {
+                continue;
+            };
             let run = self.new_run(*id, RunCommand::Plan, allow_destroy);
             plans.push((*id, run.id, *impact));
             runs.push(run);
@@ -104,7 +107,11 @@ impl Session<'_, '_> {
     }
 
     /// Ends the pull request's holds and queues runs of the base branch, which offer to revert it. Returns how many.
-    pub(super) async fn release(&mut self, actor: &Actor, only: Option<&[WorkspaceId]>) -> Result<usize, DbError> {
+    pub(super) async fn release(
+        &mut self,
+        actor: &Actor,
+        only: Option<&[WorkspaceId]>,
+    ) -> Result<usize, DbError> {
         let mut held = tracked::find_all(self.tx, self.workspaces.iter().map(|one| one.id).collect()).await?;
         held.retain(|one| one.held_by == Some(self.id) && only.is_none_or(|only| only.contains(&one.id)));
         tracked::release(self.tx, held.iter().map(|one| one.id).collect()).await?;
@@ -122,14 +129,21 @@ impl Session<'_, '_> {
                 details: json!({ "repository": self.repository.key, "number": self.seen.pull.number }),
             });
             let message = format!("pull request {} was applied but not merged", self.seen.pull.number);
-            wanted.push(Wanted { workspace, source: PUSH, message, authors: Vec::new(), allow_destroy: false });
+            wanted.push(Wanted {
+                workspace,
+                source: PUSH,
+                message,
+                authors: Vec::new(),
+                allow_destroy: false,
+            });
         }
         push_runs::queue(self.tx, self.batch, wanted).await?;
         Ok(held.len())
     }
 
     async fn dispatch(&mut self, posted: &Posted) -> Result<Option<String>, Stop> {
-        let Command { verb, workspace } = posted.command.as_ref().map_err(|reply| Stop::Refused(reply.clone()))?;
+        let Command { verb, workspace } =
+            posted.command.as_ref().map_err(|reply| Stop::Refused(reply.clone()))?;
         let permission = match verb {
             Verb::Help => return Ok(Some(commands::HELP.into())),
             Verb::Link { code } => {
@@ -140,7 +154,8 @@ impl Session<'_, '_> {
             Verb::Plan { .. } | Verb::Cancel => Permission::PlanRuns,
             Verb::Approve { .. } | Verb::Apply { .. } | Verb::Unlock => Permission::ApplyRuns,
         };
-        let ctx = identities::caller(self.tx, self.repository, &posted.author).await?.map_err(Stop::Refused)?;
+        let ctx =
+            identities::caller(self.tx, self.repository, &posted.author).await?.map_err(Stop::Refused)?;
         ctx.require(permission).map_err(RunError::from)?;
         let all = store::workspaces_of(self.tx, self.id).await?;
         let is_named = |row: &&PullRequestWorkspace| {
@@ -154,9 +169,13 @@ impl Session<'_, '_> {
         let done = match verb {
             Verb::Plan { commit_sha, allow_destroy } => {
                 if !self.is_open() {
-                    return refuse("Only an open pull request can be planned. To retry a run, use plumb run repeat in the CLI.");
+                    return refuse(
+                        "Only an open pull request can be planned. To retry a run, use `plumb run repeat` in the CLI.",
+                    );
                 }
-                if let Some(reply) = rules::plan_refusal(self.repository, &self.seen.pull, commit_sha.as_deref()) {
+                if let Some(reply) =
+                    rules::plan_refusal(self.repository, &self.seen.pull, commit_sha.as_deref())
+                {
                     return refuse(reply);
                 }
                 self.plan(&ctx.actor, &rows, *allow_destroy).await?
@@ -165,7 +184,9 @@ impl Session<'_, '_> {
                 match rules::code(&all, &runs, self.is_open()) {
                     None => return refuse("There is no plan to approve or apply."),
                     Some(current) if current != *code => {
-                        return refuse("That code does not name the current plans. Review them and use the code shown here.");
+                        return refuse(
+                            "That code does not name the current plans. Review them and use the code shown here.",
+                        );
                     }
                     Some(_) => {}
                 }
@@ -174,7 +195,8 @@ impl Session<'_, '_> {
             }
             Verb::Cancel => self.cancel(&ctx, &rows, &runs).await?,
             Verb::Unlock => {
-                let only = workspace.as_ref().map(|_| Vec::from_iter(rows.iter().map(|row| row.workspace_id)));
+                let only =
+                    workspace.as_ref().map(|_| Vec::from_iter(rows.iter().map(|row| row.workspace_id)));
                 self.release(&ctx.actor, only.as_deref()).await?
             }
             Verb::Help | Verb::Link { .. } => 0,
@@ -190,12 +212,16 @@ impl Session<'_, '_> {
         runs: &[Run],
         applies: bool,
     ) -> Result<usize, Stop> {
-        let mut plans = Vec::from_iter(rows.iter().filter_map(|row| Some((row, rules::approvable(row, runs, self.is_open())?))));
+        let mut plans = Vec::from_iter(
+            rows.iter().filter_map(|row| Some((row, rules::approvable(row, runs, self.is_open())?))),
+        );
         if applies {
             plans.retain(|(row, _)| row.apply_mode == ApplyMode::BeforeMerge);
         }
         // An approval of an apply run of an open pull request starts the apply too.
-        if applies || (self.is_open() && plans.iter().any(|(_, run)| run.status == RunStatus::AwaitingApproval)) {
+        if applies
+            || (self.is_open() && plans.iter().any(|(_, run)| run.status == RunStatus::AwaitingApproval))
+        {
             self.check_ready(plans.is_empty())?;
         }
         let (mut refusals, mut created) = (Vec::new(), Vec::new());
@@ -205,10 +231,11 @@ impl Session<'_, '_> {
             match approvals::approve_in(self.tx, self.deps, ctx, run.id, &approval).await {
                 Ok(()) => {}
                 // The author may apply what others have approved.
-                Err(RunError::NotCounted(_)) if applies && is_plan && store::has_votes(self.tx, run.id).await? => {}
+                Err(RunError::NotCounted(_))
+                    if applies && is_plan && store::has_votes(self.tx, run.id).await? => {}
                 Err(RunError::Db(error)) => return Err(error.into()),
                 Err(RunError::StalePlan { .. }) if is_plan => {
-                    refusals.push(format!("{}: the state has changed; comment plumb plan", row.name));
+                    refusals.push(format!("{}: the state has changed; comment `plumb plan`", row.name));
                     continue;
                 }
                 Err(error) => {
@@ -217,7 +244,8 @@ impl Session<'_, '_> {
                 }
             }
             if applies && is_plan {
-                let new = self.new_run(row.workspace_id, RunCommand::Apply, self.destroying.contains(&run.id));
+                let new =
+                    self.new_run(row.workspace_id, RunCommand::Apply, self.destroying.contains(&run.id));
                 store::set_apply(self.tx, self.id, row.workspace_id, new.id).await?;
                 created.push(new);
             }
@@ -235,7 +263,9 @@ impl Session<'_, '_> {
     fn check_ready(&self, has_nothing: bool) -> Result<(), Stop> {
         let pull = &self.seen.pull;
         if has_nothing {
-            return refuse("Nothing here is applied before merging. Approve the plan and merge the pull request.");
+            return refuse(
+                "Nothing here is applied before merging. Approve the plan and merge the pull request.",
+            );
         }
         let own = [(pull.is_draft, "it is a draft"), (pull.is_fork, "it is from a fork")];
         let own = own.into_iter().filter(|(holds, _)| *holds).map(|(_, why)| why);
@@ -248,9 +278,11 @@ impl Session<'_, '_> {
 
     async fn cancel(&self, ctx: &Ctx, rows: &[PullRequestWorkspace], runs: &[Run]) -> Result<usize, Stop> {
         let ids = run_ids(rows);
-        let unfinished = Vec::from_iter(runs.iter().filter(|run| ids.contains(&run.id) && run.completed_at.is_none()));
+        let unfinished =
+            Vec::from_iter(runs.iter().filter(|run| ids.contains(&run.id) && run.completed_at.is_none()));
         for run in &unfinished {
-            runs::service::cancel_by(self.tx, self.deps, ctx, run.id, Some("cancelled in the pull request")).await?;
+            runs::service::cancel_by(self.tx, self.deps, ctx, run.id, Some("cancelled in the pull request"))
+                .await?;
         }
         Ok(unfinished.len())
     }
@@ -276,7 +308,12 @@ impl Session<'_, '_> {
             replaces: None,
             merge: Some(PullRequestMerge {
                 pull_request_id: self.id,
-                base_sha: self.seen.changes.as_ref().map(|changes| changes.base_sha.clone()).unwrap_or_default(),
+                base_sha: self
+                    .seen
+                    .changes
+                    .as_ref()
+                    .map(|changes| changes.base_sha.clone())
+                    .unwrap_or_default(),
                 head_ref: self.repository.forge.head_ref(pull.number),
             }),
         }

@@ -27,7 +27,9 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask) -> Result<(), RepositoryE
         && carry_over::attempt(&tx, deps, &workspace, id, task.payload["notifies"] == true).await?
     {
         let mut batch = Batch::new(deps.ids, unit);
-        batch.supersede(&tx, vec![id], "the plan differs from the one that was approved with --allow-destroy").await?;
+        batch
+            .supersede(&tx, vec![id], "the plan differs from the one that was approved with --allow-destroy")
+            .await?;
         let locked = tracked::find_all(&tx, vec![workspace.id]).await?;
         let wanted = locked.iter().filter(|one| one.push_run_id == Some(id)).map(|workspace| Wanted {
             workspace,

@@ -40,7 +40,10 @@ fn command<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<Command, Stri
         "unlock" => Verb::Unlock,
         "help" => Verb::Help,
         _ => {
-            return Err(format!("Unknown command {}. Comment `plumb help` to list the commands.", echo(name)));
+            return Err(format!(
+                "Unknown command {}. Comment `plumb help` to list the commands.",
+                echo(name)
+            ));
         }
     };
     let workspace =

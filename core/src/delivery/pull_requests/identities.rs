@@ -61,13 +61,21 @@ const CALLER: &str = "
     WHERE i.business_unit_id = $1 AND i.account = $2";
 
 /// Starts linking the caller to an account, in place of their link on that host. The code is not stored.
-pub async fn request(deps: &Deps, ctx: &Ctx, new: &NewForgeIdentity) -> Result<ForgeLinkCode, RepositoryError> {
+pub async fn request(
+    deps: &Deps,
+    ctx: &Ctx,
+    new: &NewForgeIdentity,
+) -> Result<ForgeLinkCode, RepositoryError> {
     ctx.require(Permission::Read)?;
     ctx.require_session()?;
     let (unit, user) = (ctx.unit()?, ctx.person()?);
     // Repository keys have no port.
     let url = url::Url::parse(&format!("https://{}", new.host)).ok().filter(|url| url.path() == "/");
-    let host = url.as_ref().and_then(url::Url::host_str).filter(|host| host.len() <= 253).map(|host| host.trim_matches(['[', ']']));
+    let host = url
+        .as_ref()
+        .and_then(url::Url::host_str)
+        .filter(|host| host.len() <= 253)
+        .map(|host| host.trim_matches(['[', ']']));
     let host = host.ok_or_else(|| InvalidField::new("host", "must be a host name such as github.com"))?;
     let login = new.login.trim_start_matches('@');
     if !is_line(login, LOGIN_CHARS_MAX) {
@@ -96,7 +104,10 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: ForgeIdentityId) -> Result<(), R
     let (unit, user) = visible(ctx)?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    let row = tx.query_opt(DELETE, &[&unit, &user, &id]).await?.ok_or(RepositoryError::NotFound("forge identity"))?;
+    let row = tx
+        .query_opt(DELETE, &[&unit, &user, &id])
+        .await?
+        .ok_or(RepositoryError::NotFound("forge identity"))?;
     business_units::service::require_in_use::<RepositoryError>(&tx, ctx, row.get("business_unit_id")).await?;
     audit::service::record(&tx, &entry(&row, ctx.actor.clone(), Action::ForgeIdentityUnlink)).await?;
     Ok(tx.commit().await?)
@@ -110,22 +121,39 @@ pub(super) async fn confirm(
     code: &str,
 ) -> Result<Result<Entry, &'static str>, DbError> {
     let (unit, account) = (repository.business_unit_id, account_key(&repository.key, author.id));
+    // Deleted and imported accounts share such IDs.
+    if author.id <= 0 {
+        return Ok(Err("This account cannot be linked."));
+    }
     if tx.query_opt(IS_TAKEN, &[&unit, &account]).await?.is_some() {
         return Ok(Err("Your account is already linked to a user."));
     }
-    let found = tx.query_opt(CONFIRM, &[&unit, &account, &host_of_key(&repository.key), &author.login, &hash(code)]).await?;
+    let found = tx
+        .query_opt(CONFIRM, &[&unit, &account, &host_of_key(&repository.key), &author.login, &hash(code)])
+        .await?;
     let linked = found.map(|row| {
-        entry(&row, Actor::User { id: row.get("user_id"), email: row.get("email") }, Action::ForgeIdentityLink)
+        entry(
+            &row,
+            Actor::User { id: row.get("user_id"), email: row.get("email") },
+            Action::ForgeIdentityLink,
+        )
     });
     Ok(linked.ok_or("That code has expired, or was not issued for your account in this business unit."))
 }
 
 /// The user that an account's comments act as, with their current role, or the reply.
-pub(super) async fn caller(query: &impl Query, repository: &Repository, author: &Account) -> Result<Result<Ctx, String>, DbError> {
+pub(super) async fn caller(
+    query: &impl Query,
+    repository: &Repository,
+    author: &Account,
+) -> Result<Result<Ctx, String>, DbError> {
     let unit = repository.business_unit_id;
     let Some(row) = query.query_opt(CALLER, &[&unit, &account_key(&repository.key, author.id)]).await? else {
         let host = host_of_key(&repository.key);
-        return Ok(Err(format!("Your account is not linked to a Plumbline user. Run: plumb forge link {host} {}", author.login)));
+        return Ok(Err(format!(
+            "Your account is not linked to a Plumbline user. Run `plumb forge link {host} {}`",
+            author.login
+        )));
     };
     let Some(role) = row.get::<_, Option<&str>>("role").and_then(Role::parse) else {
         return Ok(Err("Your Plumbline user is not an active member of this business unit.".into()));

@@ -71,8 +71,10 @@ pub(crate) async fn note_listing(
         tx.execute(NOTE_LISTING, &[&unit, &id, &json!(Vec::from_iter(fresh.values())), &new_ids]).await?;
     }
     let unfinished = tx.query(UNFINISHED, &[&id]).await?;
-    let (syncs, reports): (Vec<_>, Vec<_>) =
-        unfinished.iter().map(|row| (row.get::<_, PullRequestId>(0), row.get::<_, bool>(1))).partition(|(_, syncs)| *syncs);
+    let (syncs, reports): (Vec<_>, Vec<_>) = unfinished
+        .iter()
+        .map(|row| (row.get::<_, PullRequestId>(0), row.get::<_, bool>(1)))
+        .partition(|(_, syncs)| *syncs);
     if !syncs.is_empty() {
         let syncs = Vec::from_iter(syncs.iter().map(|(id, _)| requests::sync_task(unit, *id)));
         tasks::service::enqueue_all(tx, ids, &syncs).await?;
@@ -84,11 +86,15 @@ pub(crate) async fn note_listing(
 const MERGED: &str = "SELECT id, base_branch FROM pull_requests WHERE repository_id = $1 AND status = 'merged' AND NOT is_landed";
 
 /// The merged pull requests that have not landed, with their base branches.
-pub(crate) async fn merged(query: &impl Query, id: RepositoryId) -> Result<Vec<(PullRequestId, String)>, DbError> {
+pub(crate) async fn merged(
+    query: &impl Query,
+    id: RepositoryId,
+) -> Result<Vec<(PullRequestId, String)>, DbError> {
     Ok(query.query(MERGED, &[&id]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
 }
 
-const LAND: &str = "UPDATE pull_requests SET is_landed = true WHERE id = ANY ($1) AND NOT is_landed RETURNING id";
+const LAND: &str =
+    "UPDATE pull_requests SET is_landed = true WHERE id = ANY ($1) AND NOT is_landed RETURNING id";
 const SET_QUEUED: &str = "
     UPDATE pull_requests p SET queue_commit_sha = queued.commit_sha FROM unnest($2, $3) AS queued (number, commit_sha)
     WHERE p.repository_id = $1 AND p.number = queued.number AND p.queue_commit_sha IS DISTINCT FROM queued.commit_sha
@@ -108,13 +114,18 @@ pub(crate) async fn mark(
     }
     if !queued.is_empty() {
         let (numbers, commits): (Vec<_>, Vec<_>) = queued.iter().cloned().unzip();
-        batch.report(tx.query(SET_QUEUED, &[&repository.id, &numbers, &commits]).await?.iter().map(|row| row.get(0)));
+        batch.report(
+            tx.query(SET_QUEUED, &[&repository.id, &numbers, &commits]).await?.iter().map(|row| row.get(0)),
+        );
     }
     Ok(landed)
 }
 
 /// The workspaces that must be locked for [`bind`].
-pub(crate) async fn workspaces_of(query: &impl Query, landed: &[PullRequestId]) -> Result<Vec<WorkspaceId>, DbError> {
+pub(crate) async fn workspaces_of(
+    query: &impl Query,
+    landed: &[PullRequestId],
+) -> Result<Vec<WorkspaceId>, DbError> {
     if landed.is_empty() { Ok(Vec::new()) } else { store::involved(query, landed.to_vec()).await }
 }
 
@@ -155,9 +166,11 @@ pub(crate) async fn bind(
     let landed = landed.to_vec();
     tx.execute(ADD_UNPLANNED, &[&landed, &Vec::from_iter(workspaces.iter().map(|one| one.id))]).await?;
     let bound = tx.query(BIND, &[&landed]).await?;
-    let (destroying, others): (Vec<_>, Vec<_>) = bound.iter().partition(|row| row.get::<_, Option<bool>>(3) == Some(true));
+    let (destroying, others): (Vec<_>, Vec<_>) =
+        bound.iter().partition(|row| row.get::<_, Option<bool>>(3) == Some(true));
     // These finished planning before the merge was seen.
-    let waiting: std::collections::BTreeSet<RunId> = others.iter().filter(|row| row.get(2)).map(|row| row.get(1)).collect();
+    let waiting: std::collections::BTreeSet<RunId> =
+        others.iter().filter(|row| row.get(2)).map(|row| row.get(1)).collect();
     followers::enqueue_carry_overs(tx, batch.ids, unit, &Vec::from_iter(waiting), false).await?;
     if destroying.is_empty() {
         return Ok(());

@@ -64,7 +64,8 @@ pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
     let repository = repositories::store::find(&conn, unit, stored.repository_id).await.map_err(database)?;
     let repository = repository.ok_or_else(deleted)?.shown;
     let executed = store::executed_commands(&conn, id).await.map_err(database)?;
-    let has_apply_run = store::workspaces_of(&conn, id).await.map_err(database)?.iter().any(|row| row.apply_run_id.is_some());
+    let has_apply_run =
+        store::workspaces_of(&conn, id).await.map_err(database)?.iter().any(|row| row.apply_run_id.is_some());
     drop(conn);
 
     let access = Access { deps, task, repository: &repository, is_audited: true };
@@ -84,24 +85,39 @@ pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
     Ok(json!(Observation { sync_version: stored.sync_version, started_at: stored.now, seen }))
 }
 
-async fn read(access: Access<'_>, forge: &dyn Forge, stored: &store::Stored, executed: &[i64], has_apply_run: bool) -> Result<Seen, ForgeError> {
+async fn read(
+    access: Access<'_>,
+    forge: &dyn Forge,
+    stored: &store::Stored,
+    executed: &[i64],
+    has_apply_run: bool,
+) -> Result<Seen, ForgeError> {
     // Comments first: a command must never be judged by a head that is older than the comment.
     let comments = forge.comments(stored.number).await?;
     let mut pull = forge.pull_request(stored.number).await?;
     pull.body.clear();
-    let posted = comments.into_iter().filter(|comment| !executed.contains(&comment.id)).filter_map(|comment| {
-        let command = commands::parse(&comment.body)?;
-        // Maintainers can edit the comments of other users.
-        let command = if comment.is_edited { Err("Edited comments are ignored. Post a new one.".into()) } else { command };
-        Some(Posted { comment_id: comment.id, author: comment.author, command })
-    });
+    let posted =
+        comments.into_iter().filter(|comment| !executed.contains(&comment.id)).filter_map(|comment| {
+            let command = commands::parse(&comment.body)?;
+            // Maintainers can edit the comments of other users.
+            let command = if comment.is_edited {
+                Err("Edited comments are ignored. Post a new one.".into())
+            } else {
+                command
+            };
+            Some(Posted { comment_id: comment.id, author: comment.author, command })
+        });
     let commands = Vec::from_iter(posted.take(COMMANDS_MAX));
-    let verbs = || commands.iter().filter_map(|posted| posted.command.as_ref().ok()).map(|command| &command.verb);
+    let verbs =
+        || commands.iter().filter_map(|posted| posted.command.as_ref().ok()).map(|command| &command.verb);
     let plans = verbs().any(|verb| matches!(verb, Verb::Plan { .. }));
     let applies = verbs().any(|verb| matches!(verb, Verb::Apply { .. }));
     let approves = verbs().any(|verb| matches!(verb, Verb::Approve { .. }));
     let is_open = pull.status == PullRequestStatus::Open;
-    let is_unchanged = stored.shown.as_ref().is_some_and(|known| has_same_code(known, &pull) && known.is_draft == pull.is_draft);
+    let is_unchanged = stored
+        .shown
+        .as_ref()
+        .is_some_and(|known| has_same_code(known, &pull) && known.is_draft == pull.is_draft);
     let mut seen = Seen { pull, commands, changes: None, obstacles: Vec::new() };
     if is_open && (applies || (approves && has_apply_run)) {
         seen.obstacles = forge.obstacles(&seen.pull, CONTEXT_PREFIX).await?;
@@ -114,7 +130,9 @@ async fn read(access: Access<'_>, forge: &dyn Forge, stored: &store::Stored, exe
 
 /// Whether the stored workspaces and plans are about the pull request as it is now.
 pub(super) fn has_same_code(known: &super::PullRequest, now: &ForgePullRequest) -> bool {
-    known.status == PullRequestStatus::Open && known.head_sha == now.head_sha && known.base_branch == now.base_branch
+    known.status == PullRequestStatus::Open
+        && known.head_sha == now.head_sha
+        && known.base_branch == now.base_branch
 }
 
 async fn compare(access: Access<'_>, pull: &ForgePullRequest) -> Result<Changes, ForgeError> {
@@ -129,7 +147,14 @@ async fn compare(access: Access<'_>, pull: &ForgePullRequest) -> Result<Changes,
     let compared = async {
         let (url, login) = access.git().await?;
         let remote = Remote { deps: access.deps, url: &url, login: login.as_ref() };
-        remote.compare(&pull.base_branch, &access.repository.forge.head_ref(pull.number), &pull.head_sha, &specs).await
+        remote
+            .compare(
+                &pull.base_branch,
+                &access.repository.forge.head_ref(pull.number),
+                &pull.head_sha,
+                &specs,
+            )
+            .await
     };
     let compared = compared.await.map_err(|error| match error {
         GitError::Unavailable(why) => ForgeError::Unavailable(why),

@@ -22,11 +22,16 @@ const REPLIES: &str = "
         SELECT DISTINCT ON (login) login, reply, comment_id FROM pull_request_commands WHERE pull_request_id = $1
         ORDER BY login, comment_id DESC) latest
     WHERE reply IS NOT NULL ORDER BY comment_id DESC LIMIT 3";
-const COSTS: &str = "SELECT run_id, summary FROM run_steps WHERE run_id = ANY ($1) AND name = $2 AND summary IS NOT NULL";
-const HAS_BEFORE_MERGE: &str =
-    "SELECT 1 FROM workspaces WHERE repository_id = $1 AND webhook_enabled AND apply_mode = 'before_merge' LIMIT 1";
+const COSTS: &str =
+    "SELECT run_id, summary FROM run_steps WHERE run_id = ANY ($1) AND name = $2 AND summary IS NOT NULL";
+const HAS_BEFORE_MERGE: &str = "SELECT 1 FROM workspaces WHERE repository_id = $1 AND webhook_enabled AND apply_mode = 'before_merge' LIMIT 1";
 
-pub(super) async fn gather(deps: &Deps, stored: &store::Stored, pull: PullRequest, detail: Detail) -> Result<Report, RunError> {
+pub(super) async fn gather(
+    deps: &Deps,
+    stored: &store::Stored,
+    pull: PullRequest,
+    detail: Detail,
+) -> Result<Report, RunError> {
     let conn = deps.db.conn().await?;
     let affected = store::workspaces_of(&conn, pull.id).await?;
     let ids = run_ids(&affected);
@@ -54,13 +59,16 @@ pub(super) async fn gather(deps: &Deps, stored: &store::Stored, pull: PullReques
         {
             let standing = approvals::standing_of(&conn, &run, &workspace).await?;
             row.approvals = standing.approvals.len();
-            row.missing_approvals = standing.rules.into_iter().filter_map(|rule| Some((rule.name, rule.missing?))).collect();
+            row.missing_approvals =
+                standing.rules.into_iter().filter_map(|rule| Some((rule.name, rule.missing?))).collect();
         }
         rows.push(row);
     }
-    let replies = conn.query(REPLIES, &[&pull.id]).await?.iter().rev().map(|row| (row.get(0), row.get(1))).collect();
+    let replies =
+        conn.query(REPLIES, &[&pull.id]).await?.iter().rev().map(|row| (row.get(0), row.get(1))).collect();
     let has_before_merge = conn.query_opt(HAS_BEFORE_MERGE, &[&pull.repository_id]).await?.is_some();
-    let unit_slug = business_units::service::find_slug(&conn, pull.business_unit_id).await?.unwrap_or_default();
+    let unit_slug =
+        business_units::service::find_slug(&conn, pull.business_unit_id).await?.unwrap_or_default();
     drop(conn);
     if detail != Detail::Counts {
         add_changes(deps, &mut rows).await?;

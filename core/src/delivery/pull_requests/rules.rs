@@ -22,39 +22,56 @@ pub(super) fn notice(repository: &Repository, pull: &ForgePullRequest, affected:
     } else if pull.author.is_bot && !is_trusted {
         "Pull requests from this bot are not planned automatically.".into()
     } else if affected > AUTOMATIC_PLANS_MAX {
-        format!("More than {AUTOMATIC_PLANS_MAX} workspaces are affected, so they are not planned automatically.")
+        format!(
+            "More than {AUTOMATIC_PLANS_MAX} workspaces are affected, so they are not planned automatically."
+        )
     } else {
         return None;
     })
 }
 
 /// Why `plumb plan` may not run this head.
-pub(super) fn plan_refusal(repository: &Repository, pull: &ForgePullRequest, named: Option<&str>) -> Option<String> {
+pub(super) fn plan_refusal(
+    repository: &Repository,
+    pull: &ForgePullRequest,
+    named: Option<&str>,
+) -> Option<String> {
     match named {
-        _ if pull.is_fork && !repository.allow_forks => Some("Plans for forks are turned off for this repository.".into()),
+        _ if pull.is_fork && !repository.allow_forks => {
+            Some("Plans for forks are turned off for this repository.".into())
+        }
         Some(commit) if !commit.eq_ignore_ascii_case(&pull.head_sha) => {
             Some("That commit is not the head of this pull request. Review the new commits first.".into())
         }
-        None if pull.is_fork => Some("For a fork, name the commit that you reviewed: plumb plan FULL_COMMIT_ID".into()),
+        None if pull.is_fork => {
+            Some("For a fork, name the commit that you reviewed: `plumb plan FULL_COMMIT_ID`".into())
+        }
         _ => None,
     }
 }
 
 /// The run of a workspace that `plumb approve` would vote for.
-pub(super) fn approvable<'r>(workspace: &PullRequestWorkspace, runs: &'r [Run], is_open: bool) -> Option<&'r Run> {
+pub(super) fn approvable<'r>(
+    workspace: &PullRequestWorkspace,
+    runs: &'r [Run],
+    is_open: bool,
+) -> Option<&'r Run> {
     let find = |id| runs.iter().find(|run| Some(run.id) == id);
     match find(workspace.apply_run_id) {
         Some(apply) if apply.status == RunStatus::AwaitingApproval => Some(apply),
         Some(apply) if !matches!(apply.status, RunStatus::Failed | RunStatus::Cancelled) => None,
         _ if !is_open || workspace.apply_mode == ApplyMode::PlanOnly => None,
-        _ => find(workspace.plan_run_id).filter(|plan| plan.status == RunStatus::Planned && plan.has_changes != Some(false)),
+        _ => find(workspace.plan_run_id)
+            .filter(|plan| plan.status == RunStatus::Planned && plan.has_changes != Some(false)),
     }
 }
 
 /// Names exactly the plans that can be approved now; `None` if there are none.
 pub(super) fn code(workspaces: &[PullRequestWorkspace], runs: &[Run], is_open: bool) -> Option<String> {
     let plans = workspaces.iter().filter_map(|workspace| approvable(workspace, runs, is_open));
-    let mut plans = Vec::from_iter(plans.filter_map(|run| Some(format!("{} {}", run.id, run.approval_digest?))));
+    let mut plans =
+        Vec::from_iter(plans.filter_map(|run| Some(format!("{} {}", run.id, run.approval_digest?))));
     plans.sort();
-    (!plans.is_empty()).then(|| Sha256Digest::of(plans.join("\n").as_bytes()).to_string()[..CODE_CHARS].to_owned())
+    (!plans.is_empty())
+        .then(|| Sha256Digest::of(plans.join("\n").as_bytes()).to_string()[..CODE_CHARS].to_owned())
 }

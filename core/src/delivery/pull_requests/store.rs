@@ -39,25 +39,26 @@ macro_rules! select {
 }
 
 fn stored(row: &Row) -> Stored {
-    let shown = row.get::<_, Option<&str>>("status").and_then(PullRequestStatus::parse).map(|status| PullRequest {
-        id: row.get("id"),
-        business_unit_id: row.get("business_unit_id"),
-        repository_id: row.get("repository_id"),
-        number: row.get("number"),
-        status,
-        title: row.get("title"),
-        url: row.get("url"),
-        author: row.get("author"),
-        is_draft: row.get("is_draft"),
-        is_fork: row.get("is_fork"),
-        head_branch: row.get("head_branch"),
-        head_sha: row.get("head_sha"),
-        base_branch: row.get("base_branch"),
-        merge_commit_sha: row.get("merge_commit_sha"),
-        notice: row.get("notice"),
-        report_error: row.get("report_error"),
-        workspaces: Vec::new(),
-    });
+    let shown =
+        row.get::<_, Option<&str>>("status").and_then(PullRequestStatus::parse).map(|status| PullRequest {
+            id: row.get("id"),
+            business_unit_id: row.get("business_unit_id"),
+            repository_id: row.get("repository_id"),
+            number: row.get("number"),
+            status,
+            title: row.get("title"),
+            url: row.get("url"),
+            author: row.get("author"),
+            is_draft: row.get("is_draft"),
+            is_fork: row.get("is_fork"),
+            head_branch: row.get("head_branch"),
+            head_sha: row.get("head_sha"),
+            base_branch: row.get("base_branch"),
+            merge_commit_sha: row.get("merge_commit_sha"),
+            notice: row.get("notice"),
+            report_error: row.get("report_error"),
+            workspaces: Vec::new(),
+        });
     Stored {
         repository_id: row.get("repository_id"),
         number: row.get("number"),
@@ -79,11 +80,19 @@ const LIST: &str = select!(
      AND ($4::uuid IS NULL OR id < $4) ORDER BY id DESC LIMIT $5"
 );
 
-pub(super) async fn find(query: &impl Query, unit: Option<BusinessUnitId>, id: PullRequestId) -> Result<Option<Stored>, DbError> {
+pub(super) async fn find(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+    id: PullRequestId,
+) -> Result<Option<Stored>, DbError> {
     Ok(query.query_opt(FIND, &[&unit, &id]).await?.as_ref().map(stored))
 }
 
-pub(super) async fn lock(tx: &Tx<'_>, unit: BusinessUnitId, id: PullRequestId) -> Result<Option<Stored>, DbError> {
+pub(super) async fn lock(
+    tx: &Tx<'_>,
+    unit: BusinessUnitId,
+    id: PullRequestId,
+) -> Result<Option<Stored>, DbError> {
     Ok(tx.query_opt(LOCK, &[&unit, &id]).await?.as_ref().map(stored))
 }
 
@@ -109,7 +118,8 @@ pub(super) async fn workspaces(
             workspace_id: row.get("workspace_id"),
             name: row.get("name"),
             environment: row.get("environment"),
-            apply_mode: mode.ok_or_else(|| DbError::Row("workspaces.apply_mode has an unknown value".into()))?,
+            apply_mode: mode
+                .ok_or_else(|| DbError::Row("workspaces.apply_mode has an unknown value".into()))?,
             plan_run_id: row.get("plan_run_id"),
             apply_run_id: row.get("apply_run_id"),
             is_removed: row.get("is_removed"),
@@ -122,7 +132,10 @@ pub(super) async fn workspaces(
     query.query(include_str!("sql/workspaces.sql"), &[&ids]).await?.iter().map(read).collect()
 }
 
-pub(super) async fn workspaces_of(query: &impl Query, id: PullRequestId) -> Result<Vec<PullRequestWorkspace>, DbError> {
+pub(super) async fn workspaces_of(
+    query: &impl Query,
+    id: PullRequestId,
+) -> Result<Vec<PullRequestWorkspace>, DbError> {
     Ok(workspaces(query, vec![id]).await?.into_iter().map(|(_, workspace)| workspace).collect())
 }
 
@@ -160,7 +173,12 @@ pub(super) async fn synced(
 
 const SYNC_FAILED: &str = "UPDATE pull_requests SET needs_sync = $2, report_error = $3 WHERE id = $1";
 
-pub(super) async fn sync_failed(tx: &Tx<'_>, id: PullRequestId, retries: bool, why: &str) -> Result<(), DbError> {
+pub(super) async fn sync_failed(
+    tx: &Tx<'_>,
+    id: PullRequestId,
+    retries: bool,
+    why: &str,
+) -> Result<(), DbError> {
     tx.execute(SYNC_FAILED, &[&id, &retries, &why]).await.map(drop)
 }
 
@@ -183,7 +201,9 @@ pub(super) async fn put_workspaces(
     impacts: &[(WorkspaceId, Impact)],
 ) -> Result<(), DbError> {
     let ids = Vec::from_iter(impacts.iter().map(|(id, _)| *id));
-    let bases = Vec::from_iter(impacts.iter().map(|(_, impact)| impact.base_fingerprint.map(|digest| digest.0.to_vec())));
+    let bases = Vec::from_iter(
+        impacts.iter().map(|(_, impact)| impact.base_fingerprint.map(|digest| digest.0.to_vec())),
+    );
     let removed = Vec::from_iter(impacts.iter().map(|(_, impact)| impact.is_removed));
     tx.execute(PUT, &[&unit, &id, &ids, &bases, &removed]).await.map(drop)
 }
@@ -193,15 +213,28 @@ const SET_PLANS: &str = "
     FROM unnest($2, $3, $4) AS new (workspace_id, run_id, base)
     WHERE l.pull_request_id = $1 AND l.workspace_id = new.workspace_id";
 
-pub(super) async fn set_plans(tx: &Tx<'_>, id: PullRequestId, plans: &[(WorkspaceId, RunId, Impact)]) -> Result<(), DbError> {
-    let (workspaces, runs): (Vec<_>, Vec<_>) = plans.iter().map(|(workspace, run, _)| (*workspace, *run)).unzip();
-    let bases = Vec::from_iter(plans.iter().map(|(.., impact)| impact.base_fingerprint.map(|digest| digest.0.to_vec())));
+pub(super) async fn set_plans(
+    tx: &Tx<'_>,
+    id: PullRequestId,
+    plans: &[(WorkspaceId, RunId, Impact)],
+) -> Result<(), DbError> {
+    let (workspaces, runs): (Vec<_>, Vec<_>) =
+        plans.iter().map(|(workspace, run, _)| (*workspace, *run)).unzip();
+    let bases = Vec::from_iter(
+        plans.iter().map(|(.., impact)| impact.base_fingerprint.map(|digest| digest.0.to_vec())),
+    );
     tx.execute(SET_PLANS, &[&id, &workspaces, &runs, &bases]).await.map(drop)
 }
 
-const SET_APPLY: &str = "UPDATE pull_request_workspaces SET apply_run_id = $3 WHERE pull_request_id = $1 AND workspace_id = $2";
+const SET_APPLY: &str =
+    "UPDATE pull_request_workspaces SET apply_run_id = $3 WHERE pull_request_id = $1 AND workspace_id = $2";
 
-pub(super) async fn set_apply(tx: &Tx<'_>, id: PullRequestId, workspace: WorkspaceId, run: RunId) -> Result<(), DbError> {
+pub(super) async fn set_apply(
+    tx: &Tx<'_>,
+    id: PullRequestId,
+    workspace: WorkspaceId,
+    run: RunId,
+) -> Result<(), DbError> {
     tx.execute(SET_APPLY, &[&id, &workspace, &run]).await.map(drop)
 }
 
@@ -213,7 +246,10 @@ const INVOLVED: &str = "
     WHERE p.id = ANY ($1) AND (w.held_by_pull_request_id = p.id OR r.commit_sha = p.merge_commit_sha)";
 
 /// The workspaces that pull requests affect or hold, or that run their merge commit.
-pub(super) async fn involved(query: &impl Query, ids: Vec<PullRequestId>) -> Result<Vec<WorkspaceId>, DbError> {
+pub(super) async fn involved(
+    query: &impl Query,
+    ids: Vec<PullRequestId>,
+) -> Result<Vec<WorkspaceId>, DbError> {
     Ok(query.query(INVOLVED, &[&ids]).await?.iter().map(|row| row.get(0)).collect())
 }
 

@@ -19,7 +19,8 @@ use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
 
 /// Applies the result of [`super::observation::observe`] and finishes the task, in one transaction.
 pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Result<(), RepositoryError> {
-    let observed: Observation = serde_json::from_value(observed).map_err(|error| DbError::Row(error.to_string()))?;
+    let observed: Observation =
+        serde_json::from_value(observed).map_err(|error| DbError::Row(error.to_string()))?;
     let (unit, id) = (task.business_unit_id, PullRequestId(task.subject_id));
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
@@ -61,7 +62,9 @@ async fn follow(
     let (unit, pull, known) = (repository.business_unit_id, &seen.pull, stored.shown.as_ref());
     let impacts = seen.changes.iter().flat_map(|changes| &changes.impacts);
     let notice = match &seen.changes {
-        Some(changes) => rules::notice(repository, pull, changes.impacts.len()).filter(|_| !changes.impacts.is_empty()),
+        Some(changes) => {
+            rules::notice(repository, pull, changes.impacts.len()).filter(|_| !changes.impacts.is_empty())
+        }
         None => known.and_then(|known| known.notice.clone()),
     };
     store::synced(tx, id, pull, &account_key(&repository.key, pull.author.id), notice.as_deref()).await?;
@@ -105,7 +108,11 @@ async fn follow(
     if seen.commands.len() >= super::observation::COMMANDS_MAX {
         tasks::service::enqueue(tx, deps.ids, &requests::sync_task(unit, id)).await?;
     }
-    if has_new_status || seen.changes.is_some() || !seen.commands.is_empty() || known.is_some_and(|known| known.report_error.is_some()) {
+    if has_new_status
+        || seen.changes.is_some()
+        || !seen.commands.is_empty()
+        || known.is_some_and(|known| known.report_error.is_some())
+    {
         batch.report([id]);
     }
     Ok(match batch.created() {
@@ -118,11 +125,15 @@ async fn follow(
 fn why_no_run(seen: &Seen, notice: Option<String>) -> String {
     match (seen.pull.status, &seen.changes) {
         _ if !seen.commands.is_empty() => "the command was executed".into(),
-        (PullRequestStatus::Merged, _) => "the pull request is merged; the push to its base branch starts the runs".into(),
+        (PullRequestStatus::Merged, _) => {
+            "the pull request is merged; the push to its base branch starts the runs".into()
+        }
         (PullRequestStatus::Closed, _) => "the pull request is closed".into(),
         (PullRequestStatus::Open, Some(changes)) if changes.impacts.is_empty() => {
             "the pull request changes no input of an opted-in workspace that tracks its base branch".into()
         }
-        (PullRequestStatus::Open, _) => notice.unwrap_or_else(|| "an earlier sync has already handled this head".into()),
+        (PullRequestStatus::Open, _) => {
+            notice.unwrap_or_else(|| "an earlier sync has already handled this head".into())
+        }
     }
 }

@@ -32,24 +32,30 @@ impl Access<'_> {
     pub(crate) async fn git(&self) -> Result<(RepoUrl, Option<GitLogin>), GitError> {
         let url = self.url().map_err(GitError::Refused)?;
         let found = async {
-            let found = uses::find(&self.deps.db.conn().await?, self.deps, self.repository.business_unit_id, &url).await?;
+            let found =
+                uses::find(&self.deps.db.conn().await?, self.deps, self.repository.business_unit_id, &url)
+                    .await?;
             self.record(found.as_slice()).await?;
             Ok(found)
         };
-        let login = match found.await.map_err(|error| unusable(error, GitError::Unavailable, GitError::Refused))? {
-            Some(opened) => Some(git_credentials::tasks::log_in(self.deps, opened).await?),
-            None => None,
-        };
+        let login =
+            match found.await.map_err(|error| unusable(error, GitError::Unavailable, GitError::Refused))? {
+                Some(opened) => Some(git_credentials::tasks::log_in(self.deps, opened).await?),
+                None => None,
+            };
         Ok((url, login))
     }
 
     /// The forge's API, unless its credential is paused for a rate limit.
     pub(crate) async fn forge(&self) -> Result<Client, ForgeError> {
-        let Repository { business_unit_id: unit, api_credential_id: named, forge: kind, .. } = *self.repository;
+        let Repository { business_unit_id: unit, api_credential_id: named, forge: kind, .. } =
+            *self.repository;
         let url = self.url().map_err(ForgeError::Refused)?;
         let found = async {
             let conn = self.deps.db.conn().await?;
-            let Some((opened, url)) = forge_apis::find(&conn, self.deps, unit, &url, named).await? else { return Ok(None) };
+            let Some((opened, url)) = forge_apis::find(&conn, self.deps, unit, &url, named).await? else {
+                return Ok(None);
+            };
             let pause = forge_apis::paused_for(&conn, opened.shown.id).await?;
             drop(conn);
             if pause.is_none() {
@@ -71,7 +77,8 @@ impl Access<'_> {
     }
 
     fn url(&self) -> Result<RepoUrl, String> {
-        RepoUrl::parse(&self.repository.url, self.deps.local_repos()).map_err(|reason| format!("url: {reason}"))
+        RepoUrl::parse(&self.repository.url, self.deps.local_repos())
+            .map_err(|reason| format!("url: {reason}"))
     }
 
     async fn record(&self, opened: &[Opened]) -> Result<(), GitCredentialError> {
@@ -87,7 +94,11 @@ impl Access<'_> {
 
 impl Client {
     /// Passes on the result of calls, and pauses the credential for every task if they hit a rate limit.
-    pub(crate) async fn settle<T>(&self, deps: &Deps, result: Result<T, ForgeError>) -> Result<T, ForgeError> {
+    pub(crate) async fn settle<T>(
+        &self,
+        deps: &Deps,
+        result: Result<T, ForgeError>,
+    ) -> Result<T, ForgeError> {
         pause_if_limited(deps, self.credential, result).await
     }
 }
@@ -106,7 +117,11 @@ pub(crate) fn interrupted(error: DbError) -> ForgeError {
     ForgeError::Unavailable(crate::platform::tasks::service::database(error).why().to_owned())
 }
 
-async fn pause_if_limited<T>(deps: &Deps, id: GitCredentialId, result: Result<T, ForgeError>) -> Result<T, ForgeError> {
+async fn pause_if_limited<T>(
+    deps: &Deps,
+    id: GitCredentialId,
+    result: Result<T, ForgeError>,
+) -> Result<T, ForgeError> {
     let pause = match result {
         Err(ForgeError::RateLimited(pause)) => pause,
         other => return other,

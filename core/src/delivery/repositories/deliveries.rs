@@ -21,7 +21,12 @@ pub(super) async fn list(
     repository: Option<RepositoryId>,
     page: PageRequest,
 ) -> Result<Vec<Delivery>, DbError> {
-    query.query(LIST, &[&unit, &repository, &page.cursor, &(page.limit + 1)]).await?.iter().map(delivery).collect()
+    query
+        .query(LIST, &[&unit, &repository, &page.cursor, &(page.limit + 1)])
+        .await?
+        .iter()
+        .map(delivery)
+        .collect()
 }
 
 fn delivery(row: &Row) -> Result<Delivery, DbError> {
@@ -70,7 +75,10 @@ pub(crate) async fn resolve(
         Subject::PullRequest(number) => (None, Some(number), &[]),
     };
     let verdict = verdict.as_str();
-    query.execute(RESOLVE, &[&repository, &started_at, &branch, &number, &verdict, &reason, &except]).await.map(drop)
+    query
+        .execute(RESOLVE, &[&repository, &started_at, &branch, &number, &verdict, &reason, &except])
+        .await
+        .map(drop)
 }
 
 const PUSHED: &str = "

@@ -21,7 +21,8 @@ use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
 const HELD: &str = "
     SELECT DISTINCT business_unit_id, workspace_id FROM runs
     WHERE waiting AND hold_reason IS NOT NULL AND ($1::uuid IS NULL OR business_unit_id = $1) ORDER BY business_unit_id";
-const DEPENDENTS: &str = "SELECT id FROM workspaces WHERE business_unit_id = $1 AND depends_on <> '{}' AND $2 = ANY (depends_on)";
+const DEPENDENTS: &str =
+    "SELECT id FROM workspaces WHERE business_unit_id = $1 AND depends_on <> '{}' AND $2 = ANY (depends_on)";
 const IS_HELD: &str = "SELECT 1 FROM runs WHERE id = $1 AND waiting AND hold_reason IS NOT NULL";
 
 /// The hold with which a new apply run is created.
@@ -41,14 +42,19 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask) -> Result<(), RepositoryE
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let mut ids: Vec<WorkspaceId> = tx.query(HELD, &[&unit]).await?.iter().map(|row| row.get(1)).collect();
-    ids.extend(tx.query(DEPENDENTS, &[&unit, &upstream]).await?.iter().map(|row| row.get::<_, WorkspaceId>(0)));
+    ids.extend(
+        tx.query(DEPENDENTS, &[&unit, &upstream]).await?.iter().map(|row| row.get::<_, WorkspaceId>(0)),
+    );
     let locked = tracked::lock(&tx, ids).await?;
     let mut batch = Batch::new(deps.ids, unit);
     if task.payload["changes_outputs"] == true {
         let dependents = Vec::from_iter(locked.iter().filter(|one| one.depends_on.contains(&upstream)));
-        let latest = runs::service::find_all(&tx, dependents.iter().filter_map(|one| one.push_run_id).collect()).await?;
+        let latest =
+            runs::service::find_all(&tx, dependents.iter().filter_map(|one| one.push_run_id).collect())
+                .await?;
         // A run that has not started will read the new outputs.
-        let will_plan = |id| latest.iter().any(|run| run.workspace_id == id && run.status == RunStatus::Pending);
+        let will_plan =
+            |id| latest.iter().any(|run| run.workspace_id == id && run.status == RunStatus::Pending);
         let wanted = dependents.into_iter().filter(|one| !will_plan(one.id)).map(|workspace| Wanted {
             workspace,
             source: DEPENDENCY,
@@ -133,7 +139,12 @@ pub(super) async fn closure(
     Ok(query.query(UPSTREAM, &[&ids.to_vec(), &unit]).await?.iter().map(|row| row.get(0)).collect())
 }
 
-async fn refresh(tx: &Tx<'_>, batch: &mut Batch, ids: Vec<WorkspaceId>, check: Option<TaskId>) -> Result<(), DbError> {
+async fn refresh(
+    tx: &Tx<'_>,
+    batch: &mut Batch,
+    ids: Vec<WorkspaceId>,
+    check: Option<TaskId>,
+) -> Result<(), DbError> {
     if ids.is_empty() {
         return Ok(());
     }

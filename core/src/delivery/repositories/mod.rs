@@ -36,6 +36,6 @@ pub(crate) mod tracked;
 #[cfg(feature = "store")]
 pub use error::RepositoryError;
 pub use model::{
-    ApplyMode, ConnectRepository, ConnectedRepository, Delivery, DeliveryVerdict, Repository, RepositoryChange,
-    WorkspaceGit, WorkspaceGitChange,
+    ApplyMode, ConnectRepository, ConnectedRepository, Delivery, DeliveryVerdict, Repository,
+    RepositoryChange, WorkspaceGit, WorkspaceGitChange,
 };

@@ -55,7 +55,8 @@ pub(super) struct ReadBranch {
 /// Reads the repository of a `repository_sync` task. The result is for [`super::sync::complete`].
 pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let conn = deps.db.conn().await.map_err(database)?;
-    let found = store::find(&conn, Some(task.business_unit_id), task.subject_id.into()).await.map_err(database)?;
+    let found =
+        store::find(&conn, Some(task.business_unit_id), task.subject_id.into()).await.map_err(database)?;
     let stored = found.ok_or_else(|| FailedAttempt::Permanent("the repository was deleted".into()))?;
     let repository = &stored.shown;
     let workspaces = tracked::of_repository(&conn, repository.id).await.map_err(database)?;
@@ -68,7 +69,8 @@ pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
     let webhook_url = task.payload["webhook_url"].as_str();
     let (git, (listing, webhook_error)) =
         tokio::join!(read_git(access, &stored, &workspaces), read_forge(access, &stored, lists, webhook_url));
-    let (git, sync_version, started_at) = (git.map_err(|error| error.to_string()), stored.sync_version, stored.now);
+    let (git, sync_version, started_at) =
+        (git.map_err(|error| error.to_string()), stored.sync_version, stored.now);
     Ok(json!(Observation { sync_version, started_at, merged, git, listing, webhook_error }))
 }
 
@@ -92,7 +94,8 @@ async fn read_git(access: Access<'_>, stored: &Stored, workspaces: &[Tracked]) -
         let Some(commit) = tips.get(name) else {
             // Tags and commit IDs end here too. They start no runs.
             if members.iter().any(|one| one.is_opted_in) {
-                let why = format!("opted-in workspaces track {name:?}, which is not a branch of the repository");
+                let why =
+                    format!("opted-in workspaces track {name:?}, which is not a branch of the repository");
                 branches.failed.insert(name.to_owned(), why);
             }
             continue;
@@ -149,6 +152,8 @@ async fn register(access: Access<'_>, forge: &dyn Forge, url: &str) -> Result<()
     drop(conn);
     match values.map_err(interrupted)?.secret(setting, &deps.keys) {
         Ok(Some(secret)) => forge.ensure_webhook(url, secret.expose()).await,
-        Ok(None) | Err(_) => Err(ForgeError::Refused("the business unit has no usable webhook secret".into())),
+        Ok(None) | Err(_) => {
+            Err(ForgeError::Refused("the business unit has no usable webhook secret".into()))
+        }
     }
 }

@@ -9,7 +9,12 @@ use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, NewTask, TaskKind};
 
 /// Queues a sync unless one is queued. Wake the worker after the commit.
-pub(crate) async fn sync(tx: &Tx<'_>, ids: IdSource, unit: BusinessUnitId, id: RepositoryId) -> Result<(), DbError> {
+pub(crate) async fn sync(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    unit: BusinessUnitId,
+    id: RepositoryId,
+) -> Result<(), DbError> {
     tasks::service::enqueue(tx, ids, &sync_task(unit, id)).await.map(drop)
 }
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::{
-    ConnectRepository, ConnectedRepository, Delivery, Repository, RepositoryChange, RepositoryError, deliveries, requests,
-    settings, store, tracked,
+    ConnectRepository, ConnectedRepository, Delivery, Repository, RepositoryChange, RepositoryError,
+    deliveries, requests, settings, store, tracked,
 };
 use crate::Deps;
 use crate::formats::fields::InvalidField;
@@ -37,7 +37,8 @@ pub async fn connect(
 ) -> Result<ConnectedRepository, RepositoryError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     let unit = ctx.unit()?;
-    let url = RepoUrl::parse(&request.url, deps.local_repos()).map_err(|reason| InvalidField::new("url", reason))?;
+    let url = RepoUrl::parse(&request.url, deps.local_repos())
+        .map_err(|reason| InvalidField::new("url", reason))?;
     let key = repository_key(&url);
     if !business_units::service::lock(tx, unit).await? {
         return Err(AccessError::UnitArchived.into());
@@ -63,7 +64,9 @@ pub async fn connect(
     let members = Vec::from_iter(tracked::of_repository(tx, id).await?.iter().map(|one| one.id));
     let workspace_ids = request.workspace_ids.clone().unwrap_or_else(|| members.clone());
     if let Some(other) = workspace_ids.iter().find(|id| !members.contains(id)) {
-        return Err(InvalidField::new("workspace_ids", format!("the repository has no workspace {other}")).into());
+        return Err(
+            InvalidField::new("workspace_ids", format!("the repository has no workspace {other}")).into()
+        );
     }
     tracked::lock(tx, workspace_ids.clone()).await?;
     tracked::opt_in(tx, &workspace_ids).await?;
@@ -76,7 +79,8 @@ pub async fn connect(
         false => Some(webhook_url(tx, deps, &repository).await?),
     };
     let task_id = enqueue(tx, deps, ctx, &repository, webhook_url.as_deref()).await?;
-    let details = json!({ "repository": repository, "webhook_url": webhook_url, "workspaces": workspace_ids.len() });
+    let details =
+        json!({ "repository": repository, "webhook_url": webhook_url, "workspaces": workspace_ids.len() });
     record(tx, ctx, &repository, Action::RepositoryConnect, details).await?;
     Ok(ConnectedRepository { repository, task_id, webhook_url, workspace_ids, warnings })
 }
@@ -150,18 +154,31 @@ pub async fn list_deliveries(
     Ok(Page::from_rows(rows, page.limit, |delivery| delivery.id.0))
 }
 
-async fn save(tx: &Tx<'_>, deps: &Deps, new: &Repository, checks_credential: bool) -> Result<Repository, RepositoryError> {
-    let url = RepoUrl::parse(&new.url, LocalRepos::Allowed).map_err(|reason| InvalidField::new("url", reason))?;
+async fn save(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    new: &Repository,
+    checks_credential: bool,
+) -> Result<Repository, RepositoryError> {
+    let url =
+        RepoUrl::parse(&new.url, LocalRepos::Allowed).map_err(|reason| InvalidField::new("url", reason))?;
     if new.forge != ForgeKind::None && url.transport() == Transport::Local {
         return Err(InvalidField::new("forge", "must be none for a local repository").into());
     }
-    if new.trusted_bots.len() > TRUSTED_BOTS_MAX || !new.trusted_bots.iter().all(|bot| is_line(bot, LOGIN_CHARS_MAX)) {
-        return Err(InvalidField::new("trusted_bots", "must list at most 20 logins of at most 100 characters").into());
+    if new.trusted_bots.len() > TRUSTED_BOTS_MAX
+        || !new.trusted_bots.iter().all(|bot| is_line(bot, LOGIN_CHARS_MAX))
+    {
+        return Err(InvalidField::new(
+            "trusted_bots",
+            "must list at most 20 logins of at most 100 characters",
+        )
+        .into());
     }
     if let Some(id) = new.api_credential_id.filter(|_| checks_credential)
         && !forge_apis::can_serve(tx, deps, new.business_unit_id, &url, id).await?
     {
-        let reason = "must be a token or GitHub App credential of this business unit for the repository's host";
+        let reason =
+            "must be a token or GitHub App credential of this business unit for the repository's host";
         return Err(InvalidField::new("api_credential_id", reason).into());
     }
     store::update(tx, new).await?;
@@ -171,7 +188,8 @@ async fn save(tx: &Tx<'_>, deps: &Deps, new: &Repository, checks_credential: boo
 async fn webhook_url(tx: &Tx<'_>, deps: &Deps, repository: &Repository) -> Result<String, RepositoryError> {
     let (unit, secret) = (repository.business_unit_id, &registry::WEBHOOK_SECRET);
     if !config::service::shown_of_unit(tx, unit, &[secret]).await?.has(secret) {
-        let reason = "a webhook needs the secret of the webhook integration; set it first, or rely on polling";
+        let reason =
+            "a webhook needs the secret of the webhook integration; set it first, or rely on polling";
         return Err(InvalidField::new("poll_only", reason).into());
     }
     let slug = business_units::service::find_slug(tx, unit).await?.ok_or(NOT_FOUND)?;
@@ -193,7 +211,13 @@ async fn enqueue(
     Ok(tasks::service::enqueue(tx, deps.ids, &task).await?.task_id())
 }
 
-async fn record(tx: &Tx<'_>, ctx: &Ctx, repository: &Repository, action: Action, details: Value) -> Result<(), DbError> {
+async fn record(
+    tx: &Tx<'_>,
+    ctx: &Ctx,
+    repository: &Repository,
+    action: Action,
+    details: Value,
+) -> Result<(), DbError> {
     let entry = Entry {
         business_unit_id: Some(repository.business_unit_id),
         actor: ctx.actor.clone(),

@@ -50,7 +50,9 @@ pub async fn update(
         return Err(AccessError::UnitArchived.into());
     }
     if dependencies::closure(&tx, unit, &[id]).await?.is_empty() {
-        return Err(InvalidField::new("id", "belongs to a catalog instance, which Git does not deploy").into());
+        return Err(
+            InvalidField::new("id", "belongs to a catalog instance, which Git does not deploy").into()
+        );
     }
     requests::link(&tx, deps.ids, unit, &workspace.repo_url, &[id]).await?;
     let mut new = tracked::lock(&tx, [id]).await?.pop().ok_or(NOT_FOUND)?;
@@ -69,7 +71,11 @@ pub async fn update(
         "webhook_enabled": shown.webhook_enabled, "apply_mode": shown.apply_mode, "trigger_paths": shown.trigger_paths,
         "depends_on": shown.depends_on,
     });
-    audit::service::record(&tx, &workspaces::service::entry(ctx, Action::WorkspaceUpdate, &workspace, details)).await?;
+    audit::service::record(
+        &tx,
+        &workspaces::service::entry(ctx, Action::WorkspaceUpdate, &workspace, details),
+    )
+    .await?;
     tx.commit().await?;
     deps.waker.wake(Duration::ZERO).await;
     Ok(shown)
@@ -109,7 +115,11 @@ async fn check_upstream(
     Ok(upstream)
 }
 
-async fn view(query: &impl Query, unit: BusinessUnitId, mut workspace: Tracked) -> Result<WorkspaceGit, DbError> {
+async fn view(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    mut workspace: Tracked,
+) -> Result<WorkspaceGit, DbError> {
     let existing = dependencies::closure(query, unit, &workspace.depends_on).await?;
     workspace.depends_on.retain(|id| existing.contains(id));
     Ok(WorkspaceGit {

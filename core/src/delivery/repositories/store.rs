@@ -128,9 +128,12 @@ const UPDATE: &str = "
 
 pub(super) async fn update(tx: &Tx<'_>, new: &Repository) -> Result<(), DbError> {
     let (forge, bots) = (new.forge.as_str(), &new.trusted_bots);
-    tx.execute(UPDATE, &[&new.id, &new.url, &forge, &new.api_credential_id, &new.allow_forks, bots, &new.show_diffs])
-        .await
-        .map(drop)
+    tx.execute(
+        UPDATE,
+        &[&new.id, &new.url, &forge, &new.api_credential_id, &new.allow_forks, bots, &new.show_diffs],
+    )
+    .await
+    .map(drop)
 }
 
 const SYNCED: &str = "
@@ -148,11 +151,16 @@ pub(super) async fn synced(
     error: Option<&str>,
 ) -> Result<(), DbError> {
     let (id, branches) = (repository.shown.id, json!(repository.branches));
-    tx.execute(SYNCED, &[&id, &branches, &repository.pull_requests_since, &started_at, &error, &has_read_git]).await.map(drop)
+    tx.execute(SYNCED, &[&id, &branches, &repository.pull_requests_since, &started_at, &error, &has_read_git])
+        .await
+        .map(drop)
 }
 
 /// Marks the repositories whose poll is due as polled, and returns them.
-pub(super) async fn claim_due(tx: &Tx<'_>, limit: i64) -> Result<Vec<(BusinessUnitId, RepositoryId)>, DbError> {
+pub(super) async fn claim_due(
+    tx: &Tx<'_>,
+    limit: i64,
+) -> Result<Vec<(BusinessUnitId, RepositoryId)>, DbError> {
     let rows = tx.query(include_str!("sql/claim_due.sql"), &[&limit]).await?;
     Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())
 }

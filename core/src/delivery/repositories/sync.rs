@@ -21,11 +21,13 @@ use crate::targets::workspaces::PathStatus;
 
 /// Applies the result of [`super::observation::observe`] and finishes the task, in one transaction.
 pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Result<(), RepositoryError> {
-    let observed: Observation = serde_json::from_value(observed).map_err(|error| DbError::Row(error.to_string()))?;
+    let observed: Observation =
+        serde_json::from_value(observed).map_err(|error| DbError::Row(error.to_string()))?;
     let (unit, id) = (task.business_unit_id, RepositoryId(task.subject_id));
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    let mut stored = store::lock(&tx, Some(unit), id).await?.ok_or(RepositoryError::NotFound("repository"))?;
+    let mut stored =
+        store::lock(&tx, Some(unit), id).await?.ok_or(RepositoryError::NotFound("repository"))?;
     if stored.sync_version != observed.sync_version {
         // The other sync may have seen a newer tip.
         tasks::service::park(&tx, task.lease, Duration::ZERO).await?;
@@ -34,7 +36,8 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Resul
     let git = observed.git.as_ref();
     let listing = observed.listing.as_ref().map(Result::as_ref);
     let failures = git.into_iter().flat_map(|git| git.failed.values());
-    let errors = Vec::from_iter(git.err().into_iter().chain(failures).chain(listing.and_then(Result::err)).cloned());
+    let errors =
+        Vec::from_iter(git.err().into_iter().chain(failures).chain(listing.and_then(Result::err)).cloned());
     let error = (!errors.is_empty()).then(|| errors.join("; "));
     let mut batch = Batch::new(deps.ids, unit);
     if let Some(Ok(listed)) = listing {
@@ -50,7 +53,8 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Resul
             deliveries::resolve(&tx, id, observed.started_at, Subject::Repository(&[]), failed).await?;
         }
     }
-    let result = json!({"runs_started": batch.created(), "error": error, "webhook_error": observed.webhook_error});
+    let result =
+        json!({"runs_started": batch.created(), "error": error, "webhook_error": observed.webhook_error});
     tasks::service::finish(&tx, task.lease, FinishedOutcome::Done, None, Some(&result)).await?;
     batch.finish(&tx).await?;
     tx.commit().await?;
@@ -80,9 +84,14 @@ async fn follow(
     }
     // The first sync after opting in only records the fingerprint.
     let changed = before.iter().zip(&after).filter_map(|(before, after)| {
-        after.as_ref().filter(|after| before.fingerprint.is_some() && after.fingerprint.is_some() && after.fingerprint != before.fingerprint)
+        after.as_ref().filter(|after| {
+            before.fingerprint.is_some()
+                && after.fingerprint.is_some()
+                && after.fingerprint != before.fingerprint
+        })
     });
-    let (removed, changed): (Vec<_>, Vec<_>) = changed.partition(|one| one.path_status != PathStatus::Ok.as_str());
+    let (removed, changed): (Vec<_>, Vec<_>) =
+        changed.partition(|one| one.path_status != PathStatus::Ok.as_str());
     push_runs::withdraw(tx, batch, &removed).await?;
 
     let mut authors = BTreeMap::new();
@@ -105,7 +114,9 @@ async fn follow(
         let count = |all: &[&Tracked]| all.iter().filter(|one| one.branch == *name).count();
         let (verdict, reason) = match (count(&changed), count(&removed)) {
             (0, 0) => (DeliveryVerdict::NoRun, "no input of an opted-in workspace has changed".into()),
-            (0, _) => (DeliveryVerdict::NoRun, "a working directory was removed; its workspace is orphaned".into()),
+            (0, _) => {
+                (DeliveryVerdict::NoRun, "a working directory was removed; its workspace is orphaned".into())
+            }
             (1, _) => (DeliveryVerdict::Started, "started 1 run".into()),
             (runs, _) => (DeliveryVerdict::Started, format!("started {runs} runs")),
         };
@@ -113,7 +124,14 @@ async fn follow(
     }
     let unmoved = (DeliveryVerdict::NoRun, "an earlier sync has already handled the tip of the branch");
     for (name, why) in &git.failed {
-        deliveries::resolve(tx, id, observed.started_at, Subject::Branch(name), (DeliveryVerdict::Failed, why)).await?;
+        deliveries::resolve(
+            tx,
+            id,
+            observed.started_at,
+            Subject::Branch(name),
+            (DeliveryVerdict::Failed, why),
+        )
+        .await?;
     }
     let failed = Vec::from_iter(git.failed.keys().map(String::as_str));
     deliveries::resolve(tx, id, observed.started_at, Subject::Repository(&failed), unmoved).await
@@ -125,6 +143,9 @@ fn updated(workspace: &Tracked, repository: RepositoryId, git: &Branches) -> Opt
     let seen: Option<Sha256Digest> = *read.fingerprints.get(&workspace.id)?;
     let path_status = if seen.is_some() { PathStatus::Ok } else { PathStatus::Orphaned }.as_str();
     let fingerprint = workspace.is_opted_in.then(|| seen.map_or_else(Vec::new, |digest| digest.0.to_vec()));
-    (fingerprint != workspace.fingerprint || path_status != workspace.path_status)
-        .then(|| Tracked { fingerprint, path_status: path_status.into(), ..workspace.clone() })
+    (fingerprint != workspace.fingerprint || path_status != workspace.path_status).then(|| Tracked {
+        fingerprint,
+        path_status: path_status.into(),
+        ..workspace.clone()
+    })
 }

@@ -69,7 +69,8 @@ const OF_REPOSITORY: &str = select!("WHERE w.repository_id = $1 AND r.id IS NOT 
 
 /// The workspaces of a repository, by ID.
 pub(crate) async fn of_repository(query: &impl Query, id: RepositoryId) -> Result<Vec<Tracked>, DbError> {
-    let mut all: Vec<Tracked> = query.query(OF_REPOSITORY, &[&id]).await?.iter().map(tracked).collect::<Result<_, _>>()?;
+    let mut all: Vec<Tracked> =
+        query.query(OF_REPOSITORY, &[&id]).await?.iter().map(tracked).collect::<Result<_, _>>()?;
     let directories: BTreeSet<String> = all.iter().map(|one| one.spec.working_dir.clone()).collect();
     for one in &mut all {
         one.spec.nested = InputSpec::nested_in(&one.spec.working_dir, &directories);
@@ -86,7 +87,10 @@ pub(crate) async fn find_all(query: &impl Query, ids: Vec<WorkspaceId>) -> Resul
 const LOCK: &str = "SELECT 1 FROM workspaces WHERE id = ANY ($1) ORDER BY id FOR NO KEY UPDATE";
 
 /// Locks workspaces and then reads them, so that joined rows are as new as the locked ones.
-pub(crate) async fn lock(tx: &Tx<'_>, ids: impl IntoIterator<Item = WorkspaceId>) -> Result<Vec<Tracked>, DbError> {
+pub(crate) async fn lock(
+    tx: &Tx<'_>,
+    ids: impl IntoIterator<Item = WorkspaceId>,
+) -> Result<Vec<Tracked>, DbError> {
     let ids = Vec::from_iter(ids);
     if ids.is_empty() {
         return Ok(Vec::new());
@@ -116,8 +120,12 @@ const SET_PUSH_RUNS: &str = "
     )
     UPDATE workspaces w SET push_run_id = new.run_id FROM new WHERE w.id = new.workspace_id";
 
-pub(super) async fn set_push_runs(tx: &Tx<'_>, runs: Vec<(WorkspaceId, Option<RunId>)>) -> Result<(), DbError> {
-    let (workspaces, runs): (Vec<_>, Vec<_>) = runs.into_iter().map(|(id, run)| (id, run.map(|run| run.0))).unzip();
+pub(super) async fn set_push_runs(
+    tx: &Tx<'_>,
+    runs: Vec<(WorkspaceId, Option<RunId>)>,
+) -> Result<(), DbError> {
+    let (workspaces, runs): (Vec<_>, Vec<_>) =
+        runs.into_iter().map(|(id, run)| (id, run.map(|run| run.0))).unzip();
     tx.execute(SET_PUSH_RUNS, &[&workspaces, &runs]).await.map(drop)
 }
 
@@ -136,7 +144,9 @@ const SET_SETTINGS: &str = "
 
 pub(super) async fn set_settings(tx: &Tx<'_>, new: &Tracked) -> Result<(), DbError> {
     let mode = new.apply_mode.as_str();
-    tx.execute(SET_SETTINGS, &[&new.id, &new.is_opted_in, &mode, &new.spec.trigger_paths, &new.depends_on]).await.map(drop)
+    tx.execute(SET_SETTINGS, &[&new.id, &new.is_opted_in, &mode, &new.spec.trigger_paths, &new.depends_on])
+        .await
+        .map(drop)
 }
 
 const OPT_IN: &str = "
@@ -157,7 +167,12 @@ pub(super) async fn unlinked(
     query: &impl Query,
     unit: Option<BusinessUnitId>,
 ) -> Result<Vec<(BusinessUnitId, String, Vec<WorkspaceId>)>, DbError> {
-    Ok(query.query(UNLINKED, &[&unit]).await?.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
+    Ok(query
+        .query(UNLINKED, &[&unit])
+        .await?
+        .iter()
+        .map(|row| (row.get(0), row.get(1), row.get(2)))
+        .collect())
 }
 
 // In another repository the first sync only records the fingerprint again.
@@ -189,6 +204,9 @@ const WITHOUT_PLAN_ROLE: &str = "
     ORDER BY a.account_id";
 
 /// The AWS accounts of opted-in workspaces in which a plan has the same access as an apply.
-pub(super) async fn accounts_without_plan_role(query: &impl Query, ids: &[WorkspaceId]) -> Result<Vec<String>, DbError> {
+pub(super) async fn accounts_without_plan_role(
+    query: &impl Query,
+    ids: &[WorkspaceId],
+) -> Result<Vec<String>, DbError> {
     Ok(query.query(WITHOUT_PLAN_ROLE, &[&ids.to_vec()]).await?.iter().map(|row| row.get(0)).collect())
 }

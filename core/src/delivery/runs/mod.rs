@@ -26,15 +26,15 @@ pub use crate::targets::variables::RunVariable;
 #[cfg(feature = "store")]
 pub use error::RunError;
 pub use model::{
-    ArtifactName, ArtifactView, BreakGlass, CarryOver, EndReason, LogPage, NewRun, Run, RunFilter, Step, StepPhase,
-    Waiting,
+    ArtifactName, ArtifactView, BreakGlass, CarryOver, EndReason, LogPage, NewRun, Run, RunFilter, Step,
+    StepPhase, Waiting,
 };
 pub use pipeline::steps_of;
 pub use rules::{ApprovalFacts, approval_digest, has_changes};
-#[cfg(feature = "store")]
-pub(crate) use service::{batches, carry_over, followers, ordered};
 #[cfg(feature = "store")]
 pub use service::{
     approvals, artifacts, chart_logins, comments, downloads, gates, locks, logs, plans, reports, retention,
     scheduled, steps, sweeps, touched, variables,
 };
+#[cfg(feature = "store")]
+pub(crate) use service::{batches, carry_over, followers, ordered};

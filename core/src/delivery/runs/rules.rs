@@ -30,9 +30,11 @@ pub(super) fn waiting_reason(position: i64, hold: Hold) -> String {
         Hold::Blocked(reason) => format!("the workspace is blocked ({reason})"),
         Hold::Locked { who, reason } => format!("the workspace is locked by {who} ({reason})"),
         Hold::Upstream(reason) => reason,
-        Hold::PullRequest => "an open pull request was applied here and holds the workspace until it is merged, closed \
+        Hold::PullRequest => {
+            "an open pull request was applied here and holds the workspace until it is merged, closed \
             or unlocked"
-            .to_owned(),
+                .to_owned()
+        }
         Hold::Run => "another run is active in the workspace".to_owned(),
     };
     match position {
@@ -146,7 +148,11 @@ pub(super) fn with_working_directory(digest: Sha256Digest, archive: Option<Sha25
 const DIFFERENCES_MAX: usize = 30;
 
 /// What keeps two plans from being equivalent; empty only if they are.
-pub(super) fn differences(approved: Option<&Effect>, now: Option<&Effect>, is_same_state: bool) -> Vec<String> {
+pub(super) fn differences(
+    approved: Option<&Effect>,
+    now: Option<&Effect>,
+    is_same_state: bool,
+) -> Vec<String> {
     let mut found = Vec::from_iter((!is_same_state).then(|| "state".to_owned()));
     let (Some(approved), Some(now)) = (approved, now) else {
         found.push("plan (it could not be compared)".into());
@@ -154,8 +160,11 @@ pub(super) fn differences(approved: Option<&Effect>, now: Option<&Effect>, is_sa
     };
     if approved.digest != now.digest {
         let names: std::collections::BTreeSet<_> = approved.parts.keys().chain(now.parts.keys()).collect();
-        let mut differing: Vec<_> =
-            names.into_iter().filter(|name| approved.parts.get(*name) != now.parts.get(*name)).cloned().collect();
+        let mut differing: Vec<_> = names
+            .into_iter()
+            .filter(|name| approved.parts.get(*name) != now.parts.get(*name))
+            .cloned()
+            .collect();
         // Addresses have a dot or a slash, and must not crowd out the general parts.
         differing.sort_by_key(|name| name.contains(['.', '/']));
         differing.truncate(DIFFERENCES_MAX);

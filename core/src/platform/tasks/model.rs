@@ -253,7 +253,11 @@ impl FailedAttempt {
     /// One sentence for people.
     pub fn why(&self) -> &str {
         match self {
-            Self::Retry(why) | Self::RetryAfter(why, _) | Self::Permanent(why) | Self::NotBegun(why) | Self::Postponed(why, _) => why,
+            Self::Retry(why)
+            | Self::RetryAfter(why, _)
+            | Self::Permanent(why)
+            | Self::NotBegun(why)
+            | Self::Postponed(why, _) => why,
         }
     }
 }

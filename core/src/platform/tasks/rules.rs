@@ -32,7 +32,10 @@ pub fn attempts_max(kind: TaskKind) -> i32 {
         | TaskKind::ReleaseScan
         | TaskKind::StateIndex => 2,
         TaskKind::RepositorySync | TaskKind::PullRequestSync => 3,
-        TaskKind::Notification | TaskKind::ForgeReport | TaskKind::ApprovalCarryOver | TaskKind::DependencyCheck => 8,
+        TaskKind::Notification
+        | TaskKind::ForgeReport
+        | TaskKind::ApprovalCarryOver
+        | TaskKind::DependencyCheck => 8,
     }
 }
 

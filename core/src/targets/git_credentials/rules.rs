@@ -222,7 +222,11 @@ fn default_username(host: &str) -> &'static str {
 }
 
 fn default_api(host: &str) -> String {
-    if host == "github.com" { "https://api.github.com".into() } else { format!("https://{host}/api/v3") }
+    if host == "github.com" || host.ends_with(".ghe.com") {
+        format!("https://api.{host}")
+    } else {
+        format!("https://{host}/api/v3")
+    }
 }
 
 /// Every field belongs to the kind.

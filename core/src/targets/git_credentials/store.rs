@@ -207,7 +207,8 @@ pub(super) async fn pause(query: &impl Query, id: GitCredentialId, seconds: f64)
     query.execute(PAUSE, &[&id, &seconds]).await.map(drop)
 }
 
-const PAUSED: &str = "SELECT extract(epoch FROM paused_until - plumbline_now())::float8 FROM git_credentials WHERE id = $1";
+const PAUSED: &str =
+    "SELECT extract(epoch FROM paused_until - plumbline_now())::float8 FROM git_credentials WHERE id = $1";
 
 /// Negative or `None` if the credential is not paused.
 pub(super) async fn paused_seconds(query: &impl Query, id: GitCredentialId) -> Result<Option<f64>, DbError> {

@@ -46,7 +46,10 @@ fn failure(detail: Detail, run: &Run) -> Option<String> {
     // Other errors may quote logs or values, which readers of the pull request may not be allowed to see.
     let error = run.error.as_deref().filter(|error| match detail {
         Detail::Counts => false,
-        Detail::Addresses => run.status_reason == Some(EndReason::GateClosed) || error.contains("conflict"),
+        Detail::Addresses => {
+            run.status_reason == Some(EndReason::GateClosed)
+                || error.contains("the pull request conflicts with")
+        }
         Detail::Diffs => true,
     });
     if let Some(error) = error {

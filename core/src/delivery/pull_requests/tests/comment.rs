@@ -184,11 +184,17 @@ fn each_detail_level_shows_only_what_its_readers_may_see() {
         row.missing_approvals[0].1 = "1 more approval required".to_owned();
     }
     report.rows.push(row("c", Some(ended(RunStatus::Failed, EndReason::Error, "from a log"))));
-    report.rows.push(row("d", Some(ended(RunStatus::Failed, EndReason::Error, "merge conflict"))));
+    report.rows.push(row(
+        "d",
+        Some(ended(RunStatus::Failed, EndReason::Error, "the pull request conflicts with main")),
+    ));
     assert_contains(&report, &["from a log", r#"private.text = "private.text" -> ["private.text"]"#]);
 
     report.detail = Detail::Addresses;
-    assert_contains(&report, &["! update  private.text", "stopped: `private.text`", "merge conflict"]);
+    assert_contains(
+        &report,
+        &["! update  private.text", "stopped: `private.text`", "the pull request conflicts with main"],
+    );
     assert!(!render(&report).contains("from a log") && !render(&report).contains(" = "));
 
     report.detail = Detail::Counts;

@@ -89,7 +89,8 @@ pub(crate) async fn approve_in(
     check_not_stale(tx, &run).await?;
     if let Some(reason) = &approval.break_glass {
         if is_in_advance {
-            let reason = "does not carry over from a pull request; use it on the run that applies the change".into();
+            let reason =
+                "does not carry over from a pull request; use it on the run that applies the change".into();
             return Err(RunError::Invalid { field: "break_glass".into(), reason });
         }
         store::break_glass(tx, id, ctx.actor.user_id(), reason).await?;
@@ -174,11 +175,16 @@ pub async fn standing(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Approvals, Ru
 }
 
 /// [`standing`] of a run that the caller has read.
-pub(crate) async fn standing_of(query: &impl Query, run: &Run, workspace: &Workspace) -> Result<Approvals, DbError> {
+pub(crate) async fn standing_of(
+    query: &impl Query,
+    run: &Run,
+    workspace: &Workspace,
+) -> Result<Approvals, DbError> {
     let Some(digest) = run.approval_digest else {
         return Ok(Approvals { approvals: Vec::new(), rules: Vec::new() });
     };
-    let (approvals, rules) = approval_rules::service::standing(query, &approved(run, workspace, digest)).await?;
+    let (approvals, rules) =
+        approval_rules::service::standing(query, &approved(run, workspace, digest)).await?;
     Ok(Approvals { approvals, rules })
 }
 

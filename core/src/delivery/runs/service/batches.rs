@@ -69,7 +69,17 @@ pub(crate) struct Batch {
 impl Batch {
     pub(crate) fn new(ids: IdSource, unit: BusinessUnitId) -> Self {
         let (changed, plans, entries) = (Vec::new(), Vec::new(), Vec::new());
-        Self { ids, unit, workspaces: BTreeSet::new(), reports: BTreeSet::new(), changed, plans, created: 0, has_pushes: false, entries }
+        Self {
+            ids,
+            unit,
+            workspaces: BTreeSet::new(),
+            reports: BTreeSet::new(),
+            changed,
+            plans,
+            created: 0,
+            has_pushes: false,
+            entries,
+        }
     }
 
     /// The number of runs created so far.
@@ -88,7 +98,12 @@ impl Batch {
     }
 
     /// Cancels those of the runs that are unfinished and not yet approved. Nobody is notified.
-    pub(crate) async fn supersede(&mut self, tx: &Tx<'_>, runs: Vec<RunId>, why: &str) -> Result<(), DbError> {
+    pub(crate) async fn supersede(
+        &mut self,
+        tx: &Tx<'_>,
+        runs: Vec<RunId>,
+        why: &str,
+    ) -> Result<(), DbError> {
         if runs.is_empty() {
             return Ok(());
         }
@@ -97,15 +112,19 @@ impl Batch {
         let held = tasks::service::cancel_subjects(tx, &subjects).await?;
         finish_cancelled(tx, held).await.map_err(RunError::into_db)?;
         for (id, workspace, from) in ended {
-            let details =
-                json!({"from": from, "to": RunStatus::Cancelled, "reason": EndReason::Superseded, "error": why});
+            let details = json!({"from": from, "to": RunStatus::Cancelled, "reason": EndReason::Superseded, "error": why});
             self.note(id, workspace, &Actor::System, Action::RunCancel, details);
         }
         Ok(())
     }
 
     /// Inserts runs. They have no `triggered_by`: whoever asks for one in a comment did not write its change.
-    pub(crate) async fn create(&mut self, tx: &Tx<'_>, actor: &Actor, runs: &[GitRun]) -> Result<(), DbError> {
+    pub(crate) async fn create(
+        &mut self,
+        tx: &Tx<'_>,
+        actor: &Actor,
+        runs: &[GitRun],
+    ) -> Result<(), DbError> {
         if runs.is_empty() {
             return Ok(());
         }
@@ -159,7 +178,8 @@ impl Batch {
             let kind = TaskKind::RunPlan;
             let task = |id: &RunId| NewTask::new(kind, self.unit, *id, format!("{}:{id}", kind.as_str()));
             tasks::service::enqueue_all(tx, self.ids, &Vec::from_iter(plans.iter().map(task))).await?;
-            self.reports.extend(git::pull_requests_showing(tx, workspaces, self.changed, self.has_pushes).await?);
+            self.reports
+                .extend(git::pull_requests_showing(tx, workspaces, self.changed, self.has_pushes).await?);
         }
         followers::enqueue_reports(tx, self.ids, self.unit, &Vec::from_iter(self.reports)).await?;
         audit::service::record_all(tx, self.entries).await

@@ -35,11 +35,16 @@ pub(crate) async fn attempt(
     for plan in git::approved_plans(tx, workspace.id, id).await? {
         let planned = store::find(tx, None, plan).await?.ok_or(RunError::NotFound("run"))?;
         let same_state = planned.base() == run.base();
-        compared.push((rules::differences(git::effect(tx, plan).await?.as_ref(), effect.as_ref(), same_state), planned));
+        compared.push((
+            rules::differences(git::effect(tx, plan).await?.as_ref(), effect.as_ref(), same_state),
+            planned,
+        ));
     }
     // The first of equals, which is the newest.
     let best = compared.into_iter().min_by_key(|(differences, _)| !differences.is_empty());
-    if run.allow_destroy && !best.as_ref().is_some_and(|(differences, plan)| differences.is_empty() && plan.allow_destroy) {
+    if run.allow_destroy
+        && !best.as_ref().is_some_and(|(differences, plan)| differences.is_empty() && plan.allow_destroy)
+    {
         return Ok(true);
     }
     if let Some((differences, plan)) = best {
@@ -77,21 +82,27 @@ async fn carry_votes(
         gates::check_now(tx, deps, run).await
     };
     match checked.await {
-        Err(error @ (RunError::StalePlan { .. } | RunError::GateClosed(_))) => return Ok(Err(error.to_string())),
+        Err(error @ (RunError::StalePlan { .. } | RunError::GateClosed(_))) => {
+            return Ok(Err(error.to_string()));
+        }
         checked => checked?,
     }
     let (Some(from), Some(to)) = (plan.run.approval_digest, run.run.approval_digest) else {
         return Err(RunError::NotFound("plan"));
     };
-    let mut outcome = Err("the approvals are over 7 days old, or their users can no longer approve".to_owned());
+    let mut outcome =
+        Err("the approvals are over 7 days old, or their users can no longer approve".to_owned());
     let mut has_votes = false;
     for vote in approval_rules::service::valid_votes(tx, plan.run.id, from, VOTE_AGE_MAX).await? {
         let approved = approved(&run.run, workspace, to);
-        match approval_rules::service::vote(tx, &approved, Some(vote.user_id), vote.comment.as_deref()).await? {
+        match approval_rules::service::vote(tx, &approved, Some(vote.user_id), vote.comment.as_deref())
+            .await?
+        {
             Ok(states) => {
                 has_votes = true;
                 let unmet = states.into_iter().find_map(|rule| Some((rule.missing?, rule.name)));
-                outcome = unmet.map_or(Ok(()), |(missing, name)| Err(format!("approval rule \"{name}\": {missing}")));
+                outcome = unmet
+                    .map_or(Ok(()), |(missing, name)| Err(format!("approval rule \"{name}\": {missing}")));
             }
             Err(why) if !has_votes => outcome = Err(format!("an approval does not count now: {why}")),
             Err(_) => {}

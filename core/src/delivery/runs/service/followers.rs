@@ -59,7 +59,12 @@ pub(super) async fn progressed(tx: &Tx<'_>, ids: IdSource, run: &Run) -> Result<
 }
 
 /// A run has ended in this status.
-pub(super) async fn ended(tx: &Tx<'_>, ids: IdSource, stored: &StoredRun, to: RunStatus) -> Result<(), DbError> {
+pub(super) async fn ended(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    stored: &StoredRun,
+    to: RunStatus,
+) -> Result<(), DbError> {
     let run = &stored.run;
     // An apply outdates the plans of the workspace's open pull requests.
     report(tx, ids, run, stored.apply_begun_at.is_some()).await?;

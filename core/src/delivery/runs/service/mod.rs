@@ -118,7 +118,8 @@ pub async fn repeat(
 async fn as_asked(tx: &Tx<'_>, deps: &Deps, from: &StoredRun) -> Result<NewRun, RunError> {
     // Only a comment or the merge may run the code of a pull request again: they check who asks, and for which commit.
     if from.run.pull_request_id.is_some() {
-        let reason = "belongs to a pull request; comment `plumb plan` or `plumb apply` there, or merge it".into();
+        let reason =
+            "belongs to a pull request; comment `plumb plan` or `plumb apply` there, or merge it".into();
         return Err(RunError::Invalid { field: "run".into(), reason });
     }
     // It would be another run without the values that it was given.
@@ -199,7 +200,8 @@ async fn create_in(
     if let Some(blocked) = workspace.blocked.as_ref().filter(|_| mutates) {
         return Err(RunError::WorkspaceBlocked { reason: blocked.reason.clone() });
     }
-    let waiting = mutates && (!workspace.takes_next_run() || store::git::is_workspace_held(tx, workspace.id).await?);
+    let waiting =
+        mutates && (!workspace.takes_next_run() || store::git::is_workspace_held(tx, workspace.id).await?);
     if waiting {
         let already = waiting::count_waiting(tx, workspace.id).await?;
         if already >= deps.limits.waiting_runs_max {

@@ -112,7 +112,15 @@ pub(crate) async fn approve(tx: &Tx<'_>, deps: &Deps, id: RunId) -> Result<(), R
     let run = store::lock(tx, None, id).await?.ok_or(RunError::NotFound("run"))?;
     ending::enqueue(tx, deps.ids, TaskKind::RunApply, run.run.business_unit_id, id, run.traceparent.clone())
         .await?;
-    approve_as(tx, deps.ids, &run, Actor::System, Some("requested through the catalog"), Action::RunAutoApprove).await
+    approve_as(
+        tx,
+        deps.ids,
+        &run,
+        Actor::System,
+        Some("requested through the catalog"),
+        Action::RunAutoApprove,
+    )
+    .await
 }
 
 /// Ends a run that has changed nothing yet. A begun apply goes on: an interrupted one could leave what no state names.

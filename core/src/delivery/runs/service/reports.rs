@@ -92,7 +92,8 @@ pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) ->
         !ordered::is_ordered(&planned.run) && (locked.is_some() || !approves_itself(&planned.run));
     if to == RunStatus::AwaitingApproval && needs_people {
         if followers::is_from_git(&planned.run) {
-            followers::enqueue_carry_overs(&tx, deps.ids, caller.business_unit_id, &[caller.run_id], true).await?;
+            followers::enqueue_carry_overs(&tx, deps.ids, caller.business_unit_id, &[caller.run_id], true)
+                .await?;
         } else {
             notifications::service::announce(&tx, deps.ids, &planned.run, News::AwaitingApproval).await?;
         }
@@ -144,7 +145,10 @@ async fn check_plan(
     }
     // An executor that does not know effects has not merged the pull request into its base either.
     if run.run.base_sha.is_some() && done.effect.is_none() {
-        return Err(RunError::Artifact { kind: "plan_file", reason: "needs a newer executor for a pull request" });
+        return Err(RunError::Artifact {
+            kind: "plan_file",
+            reason: "needs a newer executor for a pull request",
+        });
     }
     if run.run.commit_sha.is_none() || run.run.tool_version.is_none() {
         return Err(RunError::Artifact {

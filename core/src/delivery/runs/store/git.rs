@@ -12,7 +12,11 @@ use crate::formats::protocol::Effect;
 use crate::platform::db::{DbError, Query};
 use crate::targets::workspaces::WorkspaceKind;
 
-pub(crate) async fn insert_all(query: &impl Query, unit: BusinessUnitId, runs: &Value) -> Result<(), DbError> {
+pub(crate) async fn insert_all(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    runs: &Value,
+) -> Result<(), DbError> {
     let mut steps = Vec::new();
     for kind in [WorkspaceKind::Terraform, WorkspaceKind::Helm] {
         for mutates in [false, true] {
@@ -86,11 +90,15 @@ pub(crate) async fn pull_requests_showing(
     runs: Vec<RunId>,
     includes_open: bool,
 ) -> Result<Vec<PullRequestId>, DbError> {
-    Ok(query.query(SHOWING, &[&workspaces, &runs, &includes_open]).await?.iter().map(|row| row.get(0)).collect())
+    Ok(query
+        .query(SHOWING, &[&workspaces, &runs, &includes_open])
+        .await?
+        .iter()
+        .map(|row| row.get(0))
+        .collect())
 }
 
-const HAS_DEPENDENTS: &str =
-    "SELECT 1 FROM workspaces WHERE business_unit_id = $1 AND depends_on <> '{}' AND $2 = ANY (depends_on) LIMIT 1";
+const HAS_DEPENDENTS: &str = "SELECT 1 FROM workspaces WHERE business_unit_id = $1 AND depends_on <> '{}' AND $2 = ANY (depends_on) LIMIT 1";
 
 pub(crate) async fn has_dependents(
     query: &impl Query,
@@ -154,8 +162,10 @@ const EFFECT: &str = "SELECT effect_digest, effect_parts FROM runs WHERE id = $1
 
 pub(crate) async fn effect(query: &impl Query, id: RunId) -> Result<Option<Effect>, DbError> {
     let row = query.query_one(EFFECT, &[&id]).await?;
-    let parts: BTreeMap<String, String> =
-        row.get::<_, Option<Value>>(1).and_then(|parts| serde_json::from_value(parts).ok()).unwrap_or_default();
+    let parts: BTreeMap<String, String> = row
+        .get::<_, Option<Value>>(1)
+        .and_then(|parts| serde_json::from_value(parts).ok())
+        .unwrap_or_default();
     Ok(digest(&row, "effect_digest").map(|digest: Sha256Digest| Effect { digest, parts }))
 }
 

@@ -159,7 +159,9 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         pull_request_id: row.get("pull_request_id"),
         base_sha: row.get("base_sha"),
         effect_digest: digest(row, "effect_digest"),
-        carry_over: row.get::<_, Option<Value>>("carry_over").and_then(|result| serde_json::from_value(result).ok()),
+        carry_over: row
+            .get::<_, Option<Value>>("carry_over")
+            .and_then(|result| serde_json::from_value(result).ok()),
         waiting: waiting_position
             .map(|position| Waiting { position, reason: rules::waiting_reason(position, hold(row)) }),
         plan_summary: summary.and_then(|summary| serde_json::from_value::<PlanSummary>(summary).ok()),
