@@ -66,6 +66,7 @@ migrations! {
     1091 "variable_categories";
     1092 "state_adoptions";
     1093 "git_flow";
+    1094 "changelog";
 }
 
 const CREATE_TABLE: &str = "
