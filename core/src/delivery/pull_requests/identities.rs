@@ -10,7 +10,7 @@ use crate::formats::fields::InvalidField;
 use crate::formats::forges::{account_key, host_of_key};
 use crate::formats::ids::{BusinessUnitId, ForgeIdentityId, UserId};
 use crate::formats::text::is_line;
-use crate::platform::access::{Actor, Capability, Credential, Ctx, Permission, Role, Scope};
+use crate::platform::access::{AccessError, Actor, Capability, Credential, Ctx, Permission, Role, Scope};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Row, Tx};
@@ -84,7 +84,7 @@ pub async fn request(
     let code = hex::encode(rand::random::<[u8; 12]>());
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    business_units::service::require_in_use::<RepositoryError>(&tx, ctx, unit).await?;
+    require_in_use(&tx, ctx, unit).await?;
     let id: ForgeIdentityId = deps.ids.mint();
     let row = tx.query_one(REQUEST, &[&id, &unit, &user, &host, &login, &hash(&code)]).await?;
     audit::service::record(&tx, &entry(&row, ctx.actor.clone(), Action::ForgeIdentityRequest)).await?;
@@ -108,7 +108,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: ForgeIdentityId) -> Result<(), R
         .query_opt(DELETE, &[&unit, &user, &id])
         .await?
         .ok_or(RepositoryError::NotFound("forge identity"))?;
-    business_units::service::require_in_use::<RepositoryError>(&tx, ctx, row.get("business_unit_id")).await?;
+    require_in_use(&tx, ctx, row.get("business_unit_id")).await?;
     audit::service::record(&tx, &entry(&row, ctx.actor.clone(), Action::ForgeIdentityUnlink)).await?;
     Ok(tx.commit().await?)
 }
@@ -169,6 +169,14 @@ pub(super) async fn caller(
         traceparent: None,
         now: row.get("now"),
     }))
+}
+
+// `Permission::Read`, which is enough to edit links, is also granted in an archived business unit.
+async fn require_in_use(tx: &Tx<'_>, ctx: &Ctx, unit: BusinessUnitId) -> Result<(), RepositoryError> {
+    if ctx.unit_archived {
+        return Err(AccessError::UnitArchived.into());
+    }
+    business_units::service::require_in_use(tx, ctx, unit).await
 }
 
 fn visible(ctx: &Ctx) -> Result<(Option<BusinessUnitId>, Option<UserId>), RepositoryError> {

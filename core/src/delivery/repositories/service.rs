@@ -1,7 +1,5 @@
 //! Use cases of repositories: connect, inspect, edit and sync.
 
-use std::time::Duration;
-
 use serde_json::{Value, json};
 
 use super::{
@@ -11,7 +9,7 @@ use super::{
 use crate::Deps;
 use crate::formats::fields::InvalidField;
 use crate::formats::forges::{ForgeKind, host_of_key, repository_key};
-use crate::formats::ids::{RepositoryId, TaskId};
+use crate::formats::ids::{BusinessUnitId, RepositoryId, TaskId};
 use crate::formats::repositories::{LocalRepos, RepoUrl, Transport};
 use crate::formats::text::is_line;
 use crate::platform::access::{AccessError, Ctx, Permission};
@@ -44,11 +42,7 @@ pub async fn connect(
         return Err(AccessError::UnitArchived.into());
     }
     let id = store::ensure(tx, deps.ids.mint(), unit, &key, url.as_str()).await?;
-    for (_, other, ids) in tracked::unlinked(tx, Some(unit)).await? {
-        if RepoUrl::parse(&other, LocalRepos::Allowed).is_ok_and(|other| repository_key(&other) == key) {
-            tracked::link(tx, &ids, &other, Some(id)).await?;
-        }
-    }
+    link_new_workspaces(tx, unit, id, &key).await?;
     let known = store::find(tx, Some(unit), id).await?.ok_or(NOT_FOUND)?.shown;
     let implied = match url.transport() {
         Transport::Local => Some(ForgeKind::None),
@@ -128,18 +122,18 @@ pub async fn update(
     Ok(repository)
 }
 
-/// Queues a sync. The task's result has `runs_started` and `error`.
-pub async fn request_sync(deps: &Deps, ctx: &Ctx, id: RepositoryId) -> Result<TaskId, RepositoryError> {
+/// Queues a sync. The task's result has `runs_started` and `error`. Wake the worker after the commit.
+pub async fn request_sync(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RepositoryId,
+) -> Result<TaskId, RepositoryError> {
     ctx.require(Permission::PlanRuns)?;
-    let repository = get(deps, ctx, id).await?;
-    requests::link_workspaces(deps, Some(repository.business_unit_id)).await?;
-    let mut conn = deps.db.conn().await?;
-    let tx = conn.begin().await?;
-    business_units::service::require_in_use::<RepositoryError>(&tx, ctx, repository.business_unit_id).await?;
-    let task_id = enqueue(&tx, deps, ctx, &repository, None).await?;
-    tx.commit().await?;
-    deps.waker.wake(Duration::ZERO).await;
-    Ok(task_id)
+    let repository = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(NOT_FOUND)?.shown;
+    business_units::service::require_in_use::<RepositoryError>(tx, ctx, repository.business_unit_id).await?;
+    link_new_workspaces(tx, repository.business_unit_id, id, &repository.key).await?;
+    Ok(enqueue(tx, deps, ctx, &repository, None).await?)
 }
 
 /// Webhook deliveries of the last 30 days, newest first.
@@ -152,6 +146,21 @@ pub async fn list_deliveries(
     ctx.require(Permission::Read)?;
     let rows = deliveries::list(&deps.db.conn().await?, ctx.scope.unit(), repository, page).await?;
     Ok(Page::from_rows(rows, page.limit, |delivery| delivery.id.0))
+}
+
+/// Links the workspaces of a repository that the sweep has not reached yet. The caller has locked the repository.
+async fn link_new_workspaces(
+    tx: &Tx<'_>,
+    unit: BusinessUnitId,
+    id: RepositoryId,
+    key: &str,
+) -> Result<(), DbError> {
+    for (_, url, ids) in tracked::unlinked(tx, Some(unit)).await? {
+        if RepoUrl::parse(&url, LocalRepos::Allowed).is_ok_and(|url| repository_key(&url) == key) {
+            tracked::link(tx, &ids, &url, Some(id)).await?;
+        }
+    }
+    Ok(())
 }
 
 async fn save(
