@@ -11,6 +11,8 @@ pub mod schedules;
 pub mod webhooks;
 
 #[cfg(feature = "store")]
+pub mod changelog;
+#[cfg(feature = "store")]
 pub mod identity_tokens;
 #[cfg(feature = "store")]
 pub mod pull_requests;

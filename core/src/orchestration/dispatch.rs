@@ -60,6 +60,7 @@ pub async fn dead_lettered(
         | TaskKind::ForgeReport
         | TaskKind::ApprovalCarryOver
         | TaskKind::DependencyCheck
+        | TaskKind::ChangelogSync
         | TaskKind::ReleaseScan => Ok(()),
         TaskKind::PolicyCheck => policies::tasks::dead_lettered(tx, task, error).await,
         TaskKind::StateIndex => resources::tasks::dead_lettered(tx, task).await,
@@ -99,6 +100,7 @@ pub async fn lock_subject(tx: &Tx<'_>, kind: TaskKind, subject_id: uuid::Uuid) -
         | TaskKind::ForgeReport
         | TaskKind::ApprovalCarryOver
         | TaskKind::DependencyCheck
+        | TaskKind::ChangelogSync
         | TaskKind::ReleaseScan
         | TaskKind::StateIndex => Ok(()),
     }

@@ -309,3 +309,7 @@ GRANT UPDATE (paused_until) ON git_credentials TO plumbline_outbound;
 GRANT SELECT ON pull_request_workspaces TO plumbline_callback;
 GRANT SELECT (id, status) ON pull_requests TO plumbline_callback;
 GRANT SELECT (business_unit_id, api_credential_id) ON repositories TO plumbline_callback;
+
+-- The changelog. Pull request syncs and backfills only add entries.
+GRANT SELECT, INSERT, UPDATE (deleted_at, title, body, author, url) ON changelog_entries TO plumbline_api;
+GRANT INSERT ON changelog_entries TO plumbline_worker, plumbline_reconciler, plumbline_outbound;

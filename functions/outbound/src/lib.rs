@@ -16,7 +16,7 @@ mod releases;
 use std::time::Duration;
 
 use plumbline_core::Deps;
-use plumbline_core::delivery::{pull_requests, repositories};
+use plumbline_core::delivery::{changelog, pull_requests, repositories};
 use plumbline_core::formats::ids::TaskId;
 use plumbline_core::identity::ci_logins;
 use plumbline_core::platform::tasks::{self, ClaimedTask, FailedAttempt, Lease, TaskError, TaskKind};
@@ -47,6 +47,7 @@ pub async fn handle(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
         TaskKind::RepositorySync => Box::pin(repositories::observation::observe(deps, task)).await,
         TaskKind::PullRequestSync => Box::pin(pull_requests::observation::observe(deps, task)).await,
         TaskKind::ForgeReport => Box::pin(pull_requests::publishing::publish(deps, task)).await,
+        TaskKind::ChangelogSync => Box::pin(changelog::tasks::sync(deps, task)).await,
         TaskKind::RunPlan
         | TaskKind::RunApply
         | TaskKind::InstanceProvision

@@ -8,6 +8,7 @@ use super::model::{Command, Verb};
 use super::statuses::CONTEXT_PREFIX;
 use super::{commands, store};
 use crate::Deps;
+use crate::delivery::changelog;
 use crate::delivery::repositories::access::{self, Access, interrupted};
 use crate::delivery::repositories::{self, tracked};
 use crate::formats::forges::{ForgeKind, PullRequestStatus};
@@ -95,7 +96,7 @@ async fn read(
     // Comments first: a command must never be judged by a head that is older than the comment.
     let comments = forge.comments(stored.number).await?;
     let mut pull = forge.pull_request(stored.number).await?;
-    pull.body.clear();
+    pull.body = changelog::truncated_body(&pull.body);
     let posted =
         comments.into_iter().filter(|comment| !executed.contains(&comment.id)).filter_map(|comment| {
             let command = commands::parse(&comment.body)?;

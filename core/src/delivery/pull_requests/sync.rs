@@ -8,6 +8,7 @@ use super::actions::Session;
 use super::observation::{Observation, Seen, has_same_code};
 use super::{requests, rules, store};
 use crate::Deps;
+use crate::delivery::changelog;
 use crate::delivery::repositories::deliveries::{self, Subject};
 use crate::delivery::repositories::{self, DeliveryVerdict, Repository, RepositoryError, tracked};
 use crate::delivery::runs::batches::Batch;
@@ -68,6 +69,11 @@ async fn follow(
         None => known.and_then(|known| known.notice.clone()),
     };
     store::synced(tx, id, pull, &account_key(&repository.key, pull.author.id), notice.as_deref()).await?;
+    let has_new_status = known.is_none_or(|known| known.status != pull.status);
+    // Before the workspaces are locked: the entry's foreign key may wait for the repository's row lock.
+    if has_new_status && pull.status == PullRequestStatus::Merged {
+        changelog::service::add_merged(tx, deps.ids, repository, pull).await?;
+    }
     let mut involved = store::involved(tx, vec![id]).await?;
     involved.extend(impacts.clone().map(|(id, _)| *id));
     let workspaces = tracked::lock(tx, involved).await?;
@@ -75,7 +81,6 @@ async fn follow(
     let destroying = store::lock_runs(tx, id).await?;
     let mut session = Session { tx, deps, batch, repository, id, seen, workspaces, destroying };
 
-    let has_new_status = known.is_none_or(|known| known.status != pull.status);
     match pull.status {
         PullRequestStatus::Open if !known.is_some_and(|known| has_same_code(known, pull)) => {
             session.supersede("the pull request has a new head or target").await?;

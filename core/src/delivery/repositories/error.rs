@@ -6,7 +6,7 @@ use crate::platform::access::AccessError;
 use crate::platform::db::DbError;
 use crate::platform::tasks::TaskError;
 
-/// Why an operation on a repository, a pull request or a forge identity failed.
+/// Why an operation on a repository, a pull request, a forge identity or the changelog failed.
 #[derive(Debug, thiserror::Error)]
 pub enum RepositoryError {
     /// The named kind of object does not exist in this scope.

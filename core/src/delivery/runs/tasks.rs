@@ -92,6 +92,7 @@ pub fn phase_of(kind: TaskKind) -> Option<RunPhase> {
         | TaskKind::ForgeReport
         | TaskKind::ApprovalCarryOver
         | TaskKind::DependencyCheck
+        | TaskKind::ChangelogSync
         | TaskKind::StateIndex => None,
     }
 }

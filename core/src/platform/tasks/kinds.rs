@@ -99,4 +99,6 @@ kinds! {
     ApprovalCarryOver => "approval_carry_over", Short;
     /// Start or release the runs of workspaces that depend on one whose run has ended.
     DependencyCheck => "dependency_check", Short;
+    /// Add a repository's recently merged pull requests to the changelog.
+    ChangelogSync => "changelog_sync", Short;
 }

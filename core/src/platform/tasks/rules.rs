@@ -31,7 +31,7 @@ pub fn attempts_max(kind: TaskKind) -> i32 {
         | TaskKind::InstancePreview
         | TaskKind::ReleaseScan
         | TaskKind::StateIndex => 2,
-        TaskKind::RepositorySync | TaskKind::PullRequestSync => 3,
+        TaskKind::RepositorySync | TaskKind::PullRequestSync | TaskKind::ChangelogSync => 3,
         TaskKind::Notification
         | TaskKind::ForgeReport
         | TaskKind::ApprovalCarryOver
@@ -65,7 +65,7 @@ pub(super) fn replay_needs(kind: TaskKind) -> Option<Permission> {
         | TaskKind::GcpProjectTest
         | TaskKind::ClusterTest
         | TaskKind::ReleaseScan => Some(Permission::AdministerCloudAccounts),
-        TaskKind::SlackTest | TaskKind::InfracostTest | TaskKind::ChannelTest => {
+        TaskKind::SlackTest | TaskKind::InfracostTest | TaskKind::ChannelTest | TaskKind::ChangelogSync => {
             Some(Permission::AdministerIntegrations)
         }
         TaskKind::PolicyCheck => Some(Permission::AdministerGates),
