@@ -12,6 +12,7 @@ mod issuer_keys;
 mod oidc_logins;
 mod policies;
 mod promotions;
+mod repositories;
 mod resources;
 mod schedules;
 mod tasks;

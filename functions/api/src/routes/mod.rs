@@ -7,9 +7,11 @@ mod audit;
 mod auth;
 mod business_units;
 mod catalog;
+mod changelog;
 mod ci_logins;
 mod cloud_accounts;
 mod config;
+mod forge_identities;
 mod gates;
 mod git_credentials;
 mod health;
@@ -23,7 +25,9 @@ mod policies;
 mod presence;
 mod previews;
 mod promotions;
+mod pull_requests;
 mod rekeys;
+mod repositories;
 mod resources;
 mod run_comments;
 mod runs;
@@ -52,18 +56,22 @@ pub fn all() -> OpenApiRouter<Deps> {
         .merge(auth::routes())
         .merge(business_units::routes())
         .merge(catalog::routes())
+        .merge(changelog::routes())
         .merge(config::routes())
+        .merge(forge_identities::routes())
         .merge(gates::routes())
         .merge(git_credentials::routes())
         .merge(cloud_accounts::routes())
         .merge(ci_logins::routes())
         .merge(health::routes())
         .merge(rekeys::routes())
+        .merge(repositories::routes())
         .merge(plans::routes())
         .merge(policies::routes())
         .merge(presence::routes())
         .merge(previews::routes())
         .merge(promotions::routes())
+        .merge(pull_requests::routes())
         .merge(instances::routes())
         .merge(integrations::routes())
         .merge(issuer_keys::routes())

@@ -50,6 +50,7 @@ const PROGRESS: &str = "the progress of a run, which has a history of its own";
 const OF_THE_RUN: &str = "a phase of a run reads what is the run's; its begin is recorded";
 const GOES_ON: &str = "a session goes on whose begin is recorded; that a token comes twice is, too";
 const ASKS_A_FORGE: &str = "lists branches; a login that it takes is recorded when it is used";
+const POLLS: &str = "does what the next poll would do; the runs that it starts are recorded";
 const LOOKS: &str = "says what would change, and changes nothing";
 const LATER: &str = "nothing has happened yet: what it announces is recorded when it is done";
 
@@ -126,6 +127,10 @@ rows! {
     "GET /api/v1/catalog/versions"                                     nothing NAMES;
     "POST /api/v1/catalog/{service}/pause"                             platform RolloutPause;
     "POST /api/v1/catalog/{service}/resume"                            platform RolloutResume;
+    "GET /api/v1/changelog"                                            nothing NAMES;
+    "POST /api/v1/changelog"                                           unit ChangelogCreate;
+    "POST /api/v1/changelog/sync"                                      unit ChangelogSync;
+    "DELETE /api/v1/changelog/{id}"                                    unit ChangelogDelete;
     "GET /api/v1/ci-trust-rules"                                       nothing NAMES;
     "POST /api/v1/ci-trust-rules"                                      unit CiTrustRuleCreate;
     "GET /api/v1/ci-trust-rules/{id}"                                  nothing NAMES;
@@ -136,8 +141,12 @@ rows! {
     "PUT /api/v1/clusters/{id}"                                        unit ClusterUpdate;
     "DELETE /api/v1/clusters/{id}"                                     unit ClusterDelete;
     "POST /api/v1/clusters/{id}/test"                                  unit ClusterTest;
+    "GET /api/v1/deliveries"                                           nothing NAMES;
     "POST /api/v1/environments/{id}/promote"                           unit RunTrigger WorkspaceCreate WorkspacePromote;
     "GET /api/v1/fleet"                                                nothing NAMES;
+    "GET /api/v1/forge-identities"                                     nothing NAMES;
+    "POST /api/v1/forge-identities"                                    unit ForgeIdentityRequest;
+    "DELETE /api/v1/forge-identities/{id}"                             unit ForgeIdentityUnlink;
     "GET /api/v1/gate-waivers"                                         nothing NAMES;
     "POST /api/v1/gate-waivers"                                        unit GateWaive;
     "DELETE /api/v1/gate-waivers/{id}"                                 unit GateWaiverEnd;
@@ -226,8 +235,15 @@ rows! {
     "POST /api/v1/policies/{id}/versions/{version}/restore"            unit PolicyRestore;
     "GET /api/v1/presence"                                             nothing NAMES;
     "POST /api/v1/presence"                                            nothing OWN;
+    "GET /api/v1/pull-requests"                                        nothing NAMES;
+    "GET /api/v1/pull-requests/{id}"                                   nothing NAMES;
     "POST /api/v1/quarantined-states/{id}/discard"                     unit StateDiscard;
     "POST /api/v1/quarantined-states/{id}/promote"                     unit StatePromote;
+    "GET /api/v1/repositories"                                         nothing NAMES;
+    "POST /api/v1/repositories"                                        unit RepositoryConnect;
+    "GET /api/v1/repositories/{id}"                                    nothing NAMES;
+    "PATCH /api/v1/repositories/{id}"                                  unit RepositoryUpdate;
+    "POST /api/v1/repositories/{id}/sync"                              nothing POLLS;
     "GET /api/v1/resources"                                            nothing NAMES;
     "GET /api/v1/runs"                                                 nothing RUNS;
     "POST /api/v1/runs"                                                unit RunTrigger;
@@ -246,6 +262,7 @@ rows! {
     "GET /api/v1/runs/{id}/plan/graph"                                 nothing RUNS;
     "GET /api/v1/runs/{id}/plan/text"                                  unit RunRead;
     "POST /api/v1/runs/{id}/promote"                                   unit RunTrigger;
+    "POST /api/v1/runs/{id}/release"                                   unit RunRelease;
     "POST /api/v1/runs/{id}/repeat"                                    unit RunTrigger;
     "GET /api/v1/runs/{id}/steps"                                      nothing RUNS;
     "GET /api/v1/runs/{id}/unrecorded-resources"                       unit RunRead;
@@ -308,6 +325,8 @@ rows! {
     "DELETE /api/v1/workspaces/{id}"                                   unit WorkspaceDelete;
     "POST /api/v1/workspaces/{id}/accept-next-lineage"                 unit StateAcceptLineage;
     "POST /api/v1/workspaces/{id}/branches"                            nothing ASKS_A_FORGE;
+    "GET /api/v1/workspaces/{id}/git"                                  nothing NAMES;
+    "PATCH /api/v1/workspaces/{id}/git"                                unit WorkspaceUpdate;
     "GET /api/v1/workspaces/{id}/outputs"                              nothing OUTPUTS;
     "POST /api/v1/workspaces/{id}/lock"                                unit WorkspaceLock;
     "GET /api/v1/workspaces/{id}/quarantined-states"                   nothing NAMES;

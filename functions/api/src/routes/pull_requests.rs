@@ -1,0 +1,61 @@
+//! Pull requests, as last read from their forge.
+
+use axum::Json;
+use axum::extract::State;
+use plumbline_core::Deps;
+use plumbline_core::delivery::pull_requests::{self, PullRequest};
+use plumbline_core::formats::forges::PullRequestStatus;
+use plumbline_core::formats::ids::{PullRequestId, RepositoryId};
+use plumbline_core::platform::page::{Page, PageRequest};
+use serde::Deserialize;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+use uuid::Uuid;
+
+use crate::body::{Path, Query};
+use crate::caller::Caller;
+use crate::problem::Problem;
+
+/// This feature's routes.
+pub(super) fn routes() -> OpenApiRouter<Deps> {
+    OpenApiRouter::new().routes(routes!(list_pull_requests)).routes(routes!(get_pull_request))
+}
+
+/// Filters for pull requests.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct ListPullRequests {
+    /// Filter by repository ID.
+    repository_id: Option<Uuid>,
+    /// Filter by status.
+    status: Option<PullRequestStatus>,
+    /// Maximum number of items per page.
+    limit: Option<i64>,
+    /// The `next_cursor` value from the previous page.
+    cursor: Option<Uuid>,
+}
+
+/// List pull requests, newest first.
+#[utoipa::path(get, path = "/pull-requests", tag = "pull-requests", params(ListPullRequests),
+    responses((status = 200, body = Page<PullRequest>)))]
+async fn list_pull_requests(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Query(query): Query<ListPullRequests>,
+) -> Result<Json<Page<PullRequest>>, Problem> {
+    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
+    let repository = query.repository_id.map(RepositoryId);
+    Ok(Json(pull_requests::service::list(&deps, &ctx, repository, query.status, page).await?))
+}
+
+/// Get a pull request. Includes the workspaces that it affects and their runs.
+#[utoipa::path(get, path = "/pull-requests/{id}", tag = "pull-requests", params(("id" = Uuid, Path)),
+    responses((status = 200, body = PullRequest)))]
+async fn get_pull_request(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<PullRequestId>,
+) -> Result<Json<PullRequest>, Problem> {
+    Ok(Json(pull_requests::service::get(&deps, &ctx, id).await?))
+}
