@@ -65,7 +65,7 @@ impl GitAccess {
         let own = best(&source.credentials, &place, terms).map(|own| own.path_prefix.clone());
         for credential in source.credentials.iter().filter(|one| one.host == place.host) {
             let is_own = own.as_ref() == Some(&credential.path_prefix);
-            if let Err(missing) = access.add(credential, source.allow_private_addresses).await {
+            if let Err(missing) = access.add(credential, source).await {
                 tracing::warn!(host = credential.host, why = missing.why, "a Git credential cannot be used");
                 if is_own {
                     access.missing = Some(missing);
@@ -75,7 +75,7 @@ impl GitAccess {
         access
     }
 
-    async fn add(&mut self, credential: &GitCredential, allow_private: bool) -> Result<(), Missing> {
+    async fn add(&mut self, credential: &GitCredential, source: &Source) -> Result<(), Missing> {
         let path_prefix = credential.path_prefix.clone();
         match &credential.secret {
             GitSecret::Token { username, token } => {
@@ -85,7 +85,10 @@ impl GitAccess {
                 self.key = Some(Key { private_key: private_key.clone(), host_keys: host_keys.clone() });
             }
             GitSecret::GithubApp(app) => {
-                let token = app_tokens::mint(app, allow_private).await.map_err(|error| Missing {
+                let minted =
+                    app_tokens::mint_within(app, source.allow_private_addresses, &source.private_networks)
+                        .await;
+                let token = minted.map_err(|error| Missing {
                     is_passing: matches!(error, AppTokenError::Unavailable(_)),
                     why: error.to_string(),
                 })?;

@@ -82,6 +82,7 @@ fn bundle(instance: &InstanceBundle) -> Bundle {
             working_dir: ".".into(),
             credentials: Vec::new(),
             allow_private_addresses: false,
+            private_networks: Default::default(),
         },
         merge: None,
         effect: None,

@@ -74,6 +74,7 @@ mod tests {
             working_dir: ".".into(),
             credentials: Vec::new(),
             allow_private_addresses: false,
+            private_networks: Default::default(),
         }
     }
 

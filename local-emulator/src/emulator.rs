@@ -220,6 +220,7 @@ async fn assemble(
         local_repos_root: options.repositories.as_ref().map(|root| root.display().to_string().into()),
         // Here loopback is where everything lives.
         allow_private_addresses: true,
+        private_networks: plumbline_runtime::private_networks(&Environment::of_process())?,
         task_identity: None,
         audit_signer: None,
         overrides: Arc::new(plumbline_runtime::overrides(&Environment::of_process())?),

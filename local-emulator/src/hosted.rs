@@ -109,6 +109,7 @@ fn shared_variables(
         ("PLUMBLINE_WAKER", format!("sqs:{platform_url}/wake")),
         ("PLUMBLINE_OUTBOUND_FUNCTION", Function::Outbound.as_str().to_owned()),
         ("PLUMBLINE_ALLOW_PRIVATE_ADDRESSES", "true".to_owned()),
+        ("PLUMBLINE_PRIVATE_NETWORKS", String::from(deps.private_networks.clone())),
         ("PLUMBLINE_LAUNCHER", "local".to_owned()),
         ("PLUMBLINE_EXECUTOR_PROGRAM", options.programs.join("executor-task").display().to_string()),
         ("PLUMBLINE_EXECUTOR_DIRECTORY", home.path("executors").display().to_string()),

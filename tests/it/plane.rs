@@ -95,6 +95,7 @@ impl TestPlane {
             public_url: "http://127.0.0.1:9".into(),
             local_repos_root: None,
             allow_private_addresses: false,
+            private_networks: Default::default(),
             task_identity: None,
             audit_signer: None,
             issuer_signers: Arc::new([]),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::formats::ids::IdSource;
-use crate::formats::repositories::LocalRepos;
+use crate::formats::repositories::{LocalRepos, PrivateNetworks};
 use crate::platform::attempts::TaskIdentity;
 use crate::platform::config::Overrides;
 use crate::platform::db::Db;
@@ -35,6 +35,8 @@ pub struct Deps {
     pub local_repos_root: Option<Arc<str>>,
     /// Whether repositories may live at loopback and private addresses: on one machine, never on AWS.
     pub allow_private_addresses: bool,
+    /// Private networks in which hosts chosen by tenants may be reached, over encrypted connections only.
+    pub private_networks: PrivateNetworks,
     /// How executors that are not on this machine prove who they are. `None`: none of them gets a bundle.
     pub task_identity: Option<TaskIdentity>,
     /// Settings that the environment gives, before those that superadmins have set.

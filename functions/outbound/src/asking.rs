@@ -21,8 +21,7 @@ pub(crate) struct Asker {
 
 impl Asker {
     pub(crate) fn new(deps: &Deps) -> Self {
-        let allow_private = deps.allow_private_addresses;
-        Self { bounds: Bounds { allow_private, timeout: TIMEOUT, bytes_max: ANSWER_BYTES_MAX } }
+        Self { bounds: Bounds::of(deps, TIMEOUT, ANSWER_BYTES_MAX) }
     }
 
     /// The same with room for longer answers.
@@ -33,7 +32,7 @@ impl Asker {
 
     /// That nobody answers is a result, too.
     pub(crate) async fn ask(&self, question: Question<'_>) -> Result<Answer, Failed> {
-        Ok(web::ask(question, self.bounds).await?)
+        Ok(web::ask(question, self.bounds.clone()).await?)
     }
 }
 

@@ -1,4 +1,5 @@
-//! Short tasks that reach addresses which a tenant chose. It may not launch anything, or reach private addresses.
+//! Short tasks that reach addresses which a tenant chose. It may not launch anything, or reach private addresses
+//! outside the networks that the deployment lists.
 //!
 //! The worker hands over a task that it has claimed, and settles it with the answer: in the same process on one
 //! machine, by an invocation on AWS.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use plumbline_core::formats::ids::IdSource;
+use plumbline_core::formats::repositories::PrivateNetworks;
 use plumbline_core::platform::db::Db;
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::secrets::SecretText;
@@ -112,6 +113,7 @@ pub async fn deps_from(environment: &Environment) -> anyhow::Result<Deps> {
         public_url: public_url.into(),
         local_repos_root: environment.find("PLUMBLINE_LOCAL_REPOS_ROOT").map(Into::into),
         allow_private_addresses: allow_private_addresses(environment)?,
+        private_networks: private_networks(environment)?,
         // Only `callback` hands out bundles.
         task_identity: None,
         overrides: Arc::new(overrides(environment)?),
@@ -150,6 +152,13 @@ pub fn launcher_url() -> anyhow::Result<String> {
         Some(url) => url.trim_end_matches('/').to_owned(),
         None => public_url(&environment)?,
     })
+}
+
+/// The private networks in which hosts chosen by tenants may be reached. Empty if the variable is not set.
+pub fn private_networks(environment: &Environment) -> Result<PrivateNetworks, SettingError> {
+    let name = "PLUMBLINE_PRIVATE_NETWORKS";
+    let list = environment.find(name).unwrap_or_default();
+    list.parse::<PrivateNetworks>().map_err(|error| SettingError::wrong(name, error.to_string()))
 }
 
 /// Only an emulator sets this: on AWS a private address is ours, or a neighbour's.

@@ -20,6 +20,7 @@
 //! | `AUTH_PROVIDER`, `AUTH_OIDC_<NAME>` | how people sign in, before what superadmins have set |
 //! | `PLUMBLINE_AUDIT_KMS_KEY` | the key of AWS KMS that signs audit checkpoints; default: the key of the domain `AUDIT` |
 //! | `PLUMBLINE_ISSUER_KMS_KEYS` | keys of AWS KMS, with commas between, that sign tokens for clouds one after the other; default: keys in the database |
+//! | `PLUMBLINE_PRIVATE_NETWORKS` | comma-separated CIDR blocks and addresses that `outbound` may reach over TLS or SSH; default: none |
 //! | `PLUMBLINE_LAUNCHER` | `ecs` (default) or `local`: where executors run |
 //! | `PLUMBLINE_EXECUTOR_ROLE`, `PLUMBLINE_STS_ENDPOINT` | how `callback` knows executors on ECS |
 //! | `PLUMBLINE_STATE_S3_ENDPOINT`, `PLUMBLINE_STATE_AZURE_ENDPOINT`, `PLUMBLINE_STATE_GCS_ENDPOINT` | where stores of accounts answer, instead of their clouds: for emulators |
@@ -43,6 +44,7 @@ mod stores;
 pub use account_stores::{AccountStores, StoreEndpoints};
 pub use environment::{
     Environment, SettingError, database_from_environment, deps_from, deps_from_environment, launcher_url,
+    private_networks,
 };
 pub use functions::Function;
 pub use identity::task_identity;

@@ -23,6 +23,7 @@ pub mod oidc_logins;
 mod permissions;
 mod policies;
 mod presence;
+mod private_networks;
 mod promotions;
 mod rate_limits;
 mod rekeys;

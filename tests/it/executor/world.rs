@@ -286,6 +286,7 @@ fn bundle(repo: &Path) -> Bundle {
             working_dir: ".".into(),
             credentials: Vec::new(),
             allow_private_addresses: true,
+            private_networks: Default::default(),
         },
         merge: None,
         effect: None,

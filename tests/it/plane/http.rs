@@ -163,6 +163,7 @@ fn is_same(old: &Deps, new: &Deps) -> bool {
         public_url,
         local_repos_root,
         allow_private_addresses,
+        private_networks,
         task_identity,
         overrides,
         audit_signer,
@@ -183,6 +184,7 @@ fn is_same(old: &Deps, new: &Deps) -> bool {
         && (public_url, local_repos_root) == (&new.public_url, &new.local_repos_root)
         && (sts_endpoint, endpoints) == (&new.sts_endpoint, &new.endpoints)
         && *allow_private_addresses == new.allow_private_addresses
+        && *private_networks == new.private_networks
 }
 
 /// Reads an answer whole.

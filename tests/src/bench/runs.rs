@@ -91,6 +91,7 @@ async fn plans(report: &mut Report) -> anyhow::Result<()> {
         public_url: server.facts.url.as_str().into(),
         local_repos_root: None,
         allow_private_addresses: true,
+        private_networks: Default::default(),
         task_identity: None,
         audit_signer: None,
         issuer_signers: std::sync::Arc::new([]),

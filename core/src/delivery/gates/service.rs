@@ -137,6 +137,7 @@ async fn repository(
         working_dir: text(&registry::OPA_REPO_DIR),
         credentials: opened.iter().cloned().map(Into::into).collect(),
         allow_private_addresses: deps.allow_private_addresses,
+        private_networks: deps.private_networks.clone(),
     };
     let severity = Severity::parse(&text(&registry::OPA_GIT_SEVERITY)).unwrap_or(Severity::Block);
     Ok((PolicyRepository { source, severity }, opened))

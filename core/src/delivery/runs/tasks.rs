@@ -258,6 +258,7 @@ fn source(
         working_dir: workspace.tf_working_dir.clone(),
         credentials: git_credentials.iter().cloned().map(Into::into).collect(),
         allow_private_addresses: deps.allow_private_addresses,
+        private_networks: deps.private_networks.clone(),
     }
 }
 

@@ -8,6 +8,7 @@ use super::{AwsCredentials, ClusterAccess, GateSettings, IdentityProof, TokenFil
 use crate::formats::digest::Sha256Digest;
 use crate::formats::git_secrets::GitSecret;
 use crate::formats::ids::{ExecutorId, RunId, StateVersionId, TaskId, WorkspaceId};
+use crate::formats::repositories::PrivateNetworks;
 use crate::formats::runs::RunOptions;
 use crate::formats::workspaces::WorkspaceKind;
 
@@ -205,6 +206,9 @@ pub struct Source {
     /// Whether hosts may have private addresses: on one machine.
     #[serde(default)]
     pub allow_private_addresses: bool,
+    /// Private networks in which the API of a GitHub App may be reached over HTTPS.
+    #[serde(default)]
+    pub private_networks: PrivateNetworks,
 }
 
 /// How to authenticate with one host. Reaches git through private files and init's environment, never through argv or

@@ -2,10 +2,12 @@
 
 mod addresses;
 mod directories;
+mod networks;
 mod refs;
 mod repo_url;
 
 pub use addresses::may_reach;
 pub use directories::check_working_dir;
+pub use networks::{InvalidNetwork, PrivateNetworks};
 pub use refs::check_branch;
 pub use repo_url::{LocalRepos, RepoUrl, Transport};

@@ -11,7 +11,7 @@ use url::Url;
 
 use super::store;
 use crate::Deps;
-use crate::platform::adapters::web::{self, WebError};
+use crate::platform::adapters::web::{self, Bounds, WebError};
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 
 /// Both calls.
@@ -37,13 +37,12 @@ struct Discovery {
 pub async fn fetch_keys(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let Payload { issuer } = serde_json::from_value(task.payload.clone())
         .map_err(|_| FailedAttempt::Permanent("the task payload has no issuer".into()))?;
-    let allow_private = deps.allow_private_addresses;
     let address = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
-    let discovery: Discovery = read(&address, allow_private).await?;
+    let discovery: Discovery = read(deps, &address).await?;
     if discovery.issuer != issuer {
         return Err(FailedAttempt::Permanent("the OIDC discovery document is for a different issuer".into()));
     }
-    let keys: Value = read(&discovery.jwks_uri, allow_private).await?;
+    let keys: Value = read(deps, &discovery.jwks_uri).await?;
     let count = serde_json::from_value::<JwkSet>(keys.clone()).map(|keys| keys.keys.len());
     // The database takes every JSON text but one with this in it.
     let is_storable = !keys.to_string().contains("\\u0000");
@@ -59,17 +58,14 @@ pub async fn fetch_keys(deps: &Deps, task: &ClaimedTask) -> Result<Value, Failed
     }
 }
 
-async fn read<T: serde::de::DeserializeOwned>(
-    address: &str,
-    allow_private: bool,
-) -> Result<T, FailedAttempt> {
+async fn read<T: serde::de::DeserializeOwned>(deps: &Deps, address: &str) -> Result<T, FailedAttempt> {
     let failed = |error: WebError| match error {
         WebError::Refused(why) => FailedAttempt::Permanent(why),
         WebError::Unavailable(why) | WebError::Busy(why, _) => FailedAttempt::Retry(why),
     };
     let url = Url::parse(address)
         .map_err(|_| FailedAttempt::Permanent("the issuer's discovery or JWKS URL is invalid".into()))?;
-    let bytes = web::get(&url, allow_private, TIMEOUT, ANSWER_BYTES_MAX).await.map_err(failed)?;
+    let bytes = web::get_within(&url, Bounds::of(deps, TIMEOUT, ANSWER_BYTES_MAX)).await.map_err(failed)?;
     serde_json::from_slice(&bytes)
         .map_err(|_| FailedAttempt::Permanent(format!("the response from {address} cannot be parsed")))
 }

@@ -15,7 +15,8 @@ use reqwest::header::{CONTENT_TYPE, HeaderName, HeaderValue, RETRY_AFTER};
 use reqwest::{ClientBuilder, Method, StatusCode};
 use url::Url;
 
-use crate::formats::repositories::may_reach;
+use crate::Deps;
+use crate::formats::repositories::PrivateNetworks;
 use crate::platform::secrets::SecretText;
 
 pub use tls::Trust;
@@ -43,14 +44,28 @@ pub fn below(base: &str, parts: &[&str]) -> Result<Url, WebError> {
 }
 
 /// How far a call may go.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Bounds {
     /// Whether the address may be private, and the call without encryption: on one machine.
     pub allow_private: bool,
+    /// Private networks that encrypted connections may reach.
+    pub private_networks: PrivateNetworks,
     /// For all of it.
     pub timeout: Duration,
     /// Longest answer that is read.
     pub bytes_max: usize,
+}
+
+impl Bounds {
+    /// The deployment's address rules, with the limits of one call.
+    pub fn of(deps: &Deps, timeout: Duration, bytes_max: usize) -> Self {
+        Self {
+            allow_private: deps.allow_private_addresses,
+            private_networks: deps.private_networks.clone(),
+            timeout,
+            bytes_max,
+        }
+    }
 }
 
 /// What is asked.
@@ -129,8 +144,14 @@ pub async fn get(
     timeout: Duration,
     bytes_max: usize,
 ) -> Result<Bytes, WebError> {
+    let private_networks = PrivateNetworks::default();
+    get_within(url, Bounds { allow_private, private_networks, timeout, bytes_max }).await
+}
+
+/// Like [`get`], but can also reach the private networks of `bounds`.
+pub async fn get_within(url: &Url, bounds: Bounds) -> Result<Bytes, WebError> {
     let host = url.host_str().unwrap_or_default();
-    match ask(Question::get(url), Bounds { allow_private, timeout, bytes_max }).await? {
+    match ask(Question::get(url), bounds).await? {
         Answer { status, body } if status.is_success() => Ok(body),
         Answer { status, .. } => Err(WebError::Refused(format!("{host} returned {status}"))),
     }
@@ -144,7 +165,7 @@ pub async fn ask(question: Question<'_>, bounds: Bounds) -> Result<Answer, WebEr
         return Err(WebError::Refused(format!("the URL for {host} must use HTTPS")));
     }
     let port = url.port_or_known_default().unwrap_or(443);
-    let addresses = addresses_of(host, port, bounds).await?;
+    let addresses = addresses_of(host, port, bounds.clone()).await?;
     // The provider can only be installed once; a second time changes nothing.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let client = reqwest::Client::builder()
@@ -206,6 +227,7 @@ fn retry_after(answer: &reqwest::Response) -> Option<Duration> {
 }
 
 /// Where a host is, if every one of its addresses may be reached. Whoever connects uses these, and asks for no name again.
+/// The caller must encrypt a connection to an address that only `bounds.private_networks` allows.
 pub async fn addresses_of(host: &str, port: u16, bounds: Bounds) -> Result<Vec<SocketAddr>, WebError> {
     let name = host.trim_matches(['[', ']']);
     let lookup = tokio::time::timeout(bounds.timeout, tokio::net::lookup_host((name, port))).await;
@@ -214,11 +236,10 @@ pub async fn addresses_of(host: &str, port: u16, bounds: Bounds) -> Result<Vec<S
     if addresses.is_empty() {
         return Err(away(host));
     }
-    if addresses.iter().all(|address| may_reach(address.ip(), bounds.allow_private)) {
-        Ok(addresses)
-    } else {
-        Err(WebError::Refused(format!("the host {host} resolves to a blocked IP address")))
+    for address in &addresses {
+        bounds.private_networks.check(host, address.ip(), bounds.allow_private).map_err(WebError::Refused)?;
     }
+    Ok(addresses)
 }
 
 /// What is said of a host that does not answer.

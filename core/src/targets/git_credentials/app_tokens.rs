@@ -16,7 +16,7 @@ use url::Url;
 
 use super::AppKey;
 use super::app_keys::{self, Layout};
-use crate::targets::workspaces::may_reach;
+use crate::formats::repositories::PrivateNetworks;
 
 /// What goes beside an installation token.
 pub const USERNAME: &str = "x-access-token";
@@ -58,9 +58,18 @@ pub enum AppTokenError {
 
 /// Makes a token that may read the installation's repositories.
 pub async fn mint(app: &AppKey, allow_private: bool) -> Result<InstallationToken, AppTokenError> {
+    mint_within(app, allow_private, &PrivateNetworks::default()).await
+}
+
+/// Like [`mint`], but the API may also be in one of `networks` if it uses HTTPS.
+pub async fn mint_within(
+    app: &AppKey,
+    allow_private: bool,
+    networks: &PrivateNetworks,
+) -> Result<InstallationToken, AppTokenError> {
     let refused = |why: &str| AppTokenError::Refused(format!("the GitHub App {why}"));
     let url = Url::parse(&app.api_url).map_err(|_| refused("has an invalid API URL"))?;
-    let addresses = resolve(&url, allow_private).await?;
+    let addresses = resolve(&url, allow_private, networks).await?;
     let host = url.host_str().unwrap_or_default();
     // The provider can only be installed once; a second time changes nothing.
     let _ = rustls::crypto::ring::default_provider().install_default();
@@ -136,7 +145,11 @@ fn assertion(app: &AppKey, now: u64) -> Result<String, AppTokenError> {
     Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
 }
 
-async fn resolve(url: &Url, allow_private: bool) -> Result<Vec<SocketAddr>, AppTokenError> {
+async fn resolve(
+    url: &Url,
+    allow_private: bool,
+    networks: &PrivateNetworks,
+) -> Result<Vec<SocketAddr>, AppTokenError> {
     let host = url.host_str().unwrap_or_default();
     let name = host.trim_matches(['[', ']']);
     let port = url.port_or_known_default().unwrap_or(443);
@@ -146,11 +159,11 @@ async fn resolve(url: &Url, allow_private: bool) -> Result<Vec<SocketAddr>, AppT
     if addresses.is_empty() {
         return Err(away(host));
     }
-    if addresses.iter().all(|address| may_reach(address.ip(), allow_private)) {
-        Ok(addresses)
-    } else {
-        Err(AppTokenError::Refused(format!("the host {host} resolves to a blocked IP address")))
+    let networks = networks.if_encrypted(url.scheme() == "https");
+    for address in &addresses {
+        networks.check(host, address.ip(), allow_private).map_err(AppTokenError::Refused)?;
     }
+    Ok(addresses)
 }
 
 fn away(host: &str) -> AppTokenError {

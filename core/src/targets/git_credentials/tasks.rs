@@ -97,7 +97,8 @@ pub(crate) async fn log_in(deps: &Deps, opened: Opened) -> Result<GitLogin, GitE
             GitLogin::Key { private_key: private_key.into(), host_keys }
         }
         GitSecret::GithubApp(app) => {
-            let minted = app_tokens::mint(&app, deps.allow_private_addresses).await;
+            let minted =
+                app_tokens::mint_within(&app, deps.allow_private_addresses, &deps.private_networks).await;
             let token = minted.map_err(|error| match error {
                 AppTokenError::Refused(why) => GitError::Refused(why),
                 AppTokenError::Unavailable(why) => GitError::Unavailable(why),

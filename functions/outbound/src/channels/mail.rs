@@ -12,6 +12,7 @@ use lettre::transport::smtp::extension::ClientId;
 use plumbline_core::Deps;
 use plumbline_core::delivery::notifications::Encryption;
 use plumbline_core::delivery::notifications::tasks::Letter;
+use plumbline_core::formats::repositories::may_reach;
 use plumbline_core::platform::adapters::web::{Bounds, addresses_of, away, distrusted, is_distrust};
 use url::Url;
 use uuid::Uuid;
@@ -25,13 +26,20 @@ const SESSION_TIMEOUT: Duration = Duration::from_secs(20);
 pub(super) async fn send(deps: &Deps, id: Uuid, letter: &Letter) -> Result<(), NotSent> {
     let own_name = Url::parse(&deps.public_url).ok().and_then(|url| url.domain().map(str::to_owned));
     let mail = compose(id, letter, own_name.as_deref().unwrap_or("plumbline.invalid"))?;
-    let bounds = Bounds { allow_private: deps.allow_private_addresses, timeout: TIMEOUT, bytes_max: 0 };
-    let addresses = addresses_of(&letter.host, letter.port, bounds).await?;
+    let addresses = addresses_of(&letter.host, letter.port, Bounds::of(deps, TIMEOUT, 0)).await?;
+    let encryption = required_encryption(letter.encryption, &addresses, deps.allow_private_addresses);
     let hello = own_name.map_or_else(ClientId::default, ClientId::Domain);
-    match tokio::time::timeout(SESSION_TIMEOUT, deliver(letter, &addresses, &hello, &mail)).await {
+    match tokio::time::timeout(SESSION_TIMEOUT, deliver(letter, encryption, &addresses, &hello, &mail)).await
+    {
         Ok(ended) => ended,
         Err(_) => Err(NotSent::Later(format!("the connection to {} timed out", letter.host))),
     }
+}
+
+/// TLS is never optional for a relay that is reachable only through the listed private networks.
+fn required_encryption(by_port: Encryption, addresses: &[SocketAddr], allow_private: bool) -> Encryption {
+    let needs_listing = addresses.iter().any(|address| !may_reach(address.ip(), allow_private));
+    if needs_listing && by_port == Encryption::IfOffered { Encryption::StartTls } else { by_port }
 }
 
 fn compose(id: Uuid, letter: &Letter, own_name: &str) -> Result<Message, NotSent> {
@@ -57,12 +65,13 @@ fn compose(id: Uuid, letter: &Letter, own_name: &str) -> Result<Message, NotSent
 
 async fn deliver(
     letter: &Letter,
+    encryption: Encryption,
     addresses: &[SocketAddr],
     hello: &ClientId,
     mail: &Message,
 ) -> Result<(), NotSent> {
     let host = &*letter.host;
-    let at_once = (letter.encryption == Encryption::Tls).then(|| tls(letter)).transpose()?;
+    let at_once = (encryption == Encryption::Tls).then(|| tls(letter)).transpose()?;
     let mut session = AsyncSmtpConnection::connect_tokio1(addresses, Some(TIMEOUT), hello, at_once, None)
         .await
         .map_err(|error| said(host, "the connection", &error))?;
@@ -70,9 +79,10 @@ async fn deliver(
         let encrypted = session.starttls(tls(letter)?, hello).await;
         encrypted.map_err(|error| said(host, "STARTTLS", &error))?;
     }
-    if !session.is_encrypted() && (letter.encryption != Encryption::IfOffered || letter.login.is_some()) {
+    if !session.is_encrypted() && (encryption != Encryption::IfOffered || letter.login.is_some()) {
         return Err(NotSent::Refused(format!(
-            "{host} does not support STARTTLS; unencrypted SMTP is allowed only on port 25 without a password"
+            "{host} does not support STARTTLS; unencrypted SMTP is allowed only on port 25 without a password, \
+             and only to a public address"
         )));
     }
     if let Some((user, password)) = &letter.login {
@@ -109,5 +119,23 @@ fn said(host: &str, what: &str, error: &Error) -> NotSent {
         distrusted(host).into()
     } else {
         away(host).into()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_relay_in_a_private_network_must_use_tls_even_on_port_25() {
+        let (public, private): (SocketAddr, SocketAddr) =
+            ("1.1.1.1:25".parse().unwrap(), "10.0.0.1:25".parse().unwrap());
+        assert_eq!(required_encryption(Encryption::IfOffered, &[public], false), Encryption::IfOffered);
+        assert_eq!(
+            required_encryption(Encryption::IfOffered, &[public, private], false),
+            Encryption::StartTls
+        );
+        assert_eq!(required_encryption(Encryption::Tls, &[private], false), Encryption::Tls);
+        assert_eq!(required_encryption(Encryption::IfOffered, &[private], true), Encryption::IfOffered);
     }
 }

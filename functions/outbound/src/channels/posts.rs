@@ -71,8 +71,7 @@ fn parsed(url: &SecretText) -> Result<Url, NotSent> {
 }
 
 async fn ask(deps: &Deps, question: Question<'_>) -> Result<Answer, NotSent> {
-    let allow_private = deps.allow_private_addresses;
-    let bounds = Bounds { allow_private, timeout: TIMEOUT, bytes_max: ANSWER_BYTES_MAX };
+    let bounds = Bounds::of(deps, TIMEOUT, ANSWER_BYTES_MAX);
     let host = question.host().to_owned();
     let answer = web::ask(question, bounds).await?;
     if answer.status.is_success() {

@@ -89,12 +89,12 @@ async fn no_channel_leads_to_an_inner_address_and_only_admins_try_one() {
         for integration in ["slack", "teams", "notification"] {
             set(&desk, integration, json!({ "webhook_url": format!("https://{host}/hook") })).await;
             let why = refusal(&desk, integration).await;
-            assert_eq!(why, format!("the host {host} resolves to a blocked IP address"));
+            assert!(why.starts_with(&format!("the host {host} resolves to a blocked IP address")), "{why}");
         }
         let bare = host.trim_matches(['[', ']']);
         set(&desk, "smtp", json!({ "host": bare, "from": "a@example.com", "to": "b@example.com" })).await;
         let why = refusal(&desk, "smtp").await;
-        assert_eq!(why, format!("the host {bare} resolves to a blocked IP address"));
+        assert!(why.starts_with(&format!("the host {bare} resolves to a blocked IP address")), "{why}");
     }
     assert_eq!(receiver.take().len(), 0);
     let operator = desk.plane.user(Role::Operator).await;

@@ -4,13 +4,18 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use super::GitError;
-use crate::formats::repositories::may_reach;
+use crate::formats::repositories::PrivateNetworks;
 
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Every address of a host. One that may not be reached refuses them all: a name with a public and a private address
 /// is up to something.
-pub(super) async fn resolve(host: &str, port: u16, allow_private: bool) -> Result<Vec<IpAddr>, GitError> {
+pub(super) async fn resolve(
+    host: &str,
+    port: u16,
+    allow_private: bool,
+    networks: &PrivateNetworks,
+) -> Result<Vec<IpAddr>, GitError> {
     let lookup = tokio::time::timeout(RESOLVE_TIMEOUT, tokio::net::lookup_host((host, port))).await;
     let found = match lookup {
         Ok(Ok(found)) => found,
@@ -20,9 +25,7 @@ pub(super) async fn resolve(host: &str, port: u16, allow_private: bool) -> Resul
     };
     let mut addresses: Vec<IpAddr> = Vec::new();
     for address in found.map(|socket| socket.ip().to_canonical()) {
-        if !may_reach(address, allow_private) {
-            return Err(GitError::Refused(format!("the host {host} resolves to a blocked IP address")));
-        }
+        networks.check(host, address, allow_private).map_err(GitError::Refused)?;
         if !addresses.contains(&address) {
             addresses.push(address);
         }
@@ -39,10 +42,11 @@ mod tests {
 
     #[tokio::test]
     async fn a_disguised_loopback_is_refused() {
+        let none = PrivateNetworks::default();
         for host in ["127.0.0.1", "localhost", "::1", "::ffff:127.0.0.1", "0.0.0.0"] {
-            assert!(matches!(resolve(host, 443, false).await, Err(GitError::Refused(_))), "{host}");
+            assert!(matches!(resolve(host, 443, false, &none).await, Err(GitError::Refused(_))), "{host}");
         }
-        assert!(resolve("127.0.0.1", 443, true).await.is_ok());
-        assert!(matches!(resolve("169.254.169.254", 80, true).await, Err(GitError::Refused(_))));
+        assert!(resolve("127.0.0.1", 443, true, &none).await.is_ok());
+        assert!(matches!(resolve("169.254.169.254", 80, true, &none).await, Err(GitError::Refused(_))));
     }
 }

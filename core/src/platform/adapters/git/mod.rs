@@ -14,7 +14,7 @@ use self::addresses::resolve;
 use self::command::{Command, Scratch};
 pub(crate) use self::snapshot::{EntryKind, Snapshot};
 use crate::Deps;
-use crate::formats::repositories::{RepoUrl, Transport};
+use crate::formats::repositories::{PrivateNetworks, RepoUrl, Transport};
 use crate::platform::limits::Limits;
 use crate::platform::secrets::SecretText;
 
@@ -77,6 +77,7 @@ pub struct Git<'a> {
     limits: &'a Limits,
     local_root: Option<&'a Path>,
     allow_private_addresses: bool,
+    private_networks: &'a PrivateNetworks,
 }
 
 impl<'a> Git<'a> {
@@ -86,6 +87,7 @@ impl<'a> Git<'a> {
             limits: &deps.limits,
             local_root: deps.local_repos_root.as_deref().map(Path::new),
             allow_private_addresses: deps.allow_private_addresses,
+            private_networks: &deps.private_networks,
         }
     }
 
@@ -135,7 +137,10 @@ impl<'a> Git<'a> {
         }
         let (host, port) =
             repository.endpoint().ok_or_else(|| GitError::Refused("the URL has no host".into()))?;
-        let addresses = resolve(host, port, self.allow_private_addresses).await?;
+        let is_encrypted =
+            repository.transport() == Transport::Ssh || repository.as_str().starts_with("https://");
+        let networks = self.private_networks.if_encrypted(is_encrypted);
+        let addresses = resolve(host, port, self.allow_private_addresses, &networks).await?;
         match (repository.transport(), login) {
             (Transport::Ssh, Some(GitLogin::Key { private_key, host_keys })) => {
                 command.use_key(scratch, private_key, host_keys, &addresses)?;
