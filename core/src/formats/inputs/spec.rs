@@ -29,8 +29,3 @@ impl InputSpec {
         below.filter(|other| *other != ".").cloned().collect()
     }
 }
-
-/// Refuses globs that are invalid, too many or too long. The error is the reason.
-pub fn check_trigger_paths(globs: &[String]) -> Result<(), String> {
-    todo!()
-}
