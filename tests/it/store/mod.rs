@@ -4,6 +4,7 @@ mod audit;
 mod audit_restore;
 mod blob_faults;
 mod blobs;
+mod changes;
 mod checkpoint_signers;
 pub mod fake_kms;
 mod function_program;

@@ -8,7 +8,7 @@ mod wakers;
 pub mod web;
 
 pub use directory_store::{DirectoryStore, Grant, GrantError};
+pub(crate) use git::{BareClone, Blob, EntryKind, Snapshot};
 pub use git::{Branches, FileList, Git, GitError, GitLogin};
-pub(crate) use git::{EntryKind, Snapshot};
 pub use local_launcher::LocalLauncher;
 pub use wakers::{InProcessWaker, NoWaker};

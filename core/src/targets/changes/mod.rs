@@ -6,9 +6,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::Deps;
 use crate::formats::digest::Sha256Digest;
-use crate::formats::inputs::InputSpec;
+use crate::formats::inputs::{Contents, InputSpec, Inputs, Progress, Resolver, Tree};
 use crate::formats::repositories::RepoUrl;
-use crate::platform::adapters::{GitError, GitLogin};
+use crate::platform::adapters::{BareClone, Blob, Git, GitError, GitLogin};
+
+/// Batches of files that are read for one tree. Each level of module calls takes one.
+const BATCHES_MAX: usize = 64;
 
 /// A repository and the login for it.
 #[derive(Clone, Copy)]
@@ -51,15 +54,20 @@ pub struct Impact {
 impl Remote<'_> {
     /// The commit of every branch, by name.
     pub async fn branches(&self) -> Result<BTreeMap<String, String>, GitError> {
-        todo!()
+        Git::new(self.deps).branch_tips(self.url, self.login).await
     }
 
     /// The fingerprints of workspaces at the tip of a branch.
     pub async fn read_tip(&self, branch: &str, specs: &[InputSpec]) -> Result<Tip, GitError> {
-        todo!()
+        let git = Git::new(self.deps);
+        let clone = BareClone::open_branch(&git, self.url, branch, self.login).await?;
+        let tree = read_tree(&clone, &clone.commit_sha).await?;
+        let inputs = resolve(&clone, &tree, specs, &mut Contents::default()).await?;
+        Ok(Tip { commit_sha: clone.commit_sha.clone(), fingerprints: inputs.fingerprints() })
     }
 
     /// Matches the paths that changed between the merge base and `head_sha` against the inputs of each workspace.
+    /// Fails with [`GitError::Unavailable`] while `head_ref`, a full ref name, does not point to `head_sha`.
     pub async fn compare(
         &self,
         base_branch: &str,
@@ -67,6 +75,64 @@ impl Remote<'_> {
         head_sha: &str,
         specs: &[InputSpec],
     ) -> Result<Comparison, GitError> {
-        todo!()
+        let git = Git::new(self.deps);
+        if git.find_ref(self.url, head_ref, self.login).await?.as_deref() != Some(head_sha) {
+            return Err(GitError::Unavailable(format!("{head_ref} does not point to commit {head_sha} yet")));
+        }
+        let mut clone = BareClone::open_branch(&git, self.url, base_branch, self.login).await?;
+        let merge_base = clone.fetch_merge_base(head_sha).await?.ok_or_else(|| {
+            GitError::Refused(format!("the pull request has no history in common with branch {base_branch}"))
+        })?;
+        let ancestor = read_tree(&clone, &merge_base).await?;
+        let base = read_tree(&clone, &clone.commit_sha).await?;
+        let head = read_tree(&clone, head_sha).await?;
+        let changed = ancestor.changed_paths(&head);
+        // Neither side has the result when a pull request adds a file to a module that only the base branch calls.
+        let merged = base.with_changes(&changed, &head);
+
+        let mut contents = Contents::default();
+        let at_base = resolve(&clone, &base, specs, &mut contents).await?;
+        let at_head = resolve(&clone, &head, specs, &mut contents).await?;
+        let after_merge = resolve(&clone, &merged, specs, &mut contents).await?;
+        let matches = [&at_base, &at_head, &after_merge].map(|inputs| inputs.contain_any(&changed));
+        let impact = |(at, base_fingerprint): (usize, Option<Sha256Digest>)| {
+            let is_removed = !after_merge.has_working_dir(at);
+            // A directory that the base branch has already removed leaves nothing to plan or report.
+            let is_relevant = base_fingerprint.is_some() || !is_removed;
+            let is_affected = is_relevant && matches.iter().any(|matched| matched[at]);
+            is_affected.then_some(Impact { base_fingerprint, is_removed })
+        };
+        let impacts = at_base.fingerprints().into_iter().enumerate().map(impact).collect();
+        Ok(Comparison { base_sha: clone.commit_sha.clone(), impacts })
     }
+}
+
+async fn read_tree(clone: &BareClone<'_>, commit: &str) -> Result<Tree, GitError> {
+    Tree::parse(&clone.list(commit).await?).map_err(|reason| GitError::Refused(reason.into()))
+}
+
+async fn resolve<'t>(
+    clone: &BareClone<'_>,
+    tree: &'t Tree,
+    specs: &[InputSpec],
+    contents: &mut Contents,
+) -> Result<Inputs<'t>, GitError> {
+    let mut resolver = Resolver::new(tree, specs);
+    for _ in 0..BATCHES_MAX {
+        let requests = match resolver.advance(contents) {
+            Progress::Done(inputs) => return Ok(inputs),
+            Progress::Needs(requests) => requests,
+        };
+        let ids: Vec<&str> = requests.iter().map(|request| request.entry.id.as_str()).collect();
+        let blobs = clone.read(&ids).await?;
+        for (request, blob) in requests.iter().zip(blobs) {
+            match blob {
+                Blob::Content(bytes) => contents.insert(request, Some(bytes.as_slice())),
+                Blob::TooLarge => contents.insert(request, None),
+                // Requested again with the next batch, so that a fingerprint does not depend on the other workspaces.
+                Blob::Omitted => {}
+            }
+        }
+    }
+    Err(GitError::Refused("the repository's local modules are too large or too deeply nested".into()))
 }

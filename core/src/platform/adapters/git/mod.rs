@@ -5,12 +5,15 @@
 //! Redirects are refused: they could lead inside, and take the login with them.
 
 mod addresses;
+mod bare_clone;
 mod command;
+mod refs;
 mod snapshot;
 
 use std::path::{Path, PathBuf};
 
 use self::addresses::resolve;
+pub(crate) use self::bare_clone::{BareClone, Blob};
 use self::command::{Command, Scratch};
 pub(crate) use self::snapshot::{EntryKind, Snapshot};
 use crate::Deps;
