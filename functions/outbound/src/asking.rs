@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use plumbline_core::Deps;
-use plumbline_core::platform::adapters::web::{self, Answer, Bounds, Question, WebError};
+use plumbline_core::platform::adapters::web::{self, Answer, Question, Reach, WebError};
 use serde::de::DeserializeOwned;
 
 /// One call.
@@ -14,25 +14,25 @@ const ANSWER_BYTES_MAX: usize = 256 << 10;
 /// Why credentials do not work: a sentence for people, which holds nothing of an answer but what was looked at.
 pub(crate) struct Failed(pub(crate) String);
 
-/// Asks, within bounds.
+/// Asks, within reach.
 pub(crate) struct Asker {
-    bounds: Bounds,
+    reach: Reach,
 }
 
 impl Asker {
     pub(crate) fn new(deps: &Deps) -> Self {
-        Self { bounds: Bounds::of(deps, TIMEOUT, ANSWER_BYTES_MAX) }
+        Self { reach: Reach::of(deps, TIMEOUT, ANSWER_BYTES_MAX) }
     }
 
     /// The same with room for longer answers.
     pub(crate) fn reading(mut self, bytes_max: usize) -> Self {
-        self.bounds.bytes_max = bytes_max;
+        self.reach.bytes_max = bytes_max;
         self
     }
 
     /// That nobody answers is a result, too.
     pub(crate) async fn ask(&self, question: Question<'_>) -> Result<Answer, Failed> {
-        Ok(web::ask(question, self.bounds.clone()).await?)
+        Ok(web::ask(question, self.reach.clone()).await?)
     }
 }
 

@@ -1,7 +1,7 @@
 //! `PLUMBLINE_PRIVATE_NETWORKS`: what it opens to `outbound`, and what stays closed.
 
 use plumbline_core::formats::repositories::{LocalRepos, RepoUrl};
-use plumbline_core::platform::adapters::web::{self, Bounds, Question};
+use plumbline_core::platform::adapters::web::{self, Question, Reach};
 use plumbline_core::platform::adapters::{Git, GitError};
 use plumbline_core::targets::git_credentials::{AppKey, app_tokens};
 use plumbline_runtime::{Environment, deps_from};
@@ -66,8 +66,8 @@ async fn a_listed_network_is_closed_to_plain_http() {
     let listed = Git::new(&deps).list_branches(&repository, None).await;
     assert!(matches!(&listed, Err(GitError::Refused(why)) if why.contains("over TLS or SSH")), "{listed:?}");
 
-    let bounds = Bounds::of(&deps, std::time::Duration::from_secs(5), 1024);
-    let error = web::ask(Question::get(&url.parse().unwrap()), bounds).await.unwrap_err();
+    let reach = Reach::of(&deps, std::time::Duration::from_secs(5), 1024);
+    let error = web::ask(Question::get(&url.parse().unwrap()), reach).await.unwrap_err();
     assert_eq!(error.to_string(), "the URL for 127.0.0.1 must use HTTPS");
 
     let app = AppKey { app_id: "1".into(), installation_id: 2, api_url: url, private_key: String::new() };

@@ -11,7 +11,7 @@ use url::Url;
 
 use super::store;
 use crate::Deps;
-use crate::platform::adapters::web::{self, Bounds, WebError};
+use crate::platform::adapters::web::{self, Reach, WebError};
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 
 /// Both calls.
@@ -65,7 +65,7 @@ async fn read<T: serde::de::DeserializeOwned>(deps: &Deps, address: &str) -> Res
     };
     let url = Url::parse(address)
         .map_err(|_| FailedAttempt::Permanent("the issuer's discovery or JWKS URL is invalid".into()))?;
-    let bytes = web::get_within(&url, Bounds::of(deps, TIMEOUT, ANSWER_BYTES_MAX)).await.map_err(failed)?;
+    let bytes = web::get_within(&url, Reach::of(deps, TIMEOUT, ANSWER_BYTES_MAX)).await.map_err(failed)?;
     serde_json::from_slice(&bytes)
         .map_err(|_| FailedAttempt::Permanent(format!("the response from {address} cannot be parsed")))
 }

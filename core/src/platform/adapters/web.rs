@@ -44,27 +44,34 @@ pub fn below(base: &str, parts: &[&str]) -> Result<Url, WebError> {
 }
 
 /// How far a call may go.
-#[derive(Clone, Debug)]
+#[derive(Clone, Copy, Debug)]
 pub struct Bounds {
     /// Whether the address may be private, and the call without encryption: on one machine.
     pub allow_private: bool,
-    /// Private networks that encrypted connections may reach.
-    pub private_networks: PrivateNetworks,
     /// For all of it.
     pub timeout: Duration,
     /// Longest answer that is read.
     pub bytes_max: usize,
 }
 
-impl Bounds {
+/// The limits of a call, and the private networks that it may reach over an encrypted connection.
+#[derive(Clone, Debug)]
+pub struct Reach {
+    bounds: Bounds,
+    private_networks: PrivateNetworks,
+}
+
+impl Reach {
     /// The deployment's address rules, with the limits of one call.
     pub fn of(deps: &Deps, timeout: Duration, bytes_max: usize) -> Self {
-        Self {
-            allow_private: deps.allow_private_addresses,
-            private_networks: deps.private_networks.clone(),
-            timeout,
-            bytes_max,
-        }
+        let bounds = Bounds { allow_private: deps.allow_private_addresses, timeout, bytes_max };
+        Self { bounds, private_networks: deps.private_networks.clone() }
+    }
+}
+
+impl From<Bounds> for Reach {
+    fn from(bounds: Bounds) -> Self {
+        Self { bounds, private_networks: PrivateNetworks::default() }
     }
 }
 
@@ -144,28 +151,29 @@ pub async fn get(
     timeout: Duration,
     bytes_max: usize,
 ) -> Result<Bytes, WebError> {
-    let private_networks = PrivateNetworks::default();
-    get_within(url, Bounds { allow_private, private_networks, timeout, bytes_max }).await
+    get_within(url, Bounds { allow_private, timeout, bytes_max }.into()).await
 }
 
-/// Like [`get`], but can also reach the private networks of `bounds`.
-pub async fn get_within(url: &Url, bounds: Bounds) -> Result<Bytes, WebError> {
+/// Like [`get`], but can also reach the private networks of `reach`.
+pub async fn get_within(url: &Url, reach: Reach) -> Result<Bytes, WebError> {
     let host = url.host_str().unwrap_or_default();
-    match ask(Question::get(url), bounds).await? {
+    match ask(Question::get(url), reach).await? {
         Answer { status, body } if status.is_success() => Ok(body),
         Answer { status, .. } => Err(WebError::Refused(format!("{host} returned {status}"))),
     }
 }
 
 /// Asks once.
-pub async fn ask(question: Question<'_>, bounds: Bounds) -> Result<Answer, WebError> {
+pub async fn ask(question: Question<'_>, reach: impl Into<Reach>) -> Result<Answer, WebError> {
+    let reach = reach.into();
+    let bounds = reach.bounds;
     let url = question.url;
     let host = url.host_str().unwrap_or_default();
     if url.scheme() != "https" && !(bounds.allow_private && url.scheme() == "http") {
         return Err(WebError::Refused(format!("the URL for {host} must use HTTPS")));
     }
     let port = url.port_or_known_default().unwrap_or(443);
-    let addresses = addresses_of(host, port, bounds.clone()).await?;
+    let addresses = addresses_of(host, port, reach).await?;
     // The provider can only be installed once; a second time changes nothing.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let client = reqwest::Client::builder()
@@ -227,8 +235,13 @@ fn retry_after(answer: &reqwest::Response) -> Option<Duration> {
 }
 
 /// Where a host is, if every one of its addresses may be reached. Whoever connects uses these, and asks for no name again.
-/// The caller must encrypt a connection to an address that only `bounds.private_networks` allows.
-pub async fn addresses_of(host: &str, port: u16, bounds: Bounds) -> Result<Vec<SocketAddr>, WebError> {
+/// The caller must encrypt a connection to an address that only a listed private network allows.
+pub async fn addresses_of(
+    host: &str,
+    port: u16,
+    reach: impl Into<Reach>,
+) -> Result<Vec<SocketAddr>, WebError> {
+    let Reach { bounds, private_networks } = reach.into();
     let name = host.trim_matches(['[', ']']);
     let lookup = tokio::time::timeout(bounds.timeout, tokio::net::lookup_host((name, port))).await;
     let Ok(Ok(found)) = lookup else { return Err(away(host)) };
@@ -237,7 +250,7 @@ pub async fn addresses_of(host: &str, port: u16, bounds: Bounds) -> Result<Vec<S
         return Err(away(host));
     }
     for address in &addresses {
-        bounds.private_networks.check(host, address.ip(), bounds.allow_private).map_err(WebError::Refused)?;
+        private_networks.check(host, address.ip(), bounds.allow_private).map_err(WebError::Refused)?;
     }
     Ok(addresses)
 }

@@ -69,13 +69,9 @@ impl Http {
         if url.scheme() != "https" && !(deps.allow_private_addresses && url.scheme() == "http") {
             return Err(ForgeError::Refused(format!("the URL for {host} must use HTTPS")));
         }
-        let bounds = web::Bounds {
-            allow_private: deps.allow_private_addresses,
-            timeout: REQUEST_TIMEOUT,
-            bytes_max: RESPONSE_BYTES_MAX,
-        };
+        let reach = web::Reach::of(deps, REQUEST_TIMEOUT, RESPONSE_BYTES_MAX);
         let port = url.port_or_known_default().unwrap_or(443);
-        let addresses = web::addresses_of(&host, port, bounds).await.map_err(from_web)?;
+        let addresses = web::addresses_of(&host, port, reach).await.map_err(from_web)?;
         // Fails harmlessly if a provider is already installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let client = reqwest::Client::builder()

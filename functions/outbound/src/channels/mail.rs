@@ -13,7 +13,7 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::notifications::Encryption;
 use plumbline_core::delivery::notifications::tasks::Letter;
 use plumbline_core::formats::repositories::may_reach;
-use plumbline_core::platform::adapters::web::{Bounds, addresses_of, away, distrusted, is_distrust};
+use plumbline_core::platform::adapters::web::{Reach, addresses_of, away, distrusted, is_distrust};
 use url::Url;
 use uuid::Uuid;
 
@@ -26,7 +26,7 @@ const SESSION_TIMEOUT: Duration = Duration::from_secs(20);
 pub(super) async fn send(deps: &Deps, id: Uuid, letter: &Letter) -> Result<(), NotSent> {
     let own_name = Url::parse(&deps.public_url).ok().and_then(|url| url.domain().map(str::to_owned));
     let mail = compose(id, letter, own_name.as_deref().unwrap_or("plumbline.invalid"))?;
-    let addresses = addresses_of(&letter.host, letter.port, Bounds::of(deps, TIMEOUT, 0)).await?;
+    let addresses = addresses_of(&letter.host, letter.port, Reach::of(deps, TIMEOUT, 0)).await?;
     let encryption = required_encryption(letter.encryption, &addresses, deps.allow_private_addresses);
     let hello = own_name.map_or_else(ClientId::default, ClientId::Domain);
     match tokio::time::timeout(SESSION_TIMEOUT, deliver(letter, encryption, &addresses, &hello, &mail)).await

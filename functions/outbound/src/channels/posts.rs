@@ -3,7 +3,7 @@
 use chrono::Utc;
 use plumbline_core::Deps;
 use plumbline_core::delivery::notifications::messages::webhook::signature;
-use plumbline_core::platform::adapters::web::{self, Answer, Bounds, Question, below};
+use plumbline_core::platform::adapters::web::{self, Answer, Question, Reach, below};
 use plumbline_core::platform::secrets::SecretText;
 use serde::Deserialize;
 use serde_json::Value;
@@ -71,9 +71,9 @@ fn parsed(url: &SecretText) -> Result<Url, NotSent> {
 }
 
 async fn ask(deps: &Deps, question: Question<'_>) -> Result<Answer, NotSent> {
-    let bounds = Bounds::of(deps, TIMEOUT, ANSWER_BYTES_MAX);
+    let reach = Reach::of(deps, TIMEOUT, ANSWER_BYTES_MAX);
     let host = question.host().to_owned();
-    let answer = web::ask(question, bounds).await?;
+    let answer = web::ask(question, reach).await?;
     if answer.status.is_success() {
         return Ok(answer);
     }
