@@ -6,21 +6,27 @@ set -euo pipefail
 need_cargo
 need_git
 use_postgres
-command -v pgbench >/dev/null || die "pgbench is missing: install Postgres's client programs (postgresql-contrib)"
-use_tool terraform
-use_helm
-# An established queue, to be measured beside ours.
-if graphile=$(tool graphile-worker); then
-  export PLUMBLINE_BENCH_NODE_MODULES=${graphile%/.bin/*}
+if [ "$*" = git ]; then
+  # With --lambda, the emulator starts only if the executor and every function exist.
+  binaries=(--bin=executor-task --bin=plumbline-{emulator,api,tfstate,signin,webhooks,callback,worker,outbound,reconciler})
 else
-  skip "graphile-worker is unavailable"
+  binaries=(--bins)
+  command -v pgbench >/dev/null || die "pgbench is missing: install Postgres's client programs (postgresql-contrib)"
+  use_tool terraform
+  use_helm
+  # An established queue, to be measured beside ours.
+  if graphile=$(tool graphile-worker); then
+    export PLUMBLINE_BENCH_NODE_MODULES=${graphile%/.bin/*}
+  else
+    skip "graphile-worker is unavailable"
+  fi
 fi
 # The same packages in both commands: others would have other features, and everything would be built twice.
 packages=()
 for package in tests emulator executor api tfstate signin webhooks callback worker outbound reconciler migrate; do
   packages+=(-p "plumbline-$package")
 done
-cargo build --release --bins --bench budgets "${packages[@]}"
+cargo build --release "${binaries[@]}" --bench budgets "${packages[@]}"
 release=${CARGO_TARGET_DIR:-$ROOT/target}/release
 exec "$release/plumbline-emulator" with-postgres --fsync on -- \
   cargo bench -q "${packages[@]}" --bench budgets -- "$@"

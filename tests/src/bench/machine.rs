@@ -2,6 +2,25 @@
 
 use std::process::Command;
 
+const GIT_METHOD: &str = "\
+## Git pushes
+
+`make bench BENCH=git` measures only the delivery and push rows. The functions run as separate processes.
+
+- The repository has a directory with three small `.tf` files for each opted-in workspace. Half of the workspaces call
+  a shared local module, which each push changes. Figures are the median of five pushes.
+- The repository is served over HTTP on loopback, with partial clones allowed. It has no forge, so the figures include
+  no pull request listing.
+- Wall time runs from sending the delivery until the runs are committed. It includes the Git server's work.
+- Function CPU is that of `webhooks`, `worker` and `outbound` until they are idle again. Git CPU is that of the Git
+  processes they start, in steps of 10 ms. The Git server's CPU is not counted.
+- After each push, the benchmark checks that exactly the affected workspaces have a run with a queued plan task. No
+  executor is launched. The previous runs have ended before a push, except in the row that supersedes them.
+- Acknowledgement is measured with the worker stopped. Each delivery is verified and stored, and sends a wake-up;
+  its sync is deduplicated with the one already queued.
+- Terraducktel's figures were measured separately; `make bench` does not run it.
+";
+
 /// `docs/reference/benchmarks.md`. It names no date: figures are compared by what is beside them, not by age.
 pub(crate) fn document(table: &str) -> String {
     format!(
@@ -10,7 +29,7 @@ pub(crate) fn document(table: &str) -> String {
          Postgres with `fsync` on. CPU is the user and system time of the server process, including the emulator's gateway.\n\
          Where that would include the object store, the functions run as separate processes and only their CPU is counted.\n\
          Postgres CPU is listed under details. `make bench` fails if a figure is over its budget.\n\n\
-         Measured on {}.\n\n{table}",
+         Measured on {}.\n\n{table}\n{GIT_METHOD}",
         describe()
     )
 }

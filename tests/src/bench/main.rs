@@ -10,6 +10,7 @@ mod audited_writes;
 mod cycles;
 mod emulator;
 mod functions;
+mod git;
 mod harness;
 mod lambda;
 mod login;
@@ -30,7 +31,7 @@ use std::process::ExitCode;
 
 use harness::Report;
 
-const GROUPS: [&str; 12] = [
+const GROUPS: [&str; 13] = [
     "policy",
     "queue",
     "state",
@@ -43,6 +44,7 @@ const GROUPS: [&str; 12] = [
     "functions",
     "services",
     "emulator",
+    "git",
 ];
 const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/benchmarks.md");
 
@@ -68,13 +70,6 @@ async fn measure_all() -> anyhow::Result<ExitCode> {
             report.holds(group, "measured", "failed".into(), format!("{error:#}"), false);
             broken = true;
         }
-    }
-    if wanted.is_empty() {
-        report.not_measured(
-            "signed push that matches 500 workspaces",
-            "≤ 60 ms server CPU",
-            "webhooks do not exist yet",
-        );
     }
     let table = report.table();
     eprintln!("\n{table}");
@@ -102,6 +97,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "functions" => functions::run(report).await,
         "services" => services::run(report).await,
         "emulator" => emulator::run(report).await,
+        "git" => git::run(report).await,
         other => anyhow::bail!("there is no group {other}"),
     }
 }

@@ -1,5 +1,7 @@
 //! What the process table says: CPU time and memory.
 
+use std::collections::BTreeMap;
+
 use anyhow::Context as _;
 
 /// The kernel counts in these.
@@ -29,6 +31,43 @@ pub(crate) fn own_cpu_milliseconds(pid: i32) -> f64 {
     let fields = stat(pid).unwrap_or_default();
     let ticks: f64 = (11..13).filter_map(|at| fields.get(at)?.parse::<f64>().ok()).sum();
     ticks * 1000.0 / ticks_per_second()
+}
+
+/// User and system time of the child processes that a process has waited for.
+pub(crate) fn children_cpu_milliseconds(pid: i32) -> f64 {
+    let fields = stat(pid).unwrap_or_default();
+    let ticks: f64 = (13..15).filter_map(|at| fields.get(at)?.parse::<f64>().ok()).sum();
+    ticks * 1000.0 / ticks_per_second()
+}
+
+/// CPU nanoseconds by thread ID, for operations too short to measure in clock ticks of 10 ms.
+pub(crate) struct ThreadTimes(BTreeMap<std::ffi::OsString, u64>);
+
+impl ThreadTimes {
+    /// Reads every thread of the processes.
+    pub(crate) fn of(pids: &[i32]) -> anyhow::Result<Self> {
+        let threads =
+            pids.iter().filter_map(|pid| std::fs::read_dir(format!("/proc/{pid}/task")).ok()).flatten();
+        let times: BTreeMap<_, u64> = threads
+            .filter_map(|thread| {
+                let thread = thread.ok()?;
+                let text = std::fs::read_to_string(thread.path().join("schedstat")).ok()?;
+                Some((thread.file_name(), text.split_whitespace().next()?.parse::<u64>().ok()?))
+            })
+            .collect();
+        anyhow::ensure!(
+            times.values().any(|time| *time > 0),
+            "/proc has no schedstat for processes {pids:?}"
+        );
+        Ok(Self(times))
+    }
+
+    /// The CPU used since an earlier reading. Threads that have exited are left out; Tokio's exit only after 10 idle seconds.
+    pub(crate) fn milliseconds_since(&self, earlier: &Self) -> f64 {
+        let used =
+            self.0.iter().map(|(id, time)| time.saturating_sub(earlier.0.get(id).copied().unwrap_or(0)));
+        used.sum::<u64>() as f64 / 1e6
+    }
 }
 
 /// Every process below the given one whose name begins with `prefix`.

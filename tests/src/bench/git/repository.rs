@@ -1,0 +1,106 @@
+//! A repository of many Terraform configurations, served over HTTP on loopback.
+//!
+//! The server is part of the benchmark's process, so its CPU is never counted as the functions'.
+
+use std::fs::File;
+use std::process::Stdio;
+
+use anyhow::{Context as _, ensure};
+use plumbline_emulator::GitServer;
+use tokio::net::TcpListener;
+use tokio::process::Command;
+use tokio::task::JoinHandle;
+
+/// The owner and name of the repository.
+pub(super) const NAME: &str = "acme/infra";
+/// The only file that a push changes.
+pub(super) const MODULE_FILE: &str = "modules/network/main.tf";
+
+const VERSIONS: &str = "terraform {\n  required_version = \">= 1.5\"\n}\n";
+
+/// Has the directories `stacks/1` to `stacks/<workspaces>` on `main`. Those with an even number call the shared module.
+pub(super) struct Repository {
+    /// The server's URL, without a path.
+    pub(super) origin: String,
+    /// The commit at the tip of `main`.
+    pub(super) tip: String,
+    revision: usize,
+    root: tempfile::TempDir,
+    server: JoinHandle<anyhow::Result<()>>,
+}
+
+impl Repository {
+    pub(super) async fn create(workspaces: i32) -> anyhow::Result<Self> {
+        let root = tempfile::tempdir()?;
+        std::fs::create_dir_all(root.path().join(format!("{NAME}.git")))?;
+        let listener = TcpListener::bind("127.0.0.1:0").await?;
+        let origin = format!("http://{}", listener.local_addr()?);
+        let git = GitServer { root: root.path().into(), credentials: None };
+        let server = tokio::spawn(git.serve(listener, std::future::pending()));
+        let mut repository = Self { origin, tip: String::new(), revision: 0, root, server };
+        repository.git(&["init", "--quiet", "--bare", "--initial-branch=main"], Stdio::null()).await?;
+        // Forges allow partial clones and fetching single objects.
+        for setting in ["uploadpack.allowFilter", "uploadpack.allowAnySHA1InWant"] {
+            repository.git(&["config", setting, "true"], Stdio::null()).await?;
+        }
+        let files: String = (1..=workspaces).map(stack).chain([module(0)]).collect();
+        repository.commit(&files).await?;
+        Ok(repository)
+    }
+
+    pub(super) fn url(&self) -> String {
+        format!("{}/{NAME}.git", self.origin)
+    }
+
+    /// Adds a commit that changes the shared module.
+    pub(super) async fn change_module(&mut self) -> anyhow::Result<()> {
+        self.revision += 1;
+        let changes = format!("from {}\n{}", self.tip, module(self.revision));
+        self.commit(&changes).await
+    }
+
+    /// `changes` is the end of a `commit` command of `git fast-import`.
+    async fn commit(&mut self, changes: &str) -> anyhow::Result<()> {
+        const HEADER: &str = "commit refs/heads/main\nmark :1\ncommitter bench <bench@localhost> 1767225600 +0000\ndata 7\nchange\n";
+        let stream = self.root.path().join("stream");
+        std::fs::write(&stream, format!("{HEADER}{changes}\nget-mark :1\n"))?;
+        self.tip = self.git(&["fast-import", "--quiet"], File::open(stream)?.into()).await?;
+        Ok(())
+    }
+
+    async fn git(&self, arguments: &[&str], input: Stdio) -> anyhow::Result<String> {
+        let mut command = Command::new("git");
+        command.args(arguments).stdin(input).env("GIT_DIR", self.root.path().join(format!("{NAME}.git")));
+        let output = command.output().await.context("cannot run git")?;
+        ensure!(output.status.success(), "git {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+        Ok(String::from_utf8(output.stdout)?.trim().to_owned())
+    }
+}
+
+impl Drop for Repository {
+    fn drop(&mut self) {
+        self.server.abort();
+    }
+}
+
+/// Two of the three files are unique, because files with the same content are fetched and parsed only once.
+fn stack(n: i32) -> String {
+    let mut main = format!("resource \"terraform_data\" \"stack_{n}\" {{\n  input = var.name\n}}\n");
+    if n % 2 == 0 {
+        main += "\nmodule \"network\" {\n  source = \"../../modules/network\"\n  name   = var.name\n}\n";
+    }
+    let variables = format!("variable \"name\" {{\n  type    = string\n  default = \"stack-{n}\"\n}}\n");
+    [("main", main.as_str()), ("variables", variables.as_str()), ("versions", VERSIONS)]
+        .map(|(name, text)| file(&format!("stacks/{n}/{name}.tf"), text))
+        .concat()
+}
+
+fn module(revision: usize) -> String {
+    let resource =
+        format!("resource \"terraform_data\" \"network\" {{\n  input = [var.name, {revision}]\n}}\n");
+    file(MODULE_FILE, &format!("variable \"name\" {{}}\n\n{resource}"))
+}
+
+fn file(path: &str, text: &str) -> String {
+    format!("M 100644 inline {path}\ndata {}\n{text}", text.len())
+}
