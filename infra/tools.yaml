@@ -122,6 +122,23 @@ pgbouncer:
   search: [/usr/sbin, /usr/local/sbin]
   sources: [{ from: debian, package: pgbouncer, bin: usr/sbin }]
 
+gitea:
+  shared: true
+  sources:
+    - from: conda
+      package: gitea=1.25.5=h6950dcc_0
+      sha256: { amd64: cc3c56f4561c7ca362adb860708c3b686ff3ecaa31d70242cd59a77dd6c820ec }
+
+# GitHub's OpenAPI descriptions: directories of JSON files, not programs.
+github-openapi:
+  program: generated
+  sources: [{ from: npm, package: "@octokit/openapi@24.0.0", bin: node_modules/@octokit/openapi }]
+
+github-webhooks-openapi:
+  program: generated
+  sources:
+    - { from: npm, package: "@octokit/openapi-webhooks@12.1.0", bin: node_modules/@octokit/openapi-webhooks }
+
 moto:
   program: moto_server
   sources: [{ from: pip, package: "moto[server]==5.2.7" }]

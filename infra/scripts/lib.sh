@@ -87,6 +87,7 @@ use_test_tools() {
   export_tool PLUMBLINE_TEST_AZURITE azurite
   export_tool PLUMBLINE_TEST_CHECKOV checkov
   export_tool PLUMBLINE_TEST_GCS fake-gcs-server
+  export_tool PLUMBLINE_TEST_GITEA gitea
   export_tool PLUMBLINE_TEST_HELM3 helm3
   export_tool PLUMBLINE_TEST_HELM4 helm4
   export_tool PLUMBLINE_TEST_KUBECTL kubectl

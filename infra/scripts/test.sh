@@ -18,8 +18,12 @@ esac
 cargo build --locked --workspace --bins --tests
 use_test_tools
 use_tool cargo-nextest
-# A large download that only the extended suite needs, which a filter can select too.
-[ $# -eq 0 ] || export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
+# Large downloads that only the extended suite needs, which a filter can select too.
+if [ $# -gt 0 ]; then
+  export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
+  export_tool PLUMBLINE_TEST_GITHUB_OPENAPI github-openapi
+  export_tool PLUMBLINE_TEST_GITHUB_WEBHOOKS_OPENAPI github-webhooks-openapi
+fi
 infra/scripts/provider.sh
 
 report=$ROOT/target/nextest/default/junit.xml
