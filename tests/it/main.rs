@@ -19,6 +19,7 @@ mod fake_cluster;
 mod fake_github;
 mod fake_services;
 mod fake_sts;
+mod forges;
 mod idp;
 mod pgbouncer;
 mod plane;

@@ -1,0 +1,198 @@
+//! The REST API of the fake GitHub Enterprise. `openapi.rs` checks it against GitHub's description.
+
+mod apps;
+pub mod events;
+mod objects;
+
+use chrono::Utc;
+use plumbline_core::targets::forges::Account;
+use serde_json::{Value, json};
+
+use super::hosted::model::{Check, Model, Pull};
+use super::hosted::server::{Call, Reply, join};
+use super::hosted::{RATE_LIMIT_SECONDS, SECONDARY_RATE_LIMIT_SECONDS, TOKEN};
+use super::{PLUMBLINE, text};
+
+/// The account that installation tokens act as.
+pub const APP_LOGIN: &str = "plumbline[bot]";
+const COMMENT_CHARACTERS_MAX: usize = 65_536;
+const DESCRIPTION_CHARACTERS_MAX: usize = 140;
+
+pub fn answer(model: &mut Model, call: &Call) -> Reply {
+    with_quota(route(model, call), 4999)
+}
+
+pub fn rate_limited() -> Reply {
+    with_quota(error(403, "API rate limit exceeded"), 0)
+}
+
+pub fn secondary_rate_limited() -> Reply {
+    let reply = error(403, "You have exceeded a secondary rate limit");
+    with_quota(reply, 4999).with("retry-after", SECONDARY_RATE_LIMIT_SECONDS)
+}
+
+fn with_quota(reply: Reply, remaining: u32) -> Reply {
+    (reply.with("x-ratelimit-limit", 5000).with("x-ratelimit-remaining", remaining))
+        .with("x-ratelimit-reset", Utc::now().timestamp() + RATE_LIMIT_SECONDS)
+}
+
+fn error(status: u16, message: &str) -> Reply {
+    let url = "https://docs.github.com/rest";
+    Reply::new(status, json!({ "message": message, "documentation_url": url, "status": status.to_string() }))
+}
+
+fn not_found() -> Reply {
+    error(404, "Not Found")
+}
+
+fn invalid() -> Reply {
+    error(422, "Validation Failed")
+}
+
+fn route(model: &mut Model, call: &Call) -> Reply {
+    if call.header("user-agent").is_none() {
+        return error(403, "Requests must have a User-Agent header");
+    }
+    let (path, authorization) = (call.segments(), call.header("authorization").unwrap_or_default());
+    let token = authorization.strip_prefix("Bearer ").or(authorization.strip_prefix("token "));
+    let token = token.unwrap_or_default();
+    if let ["app", rest @ ..] = &path[..] {
+        return apps::answer(model, call, token, rest);
+    }
+    let login = match model.app_tokens.get(token) {
+        Some(permissions) if apps::permits(permissions, call) => APP_LOGIN,
+        Some(_) => return error(403, "Resource not accessible by integration"),
+        None if token == TOKEN => PLUMBLINE,
+        None => return error(401, "Bad credentials"),
+    };
+    let caller = model.account(login);
+    let reply = match (call.method.as_str(), &path[..]) {
+        ("GET", ["user"]) => Some(Reply::new(200, objects::profile(model, &caller))),
+        (_, ["repos", "acme", "infra", rest @ ..]) => repository(model, call, &caller, rest),
+        _ => None,
+    };
+    reply.unwrap_or_else(not_found)
+}
+
+/// `None` is 404.
+fn repository(model: &mut Model, call: &Call, caller: &Account, path: &[&str]) -> Option<Reply> {
+    let pull = |number: &str| model.pulls.iter().find(|pull| number.parse() == Ok(pull.number)).cloned();
+    let note = |id: &str| model.notes.iter().map(|note| note.id).find(|known| id.parse() == Ok(*known));
+    let body = text(&call.body["body"]);
+    let is_valid_body = (1..=COMMENT_CHARACTERS_MAX).contains(&body.chars().count());
+    Some(match (call.method.as_str(), path) {
+        ("GET", []) => Reply::new(200, objects::repository(model, &objects::owner())),
+        ("GET", ["pulls"]) => list_pulls(model, call),
+        ("GET", ["pulls", number]) => Reply::new(200, objects::pull(model, &pull(number)?)),
+        ("GET", ["pulls", number, "reviews"]) => Reply::page(
+            model,
+            call,
+            pull(number)?.reviews.iter().map(|review| objects::review(model, review)),
+        ),
+        ("GET", ["issues", number, "comments"]) => {
+            let number = pull(number)?.number;
+            let notes = model.notes.iter().filter(|note| note.number == number);
+            Reply::page(model, call, notes.map(|note| objects::comment(model, note)))
+        }
+        ("POST", ["issues", _, "comments"]) | ("PATCH", ["issues", "comments", _]) if !is_valid_body => {
+            invalid()
+        }
+        ("POST", ["issues", number, "comments"]) => {
+            let number = pull(number)?.number;
+            let note = model.comment(caller, number, &body);
+            Reply::new(201, objects::comment(model, &note))
+        }
+        ("PATCH", ["issues", "comments", id]) => {
+            let id = note(id)?;
+            let note = model.edit_comment(id, &body);
+            Reply::new(200, objects::comment(model, &note))
+        }
+        ("POST", ["issues", "comments", id, "reactions"]) => {
+            let (id, content) = (note(id)?, text(&call.body["content"]));
+            let status = if model.react(caller, id, &content) { 201 } else { 200 };
+            let (user, created_at) = (objects::user(model, caller), objects::time(model.now()));
+            let own = json!({ "user": user, "content": content, "created_at": created_at });
+            Reply::new(status, join([objects::identity(model, id + 1, ""), own]))
+        }
+        ("POST", ["statuses", sha]) => create_status(model, &call.body, sha),
+        ("GET", ["commits", sha, "status"]) => combined_status(model, call, sha),
+        ("GET", ["commits", sha, "check-runs"]) => {
+            let runs = model.latest_checks(sha).into_iter().filter(|check| check.is_run);
+            wrapped_page(model, call, "check_runs", runs.map(|run| objects::check_run(model, run)).collect())
+        }
+        ("GET", ["hooks"]) => {
+            Reply::page(model, call, model.hooks.iter().map(|hook| objects::hook(model, hook)))
+        }
+        ("POST", ["hooks"]) => {
+            if model.hooks.iter().any(|hook| hook["config"]["url"] == call.body["config"]["url"]) {
+                return Some(invalid());
+            }
+            let hook = model.save_hook(None, &call.body)?;
+            Reply::new(201, objects::hook(model, &hook))
+        }
+        ("PATCH", ["hooks", id]) => {
+            let hook = model.save_hook(Some(id), &call.body)?;
+            Reply::new(200, objects::hook(model, &hook))
+        }
+        _ => return None,
+    })
+}
+
+fn list_pulls(model: &Model, call: &Call) -> Reply {
+    let (state, sort) =
+        (call.parameter("state").unwrap_or("open"), call.parameter("sort").unwrap_or("created"));
+    let mut pulls: Vec<&Pull> = model.pulls.iter().collect();
+    pulls.retain(|pull| state == "all" || pull.is_open() == (state == "open"));
+    if sort == "updated" {
+        pulls.sort_by_key(|pull| pull.updated_at);
+    }
+    if call.parameter("direction").map_or(sort == "created", |direction| direction == "desc") {
+        pulls.reverse();
+    }
+    Reply::page(model, call, pulls.into_iter().map(|pull| objects::listed_pull(model, pull)))
+}
+
+fn create_status(model: &mut Model, body: &Value, sha: &str) -> Reply {
+    let check = Check {
+        sha: sha.into(),
+        context: body["context"].as_str().unwrap_or("default").into(),
+        state: text(&body["state"]),
+        description: text(&body["description"]),
+        url: text(&body["target_url"]),
+        ..Check::default()
+    };
+    if !["pending", "success", "failure", "error"].contains(&check.state.as_str())
+        || check.description.chars().count() > DESCRIPTION_CHARACTERS_MAX
+        || model.git.branches_with(sha).is_none()
+    {
+        return invalid();
+    }
+    let check = model.add_check(check);
+    Reply::new(201, objects::status(model, &check))
+}
+
+fn combined_status(model: &Model, call: &Call, sha: &str) -> Reply {
+    let mut checks = model.latest_checks(sha);
+    checks.retain(|check| !check.is_run);
+    let has = |state: &str| checks.iter().any(|check| check.state == state);
+    // A commit without any status counts as pending.
+    let state = match (has("failure") || has("error"), has("pending") || checks.is_empty()) {
+        (true, _) => "failure",
+        (false, true) => "pending",
+        (false, false) => "success",
+    };
+    let statuses = checks.iter().map(|check| objects::status(model, check)).collect();
+    let mut reply = wrapped_page(model, call, "statuses", statuses);
+    let repository = objects::repository(model, &objects::owner());
+    let own = json!({ "state": state, "sha": sha, "repository": repository });
+    reply.body = join([reply.body, own, objects::same("commit_url url", model.origin.as_str())]);
+    reply
+}
+
+/// A page whose list is a field of an object.
+fn wrapped_page(model: &Model, call: &Call, field: &str, all: Vec<Value>) -> Reply {
+    let total = all.len();
+    let mut reply = Reply::page(model, call, all);
+    reply.body = json!({ "total_count": total, field: reply.body });
+    reply
+}

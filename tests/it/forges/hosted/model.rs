@@ -1,0 +1,228 @@
+//! The data of a fake forge, shared by the GitHub and GitLab front ends.
+
+use std::collections::BTreeMap;
+
+use chrono::{DateTime, SubsecRound as _, TimeDelta, Utc};
+use plumbline_core::formats::forges::{ForgeKind, PullRequestStatus};
+use plumbline_core::targets::forges::Account;
+use serde_json::Value;
+
+use super::repository::{Pushed, Repository};
+use super::{Exchange, Fault};
+use crate::forges::{MAIN, MergeStyle, Verdict};
+
+/// What push events give as the commit of a branch that does not exist.
+pub const NO_COMMIT: &str = "0000000000000000000000000000000000000000";
+
+pub struct Model {
+    pub kind: ForgeKind,
+    /// Scheme, host and port.
+    pub origin: String,
+    pub git: Repository,
+    /// Tips by name, including `login:branch` for forks.
+    pub branches: BTreeMap<String, String>,
+    pub is_private: bool,
+    /// Whether mergeability is reported as not computed yet.
+    pub is_computing: bool,
+    pub accounts: Vec<Account>,
+    /// In the order of their numbers, which start at 1.
+    pub pulls: Vec<Pull>,
+    pub notes: Vec<Note>,
+    pub checks: Vec<Check>,
+    /// The settings of each webhook as they were sent, and its `id`.
+    pub hooks: Vec<Value>,
+    /// Event names and payloads.
+    pub outbox: Vec<(&'static str, Value)>,
+    pub clock_offset: TimeDelta,
+    pub page_size_max: usize,
+    pub fault: Option<Fault>,
+    pub exchanges: Vec<Exchange>,
+    /// The public key of the GitHub App, in DER.
+    pub app_key: Vec<u8>,
+    /// The permissions of each installation token.
+    pub app_tokens: BTreeMap<String, Value>,
+    last_id: i64,
+}
+
+#[derive(Clone)]
+pub struct Pull {
+    pub number: i64,
+    pub title: String,
+    pub body: String,
+    pub status: PullRequestStatus,
+    pub is_draft: bool,
+    pub author: Account,
+    /// A key of [`Model::branches`].
+    pub head: String,
+    pub head_sha: String,
+    /// Every head commit with the time of its push, oldest first.
+    pub versions: Vec<(String, DateTime<Utc>)>,
+    pub base: String,
+    pub base_sha: String,
+    /// `None` if head and base conflict.
+    pub merged_tree: Option<String>,
+    pub merge: Option<(MergeStyle, String)>,
+    pub reviews: Vec<Review>,
+    pub created_at: DateTime<Utc>,
+    pub updated_at: DateTime<Utc>,
+    pub closed_at: Option<DateTime<Utc>>,
+}
+
+#[derive(Clone)]
+pub struct Review {
+    pub id: i64,
+    pub author: Account,
+    pub verdict: Verdict,
+    pub sha: String,
+    pub created_at: DateTime<Utc>,
+}
+
+/// A comment, or a system note of GitLab.
+#[derive(Clone)]
+pub struct Note {
+    pub id: i64,
+    pub number: i64,
+    pub author: Account,
+    pub body: String,
+    pub is_system: bool,
+    /// Account IDs and emoji names.
+    pub reactions: Vec<(i64, String)>,
+    pub created_at: DateTime<Utc>,
+    pub updated_at: DateTime<Utc>,
+}
+
+/// A commit status or a check run.
+#[derive(Clone, Default)]
+pub struct Check {
+    pub id: i64,
+    pub sha: String,
+    pub context: String,
+    /// In the forge's own words.
+    pub state: String,
+    pub description: String,
+    pub url: String,
+    /// GitLab keeps one pipeline per commit and branch.
+    pub branch: String,
+    pub is_run: bool,
+    pub created_at: DateTime<Utc>,
+}
+
+/// Something that webhooks announce.
+pub enum Event<'a> {
+    Push { branch: &'a str, before: &'a str, after: &'a str, is_forced: bool, commits: &'a [Pushed] },
+    Pull(&'a Pull, &'a PullChange),
+    Review(&'a Pull, &'a Review),
+    Note(&'a Note, NoteChange),
+}
+
+pub enum PullChange {
+    Opened,
+    Pushed { before: String },
+    Retargeted { from: String, from_sha: String },
+    Ready,
+    Closed,
+    Reopened,
+    Merged,
+}
+
+#[derive(Clone, Copy)]
+pub enum NoteChange {
+    Created,
+    Edited,
+    Deleted,
+}
+
+impl Model {
+    pub fn new(kind: ForgeKind, origin: String) -> Self {
+        let git = Repository::create();
+        let first = git.commit(None, "Initial commit", &[("README.md", Some("# infra\n"))]);
+        git.set_ref(&format!("refs/heads/{MAIN}"), Some(&first));
+        Self {
+            kind,
+            origin,
+            git,
+            branches: BTreeMap::from([(MAIN.to_owned(), first)]),
+            is_private: true,
+            is_computing: false,
+            accounts: Vec::new(),
+            pulls: Vec::new(),
+            notes: Vec::new(),
+            checks: Vec::new(),
+            hooks: Vec::new(),
+            outbox: Vec::new(),
+            clock_offset: TimeDelta::zero(),
+            page_size_max: 100,
+            fault: None,
+            exchanges: Vec::new(),
+            app_key: Vec::new(),
+            app_tokens: BTreeMap::new(),
+            // Real IDs no longer fit in 32 bits.
+            last_id: 5_000_000_000,
+        }
+    }
+
+    /// GitHub shows seconds, and GitLab milliseconds.
+    pub fn now(&self) -> DateTime<Utc> {
+        (Utc::now() + self.clock_offset).trunc_subsecs(if self.kind == ForgeKind::Github { 0 } else { 3 })
+    }
+
+    pub fn next_id(&mut self) -> i64 {
+        self.last_id += 1;
+        self.last_id
+    }
+
+    /// Creates the account on first use.
+    pub fn account(&mut self, login: &str) -> Account {
+        if let Some(known) = self.accounts.iter().find(|account| account.login == login) {
+            return known.clone();
+        }
+        let account = Account { id: self.next_id(), login: login.into(), is_bot: login.ends_with("[bot]") };
+        self.accounts.push(account.clone());
+        account
+    }
+
+    pub fn pull(&self, number: i64) -> &Pull {
+        self.pulls.iter().find(|pull| pull.number == number).expect("the pull request exists")
+    }
+
+    pub fn pull_mut(&mut self, number: i64) -> &mut Pull {
+        self.pulls.iter_mut().find(|pull| pull.number == number).expect("the pull request exists")
+    }
+
+    pub fn note_mut(&mut self, id: i64) -> &mut Note {
+        self.notes.iter_mut().find(|note| note.id == id).expect("the comment exists")
+    }
+
+    /// The latest check of each name and branch on a commit, ordered by name.
+    pub fn latest_checks(&self, sha: &str) -> Vec<&Check> {
+        let checks = self.checks.iter().filter(|check| check.sha == sha);
+        let mut latest = BTreeMap::new();
+        latest.extend(checks.map(|check| ((&check.context, &check.branch, check.is_run), check)));
+        latest.into_values().collect()
+    }
+}
+
+impl Pull {
+    pub fn is_open(&self) -> bool {
+        self.status == PullRequestStatus::Open
+    }
+
+    pub fn is_fork(&self) -> bool {
+        self.head.contains(':')
+    }
+
+    pub fn head_branch(&self) -> &str {
+        self.head.rsplit(':').next().unwrap()
+    }
+
+    /// The latest review of each reviewer.
+    pub fn latest_reviews(&self) -> Vec<&Review> {
+        let mut latest = BTreeMap::new();
+        latest.extend(self.reviews.iter().map(|review| (review.author.id, review)));
+        latest.into_values().collect()
+    }
+
+    pub fn has_verdict(&self, verdict: Verdict) -> bool {
+        self.latest_reviews().iter().any(|review| review.verdict == verdict)
+    }
+}
