@@ -20,6 +20,7 @@ mod fake_github;
 mod fake_services;
 mod fake_sts;
 mod forges;
+mod git_flow;
 mod idp;
 mod pgbouncer;
 mod plane;

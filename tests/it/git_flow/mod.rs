@@ -1,0 +1,1 @@
+//! Pushes and pull requests, from the webhook delivery to the apply.
