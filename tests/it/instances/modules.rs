@@ -149,7 +149,17 @@ async fn gates_and_approval_rules_hold_for_modules_and_what_they_kept_out_can_be
     machine.until(&approved, "/events/0/kind", "awaiting_approval").await;
     let run = shop.newest_run().await;
     let path = format!("approvals/{}/approve", run["id"].as_str().unwrap());
-    operator.post(&path, json!({ "digest": run["approval_digest"] })).await;
+    let approval = json!({ "digest": run["approval_digest"] });
+    // The system started the run, but the user who ordered the instance is its author.
+    let rule = json!({ "name": "second user", "risk_min": "additive", "not_author": true });
+    let rule = operator.post("approval-rules", rule).await;
+    let Session { http, url, token } = operator;
+    let refused = http.post(format!("{url}/api/v1/{path}")).bearer_auth(token).json(&approval).send().await;
+    let problem: Value = refused.unwrap().json().await.unwrap();
+    assert_eq!(crate::plane::slug(&problem), "approval-not-counted", "{problem}");
+    let rule = format!("{url}/api/v1/approval-rules/{}", rule["id"].as_str().unwrap());
+    assert_eq!(http.delete(rule).bearer_auth(token).send().await.unwrap().status(), 204);
+    operator.post(&path, approval).await;
     machine.until(&approved, "/status", "ready").await;
 }
 

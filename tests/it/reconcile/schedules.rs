@@ -10,7 +10,7 @@ use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
 use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
-use crate::plane::TestPlane;
+use crate::plane::{TestPlane, slug};
 use crate::world::{World, post};
 
 const HOUR: Duration = Duration::from_secs(3600);
@@ -102,6 +102,27 @@ async fn after_an_outage_of_hours_a_schedule_runs_once() {
     let after = world.again(&made).await;
     assert_eq!(after["last"]["due_at"], made["next_times"][0]);
     assert!(after["next_times"][0].as_str() > made["next_times"][2].as_str(), "{after}");
+}
+
+#[tokio::test]
+async fn a_not_author_rule_excludes_the_creator_of_the_schedule() {
+    let world = World::new().await;
+    let rule = json!({ "name": "second user", "risk_min": "no_op", "not_author": true });
+    assert_eq!(world.post("approval-rules", rule).await.0, StatusCode::CREATED);
+    world.hourly("teardown", "destroy").await;
+    world.plane.advance(HOUR).await;
+    assert_eq!(world.tick().await, 1);
+    let executor = FakeExecutor::start(&world.plane).await;
+    assert_eq!(executor.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);
+    let approve = format!("/api/v1/approvals/{}/approve", executor.bundle.run_id);
+
+    let (status, problem) = post(&world.plane, &world.token, &approve, json!({})).await;
+    assert_eq!((status, slug(&problem)), (StatusCode::CONFLICT, "approval-not-counted"), "{problem}");
+
+    let colleague = world.plane.user(Role::Operator).await;
+    let (status, run) = post(&world.plane, &colleague, &approve, json!({})).await;
+    assert_eq!(status, StatusCode::OK, "{run}");
+    assert_eq!(world.live_tasks("run_apply").await, 1);
 }
 
 #[tokio::test]
