@@ -1,6 +1,7 @@
 //! Every action that the audit log knows: how it comes about, and what it then says. A new one does not compile here
 //! without a row.
 
+mod git_flow;
 mod settings;
 mod states;
 mod stories;
@@ -49,6 +50,9 @@ enum Story {
     Issuer,
     Gates,
     Services,
+    GitFlow,
+    /// Takes a pull request from plan to apply, so `tests/it/git_flow` asserts these actions.
+    AppliedPullRequest,
 }
 
 /// Who the entry must name.
@@ -171,6 +175,16 @@ fn row(action: Action) -> (Story, &'static str, By) {
         A::InstanceTaskDone | A::InstanceTaskFail => (Story::Services, "instance", System),
         A::StateShare => (Story::Shared, "tfstate", Person),
         A::StateSharedRead | A::StateExpire => (Story::Shared, "tfstate", System),
+        A::RepositoryConnect | A::RepositoryUpdate | A::ChangelogSync => {
+            (Story::GitFlow, "repository", Person)
+        }
+        A::ForgeIdentityRequest | A::ForgeIdentityLink | A::ForgeIdentityUnlink => {
+            (Story::GitFlow, "forge_identity", Person)
+        }
+        A::ChangelogCreate | A::ChangelogDelete => (Story::GitFlow, "changelog_entry", Person),
+        A::RunRelease => (Story::GitFlow, "run", Person),
+        A::RunCarryOver => (Story::AppliedPullRequest, "run", System),
+        A::PullRequestUnlock => (Story::AppliedPullRequest, "pull_request", Person),
     }
 }
 
@@ -180,6 +194,7 @@ async fn every_action_comes_about_and_says_who_did_what_to_which() {
     for action in Action::ALL {
         stories.entry(row(*action).0).or_default().push(*action);
     }
+    stories.remove(&Story::AppliedPullRequest);
     for (story, actions) in stories {
         let plane = Box::pin(tell(story)).await;
         plane.admin_token().await;
@@ -252,6 +267,8 @@ async fn tell(story: Story) -> TestPlane {
         Story::Policies => settings::policies().await,
         Story::Services => crate::instances::story().await,
         Story::GitCredentials => settings::git_credentials().await,
+        Story::GitFlow => git_flow::git_flow().await,
+        Story::AppliedPullRequest => unreachable!("tests/it/git_flow covers it"),
     }
 }
 

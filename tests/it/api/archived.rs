@@ -6,6 +6,7 @@ use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
+use super::git_rows::{connection, link};
 use crate::executors::FakeExecutor;
 use crate::plane::{Answer, TestPlane, slug};
 use crate::store::state_client::{Backend, lock_info, state};
@@ -131,6 +132,9 @@ async fn nobody_but_a_superadmin_gets_into_an_archived_unit_and_nobody_changes_a
         ("POST", "workspaces".to_owned(), Some(new), false),
         ("POST", "workspaces/discover".to_owned(), Some(repository.clone()), false),
         ("POST", "workspaces/import".to_owned(), Some(repository), false),
+        ("POST", "repositories".to_owned(), Some(connection("infra")), false),
+        ("POST", "forge-identities".to_owned(), Some(link()), false),
+        ("POST", "changelog".to_owned(), Some(json!({ "title": "Archived" })), false),
         ("PUT", format!("workspaces/{workspace}"), Some(edit), true),
         ("DELETE", format!("workspaces/{workspace}"), None, true),
         ("POST", "runs".to_owned(), Some(run), true),

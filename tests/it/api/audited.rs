@@ -1,5 +1,6 @@
 //! Every route, and what it leaves in the audit log: [`table::ROWS`], by hand, is what is found there.
 
+mod git_flow;
 mod machines;
 mod requests;
 mod stage;

@@ -8,6 +8,7 @@ use plumbline_core::platform::access::{Capability, Role};
 use serde_json::{Value, json};
 
 use super::gates::{approval_rule, waiver};
+use super::git_rows::{connection, link};
 use super::schedules::schedule;
 use super::shell::{Route, routes};
 use super::tenants::{Foreign, body_for, path_with};
@@ -111,6 +112,9 @@ impl Everybody {
         if route.pattern.contains("ci-trust-rules") {
             self.unit.ensure_trust_rule().await;
         }
+        if ["forge-identities", "changelog"].iter().any(|one| route.pattern.contains(one)) {
+            self.unit.ensure_git_rows().await;
+        }
         let path = path_with(route, id, &self.unit.ids);
         let body = self.body(route, n);
         let token = self.tokens[who].as_deref();
@@ -149,6 +153,11 @@ impl Everybody {
                 let memberships = json!([{ "business_unit_id": self.unit.backend.unit, "role": "viewer" }]);
                 Some(json!({ "email": format!("user{n}@plumbline.test"), "memberships": memberships }))
             }
+            ("POST", "/repositories") => Some(connection(&n.to_string())),
+            ("POST", "/forge-identities") => Some(link()),
+            ("POST", "/changelog") => Some(json!({ "title": n.to_string() })),
+            ("POST", "/changelog/sync") => Some(json!({ "repository_id": self.unit.ids["repositories"] })),
+            ("PATCH", "/workspaces/{id}/git") => Some(json!({ "webhook_enabled": false })),
             ("POST", "/gate-waivers") => Some(waiver(&format!("CKV_{n}"))),
             ("POST", "/approval-rules") => Some(approval_rule(&format!("rule-{n}"))),
             ("POST", "/ci-trust-rules") => {

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::cloud_accounts;
 use super::gates::{approval_rule, waiver};
+use super::git_rows::connection;
 use super::schedules::schedule;
 use super::shell::{Route, routes};
 use crate::executors::{FakeExecutor, NO_CHANGES};
@@ -30,6 +31,7 @@ struct Desk {
     cluster: String,
     variable_set: String,
     policy: String,
+    repository: String,
 }
 
 impl Desk {
@@ -63,6 +65,8 @@ impl Desk {
         let variable_set = set["id"].as_str().unwrap().to_owned();
         let (_, policy) = world.post("policies", policy("first")).await;
         let policy = policy["id"].as_str().unwrap().to_owned();
+        let (_, connected) = world.post("repositories", connection("infra")).await;
+        let repository = connected["repository"]["id"].as_str().unwrap().to_owned();
         let unit = world.plane.unit("default").await;
         seeds::offer(&world.plane).await;
         for n in 1..=5 {
@@ -81,6 +85,7 @@ impl Desk {
             cluster,
             variable_set,
             policy,
+            repository,
         }
     }
 
@@ -167,6 +172,10 @@ impl Desk {
                 ("", Some(git_credential(&format!("forge-{n}"), &format!("{n}.example.com"))))
             }
             "/api/v1/git-credentials/{id}/test" => (&*self.credential, Some(repository)),
+            "/api/v1/repositories" => ("", Some(connection(&n.to_string()))),
+            "/api/v1/repositories/{id}/sync" => (&*self.repository, None),
+            "/api/v1/changelog" => ("", Some(json!({ "title": n.to_string() }))),
+            "/api/v1/changelog/sync" => ("", Some(json!({ "repository_id": self.repository }))),
             other => panic!("how is {other} called?"),
         };
         (route.pattern.replace("{id}", id).replace("{version}", "1"), body)

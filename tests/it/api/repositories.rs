@@ -1,6 +1,8 @@
 //! Discovery, import and branches against real repositories.
 
+mod connections;
 mod reach;
+mod settings;
 
 use std::sync::{Arc, Mutex};
 

@@ -360,6 +360,7 @@ fn whatever_creates_something_takes_an_idempotency_key() {
         // Their answers hold a secret, and what a key answers is stored.
         "/api/v1/api-keys",
         "/api/v1/api-keys/{id}/rotate",
+        "/api/v1/forge-identities",
     ];
     let document = plumbline_api::openapi::document();
     let document = serde_json::to_value(document).unwrap();

@@ -11,6 +11,7 @@ use plumbline_core::platform::secrets::{Domain, Place};
 use serde_json::{Value, json};
 
 use super::cloud_accounts::KINDS;
+use super::git_rows;
 use super::schedules::schedule;
 use super::shell::{Route, routes};
 use crate::executors::{ADDS_ONE, FakeExecutor};
@@ -111,7 +112,7 @@ impl Foreign {
         ]);
         ids.extend(accounts);
         ids.extend(variables);
-        ids.extend(GATES.map(|(name, id)| (name, id.to_owned())));
+        ids.extend(GATES.into_iter().chain(git_rows::IDS).map(|(name, id)| (name, id.to_owned())));
         ids.extend([("schedules", SCHEDULE.to_owned()), ("comments", COMMENT.to_owned())]);
         ids.extend([("catalog", seeds::PREVIEW.to_owned()), ("instances", INSTANCE.to_owned())]);
         seeds::offer(&backend.plane).await;
@@ -131,6 +132,7 @@ impl Foreign {
         foreign.ensure_variables().await;
         foreign.ensure_gates().await;
         foreign.ensure_schedule_and_comment().await;
+        foreign.ensure_git_rows().await;
         foreign
     }
 
@@ -346,6 +348,11 @@ async fn ids_of_another_unit_in_parameters_and_bodies_find_nothing() {
         format!("audit?run_id={}", id("runs")),
         format!("runs?cursor={}", id("runs")),
         format!("workspaces?cursor={NOTHING}"),
+        format!("deliveries?repository_id={}", id("repositories")),
+        format!("pull-requests?repository_id={}", id("repositories")),
+        "repositories".into(),
+        "forge-identities".into(),
+        "changelog".into(),
     ] {
         let own = plane.call("GET", &format!("/api/v1/{path}"), stranger.as_str(), None).await;
         assert_eq!((own.0, &own.2["items"]), (StatusCode::OK, &json!([])), "{path}");
@@ -362,6 +369,7 @@ async fn ids_of_another_unit_in_parameters_and_bodies_find_nothing() {
         ("POST", "/api/v1/users", json!({ "email": "new@plumbline.test", "memberships": membership })),
         ("PATCH", &myself, json!({ "add_memberships": membership })),
         ("PATCH", &myself, json!({ "remove_memberships": [id("business-units")] })),
+        ("POST", "/api/v1/changelog/sync", json!({ "repository_id": id("repositories") })),
         ("POST", "/api/v1/presence", json!({ "bu_slug": "default" })),
     ] {
         let (status, _, problem) = plane.call(method, path, stranger.as_str(), body).await;

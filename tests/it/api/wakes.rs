@@ -12,6 +12,7 @@ use plumbline_core::platform::tasks::{self, FailedAttempt, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::json;
 
+use super::git_rows::connection;
 use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare};
 use crate::plane::TestPlane;
 use crate::world::World;
@@ -132,4 +133,16 @@ async fn short_tasks_and_replays_wake_the_worker() {
     let replay = format!("tasks/{}/replay", asked["task_id"].as_str().unwrap());
     assert_eq!(world.post(&replay, json!({})).await.0, StatusCode::ACCEPTED);
     bell.rang("a replay");
+}
+
+#[tokio::test]
+async fn requests_that_queue_a_sync_wake_the_worker() {
+    let (world, bell) = with_bell().await;
+    let (_, connected) = world.post("repositories", connection("infra")).await;
+    bell.rang("connecting a repository");
+    let id = connected["repository"]["id"].as_str().unwrap();
+    assert_eq!(world.post(&format!("repositories/{id}/sync"), json!({})).await.0, StatusCode::ACCEPTED);
+    bell.rang("a repository sync");
+    assert_eq!(world.post("changelog/sync", json!({ "repository_id": id })).await.0, StatusCode::ACCEPTED);
+    bell.rang("a changelog sync");
 }

@@ -51,7 +51,7 @@ const HARMLESS_ENDS: [&str; 8] = ["_prefix", "_hash", "_age", "_sealed", "_id", 
 const PLAIN: [&str; 5] = ["String", "str", "u8", "Bytes", "Value"];
 
 /// Fields that are called so and hold none, and why.
-const NO_SECRETS: [(&str, &str); 18] = [
+const NO_SECRETS: [(&str, &str); 21] = [
     ("cli/src/api/views.rs Promotion", "names of variables"),
     ("cli/src/api/views/administration.rs ConfigChange", "the history holds no secret's values"),
     ("cli/src/api/views/administration.rs Tunable", "the API shows no secret's value"),
@@ -70,6 +70,9 @@ const NO_SECRETS: [(&str, &str); 18] = [
     ("core/src/formats/configurations/model.rs Module", "names of variables"),
     ("core/src/targets/issuer_keys/model.rs Discovery", "published: names of algorithms"),
     ("core/src/delivery/promotions/model.rs Promotion", "names of variables"),
+    ("core/src/delivery/pull_requests/model.rs ForgeIdentity", "the public name of a forge account"),
+    ("core/src/delivery/pull_requests/model.rs NewForgeIdentity", "the public name of a forge account"),
+    ("core/src/targets/forges/model.rs Account", "the public name of a forge account"),
     ("core/src/formats/protocol/instances.rs OutputKey", "where a secret is, not what it says"),
     ("core/src/targets/workspaces/rules.rs TagFilter", "tags are shown to everybody"),
     ("local-emulator/src/lambda_host/events.rs Answer", "what a function answers, headers by name"),

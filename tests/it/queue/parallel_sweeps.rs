@@ -52,6 +52,9 @@ async fn with_work() -> World {
          FROM workspaces WHERE name LIKE 'expiring%'",
         "UPDATE workspaces w SET active_run_id = r.id FROM runs r
          WHERE r.workspace_id = w.id AND r.status = 'awaiting_approval'",
+        "INSERT INTO deliveries (id, business_unit_id, forge, delivery_key, event, verdict, reason)
+         SELECT gen_random_uuid(), business_unit_id, 'github', name, 'ping', 'ignored', 'a ping'
+         FROM workspaces WHERE name LIKE 'waiting%'",
         // A body that was announced and never came.
         "INSERT INTO tfstates (workspace_id, business_unit_id)
          SELECT id, business_unit_id FROM workspaces WHERE name LIKE 'uploading%'",
@@ -102,6 +105,7 @@ async fn each_sweep_does_its_work_once_when_eight_run_at_once() {
         ("runs.logs", EACH),
         ("tfstates.uploads", EACH),
         ("idempotency.retention", EACH),
+        ("deliveries.retention", EACH),
         ("sessions.retention", over),
         ("tasks.retention", finished),
     ] {

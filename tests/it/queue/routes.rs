@@ -134,6 +134,11 @@ async fn a_replay_needs_what_the_first_time_needed() {
             TaskKind::WorkspaceBranches
                 | TaskKind::StateIndex
                 | TaskKind::Notification
+                | TaskKind::RepositorySync
+                | TaskKind::PullRequestSync
+                | TaskKind::ForgeReport
+                | TaskKind::ApprovalCarryOver
+                | TaskKind::DependencyCheck
                 | TaskKind::PolicyTest
                 | TaskKind::PolicyVerify
         );

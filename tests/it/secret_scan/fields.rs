@@ -9,7 +9,7 @@ const WORDS: [&str; 9] =
     ["password", "passphrase", "secret", "token", "key", "credential", "kubeconfig", "private", "value"];
 
 /// Texts that are called so and are none, and why.
-const HARMLESS: [(&str, &str); 24] = [
+const HARMLESS: [(&str, &str); 27] = [
     ("ApiKeyView.token_prefix", "what people know a key by: too short to be used"),
     ("CiKey.token_type", "the word `bearer`"),
     ("TokenPair.token_type", "the word `bearer`"),
@@ -32,6 +32,9 @@ const HARMLESS: [(&str, &str); 24] = [
     ("SignedCheckpoint.public_key", "public"),
     ("SignedCheckpoint.key_id", "a name"),
     ("Rekey.key_id", "a name"),
+    ("Repository.key", "a host and a path"),
+    ("RepositoryChange.api_credential_id", "an ID"),
+    ("Delivery.delivery_key", "an ID"),
     ("IssuerKeyView.kms_key", "a name"),
     ("ResourceView.index_key", "a part of an address: Terraform refuses sensitive ones in `for_each`"),
 ];

@@ -105,6 +105,7 @@ async fn a_secret_in_every_field_is_found_nowhere_after_everything_was_done_with
     settings::refusals(&stage).await;
     let links = settings::accounts(&stage).await;
     let forge = repositories::forge(&stage, scratch.path()).await;
+    repositories::git_flow(&stage, &forge).await;
     repositories::tasks(&stage, scratch.path()).await;
     repositories::keys(&stage, scratch.path()).await;
     let workspace = runs::applied(&stage, &forge, links).await;

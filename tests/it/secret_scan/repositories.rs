@@ -76,6 +76,15 @@ pub async fn forge(stage: &Stage, scratch: &Path) -> Forge {
     forge
 }
 
+/// A repository that is synced with the stored token, and the code that links a forge account.
+pub async fn git_flow(stage: &Stage, forge: &Forge) {
+    let connected = stage.post("repositories", json!({ "url": forge.url("module"), "forge": "none" })).await;
+    let synced = stage.tried(&connected).await;
+    assert_eq!(synced["status"], "done", "{synced}");
+    let link = stage.post("forge-identities", json!({ "host": forge.host, "login": "robot" })).await;
+    stage.given("ForgeLinkCode.code", "a code", &link["code"]);
+}
+
 /// Tasks with a login of their own, right and wrong.
 pub async fn tasks(stage: &Stage, scratch: &Path) {
     let token = stage.plant("DiscoverRequest.token", "right");

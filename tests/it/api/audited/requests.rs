@@ -57,6 +57,9 @@ pub(super) async fn request(stage: &Stage, route: &Route) -> Request {
         return read(stage, route, path);
     }
     let unit = &stage.fresh().await;
+    if let Some(request) = super::git_flow::request(stage, unit, &route.method, path).await {
+        return request;
+    }
     let feature = path.split('/').next().unwrap_or_default();
     match feature {
         "auth" | "me" | "sessions" => sign_in(stage, unit, &route.method, path).await,

@@ -1,0 +1,108 @@
+//! Connecting and editing repositories. No worker runs: the hosts do not exist.
+
+use http::StatusCode;
+use plumbline_core::platform::access::Role;
+use serde_json::{Value, json};
+
+use crate::api::git_rows::connection;
+use crate::executors::FakeExecutor;
+use crate::store::state_client::insert_workspace;
+use crate::world::{World, post};
+
+/// The repository of the world's workspace.
+const URL: &str = "https://git.example.com/infra.git";
+
+fn token(name: &str, host: &str, prefix: &str) -> Value {
+    json!({ "name": name, "kind": "token", "host": host, "path_prefix": prefix, "token": format!("planted-{name}") })
+}
+
+#[tokio::test]
+async fn connecting_opts_in_the_workspaces_of_either_url_and_can_be_repeated() {
+    let world = World::new().await;
+    let unrelated = insert_workspace(&world.plane, world.plane.unit("default").await, "runs_only").await;
+    let request = json!({ "url": "git@git.example.com:infra.git", "forge": "none" });
+
+    let (status, first) = world.post("repositories", request.clone()).await;
+
+    assert_eq!(status, StatusCode::CREATED, "{first}");
+    assert_eq!((&first["workspace_ids"], &first["webhook_url"]), (&json!([world.workspace]), &json!(null)));
+    let (_, git) = world.get(&format!("workspaces/{}/git", world.workspace)).await;
+    assert_eq!((&git["repository_id"], &git["webhook_enabled"]), (&first["repository"]["id"], &json!(true)));
+    assert_eq!(world.get(&format!("workspaces/{unrelated}/git")).await.1["webhook_enabled"], false);
+    let (_, second) = world.post("repositories", request).await;
+    assert_eq!(world.get("repositories").await.1["items"], json!([second["repository"]]));
+    assert_eq!(world.live_tasks("repository_sync").await, 1);
+}
+
+#[tokio::test]
+async fn an_invalid_connection_names_its_field_and_stores_nothing() {
+    let world = World::new().await;
+    let other = world.plane.unit("other-unit").await;
+    let foreign_workspace = insert_workspace(&world.plane, other, "runs_only").await;
+    let outsider = world.plane.member(other, Role::Admin).await;
+    let path = "/api/v1/git-credentials";
+    let (_, foreign) = post(&world.plane, &outsider, path, token("theirs", "git.example.com", "")).await;
+    let (_, other_host) = world.post("git-credentials", token("other", "other.example.com", "")).await;
+    let before = world.plane.every_row().await;
+
+    for (field, value) in [
+        ("url", json!("ftp://git.example.com/acme/infra.git")),
+        ("forge", json!(null)),
+        // The webhook integration has no secret.
+        ("poll_only", json!(false)),
+        ("workspace_ids", json!([foreign_workspace])),
+        ("workspace_ids", json!([world.workspace])),
+        ("api_credential_id", foreign["id"].clone()),
+        ("api_credential_id", other_host["id"].clone()),
+    ] {
+        let mut request = connection("infra");
+        request[field] = value;
+        let (status, problem) = world.post("repositories", request).await;
+        assert_eq!((status.as_u16(), &problem["field"]), (422, &json!(field)), "{problem}");
+    }
+    assert_eq!(world.plane.every_row().await, before);
+}
+
+#[tokio::test]
+async fn an_edit_needs_the_current_etag() {
+    let world = World::new().await;
+    let admin = world.token.as_str();
+    let (_, headers, _) = world.plane.call("POST", "/api/v1/repositories", admin, connection("infra")).await;
+    let path = headers["location"].to_str().unwrap();
+    let (_, headers, _) = world.plane.call("GET", path, admin, None).await;
+    let seen = [("if-match", headers["etag"].to_str().unwrap())];
+    let change = json!({ "allow_forks": true });
+
+    assert_eq!(
+        world.plane.call("PATCH", path, admin, change.clone()).await.0,
+        StatusCode::PRECONDITION_REQUIRED
+    );
+    let (status, _, edited) = world.plane.call_with("PATCH", path, admin, change.clone(), &seen).await;
+    assert_eq!(
+        (status, &edited["allow_forks"], &edited["forge"]),
+        (StatusCode::OK, &json!(true), &json!("forgejo"))
+    );
+    assert_eq!(
+        world.plane.call_with("PATCH", path, admin, change, &seen).await.0,
+        StatusCode::PRECONDITION_FAILED
+    );
+}
+
+#[tokio::test]
+async fn a_credential_that_is_reserved_for_the_api_is_not_in_a_bundle() {
+    let world = World::new().await;
+    world.post("git-credentials", token("clone", "git.example.com", "")).await;
+    let (_, api) = world.post("git-credentials", token("api", "git.example.com", "infra.git")).await;
+    let bundle = async || {
+        world.trigger("plan").await;
+        serde_json::to_string(&FakeExecutor::start(&world.plane).await.bundle).unwrap()
+    };
+    assert!(bundle().await.contains("planted-api"), "it is not reserved yet");
+
+    let request =
+        json!({ "url": URL, "forge": "forgejo", "poll_only": true, "api_credential_id": api["id"] });
+    assert_eq!(world.post("repositories", request).await.0, StatusCode::CREATED);
+
+    let sent = bundle().await;
+    assert!(sent.contains("planted-clone") && !sent.contains("planted-api"));
+}
