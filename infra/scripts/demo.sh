@@ -88,7 +88,7 @@ apply() {
 }
 
 terraform_demo() {
-  local work=$examples/demo-stack
+  local work=$examples/demo-stack pushed
   step "Plan, with a Checkov scan of the code"
   run integration set checkov mode=enforce
   run run plan example
@@ -99,17 +99,24 @@ terraform_demo() {
   step "Approve and apply"
   apply 8 0
 
-  step "Change the code; a policy blocks the accidental replacement"
+  step "A push starts a run; a policy blocks the accidental replacement"
+  run integration set opa mode=enforce
+  run repo connect "$(<"$examples/url")/example.git" --forge none
   sed -i 's/port = 8000 }/port = 8080 }\n  worker = { replicas = 1, port = 9100 }/' "$work/environments/dev/services.auto.tfvars"
   git -C "$work" -c user.name=demo -c user.email=demo@localhost commit -qam "Add a worker and move web to port 8080"
+  say '$ git push origin main'
   git -C "$work" push -q origin main
-  note "Pushed a commit that adds a worker and changes the port of web."
-  run integration set opa mode=enforce
-  EXIT=1 run run apply example --secret-var admin_token
-  expect '"status":"failed"'
-  query run findings "$(field id)"
+  note "The commit adds a worker and changes the port of web. A sync stands in for the one-minute poll."
+  run repo sync
+  # A poll may have seen the push before the sync did, so the run is looked up instead of read from the sync's result.
+  query run list --workspace example
+  expect_count 1 '"trigger_source":"push"'
+  pushed=$(field id)
+  await "run show $pushed" '"completed_at":"|"status":"awaiting_approval"'
+  expect '"trigger_source":"push"' '"status_reason":"gate_closed"'
+  query run findings "$pushed"
   expect '"rule":"bundled/destroy/' '"severity":"block"'
-  note "Blocked by the policy bundled/destroy."
+  note "The push started a run, which the policy bundled/destroy blocked."
   apply 3 1 --allow-destroy
   expect '"replace":1,'
 
