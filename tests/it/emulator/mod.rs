@@ -9,6 +9,7 @@ mod first_steps;
 mod footprint;
 mod gateway;
 mod git_server;
+mod gitea;
 mod imports;
 mod keyless;
 mod lambda;
