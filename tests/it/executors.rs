@@ -10,7 +10,7 @@ use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::plans::RiskClass;
 use plumbline_core::formats::plans::{Known, read_plan};
 use plumbline_core::formats::protocol::{
-    ArtifactKind, Bundle, PlanDone, TradeRequest, UploadAnswer, UploadBegin, VERSION,
+    ArtifactKind, Bundle, Effect, PlanDone, TradeRequest, UploadAnswer, UploadBegin, VERSION,
 };
 use plumbline_core::orchestration::executors::service::{prepare_launch, record_launched};
 use plumbline_core::platform::limits::Limits;
@@ -37,6 +37,8 @@ pub struct FakeExecutor<'p> {
     pub bundle: Bundle,
     /// The archive's digest that its plan reports.
     pub working_directory: Option<Sha256Digest>,
+    /// The effect that its plan reports.
+    pub effect: Option<Effect>,
 }
 
 /// Claims one executor task and launches nothing for it: the ticket is in the test's hands.
@@ -115,7 +117,7 @@ impl<'p> FakeExecutor<'p> {
 
     /// One whose ticket the test has traded.
     pub fn traded(plane: &'p TestPlane, launch: LaunchRequest, bundle: Bundle) -> Self {
-        Self { plane, launch, bundle, working_directory: None }
+        Self { plane, launch, bundle, working_directory: None, effect: None }
     }
 
     /// Any call with a JSON body.
@@ -169,7 +171,8 @@ impl<'p> FakeExecutor<'p> {
 
     /// Reports commit, tool version and the plan step.
     pub async fn pin(&self) {
-        let commit = "c0ffee0000000000000000000000000000000000";
+        let commit =
+            self.bundle.source.commit.as_deref().unwrap_or("c0ffee0000000000000000000000000000000000");
         let (status, answer) = self.step(1, json!({"status": "succeeded", "commit": commit})).await;
         assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
         let (status, _) = self.step(3, json!({"status": "succeeded", "tool_version": "1.11.4"})).await;
@@ -263,7 +266,7 @@ impl<'p> FakeExecutor<'p> {
             }),
             gates,
             gates_sha256,
-            effect: None,
+            effect: self.effect.clone(),
         };
         self.call(Method::POST, "plan/complete", serde_json::to_value(done).unwrap()).await
     }

@@ -10,6 +10,7 @@ pub(super) mod repository;
 pub(super) mod server;
 pub(super) mod tests;
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use http::HeaderMap;
@@ -97,6 +98,14 @@ impl Hosted {
         let mut model = self.model();
         let parent = format!("{}^", model.branches[branch]);
         model.commit(pusher, branch, &parent, files)
+    }
+
+    /// The files of a commit by path, after merging it into `base` if that is given.
+    pub fn files(&self, commit: &str, base: Option<&str>) -> BTreeMap<String, String> {
+        let model = self.model();
+        let merged =
+            base.map(|base| model.git.merged_tree(base, commit).expect("the commits do not conflict"));
+        model.git.files(merged.as_deref().unwrap_or(commit))
     }
 
     /// Also closes the pull requests from or into the branch.

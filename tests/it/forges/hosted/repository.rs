@@ -1,5 +1,6 @@
 //! The bare Git repository of a fake forge, changed with plumbing commands.
 
+use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -73,6 +74,16 @@ impl Repository {
     /// `None` if the commits conflict.
     pub fn merged_tree(&self, base: &str, head: &str) -> Option<String> {
         self.run(&["merge-tree", "--write-tree", base, head], "").ok()
+    }
+
+    /// The non-empty text files of a commit or tree, by path.
+    pub fn files(&self, tree: &str) -> BTreeMap<String, String> {
+        let mut files = BTreeMap::<String, String>::new();
+        for line in self.git(&["grep", "--null", "-e", "", tree]).lines() {
+            let (path, text) = line[tree.len() + 1..].split_once('\0').unwrap();
+            files.entry(path.into()).or_default().extend([text, "\n"]);
+        }
+        files
     }
 
     /// Writes the commits of a merge and returns the last.
