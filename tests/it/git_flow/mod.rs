@@ -1,1 +1,14 @@
 //! Pushes and pull requests, from the webhook delivery to the apply.
+
+mod forge;
+mod functions;
+mod harness;
+mod terraform;
+
+mod before_merge;
+mod carry_over;
+mod commands;
+mod dependencies;
+mod pull_requests;
+mod pushes;
+mod schedules;

@@ -1,0 +1,68 @@
+//! Workspaces that apply after others. Here `app` depends on `db`, which depends on `net`.
+
+use serde_json::json;
+
+use super::harness::{Flow, assert_says, run_path};
+use crate::forges::MAIN;
+
+async fn chain() -> Flow {
+    let flow = Flow::github().await;
+    for (name, upstream) in [("db", "net"), ("app", "db")] {
+        flow.configure(name, json!({ "depends_on": [flow.workspaces[upstream]] })).await;
+    }
+    flow
+}
+
+#[tokio::test]
+async fn a_run_plans_only_after_its_transitive_upstream_has_applied_and_new_outputs_rerun_dependents() {
+    let flow = chain().await;
+    let cycle = json!({ "depends_on": [flow.workspaces["app"]] });
+    assert_says(flow.refused("PATCH", &format!("{}/git", flow.workspace("net")), cycle).await, "itself");
+
+    flow.push("both", "app/web.tf", 1).await;
+    let number = flow.open("both", "net/vpc.tf").await;
+    flow.settle().await;
+    assert_says(flow.comment(number).await.body, "| `app` | planned (provisional)");
+
+    flow.merge(number).await;
+    assert_eq!(flow.last("app").await, "push apply pending");
+    assert_says(&flow.latest("app").await["waiting"], "upstream workspace net");
+    for name in ["net", "app"] {
+        flow.approve(name).await;
+        flow.settle().await;
+    }
+    assert_eq!(flow.applied(), ["net/vpc.tf=1", "app/web.tf=1"]);
+    assert!(flow.runs("db").await.is_empty(), "no output has changed");
+
+    flow.push(MAIN, "net/outputs.tf", 1).await;
+    flow.settle().await;
+    flow.approve("net").await;
+    flow.settle().await;
+    assert_eq!(flow.history("db").await, ["dependency apply no_changes"]);
+    assert_eq!(flow.last("app").await, "push apply applied");
+}
+
+#[tokio::test]
+async fn after_an_upstream_failure_a_run_waits_until_it_is_released() {
+    let flow = chain().await;
+    for path in ["net/vpc.tf", "db/users.tf", "app/web.tf"] {
+        flow.push(MAIN, path, 1).await;
+    }
+    flow.settle().await;
+    flow.approve("net").await;
+    flow.fail_apply(false).await;
+    flow.settle().await;
+    flow.poll().await;
+    let held = flow.latest("db").await;
+    assert_says(&held["waiting"], "net did not apply");
+
+    let release = format!("{}/release", run_path(&held));
+    flow.ok("POST", &release, json!({})).await;
+    flow.settle().await;
+
+    assert_eq!(flow.history("db").await, ["push apply awaiting_approval"]);
+    assert_eq!(flow.history("app").await, ["push apply pending"]);
+    let entries = flow.audited("run.release").await;
+    assert_eq!((entries.len(), &entries[0]["run_id"]), (1, &held["id"]));
+    assert_says(flow.refused("POST", &release, json!({})).await, "not waiting");
+}

@@ -1,0 +1,136 @@
+//! Pushes to the branch that workspaces track.
+
+use std::time::Duration;
+
+use plumbline_core::formats::forges::ForgeKind;
+use serde_json::{Value, json};
+
+use super::harness::{Flow, SECRET, assert_says, sized};
+use crate::forges::{ALICE, Host as _, MAIN};
+
+#[tokio::test]
+async fn a_push_runs_the_workspaces_whose_inputs_changed_and_each_delivery_says_why() {
+    let flow = Flow::github().await;
+    let hooks = flow.forge.hooks().await;
+    assert_eq!((hooks.len(), hooks[0].secret.as_deref()), (1, Some(SECRET)));
+    assert!(hooks[0].url.ends_with("/api/v1/webhooks/github/default"), "{hooks:?}");
+    assert!(flow.list("runs").await.is_empty(), "the first sync only records");
+
+    let commit = flow.push(MAIN, "modules/tags/main.tf", 2).await;
+    let repeated = flow.outbox();
+    for _ in 0..2 {
+        flow.deliver(&repeated).await;
+        flow.settle().await;
+    }
+    assert_eq!(flow.list("runs").await.len(), 1);
+    assert_eq!(flow.history("net").await, ["push apply awaiting_approval"]);
+    assert_eq!(flow.latest("net").await["commit_sha"], commit);
+
+    for (branch, path) in [(MAIN, "README.md"), ("feature", "db/main.tf"), (MAIN, "app/notes.md")] {
+        flow.push(branch, path, 2).await;
+        flow.settle().await;
+    }
+    assert_eq!(flow.history("app").await, ["push apply no_changes"]);
+    assert_eq!(flow.list("runs").await.len(), 2);
+    let deliveries = flow.list("deliveries").await;
+    let verdicts = Vec::from_iter(deliveries.iter().map(|delivery| delivery["verdict"].as_str().unwrap()));
+    assert_eq!(verdicts, ["started", "no_run", "ignored", "started"]);
+    assert_says(&deliveries[1]["reason"], "no input");
+    assert_says(&deliveries[2]["reason"], "feature");
+
+    flow.approve("net").await;
+    flow.settle().await;
+    assert_eq!(flow.applied(), ["modules/tags/main.tf=2"]);
+}
+
+#[tokio::test]
+async fn a_newer_push_supersedes_an_older_one_but_never_a_users_run_or_an_apply() {
+    let flow = Flow::github().await;
+    flow.push(MAIN, "db/main.tf", 2).await;
+    flow.settle().await;
+    let own = flow.trigger("db", "apply").await;
+
+    let forced = flow.forge.force_push(ALICE, MAIN, &[("db/main.tf", Some(sized(3).as_str()))]);
+    flow.settle().await;
+    assert_eq!(
+        flow.history("db").await,
+        ["push apply superseded", "user apply awaiting_approval", "push apply pending"]
+    );
+    assert_eq!(flow.latest("db").await["commit_sha"], forced);
+
+    flow.ok("POST", &format!("{own}/cancel"), json!({})).await;
+    flow.settle().await;
+    flow.approve("db").await;
+    flow.push(MAIN, "db/main.tf", 4).await;
+    flow.settle().await;
+    assert_eq!(flow.history("db").await[2..], ["push apply applied", "push apply awaiting_approval"]);
+
+    // A blocked workspace catches up with the latest push only.
+    flow.approve("db").await;
+    flow.fail_apply(true).await;
+    for size in [5, 6] {
+        flow.push(MAIN, "db/main.tf", size).await;
+        flow.settle().await;
+    }
+    assert_eq!(flow.history("db").await[4..], ["push apply superseded", "push apply pending"]);
+    assert_says(&flow.latest("db").await["waiting"], "blocked");
+    flow.ok("POST", &format!("{}/unblock", flow.workspace("db")), json!({ "note": "checked" })).await;
+    flow.settle().await;
+    flow.approve("db").await;
+    flow.settle().await;
+    assert_eq!(flow.applied(), ["db/main.tf=3", "db/main.tf=6"]);
+}
+
+#[tokio::test]
+async fn a_removed_directory_orphans_its_workspace_and_a_deleted_branch_changes_nothing() {
+    let mut flow = Flow::github().await;
+    flow.push("release", "edge/main.tf", 1).await;
+    flow.add_workspace("edge", "release").await;
+    flow.configure("edge", json!({ "webhook_enabled": true })).await;
+    flow.push(MAIN, "db/main.tf", 2).await;
+    flow.settle().await;
+
+    flow.forge.commit(ALICE, MAIN, &[("db/main.tf", None)]).await;
+    flow.forge.delete_branch("release");
+    flow.settle().await;
+
+    assert_eq!(flow.get(&flow.workspace("db")).await["path_status"], "orphaned");
+    assert_eq!(flow.history("db").await, ["push apply superseded"]);
+    assert_eq!(flow.get(&flow.workspace("edge")).await["path_status"], "ok");
+    assert!(flow.runs("edge").await.is_empty());
+    assert_says(&flow.get(&flow.repository).await["last_error"], "release");
+
+    flow.push(MAIN, "db/main.tf", 3).await;
+    flow.settle().await;
+    assert_eq!(flow.get(&flow.workspace("db")).await["path_status"], "ok");
+    assert_eq!(flow.last("db").await, "push apply awaiting_approval");
+}
+
+#[tokio::test]
+async fn without_a_forge_pushes_are_polled_every_minute_and_an_overtaken_sync_starts_nothing() {
+    let flow = Flow::start(ForgeKind::Github, json!({ "forge": "none" })).await;
+    flow.open("logs", "app/logs.tf").await;
+    for size in [2, 3] {
+        let commit = flow.push(MAIN, "db/main.tf", size).await;
+        flow.sweep_after(Duration::from_secs(60)).await;
+        flow.drain().await;
+        assert_eq!(flow.latest("db").await["commit_sha"], commit);
+    }
+    assert!(flow.runs("app").await.is_empty() && flow.forge.requests().is_empty());
+
+    let sync = format!("{}/sync", flow.repository);
+    let request_sync = async || assert!(flow.call(&flow.admin, "POST", &sync, None).await.0.is_success());
+    flow.push(MAIN, "net/vpc.tf", 1).await;
+    request_sync().await;
+    let slow = flow.claim().await.unwrap();
+    let older = flow.observe(&slow).await.unwrap();
+    let newer = flow.push(MAIN, "net/vpc.tf", 2).await;
+    request_sync().await;
+    flow.work().await;
+    flow.complete(&slow, older).await.unwrap();
+    flow.drain().await;
+
+    assert_eq!(flow.history("net").await, ["push apply awaiting_approval"]);
+    assert_eq!(flow.latest("net").await["commit_sha"], newer);
+    assert_eq!(flow.get(&flow.repository).await["last_error"], Value::Null);
+}

@@ -1,0 +1,261 @@
+//! One story under seeded schedules: deliveries are repeated, delayed, shuffled and dropped, syncs overlap, and workers die.
+
+use std::ops::Range;
+use std::panic::AssertUnwindSafe;
+use std::time::Duration;
+
+use futures::FutureExt as _;
+use plumbline_core::platform::access::Role;
+use plumbline_core::platform::tasks::{ClaimedTask, TaskKind};
+use rand::rngs::StdRng;
+use rand::{Rng as _, SeedableRng as _};
+use serde_json::{Value, json};
+
+use super::forge::code_in;
+use super::functions::POLL_PERIOD;
+use super::harness::{Flow, WORKSPACES};
+use crate::forges::hosted::{Delivery, Fault};
+use crate::forges::{BOB, Host as _, MAIN, MergeStyle};
+use crate::plane::ADMIN_EMAIL;
+
+/// Fewer than the attempts of a report, which may give up after those.
+const FAILURES_MAX: usize = 7;
+const STEPS_MAX: usize = 6;
+/// Polls after which a comment or quiescence must have been reached.
+const POLLS_MAX: usize = 6;
+/// Longer than the backoff after [`FAILURES_MAX`] attempts.
+const BACKOFF_MAX: Duration = Duration::from_secs(330);
+
+#[tokio::test]
+async fn two_schedules_end_like_the_undisturbed_story() {
+    Box::pin(compare(0..2)).await;
+}
+
+#[tokio::test]
+async fn twenty_more_schedules_end_like_the_undisturbed_story() {
+    Box::pin(compare(2..22)).await;
+}
+
+async fn compare(seeds: Range<u64>) {
+    let expected = Box::pin(play(None)).await;
+    assert_eq!(expected["applied"], json!(["db/main.tf=2", "db/users.tf=1", "net/vpc.tf=2"]));
+    assert_eq!(expected["carried_over"], 1);
+    for seed in seeds {
+        let reached = AssertUnwindSafe(Box::pin(play(Some(seed)))).catch_unwind().await;
+        let reached = reached.unwrap_or_else(|_| panic!("seed {seed} failed with the panic above"));
+        assert!(reached == expected, "seed {seed} ends in {reached:#}\ninstead of {expected:#}");
+    }
+}
+
+/// Plays the story and returns its final state.
+async fn play(seed: Option<u64>) -> Value {
+    let mut flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
+    let random = seed.map(StdRng::seed_from_u64);
+    let mut schedule = Schedule { flow: &flow, random, inbox: Vec::new(), stalled: Vec::new(), failures: 0 };
+    let commits = Box::pin(story(&flow, &mut schedule)).await;
+    schedule.quiesce().await;
+
+    flow.admin = flow.plane.login(ADMIN_EMAIL).await;
+    Box::pin(final_state(&flow, &commits)).await
+}
+
+/// Users wait only for the codes that they need. Returns the commits that end up with statuses.
+async fn story(flow: &Flow, schedule: &mut Schedule<'_>) -> Vec<String> {
+    let forge = &flow.forge;
+    let mut numbers = Vec::new();
+    for (branch, path) in [("vpc", "net/vpc.tf"), ("users", "db/users.tf"), ("web", "app/web.tf")] {
+        numbers.push(flow.open(branch, path).await);
+        schedule.pass().await;
+    }
+    let [equivalent, overtaken, abandoned] = numbers[..] else { unreachable!() };
+    let head = flow.push("vpc", "net/vpc.tf", 2).await;
+    schedule.pass().await;
+
+    schedule.approve(equivalent, &head[..7]).await;
+    let merged = forge.merge(BOB, equivalent, MergeStyle::Commit).await;
+    schedule.pass().await;
+
+    schedule.approve(overtaken, "1 planned").await;
+    flow.push(MAIN, "db/main.tf", 2).await;
+    schedule.pass().await;
+    let squashed = forge.merge(BOB, overtaken, MergeStyle::Squash).await;
+    schedule.pass().await;
+    schedule.approve(overtaken, "differs from the approved plan").await;
+
+    schedule.approve(abandoned, "1 planned").await;
+    forge.close(abandoned).await;
+    schedule.pass().await;
+    flow.push(MAIN, "app/notes.md", 1).await;
+    schedule.pass().await;
+    vec![head, merged, forge.tip("users").await, squashed, forge.tip("web").await]
+}
+
+/// What must not depend on the schedule. The number of superseded runs may.
+async fn final_state(flow: &Flow, commits: &[String]) -> Value {
+    let mut applied = flow.applied();
+    applied.sort();
+    let mut state = json!({ "applied": applied });
+    state["resources"] = json!(flow.cloud.lock().unwrap().resources);
+    state["unfinished_runs"] =
+        json!(flow.count("SELECT count(*) FROM runs WHERE completed_at IS NULL").await);
+    state["carried_over"] = json!(flow.audited("run.approval_carry_over").await.len());
+    state["changelog"] = json!(flow.list("changelog").await.len());
+    for name in WORKSPACES {
+        state["last_runs"][name] = json!(flow.last(name).await);
+    }
+    for pull in flow.list("pull-requests").await {
+        let number = pull["number"].as_i64().unwrap();
+        let comment = flow.comment(number).await.body;
+        let shown = json!([pull["status"], comment.lines().nth(1), comment.lines().last()]);
+        state["pull_requests"][number.to_string()] = shown;
+    }
+    for (at, commit) in commits.iter().enumerate() {
+        let statuses = flow.forge.statuses(commit).await;
+        let shown =
+            statuses.iter().map(|one| format!("{} {:?}: {}", one.context, one.state, one.description));
+        state["statuses"][at.to_string()] = json!(Vec::from_iter(shown));
+    }
+    state
+}
+
+struct Schedule<'f> {
+    flow: &'f Flow,
+    /// `None` disturbs nothing.
+    random: Option<StdRng>,
+    /// Deliveries on their way.
+    inbox: Vec<Delivery>,
+    stalled: Vec<Stalled>,
+    failures: usize,
+}
+
+/// A sync whose worker has its observation but has not acted on it yet.
+struct Stalled {
+    task: ClaimedTask,
+    observed: Value,
+    has_lease: bool,
+}
+
+impl Schedule<'_> {
+    /// What happens between two actions of users.
+    async fn pass(&mut self) {
+        self.flow.forge.next_second().await;
+        if self.random.is_none() {
+            return Box::pin(self.flow.settle()).await;
+        }
+        for delivery in self.flow.outbox() {
+            let copies = [0, 1, 1, 2][self.pick(4)];
+            self.inbox.extend(std::iter::repeat_n(delivery, copies));
+        }
+        for _ in 0..self.pick(STEPS_MAX + 1) {
+            Box::pin(self.step()).await;
+        }
+    }
+
+    /// Bob waits until the comment has the phrase and a code, and approves with that code.
+    async fn approve(&mut self, number: i64, phrase: &str) {
+        for round in 0..=2 * POLLS_MAX {
+            let comments = self.flow.own_comments(number).await;
+            let shown = comments.iter().find(|comment| comment.body.contains(phrase));
+            if let Some(code) = shown.and_then(|comment| code_in(&comment.body)) {
+                self.flow.forge.next_second().await;
+                self.flow.forge.comment(BOB, number, &format!("plumb approve {code}")).await;
+                return self.pass().await;
+            }
+            if round % 2 == 1 {
+                self.poll().await;
+            }
+            self.pass().await;
+            self.flow.drain().await;
+        }
+        panic!("no {phrase:?} with a code in {:#?}", self.flow.own_comments(number).await);
+    }
+
+    /// Lets late deliveries and stalled workers finish, and polls until no task is left.
+    async fn quiesce(mut self) {
+        self.flow.forge.set_fault(None);
+        self.flow.deliver(&self.inbox).await;
+        self.flow.drain().await;
+        while !self.stalled.is_empty() {
+            self.resume().await;
+        }
+        for _ in 0..POLLS_MAX {
+            self.poll().await;
+            self.flow.drain().await;
+            if self.flow.count("SELECT count(*) FROM tasks").await == 0 {
+                break;
+            }
+        }
+        self.flow.assert_idle().await;
+    }
+
+    async fn step(&mut self) {
+        match self.pick(12) {
+            0..=3 => self.deliver().await,
+            4..=5 => self.flow.work().await,
+            6 => {
+                self.flow.execute().await;
+            }
+            7..=9 => {
+                self.deliver().await;
+                self.interrupt().await;
+            }
+            10 => self.resume().await,
+            _ if self.failures < FAILURES_MAX => {
+                self.failures += 1;
+                self.flow.forge.set_fault(Some(Fault::LostResponse));
+            }
+            _ => self.poll().await,
+        }
+    }
+
+    /// Sends some of the deliveries, in any order.
+    async fn deliver(&mut self) {
+        for _ in 0..self.inbox.len().div_ceil(2) {
+            let at = self.pick(self.inbox.len());
+            self.flow.deliver(&[self.inbox.remove(at)]).await;
+        }
+    }
+
+    /// A worker claims a task, and dies at once, dies after `outbound` has done its part, or stalls there.
+    async fn interrupt(&mut self) {
+        if self.failures == FAILURES_MAX {
+            return;
+        }
+        let Some(task) = self.flow.claim().await else { return };
+        self.failures += 1;
+        let is_sync = matches!(task.kind, TaskKind::RepositorySync | TaskKind::PullRequestSync);
+        let fate = self.pick(4);
+        if fate == 0 || !(is_sync || task.kind == TaskKind::ForgeReport) {
+            return;
+        }
+        if let Ok(observed) = self.flow.observe(&task).await
+            && is_sync
+            && fate > 1
+        {
+            self.stalled.push(Stalled { task, observed, has_lease: true });
+        }
+    }
+
+    /// A stalled worker goes on, perhaps after a newer sync has completed or its lease has expired.
+    async fn resume(&mut self) {
+        if self.stalled.is_empty() {
+            return;
+        }
+        let at = self.pick(self.stalled.len());
+        let Stalled { task, observed, has_lease } = self.stalled.remove(at);
+        let completed = self.flow.complete(&task, observed).await;
+        assert_eq!(completed.is_ok(), has_lease, "{:?}: {completed:?}", task.kind);
+    }
+
+    /// Leases expire, the reconciler queues their tasks and a poll, and every backoff ends.
+    async fn poll(&mut self) {
+        self.flow.sweep_after(POLL_PERIOD).await;
+        self.flow.plane.advance(BACKOFF_MAX).await;
+        self.stalled.iter_mut().for_each(|stalled| stalled.has_lease = false);
+    }
+
+    fn pick(&mut self, count: usize) -> usize {
+        self.random.as_mut().expect("only a seeded schedule picks").random_range(0..count)
+    }
+}
