@@ -73,6 +73,8 @@ CREATE TABLE pull_requests (
     notice            text,
     -- The merge is part of the branch tip that the repository sync has handled.
     is_landed         boolean NOT NULL DEFAULT false,
+    -- It was merged with a head that no sync had compared with its base.
+    is_unplanned      boolean NOT NULL DEFAULT false,
     needs_sync        boolean NOT NULL DEFAULT true,
     -- The forge's update time in the last listing, and the number of listings that showed it.
     listed_update     timestamptz,

@@ -33,6 +33,7 @@ pub(super) struct Session<'a, 't> {
     pub(super) workspaces: Vec<Tracked>,
     /// The runs that have `allow_destroy`.
     pub(super) destroying: Vec<RunId>,
+    pub(super) takes_votes: bool,
 }
 
 /// Why a command stopped.
@@ -117,6 +118,7 @@ impl Session<'_, '_> {
         tracked::release(self.tx, held.iter().map(|one| one.id).collect()).await?;
         let mut wanted = Vec::new();
         for workspace in &held {
+            store::forget_apply(self.tx, self.id, workspace.id).await?;
             self.batch.include(workspace.id);
             self.batch.record(Entry {
                 business_unit_id: Some(self.repository.business_unit_id),
@@ -181,7 +183,7 @@ impl Session<'_, '_> {
                 self.plan(&ctx.actor, &rows, *allow_destroy).await?
             }
             Verb::Approve { code } | Verb::Apply { code } => {
-                match rules::code(&all, &runs, self.is_open()) {
+                match rules::code(&all, &runs, self.takes_votes) {
                     None => return refuse("There is no plan to approve or apply."),
                     Some(current) if current != *code => {
                         return refuse(
@@ -213,7 +215,7 @@ impl Session<'_, '_> {
         applies: bool,
     ) -> Result<usize, Stop> {
         let mut plans = Vec::from_iter(
-            rows.iter().filter_map(|row| Some((row, rules::approvable(row, runs, self.is_open())?))),
+            rows.iter().filter_map(|row| Some((row, rules::approvable(row, runs, self.takes_votes)?))),
         );
         if applies {
             plans.retain(|(row, _)| row.apply_mode == ApplyMode::BeforeMerge);

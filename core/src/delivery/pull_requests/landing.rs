@@ -45,9 +45,11 @@ const NOTE_LISTING: &str = "
         listings = CASE WHEN p.listed_update = excluded.listed_update THEN p.listings + 1 ELSE 1 END
     WHERE p.listed_update IS DISTINCT FROM excluded.listed_update OR p.listings < 3
        OR (p.status = 'open' AND p.head_sha <> excluded.head_sha)";
+// A report that was killed has left its turn taken.
 const UNFINISHED: &str = "
     SELECT id, needs_sync FROM pull_requests
-    WHERE repository_id = $1 AND (needs_sync OR (report_error IS NOT NULL AND synced_at > plumbline_now() - interval '7 days'))
+    WHERE repository_id = $1 AND (needs_sync OR (
+        (report_error IS NOT NULL OR reporting_task_id IS NOT NULL) AND synced_at > plumbline_now() - interval '7 days'))
     ORDER BY id LIMIT 500";
 
 /// Queues the syncs that a listing calls for, and the syncs and reports that have failed. Returns the time to list from next.
@@ -135,7 +137,7 @@ const ADD_UNPLANNED: &str = "
     SELECT p.business_unit_id, p.id, w.id
     FROM pull_requests p JOIN workspaces w ON w.repository_id = p.repository_id AND w.repo_ref = p.base_branch
     JOIN runs r ON r.id = w.push_run_id AND r.commit_sha = p.merge_commit_sha AND r.trigger_source = 'push'
-    WHERE p.id = ANY ($1) AND w.id = ANY ($2)
+    WHERE p.id = ANY ($1) AND p.is_unplanned AND w.id = ANY ($2)
     ON CONFLICT DO NOTHING";
 // If the inputs are still those of the plan's base, the merge changed nothing and the latest run is about something else.
 const BIND: &str = "
@@ -162,7 +164,7 @@ pub(crate) async fn bind(
     let held = workspaces.iter().filter(|one| one.held_by.is_some_and(|id| landed.contains(&id)));
     let held = Vec::from_iter(held.map(|one| one.id));
     held.iter().for_each(|id| batch.include(*id));
-    tracked::release(tx, held).await?;
+    tracked::release(tx, held.clone()).await?;
     let landed = landed.to_vec();
     tx.execute(ADD_UNPLANNED, &[&landed, &Vec::from_iter(workspaces.iter().map(|one| one.id))]).await?;
     let bound = tx.query(BIND, &[&landed]).await?;
@@ -172,16 +174,21 @@ pub(crate) async fn bind(
     let waiting: std::collections::BTreeSet<RunId> =
         others.iter().filter(|row| row.get(2)).map(|row| row.get(1)).collect();
     followers::enqueue_carry_overs(tx, batch.ids, unit, &Vec::from_iter(waiting), false).await?;
-    if destroying.is_empty() {
+    let destroying: Vec<WorkspaceId> = destroying.iter().map(|row| row.get(0)).collect();
+    // What was applied here is not part of the merge, such as after a revert in the same pull request.
+    let mut again = held;
+    again.retain(|id| !bound.iter().any(|row| row.get::<_, WorkspaceId>(0) == *id));
+    again.extend(&destroying);
+    if again.is_empty() {
         return Ok(());
     }
-    let destroying = tracked::find_all(tx, destroying.iter().map(|row| row.get(0)).collect()).await?;
-    let wanted = destroying.iter().map(|workspace| Wanted {
+    let again = tracked::find_all(tx, again).await?;
+    let wanted = again.iter().map(|workspace| Wanted {
         workspace,
         source: PUSH,
-        message: "merge of a pull request that was approved with --allow-destroy".into(),
+        message: "merge of a pull request".into(),
         authors: Vec::new(),
-        allow_destroy: true,
+        allow_destroy: destroying.contains(&workspace.id),
     });
     push_runs::queue(tx, batch, Vec::from_iter(wanted)).await
 }

@@ -6,7 +6,6 @@ use super::{PullRequest, rules, store};
 use crate::Deps;
 use crate::delivery::runs::pipeline::names;
 use crate::delivery::runs::{self, Run, RunError, approvals, plans};
-use crate::formats::forges::PullRequestStatus;
 use crate::formats::ids::RunId;
 use crate::platform::access::Scope;
 use crate::platform::business_units;
@@ -37,12 +36,12 @@ pub(super) async fn gather(
     let ids = run_ids(&affected);
     let runs = runs::service::find_all(&conn, ids.clone()).await?;
     let costs = conn.query(COSTS, &[&ids, &names::COST]).await?;
-    let is_open = pull.status == PullRequestStatus::Open;
-    let code = rules::code(&affected, &runs, is_open);
+    let takes_votes = rules::takes_votes(pull.status, stored.is_landed);
+    let code = rules::code(&affected, &runs, takes_votes);
     let find = |id: Option<RunId>| runs.iter().find(|run| Some(run.id) == id).cloned();
     let mut rows = Vec::new();
     for workspace in affected {
-        let is_approvable = rules::approvable(&workspace, &runs, is_open).is_some();
+        let is_approvable = rules::approvable(&workspace, &runs, takes_votes).is_some();
         let shown = workspace.apply_run_id.or(workspace.plan_run_id);
         let mut row = ReportRow {
             plan: find(workspace.plan_run_id),

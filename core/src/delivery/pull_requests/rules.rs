@@ -4,6 +4,7 @@ use super::PullRequestWorkspace;
 use crate::delivery::repositories::{ApplyMode, Repository};
 use crate::delivery::runs::{Run, RunStatus};
 use crate::formats::digest::Sha256Digest;
+use crate::formats::forges::PullRequestStatus;
 use crate::targets::forges::ForgePullRequest;
 
 /// Most workspaces that a pull request plans without being asked.
@@ -50,25 +51,30 @@ pub(super) fn plan_refusal(
     }
 }
 
+/// Whether the plans can be approved. With polling, one sync often sees an approval together with the merge that followed it.
+pub(super) fn takes_votes(status: PullRequestStatus, is_landed: bool) -> bool {
+    status != PullRequestStatus::Closed && !is_landed
+}
+
 /// The run of a workspace that `plumb approve` would vote for.
 pub(super) fn approvable<'r>(
     workspace: &PullRequestWorkspace,
     runs: &'r [Run],
-    is_open: bool,
+    takes_votes: bool,
 ) -> Option<&'r Run> {
     let find = |id| runs.iter().find(|run| Some(run.id) == id);
     match find(workspace.apply_run_id) {
         Some(apply) if apply.status == RunStatus::AwaitingApproval => Some(apply),
         Some(apply) if !matches!(apply.status, RunStatus::Failed | RunStatus::Cancelled) => None,
-        _ if !is_open || workspace.apply_mode == ApplyMode::PlanOnly => None,
+        _ if !takes_votes || workspace.apply_mode == ApplyMode::PlanOnly => None,
         _ => find(workspace.plan_run_id)
             .filter(|plan| plan.status == RunStatus::Planned && plan.has_changes != Some(false)),
     }
 }
 
 /// Names exactly the plans that can be approved now; `None` if there are none.
-pub(super) fn code(workspaces: &[PullRequestWorkspace], runs: &[Run], is_open: bool) -> Option<String> {
-    let plans = workspaces.iter().filter_map(|workspace| approvable(workspace, runs, is_open));
+pub(super) fn code(workspaces: &[PullRequestWorkspace], runs: &[Run], takes_votes: bool) -> Option<String> {
+    let plans = workspaces.iter().filter_map(|workspace| approvable(workspace, runs, takes_votes));
     let mut plans =
         Vec::from_iter(plans.filter_map(|run| Some(format!("{} {}", run.id, run.approval_digest?))));
     plans.sort();

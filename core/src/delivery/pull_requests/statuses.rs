@@ -3,6 +3,7 @@
 use super::comment::pull_request_url;
 use super::model::{Report, ReportRow};
 use crate::delivery::repositories::ApplyMode;
+use crate::delivery::runs::batches::PUSH;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::forges::PullRequestStatus;
 use crate::targets::forges::{CommitStatus, StatusState};
@@ -90,6 +91,11 @@ fn plan_outcome(row: &ReportRow) -> Outcome {
 fn early_apply_outcome(row: &ReportRow, head_sha: &str) -> Outcome {
     // The apply of an earlier head does not cover what was pushed since.
     let apply = row.apply.as_ref().filter(|run| run.commit_sha.as_deref().is_none_or(|sha| sha == head_sha));
+    // After the merge, a run without changes shows that the head had been applied.
+    if row.apply.as_ref().is_some_and(|run| run.trigger_source == PUSH && outcome(run) == Outcome::Unchanged)
+    {
+        return Outcome::Done;
+    }
     match apply.map_or(Outcome::Missing, outcome) {
         Outcome::Missing | Outcome::Failed if plan_outcome(row) == Outcome::Unchanged => Outcome::Unchanged,
         other => other,

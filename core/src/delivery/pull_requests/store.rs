@@ -182,6 +182,15 @@ pub(super) async fn sync_failed(
     tx.execute(SYNC_FAILED, &[&id, &retries, &why]).await.map(drop)
 }
 
+const FORGET_PLANS: &str = "
+    WITH pull AS (UPDATE pull_requests SET is_unplanned = true WHERE id = $1)
+    UPDATE pull_request_workspaces SET plan_run_id = NULL WHERE pull_request_id = $1";
+
+/// The pull request was merged with a head that its plans and their approvals are not about.
+pub(super) async fn forget_plans(tx: &Tx<'_>, id: PullRequestId) -> Result<(), DbError> {
+    tx.execute(FORGET_PLANS, &[&id]).await.map(drop)
+}
+
 const CLEAR: &str = "DELETE FROM pull_request_workspaces WHERE pull_request_id = $1";
 // A row with a plan keeps the base that the plan used.
 const PUT: &str = "
@@ -236,6 +245,19 @@ pub(super) async fn set_apply(
     run: RunId,
 ) -> Result<(), DbError> {
     tx.execute(SET_APPLY, &[&id, &workspace, &run]).await.map(drop)
+}
+
+// The base branch may now undo the apply, so it must not satisfy a required status any longer.
+const FORGET_APPLY: &str = "
+    UPDATE pull_request_workspaces l SET apply_run_id = NULL FROM runs r
+    WHERE l.pull_request_id = $1 AND l.workspace_id = $2 AND r.id = l.apply_run_id AND r.approved_at IS NOT NULL";
+
+pub(super) async fn forget_apply(
+    tx: &Tx<'_>,
+    id: PullRequestId,
+    workspace: WorkspaceId,
+) -> Result<(), DbError> {
+    tx.execute(FORGET_APPLY, &[&id, &workspace]).await.map(drop)
 }
 
 const INVOLVED: &str = "

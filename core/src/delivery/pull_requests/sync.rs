@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::actions::Session;
 use super::observation::{Observation, Seen, has_same_code};
@@ -35,26 +35,26 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Resul
     let repository = repository.ok_or(RepositoryError::NotFound("repository"))?.shown;
     let mut batch = Batch::new(deps.ids, unit);
     let (verdict, reason) = match &observed.seen {
-        Ok(seen) => follow(&tx, deps, &mut batch, &repository, (id, &stored), seen).await?,
+        Ok(seen) => follow(&tx, deps, task, &mut batch, &repository, (id, &stored), seen).await?,
         Err((why, retries)) => {
             store::sync_failed(&tx, id, *retries, why).await?;
+            tasks::service::finish(&tx, task.lease, FinishedOutcome::Done, Some(why), None).await?;
             (DeliveryVerdict::Failed, why.clone())
         }
     };
     let subject = Subject::PullRequest(stored.number);
     deliveries::resolve(&tx, repository.id, observed.started_at, subject, (verdict, &reason)).await?;
-    let result = json!({ "runs_started": batch.created(), "reason": reason });
-    tasks::service::finish(&tx, task.lease, FinishedOutcome::Done, None, Some(&result)).await?;
     batch.finish(&tx).await?;
     tx.commit().await?;
     deps.waker.wake(Duration::ZERO).await;
     Ok(())
 }
 
-/// Returns the result for the deliveries that asked for this sync.
+/// Also finishes the task. Returns the result for the deliveries that asked for this sync.
 async fn follow(
     tx: &Tx<'_>,
     deps: &Deps,
+    task: &ClaimedTask,
     batch: &mut Batch,
     repository: &Repository,
     (id, stored): (PullRequestId, &store::Stored),
@@ -79,7 +79,8 @@ async fn follow(
     let workspaces = tracked::lock(tx, involved).await?;
     // Approvals lock the audit chain, so every run that a later command may change is locked now.
     let destroying = store::lock_runs(tx, id).await?;
-    let mut session = Session { tx, deps, batch, repository, id, seen, workspaces, destroying };
+    let takes_votes = rules::takes_votes(pull.status, stored.is_landed);
+    let mut session = Session { tx, deps, batch, repository, id, seen, workspaces, destroying, takes_votes };
 
     match pull.status {
         PullRequestStatus::Open if !known.is_some_and(|known| has_same_code(known, pull)) => {
@@ -88,6 +89,9 @@ async fn follow(
         }
         PullRequestStatus::Merged if has_new_status => {
             session.supersede("the pull request was merged").await?;
+            if !known.is_some_and(|known| has_same_code(known, pull)) {
+                store::forget_plans(tx, id).await?;
+            }
             repositories::requests::sync(tx, deps.ids, unit, repository.id).await?;
         }
         PullRequestStatus::Closed if has_new_status => {
@@ -106,6 +110,8 @@ async fn follow(
             session.plan(&Actor::System, &unplanned, false).await?;
         }
     }
+    // Before the commands, whose audit entries must be locked after the queue.
+    tasks::service::finish(tx, task.lease, FinishedOutcome::Done, None, None).await?;
     let mut reply = None;
     for posted in &seen.commands {
         reply = session.execute(posted).await?;

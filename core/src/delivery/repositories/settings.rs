@@ -7,6 +7,7 @@ use serde_json::json;
 use super::tracked::{self, Tracked};
 use super::{RepositoryError, WorkspaceGit, WorkspaceGitChange, dependencies, requests};
 use crate::Deps;
+use crate::delivery::runs;
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::formats::inputs::check_trigger_paths;
@@ -24,7 +25,8 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<WorkspaceGit
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     let workspace = workspaces::service::find(&conn, ctx.scope, id).await?.ok_or(NOT_FOUND)?;
-    let found = tracked::find_all(&conn, vec![id]).await?.pop().ok_or(NOT_FOUND)?;
+    let mut found = tracked::find_all(&conn, vec![id]).await?.pop().ok_or(NOT_FOUND)?;
+    found.depends_on.retain(|upstream| ctx.reaches(*upstream));
     Ok(view(&conn, workspace.business_unit_id, found).await?)
 }
 
@@ -63,6 +65,8 @@ pub async fn update(
     new.apply_mode = apply_mode.unwrap_or(new.apply_mode);
     new.spec.trigger_paths = trigger_paths.unwrap_or(new.spec.trigger_paths);
     tracked::set_settings(&tx, &new).await?;
+    new.held_by = new.held_by.filter(|_| new.is_opted_in);
+    runs::service::start_waiting(&tx, deps, id).await?;
     if let Some(repository) = new.repository_id.filter(|_| new.is_opted_in || new.fingerprint.is_some()) {
         requests::sync(&tx, deps.ids, unit, repository).await?;
     }

@@ -105,7 +105,7 @@ pub(super) async fn list(
 // The no-op update returns and locks an existing row.
 const ENSURE: &str = "
     INSERT INTO repositories (id, business_unit_id, key, url) VALUES ($1, $2, $3, $4)
-    ON CONFLICT (business_unit_id, key) DO UPDATE SET key = repositories.key RETURNING id";
+    ON CONFLICT (business_unit_id, key) DO UPDATE SET url = repositories.url RETURNING id";
 
 /// The unit's repository with this key, created if necessary, and locked.
 pub(super) async fn ensure(

@@ -116,7 +116,8 @@ const SET_PUSH_RUNS: &str = "
     WITH new AS (SELECT * FROM unnest($1, $2) AS new (workspace_id, run_id)), followed AS (
         UPDATE pull_request_workspaces l SET apply_run_id = new.run_id
         FROM new JOIN workspaces w ON w.id = new.workspace_id JOIN runs old ON old.id = w.push_run_id
-        WHERE l.workspace_id = w.id AND l.apply_run_id = old.id AND (old.status = 'failed' OR old.status_reason = 'superseded')
+        WHERE l.workspace_id = w.id AND l.apply_run_id = old.id
+          AND (old.status_reason = 'superseded' OR (old.status = 'failed' AND old.cancel_requested_at IS NULL))
     )
     UPDATE workspaces w SET push_run_id = new.run_id FROM new WHERE w.id = new.workspace_id";
 
@@ -136,10 +137,11 @@ pub(crate) async fn release(tx: &Tx<'_>, ids: Vec<WorkspaceId>) -> Result<(), Db
     tx.execute(RELEASE, &[&ids]).await.map(drop)
 }
 
+// Opting out ends a pull request's hold, which is the way out while the forge is unavailable.
 const SET_SETTINGS: &str = "
     UPDATE workspaces
     SET webhook_enabled = $2, apply_mode = $3, trigger_paths = $4, depends_on = $5, version = version + 1,
-        updated_at = plumbline_now()
+        updated_at = plumbline_now(), held_by_pull_request_id = CASE WHEN $2 THEN held_by_pull_request_id END
     WHERE id = $1";
 
 pub(super) async fn set_settings(tx: &Tx<'_>, new: &Tracked) -> Result<(), DbError> {

@@ -171,7 +171,11 @@ fn pull_request(number: i64, is_relevant: bool) -> Hint {
 fn comment(number: i64, is_new: bool, text: &str) -> Hint {
     if !is_new {
         irrelevant("Edited and deleted comments are not commands. Post a new comment.", Some(number))
-    } else if text.split_whitespace().next().is_some_and(|word| word.eq_ignore_ascii_case("plumb")) {
+    } else if text
+        .split_whitespace()
+        .next()
+        .is_some_and(|word| word.trim_start_matches(['\u{feff}', '`']).eq_ignore_ascii_case("plumb"))
+    {
         Hint::PullRequest(number)
     } else {
         irrelevant("The comment does not start with `plumb`.", Some(number))

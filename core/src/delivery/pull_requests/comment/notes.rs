@@ -20,7 +20,9 @@ pub(super) fn render(detail: Detail, entry: &Entry<'_>) -> String {
     if let Some(waiting) = run.waiting.as_ref().filter(|_| detail != Detail::Counts) {
         notes.push(format!("is waiting: {}", prose(&waiting.reason, REASON_CHARS_MAX)));
     }
-    notes.extend(run.carry_over.as_ref().and_then(|carry_over| comparison(detail, carry_over)));
+    if entry.stage == Stage::AwaitingApproval {
+        notes.extend(run.carry_over.as_ref().and_then(|carry_over| comparison(detail, carry_over)));
+    }
     for (rule, missing) in missing_approvals(entry).iter().take(RULES_MAX) {
         let rule = if detail == Detail::Counts {
             "an approval rule".to_owned()

@@ -42,10 +42,13 @@ pub(crate) async fn attempt(
     }
     // The first of equals, which is the newest.
     let best = compared.into_iter().min_by_key(|(differences, _)| !differences.is_empty());
-    if run.allow_destroy
-        && !best.as_ref().is_some_and(|(differences, plan)| differences.is_empty() && plan.allow_destroy)
-    {
-        return Ok(true);
+    if run.allow_destroy {
+        let approving =
+            best.as_ref().filter(|(differences, plan)| differences.is_empty() && plan.allow_destroy);
+        let Some((_, plan)) = approving else { return Ok(true) };
+        if valid_votes(tx, plan).await?.is_empty() {
+            return Ok(true);
+        }
     }
     if let Some((differences, plan)) = best {
         let reason = match differences.is_empty() {
@@ -87,13 +90,11 @@ async fn carry_votes(
         }
         checked => checked?,
     }
-    let (Some(from), Some(to)) = (plan.run.approval_digest, run.run.approval_digest) else {
-        return Err(RunError::NotFound("plan"));
-    };
+    let to = run.run.approval_digest.ok_or(RunError::NotFound("plan"))?;
     let mut outcome =
         Err("the approvals are over 7 days old, or their users can no longer approve".to_owned());
     let mut has_votes = false;
-    for vote in approval_rules::service::valid_votes(tx, plan.run.id, from, VOTE_AGE_MAX).await? {
+    for vote in valid_votes(tx, plan).await? {
         let approved = approved(&run.run, workspace, to);
         match approval_rules::service::vote(tx, &approved, Some(vote.user_id), vote.comment.as_deref())
             .await?
@@ -109,4 +110,9 @@ async fn carry_votes(
         }
     }
     Ok(outcome.and(workspace.locked.as_ref().map_or(Ok(()), |locked| Err(format!("the {locked}")))))
+}
+
+async fn valid_votes(tx: &Tx<'_>, plan: &StoredRun) -> Result<Vec<approval_rules::Vote>, RunError> {
+    let digest = plan.run.approval_digest.ok_or(RunError::NotFound("plan"))?;
+    Ok(approval_rules::service::valid_votes(tx, plan.run.id, digest, VOTE_AGE_MAX).await?)
 }

@@ -316,13 +316,13 @@ pub async fn find_workspace_of(
     Ok(store::find(query, Some(unit), id).await?.map(|run| run.run.workspace_id))
 }
 
-/// The branch of a run of the unit.
+/// The branch of a run of the unit. For a pull request it is the head's ref: its code is not on the target branch.
 pub async fn find_branch(
     query: &impl Query,
     unit: BusinessUnitId,
     id: RunId,
 ) -> Result<Option<String>, DbError> {
-    Ok(store::find(query, Some(unit), id).await?.map(|run| run.run.branch))
+    Ok(store::find(query, Some(unit), id).await?.map(|run| run.head_ref.unwrap_or(run.run.branch)))
 }
 
 /// The newest run that brought a workspace to a commit as a whole.

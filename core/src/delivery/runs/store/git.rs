@@ -110,9 +110,9 @@ pub(crate) async fn has_dependents(
 
 const IS_CURRENT_PLAN: &str = "
     SELECT 1 FROM pull_request_workspaces l JOIN pull_requests p ON p.id = l.pull_request_id
-    WHERE l.workspace_id = $1 AND l.plan_run_id = $2 AND p.status = 'open'";
+    WHERE l.workspace_id = $1 AND l.plan_run_id = $2 AND p.status <> 'closed' AND NOT p.is_landed";
 
-/// Whether a run is the latest plan of an open pull request.
+/// Whether a run is the latest plan of a pull request that is neither closed nor landed.
 pub(crate) async fn is_current_plan(
     query: &impl Query,
     workspace: WorkspaceId,

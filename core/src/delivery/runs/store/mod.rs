@@ -253,13 +253,13 @@ pub(super) async fn find_all(query: &impl Query, ids: Vec<RunId>) -> Result<Vec<
     query.query(FIND_ALL, &[&ids]).await?.iter().map(|row| Ok(stored_run(row)?.run)).collect()
 }
 
-// Part of a workspace, or its state alone, proves nothing of a commit.
+// Part of a workspace, or its state alone, proves nothing of a commit. Nor does a pull request, whose head was merged first.
 const LAST_APPLIED: &str = concat!(
     "SELECT ",
     run_columns!(),
     " FROM runs r",
     held!(),
-    " WHERE r.workspace_id = $1 AND r.status = $2 AND NOT r.options ?| ARRAY['targets', 'refresh_only']
+    " WHERE r.workspace_id = $1 AND r.status = $2 AND NOT r.options ?| ARRAY['targets', 'refresh_only'] AND r.pull_request_id IS NULL
       ORDER BY r.id DESC LIMIT 1"
 );
 
