@@ -4,10 +4,10 @@ use clap::{Args as ClapArgs, Parser, Subcommand};
 
 use crate::api::Server;
 use crate::commands::{
-    admin, api_keys, approval_rules, approvals, audit, backends, business_units, catalog, ci_logins,
-    cloud_accounts, completions, config, git_credentials, instances, integrations, logins, passwords,
-    policies, runs, schedules, sessions, state_locks, tasks, terraform, tfstates, users, variable_sets,
-    variables, waivers, workspaces,
+    admin, api_keys, approval_rules, approvals, audit, backends, business_units, catalog, changelog,
+    ci_logins, cloud_accounts, completions, config, forge_identities, git_credentials, instances,
+    integrations, logins, passwords, policies, repositories, runs, schedules, sessions, state_locks, tasks,
+    terraform, tfstates, users, variable_sets, variables, waivers, workspaces,
 };
 
 const EXAMPLES: &str = "\
@@ -90,6 +90,15 @@ pub enum Command {
     Approve(approvals::ApproveArgs),
     /// Reject a run's plan.
     Reject(approvals::RejectArgs),
+    /// Connect Git repositories, and inspect their pull requests and webhook deliveries.
+    #[command(subcommand)]
+    Repo(repositories::RepoCommand),
+    /// Link your GitHub, GitLab or Forgejo account to use pull request commands.
+    #[command(subcommand)]
+    Forge(forge_identities::ForgeCommand),
+    /// Manage the changelog of merged pull requests and manual entries.
+    #[command(subcommand)]
+    Changelog(changelog::ChangelogCommand),
     /// Manage rules for who must approve plans.
     #[command(subcommand)]
     ApprovalRule(approval_rules::ApprovalRuleCommand),

@@ -5,9 +5,10 @@ use clap::{Command, CommandFactory as _};
 use crate::args::Args;
 
 /// Each heading and its commands, in display order.
-const GROUPS: [(&str, &[&str]); 7] = [
+const GROUPS: [(&str, &[&str]); 8] = [
     ("Get started", &["login", "logout", "whoami", "doctor", "accept-invite", "completions"]),
     ("Workspaces and runs", &["workspace", "run", "approve", "reject", "schedule", "var", "variable-set"]),
+    ("Git", &["repo", "forge", "changelog"]),
     ("State", &["state", "lock", "tf", "backend-config"]),
     ("Policies and approvals", &["policy", "waiver", "approval-rule"]),
     ("Service catalog", &["catalog", "instance", "fleet"]),

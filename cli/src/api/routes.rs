@@ -146,6 +146,22 @@ routes! {
     GET_GIT_CREDENTIAL_USAGE: 1 = Get "/api/v1/git-credentials/{id}/usage";
     TEST_GIT_CREDENTIAL: 1 = Post "/api/v1/git-credentials/{id}/test";
 
+    LIST_REPOSITORIES: 0 = Get "/api/v1/repositories";
+    CONNECT_REPOSITORY: 0 = Post "/api/v1/repositories";
+    GET_REPOSITORY: 1 = Get "/api/v1/repositories/{id}";
+    UPDATE_REPOSITORY: 1 = Patch "/api/v1/repositories/{id}";
+    SYNC_REPOSITORY: 1 = Post "/api/v1/repositories/{id}/sync";
+    LIST_DELIVERIES: 0 = Get "/api/v1/deliveries";
+    LIST_PULL_REQUESTS: 0 = Get "/api/v1/pull-requests";
+    GET_PULL_REQUEST: 1 = Get "/api/v1/pull-requests/{id}";
+    LIST_FORGE_IDENTITIES: 0 = Get "/api/v1/forge-identities";
+    CREATE_FORGE_IDENTITY: 0 = Post "/api/v1/forge-identities";
+    DELETE_FORGE_IDENTITY: 1 = Delete "/api/v1/forge-identities/{id}";
+    LIST_CHANGELOG: 0 = Get "/api/v1/changelog";
+    CREATE_CHANGELOG_ENTRY: 0 = Post "/api/v1/changelog";
+    DELETE_CHANGELOG_ENTRY: 1 = Delete "/api/v1/changelog/{id}";
+    SYNC_CHANGELOG: 0 = Post "/api/v1/changelog/sync";
+
     LIST_WORKSPACES: 0 = Get "/api/v1/workspaces";
     CREATE_WORKSPACE: 0 = Post "/api/v1/workspaces";
     DISCOVER_WORKSPACES: 0 = Post "/api/v1/workspaces/discover";
@@ -153,6 +169,8 @@ routes! {
     GET_WORKSPACE: 1 = Get "/api/v1/workspaces/{id}";
     UPDATE_WORKSPACE: 1 = Put "/api/v1/workspaces/{id}";
     DELETE_WORKSPACE: 1 = Delete "/api/v1/workspaces/{id}";
+    GET_WORKSPACE_GIT: 1 = Get "/api/v1/workspaces/{id}/git";
+    UPDATE_WORKSPACE_GIT: 1 = Patch "/api/v1/workspaces/{id}/git";
     LIST_BRANCHES: 1 = Post "/api/v1/workspaces/{id}/branches";
     LIST_STATE_CONSUMERS: 1 = Get "/api/v1/workspaces/{id}/state-consumers";
     SHARE_STATE: 1 = Put "/api/v1/workspaces/{id}/state-consumers";
@@ -248,6 +266,7 @@ routes! {
     GET_RUN: 1 = Get "/api/v1/runs/{id}";
     CANCEL_RUN: 1 = Post "/api/v1/runs/{id}/cancel";
     PROMOTE_RUN: 1 = Post "/api/v1/runs/{id}/promote";
+    RELEASE_RUN: 1 = Post "/api/v1/runs/{id}/release";
     REPEAT_RUN: 1 = Post "/api/v1/runs/{id}/repeat";
     LIST_RUN_VARIABLES: 1 = Get "/api/v1/runs/{id}/variables";
     LIST_STEPS: 1 = Get "/api/v1/runs/{id}/steps";

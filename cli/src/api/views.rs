@@ -1,6 +1,7 @@
 //! What people are shown, read from the API's documents. Lenient: only ids and what decides must be there.
 
 mod administration;
+mod git;
 mod policies;
 mod states;
 mod variables;
@@ -16,7 +17,11 @@ pub use administration::{
     GitCredentialUsage, Invite, IssuerKey, JwtSecret, MaskedSecret, Me, Membership, MintedApiKey,
     RotatedIssuerKey, Session, Tunable, User, UsingWorkspace,
 };
-pub use plumbline_core::delivery::runs::Waiting;
+pub use git::{
+    ChangelogEntry, ConnectedRepository, Delivery, ForgeIdentity, ForgeLinkCode, PullRequest,
+    PullRequestWorkspace, Repository, SyncResult, WorkspaceGit,
+};
+pub use plumbline_core::delivery::runs::{CarryOver, Waiting};
 pub use plumbline_core::formats::plans::AttributeChange;
 pub use policies::{Policy, PolicyTest, PolicyVerification};
 pub use states::{
@@ -94,6 +99,9 @@ pub struct Run {
     pub branch: Option<String>,
     pub message: Option<String>,
     pub commit_sha: Option<String>,
+    pub pull_request_id: Option<String>,
+    pub base_sha: Option<String>,
+    pub carry_over: Option<CarryOver>,
     pub tool: Option<String>,
     pub tool_version: Option<String>,
     #[serde(default)]
@@ -119,6 +127,11 @@ impl Run {
             "planned" => matches!(self.command.as_str(), "plan" | "drift"),
             _ => false,
         }
+    }
+
+    /// Whether it is the finished plan of a pull request, which can be approved before the merge.
+    pub fn is_pull_request_plan(&self) -> bool {
+        self.command == "plan" && self.status == "planned" && self.pull_request_id.is_some()
     }
 }
 

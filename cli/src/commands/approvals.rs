@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::runs::{Follow, Logs, finish, plans};
 use crate::api::routes;
-use crate::api::views::Run;
+use crate::api::views::{Run, WorkspaceGit};
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::confirm;
@@ -16,6 +16,9 @@ use crate::output::confirm;
 #[command(
     after_help = "Shows the plan, asks for confirmation, and follows the apply until it finishes. The approval fails if the
 plan has changed since it was shown.
+
+Approving a pull request's plan applies nothing yet. The approval carries over to the run that the
+merge starts, if that run's plan is equivalent.
 
 Examples:
   plumb approve 0190f3c2-…
@@ -53,7 +56,7 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
     let id = args.run.to_string();
     let run: Run = app.client.call(routes::GET_RUN, [&id]).send().await?.read()?;
     anyhow::ensure!(
-        run.status == "awaiting_approval",
+        run.status == "awaiting_approval" || run.is_pull_request_plan(),
         "run {id} is {}, not awaiting approval; see plumb run show {id}",
         run.status
     );
@@ -63,14 +66,26 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
     } else {
         app.screen.print(&plan)?;
     }
-    if !args.yes && !confirm("Apply this plan?", "--yes").await? {
+    let mut question = "Apply this plan?";
+    if run.is_pull_request_plan() {
+        app.screen.note(on_merge(app, &run).await?);
+        question = "Approve this plan in advance?";
+    }
+    if !args.yes && !confirm(question, "--yes").await? {
         app.screen.note("Nothing was approved.");
         return Ok(Outcome::WaitsForApproval);
     }
-    let follow = Follow::from_now(app, &id, Logs::beside(&app.screen)).await?;
     let body =
         json!({ "digest": run.approval_digest, "comment": args.comment, "break_glass": args.break_glass });
-    let approved = app.client.call(routes::APPROVE_RUN, [&id]).fields(body).send().await?;
+    let call = app.client.call(routes::APPROVE_RUN, [&id]).fields(body);
+    if run.is_pull_request_plan() {
+        let text = format!(
+            "Approved run {id} in advance; nothing is applied yet. Details: plumb run approvals {id}"
+        );
+        return app.report(&call.send().await?, &text);
+    }
+    let follow = Follow::from_now(app, &id, Logs::beside(&app.screen)).await?;
+    let approved = call.send().await?;
     if approved.read::<Run>()?.status == "awaiting_approval" {
         app.show(&approved, |screen, run: Run| {
             screen.print(&format!("More approvals are required. Details: plumb run approvals {}", run.id))
@@ -91,6 +106,25 @@ pub async fn reject(app: &App, args: &RejectArgs) -> anyhow::Result<Outcome> {
     let body = json!({ "comment": args.comment });
     let rejected = app.client.call(routes::REJECT_RUN, [&args.run.to_string()]).fields(body).send().await?;
     app.show(&rejected, |screen, run: Run| {
-        screen.print(&format!("Rejected run {}; its status is {}.", run.id, run.status))
+        screen.print(&format!("Rejected run {}; its status is {}.", run.id, run.status))?;
+        if run.pull_request_id.is_some() {
+            screen.note(
+                "The pull request stays open. Approvals of this plan will not carry over to the merge.",
+            );
+        }
+        Ok(())
+    })
+}
+
+/// The effect that approving a pull request's plan has on the merge.
+async fn on_merge(app: &App, run: &Run) -> anyhow::Result<&'static str> {
+    let git: WorkspaceGit =
+        app.client.call(routes::GET_WORKSPACE_GIT, [&run.workspace_id]).send().await?.read()?;
+    Ok(match git.apply_mode.as_str() {
+        "plan_only" => "The workspace is plan-only, so merging the pull request applies nothing.",
+        _ => {
+            "Merging the pull request starts a new plan. If it is equivalent to this plan and the approval rules are \
+             met, it is applied automatically. Otherwise it waits for approval."
+        }
     })
 }

@@ -284,14 +284,15 @@ fn print_usage(app: &App, usage: &Document) -> anyhow::Result<Outcome> {
 }
 
 async fn get(app: &App, text: &str) -> anyhow::Result<Document> {
-    let id = match text.parse::<uuid::Uuid>() {
-        Ok(id) => id.to_string(),
-        Err(_) => find_id(app, text).await?,
-    };
+    let id = find_id(app, text).await?;
     app.client.call(routes::GET_GIT_CREDENTIAL, [&id]).send().await
 }
 
-async fn find_id(app: &App, name: &str) -> anyhow::Result<String> {
+/// The ID of a credential given by name or ID.
+pub(super) async fn find_id(app: &App, name: &str) -> anyhow::Result<String> {
+    if let Ok(id) = name.parse::<uuid::Uuid>() {
+        return Ok(id.to_string());
+    }
     let call = app.client.call(routes::LIST_GIT_CREDENTIALS, []);
     let found = call.find(|credential: &GitCredential| credential.name == name).await?;
     Ok(found.with_context(|| format!("Git credential `{name}` not found; see plumb git-credential list"))?.id)

@@ -8,11 +8,13 @@ pub mod audit;
 pub mod backends;
 pub mod business_units;
 pub mod catalog;
+pub mod changelog;
 pub mod ci_logins;
 pub mod cloud_accounts;
 pub mod completions;
 pub mod config;
 pub mod doctor;
+pub mod forge_identities;
 pub mod git_credentials;
 pub mod instances;
 pub mod integrations;
@@ -22,6 +24,7 @@ pub mod passwords;
 pub mod policies;
 mod previews;
 pub mod rekeys;
+pub mod repositories;
 mod resources;
 pub mod runs;
 pub mod schedules;
@@ -76,6 +79,9 @@ pub async fn run(args: Args) -> anyhow::Result<Outcome> {
         Command::Schedule(command) => schedules::run(&app, command).await,
         Command::Approve(approve) => approvals::approve(&app, &approve).await,
         Command::Reject(reject) => approvals::reject(&app, &reject).await,
+        Command::Repo(command) => repositories::run(&app, command).await,
+        Command::Forge(command) => forge_identities::run(&app, command).await,
+        Command::Changelog(command) => changelog::run(&app, command).await,
         Command::ApprovalRule(command) => approval_rules::run(&app, command).await,
         Command::Policy(command) => policies::run(&app, command).await,
         Command::Waiver(command) => waivers::run(&app, command).await,
@@ -108,6 +114,11 @@ fn read_text(path: &Path) -> anyhow::Result<String> {
 /// Like [`given`], for options whose value `none` clears the field.
 fn clearable(fields: Value) -> impl Iterator<Item = (String, Value)> {
     given(fields).into_iter().map(|(name, value)| (name, if value == "none" { Value::Null } else { value }))
+}
+
+/// The new value of a list with a repeatable option and a flag that clears it; `None` if neither was passed.
+fn replacement(values: &[String], clears: bool) -> Option<&[String]> {
+    (clears || !values.is_empty()).then_some(values)
 }
 
 /// The body of an update, which must change at least one field.

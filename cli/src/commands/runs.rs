@@ -22,6 +22,7 @@ use crate::args::PageArgs;
 use crate::outcome::Outcome;
 
 pub use follow::{Follow, Logs, finish};
+pub(super) use view::warn;
 
 const FOLLOWS: &str =
     "Streams the run's logs until it finishes. Ctrl-C stops the output but does not cancel the run.
@@ -96,6 +97,11 @@ pub enum RunCommand {
         /// Reason for cancelling, recorded in the run's history.
         #[arg(long)]
         reason: Option<String>,
+    },
+    /// Let a run start without waiting for its upstream workspaces.
+    Release {
+        /// Run ID.
+        run: Uuid,
     },
     /// Start an apply run from the commit of a finished plan-only run. The new plan requires approval.
     Promote {
@@ -192,6 +198,10 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
             let call = app.client.call(routes::CANCEL_RUN, [&run.to_string()]);
             let run = call.fields(json!({ "reason": reason })).send().await?;
             app.show(&run, |screen, run: Run| screen.print(&view::cancelled(&run)))
+        }
+        RunCommand::Release { run } => {
+            let released = app.client.call(routes::RELEASE_RUN, [&run.to_string()]).send().await?;
+            app.report(&released, &format!("Released run {run}. Follow it: plumb run logs {run} --follow"))
         }
         RunCommand::Promote { run, no_wait } => {
             let call = app.client.call(routes::PROMOTE_RUN, [&run.to_string()]).body(json!({}));

@@ -4,6 +4,7 @@ mod adopt;
 mod candidates;
 mod default_branch;
 mod find;
+mod git;
 mod import;
 mod promote;
 mod share;
@@ -80,6 +81,8 @@ pub enum WorkspaceCommand {
         #[arg(long)]
         no_wait: bool,
     },
+    /// Show or change how pushes and pull requests start a workspace's runs.
+    Git(git::GitArgs),
     /// Show or set which workspaces can read this workspace's outputs with `terraform_remote_state`. Changes require
     /// the admin role.
     ShareState(share::ShareArgs),
@@ -253,6 +256,7 @@ pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome
         WorkspaceCommand::Delete { workspace, force, yes } => delete(app, &workspace, force, yes).await,
         WorkspaceCommand::Promote(args) => promote::run(app, &args).await,
         WorkspaceCommand::Branches { workspace, no_wait } => import::branches(app, &workspace, no_wait).await,
+        WorkspaceCommand::Git(args) => git::run(app, &args).await,
         WorkspaceCommand::ShareState(args) => share::run(app, &args).await,
         WorkspaceCommand::Lock { workspace, reason } => {
             let id = find_id(app, &workspace).await?;

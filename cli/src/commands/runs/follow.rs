@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use super::view;
-use crate::api::views::{LogChunk, Run, Step, Waiting};
+use crate::api::views::{CarryOver, LogChunk, Run, Step, Waiting};
 use crate::api::{Document, Page, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
@@ -55,6 +55,7 @@ pub struct Follow<'a> {
     logs: Logs,
     seen: BTreeMap<i64, Seen>,
     waiting: Option<Waiting>,
+    carry_over: Option<CarryOver>,
     progress: Progress,
 }
 
@@ -67,6 +68,7 @@ impl<'a> Follow<'a> {
             logs,
             seen: BTreeMap::new(),
             waiting: None,
+            carry_over: None,
             progress: app.screen.progress(),
         }
     }
@@ -95,6 +97,7 @@ impl<'a> Follow<'a> {
             let document = self.app.client.call(routes::GET_RUN, [&self.run_id]).send().await?;
             let run: Run = document.read()?;
             self.report_waiting(&run);
+            self.report_carry_over(&run);
             if run.is_settled() || Instant::now() >= steps_due {
                 let mut moved = false;
                 // Read after the run: when the run has settled, these are the last steps.
@@ -125,6 +128,13 @@ impl<'a> Follow<'a> {
         }
         let cancelling = if run.cancel_requested { ", being cancelled" } else { "" };
         self.progress.now(&format!("{}{cancelling}", run.status.replace('_', " ")));
+    }
+
+    fn report_carry_over(&mut self, run: &Run) {
+        if let Some(result) = run.carry_over.as_ref().filter(|_| run.carry_over != self.carry_over) {
+            self.progress.line(&format!("Approval {}", view::carry_over(result)));
+            self.carry_over = Some(result.clone());
+        }
     }
 
     /// Shows what is new about a step. Whether anything was.

@@ -4,7 +4,7 @@ use chrono::Utc;
 
 use super::plans::plan;
 use crate::api::Page;
-use crate::api::views::{Artifact, PlanSummary, Run, RunCredential, Step, Unrecorded, Waiting};
+use crate::api::views::{Artifact, CarryOver, PlanSummary, Run, RunCredential, Step, Unrecorded, Waiting};
 use crate::app::App;
 use crate::output::{Screen, Table, Tone, ago, bytes, facts, seconds};
 
@@ -91,6 +91,9 @@ pub(super) fn describe(screen: &Screen, run: &Run) -> String {
         ("waiting", run.waiting.as_ref().map(waiting)),
         ("branch", run.branch.clone()),
         ("commit", run.commit_sha.clone()),
+        ("pull request", run.pull_request_id.clone()),
+        ("base commit", run.base_sha.clone()),
+        ("approval", run.carry_over.as_ref().map(carry_over)),
         ("tool", tool),
         ("credentials", (!credentials.is_empty()).then(|| credentials.join("; "))),
         ("message", run.message.clone()),
@@ -114,6 +117,19 @@ fn credential(screen: &Screen, one: &RunCredential) -> String {
     }
 }
 
+/// Whether the approval of a pull request's plan was used for this run, or why not.
+pub(super) fn carry_over(result: &CarryOver) -> String {
+    let CarryOver { from_run_id, is_approved, differences, reason } = result;
+    if *is_approved {
+        return format!("carried over from run {from_run_id}");
+    }
+    let why = match reason {
+        Some(reason) => reason.clone(),
+        None => format!("the plans differ in {}", differences.join(", ")),
+    };
+    format!("not carried over from run {from_run_id}: {why}")
+}
+
 /// How a run ended, and what to do next.
 pub(super) async fn ending(app: &App, run: &Run) -> anyhow::Result<String> {
     let id = &run.id;
@@ -123,9 +139,18 @@ pub(super) async fn ending(app: &App, run: &Run) -> anyhow::Result<String> {
             plan(app, run).await?
         ),
         "planned" if run.command == "drift" => plan(app, run).await?,
+        "planned" if run.is_pull_request_plan() => {
+            format!("{}\n\nTo approve this plan before the merge: plumb approve {id}", plan(app, run).await?)
+        }
         "planned" => format!("{}\n\nTo apply this plan: plumb run promote {id}", plan(app, run).await?),
         "applied" => format!("{} {}", app.screen.paint(Tone::Good, "Applied."), summary(run)),
         "cancelled" => match run.status_reason.as_deref() {
+            Some("superseded") => {
+                format!(
+                    "Run {id} was superseded: {}",
+                    run.error.as_deref().unwrap_or("a newer change replaced it")
+                )
+            }
             Some(reason) => format!("Run {id} was cancelled ({}).", reason.replace('_', " ")),
             None => format!("Run {id} was cancelled."),
         },
@@ -138,8 +163,8 @@ pub(super) async fn ending(app: &App, run: &Run) -> anyhow::Result<String> {
     })
 }
 
-/// Prints a run's warnings to stderr.
-pub(super) fn warn(screen: &Screen, warnings: impl Iterator<Item = String>) {
+/// Prints warnings to stderr.
+pub(in crate::commands) fn warn(screen: &Screen, warnings: impl Iterator<Item = String>) {
     for warning in warnings {
         screen.note(&format!("{} {warning}", screen.paint(Tone::Attention, "Warning:")));
     }

@@ -1,0 +1,222 @@
+//! Repositories and their webhook deliveries.
+
+mod connect;
+mod find;
+mod pull_requests;
+
+use anyhow::Context as _;
+use chrono::Utc;
+use clap::{Args, Subcommand, ValueEnum};
+use plumbline_core::formats::forges::ForgeKind;
+use serde_json::{Value, json};
+
+use super::{git_credentials, replacement, require_changes, tasks};
+use crate::api::views::{Delivery, Repository, SyncResult};
+use crate::api::{Document, given, routes};
+use crate::app::App;
+use crate::args::PageArgs;
+use crate::outcome::Outcome;
+use crate::output::{Screen, Table, ago, facts};
+
+pub(super) use find::find_id_or_only;
+use find::{find_id, find_optional_id};
+
+/// `plumb repo …`
+#[derive(Debug, Subcommand)]
+pub enum RepoCommand {
+    /// Let a repository's pushes and pull requests start runs, and register its webhook (admin only).
+    Connect(connect::ConnectArgs),
+    /// List the repositories that workspaces use.
+    List {
+        #[command(flatten)]
+        page: PageArgs,
+    },
+    /// Show a repository's settings and its last sync.
+    Show {
+        /// Repository ID, URL or OWNER/NAME.
+        repo: String,
+    },
+    /// Change a repository's settings (admin only). Omitted options keep their values.
+    Edit(EditArgs),
+    /// Check a repository for changes now, and start the runs that they require.
+    Sync {
+        /// Repository ID, URL or OWNER/NAME (default: the only repository).
+        repo: Option<String>,
+    },
+    /// List webhook deliveries of the last 30 days, and why each did or did not start a run.
+    Deliveries {
+        /// Repository ID, URL or OWNER/NAME (default: all repositories).
+        repo: Option<String>,
+        #[command(flatten)]
+        page: PageArgs,
+    },
+    /// List pull requests, newest first.
+    Pulls(pull_requests::ListArgs),
+    /// Show a pull request with its workspaces and their runs.
+    Pull {
+        /// Repository ID, URL or OWNER/NAME.
+        repo: String,
+        /// Pull request number.
+        #[arg(value_parser = clap::value_parser!(i64).range(1..))]
+        number: i64,
+    },
+}
+
+/// `plumb repo edit`
+#[derive(Debug, Args)]
+pub struct EditArgs {
+    /// Repository ID, URL or OWNER/NAME.
+    repo: String,
+    /// Product that hosts the repository.
+    #[arg(long, value_enum)]
+    forge: Option<Forge>,
+    /// Git credential for the forge's API.
+    #[arg(long, value_name = "NAME_OR_ID")]
+    api_credential: Option<String>,
+    /// Use the repository's HTTPS clone credential for the forge's API.
+    #[arg(long, conflicts_with = "api_credential")]
+    no_api_credential: bool,
+    /// Whether operators can start plans for pull requests from forks.
+    #[arg(long, value_name = "BOOL")]
+    allow_forks: Option<bool>,
+    /// Bot whose pull requests are planned automatically; repeat for more. Replaces the existing list.
+    #[arg(long = "trusted-bot", value_name = "LOGIN")]
+    trusted_bots: Vec<String>,
+    /// Clear the list of trusted bots.
+    #[arg(long, conflicts_with = "trusted_bots")]
+    no_trusted_bots: bool,
+    /// Whether comments in a private repository include redacted attribute diffs.
+    #[arg(long, value_name = "BOOL")]
+    show_diffs: Option<bool>,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Forge {
+    /// GitHub.com or GitHub Enterprise.
+    Github,
+    /// Forgejo.
+    Forgejo,
+    /// Gitea, which is shown as `forgejo`.
+    Gitea,
+    /// GitLab.com or self-managed GitLab.
+    Gitlab,
+    /// Plain Git: pushes start runs, and there are no pull requests.
+    None,
+}
+
+impl Forge {
+    fn kind(self) -> ForgeKind {
+        match self {
+            Self::Github => ForgeKind::Github,
+            Self::Forgejo | Self::Gitea => ForgeKind::Forgejo,
+            Self::Gitlab => ForgeKind::Gitlab,
+            Self::None => ForgeKind::None,
+        }
+    }
+}
+
+/// Runs a `plumb repo` command.
+pub async fn run(app: &App, command: RepoCommand) -> anyhow::Result<Outcome> {
+    match command {
+        RepoCommand::Connect(args) => connect::run(app, &args).await,
+        RepoCommand::List { page } => list(app, &page).await,
+        RepoCommand::Show { repo } => app.show(&get(app, &repo).await?, describe),
+        RepoCommand::Edit(args) => edit(app, &args).await,
+        RepoCommand::Sync { repo } => sync(app, repo.as_deref()).await,
+        RepoCommand::Deliveries { repo, page } => deliveries(app, repo.as_deref(), &page).await,
+        RepoCommand::Pulls(args) => pull_requests::list(app, &args).await,
+        RepoCommand::Pull { repo, number } => pull_requests::show(app, &repo, number).await,
+    }
+}
+
+async fn list(app: &App, page: &PageArgs) -> anyhow::Result<Outcome> {
+    let found = app.client.call(routes::LIST_REPOSITORIES, []).page(page).send().await?;
+    let table = Table::new(&["ID", "REPOSITORY", "FORGE", "SYNCED", "ERROR"]).shrinking("ERROR");
+    let now = Utc::now();
+    app.table(&found, table, "No repositories.", |repo: Repository| {
+        [repo.id, repo.key, repo.forge, ago(repo.synced_at, now), repo.last_error.unwrap_or_default()]
+    })
+}
+
+async fn get(app: &App, text: &str) -> anyhow::Result<Document> {
+    let id = find_id(app, text).await?;
+    app.client.call(routes::GET_REPOSITORY, [&id]).send().await
+}
+
+fn describe(screen: &Screen, repo: Repository) -> anyhow::Result<()> {
+    screen.print(&facts(&[
+        ("repository", Some(repo.key)),
+        ("id", Some(repo.id)),
+        ("url", Some(repo.url)),
+        ("forge", Some(repo.forge)),
+        ("api credential", repo.api_credential_id),
+        ("allow forks", Some(repo.allow_forks.to_string())),
+        ("trusted bots", (!repo.trusted_bots.is_empty()).then(|| repo.trusted_bots.join(", "))),
+        ("show diffs", Some(repo.show_diffs.to_string())),
+        ("synced", Some(ago(repo.synced_at, Utc::now()))),
+        ("last error", repo.last_error),
+    ]))
+}
+
+async fn edit(app: &App, args: &EditArgs) -> anyhow::Result<Outcome> {
+    let credential = credential_id(app, args.api_credential.as_deref()).await?;
+    let mut fields = given(json!({
+        "forge": args.forge.map(Forge::kind), "api_credential_id": credential,
+        "allow_forks": args.allow_forks, "show_diffs": args.show_diffs,
+        "trusted_bots": replacement(&args.trusted_bots, args.no_trusted_bots),
+    }));
+    if args.no_api_credential {
+        fields.insert("api_credential_id".into(), Value::Null);
+    }
+    let body = require_changes(fields)?;
+    let seen = get(app, &args.repo).await?;
+    let current: Repository = seen.read()?;
+    let call = app.client.call(routes::UPDATE_REPOSITORY, [&current.id]).if_match(&seen).body(body);
+    app.show(&call.send().await?, describe)
+}
+
+async fn credential_id(app: &App, text: Option<&str>) -> anyhow::Result<Option<String>> {
+    let Some(text) = text else { return Ok(None) };
+    git_credentials::find_id(app, text).await.map(Some)
+}
+
+async fn sync(app: &App, repo: Option<&str>) -> anyhow::Result<Outcome> {
+    let id = find_id_or_only(app, repo).await?;
+    let started = app.client.call(routes::SYNC_REPOSITORY, [&id]).creates(None).send().await?;
+    let (task, result) = wait_for_sync(app, &started).await?;
+    // One unreadable branch does not stop the runs of the others.
+    app.report(&task, &format!("Started {}.", counted(result.runs_started, "run")))?;
+    match result.error {
+        Some(error) => anyhow::bail!("syncing the repository failed: {error}"),
+        None => Ok(Outcome::Done),
+    }
+}
+
+async fn wait_for_sync(app: &App, started: &Document) -> anyhow::Result<(Document, SyncResult)> {
+    let (document, task) = tasks::wait(app, started, "syncing the repository").await?;
+    let result = serde_json::from_value(task.result.unwrap_or_default())
+        .with_context(|| format!("cannot parse the result of task {}", task.id))?;
+    Ok((document, result))
+}
+
+async fn deliveries(app: &App, repo: Option<&str>, page: &PageArgs) -> anyhow::Result<Outcome> {
+    let id = find_optional_id(app, repo).await?;
+    let call = app.client.call(routes::LIST_DELIVERIES, []).query("repository_id", id);
+    let found = call.page(page).send().await?;
+    let table = Table::new(&["RECEIVED", "EVENT", "BRANCH OR PR", "VERDICT", "REASON"]).shrinking("REASON");
+    let now = Utc::now();
+    app.table(&found, table, "No webhook deliveries in the last 30 days.", |delivery: Delivery| {
+        let subject = delivery.pull_request_number.map(|number| format!("#{number}")).or(delivery.branch);
+        [
+            ago(delivery.created_at, now),
+            delivery.event,
+            subject.unwrap_or_else(|| "-".into()),
+            app.screen.status(&delivery.verdict),
+            delivery.reason,
+        ]
+    })
+}
+
+fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}

@@ -1,0 +1,141 @@
+//! Connecting a repository: the webhook secret, the opt-in and the first sync.
+
+use anyhow::Context as _;
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use clap::Args;
+use plumbline_core::formats::forges::{ForgeKind, host_of_key, repository_key};
+use plumbline_core::formats::repositories::{RepoUrl, Transport};
+use serde_json::{Value, json};
+
+use super::{Forge, counted, credential_id, find, wait_for_sync};
+use crate::api::views::{ConnectedRepository, SyncResult};
+use crate::api::{Server, routes};
+use crate::app::App;
+use crate::commands::{runs, workspaces};
+use crate::outcome::Outcome;
+use crate::output::facts;
+
+const STILL_CONNECTED: &str = "the repository is connected and polling continues";
+
+/// `plumb repo connect`
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Generates the business unit's webhook secret if it has none. The command is safe to repeat.
+
+Examples:
+  plumb repo connect https://github.com/acme/infra
+  plumb repo connect git@git.example.com:acme/infra.git --forge gitea --api-credential bot
+  plumb repo connect https://github.com/acme/infra --poll-only --workspace web-prod"
+)]
+pub struct ConnectArgs {
+    /// Git repository URL.
+    url: String,
+    /// Product that hosts the repository. Required for a self-hosted forge.
+    #[arg(long, value_enum)]
+    forge: Option<Forge>,
+    /// Git credential for the forge's API (default: the repository's HTTPS clone credential).
+    #[arg(long, value_name = "NAME_OR_ID")]
+    api_credential: Option<String>,
+    /// Poll for changes every minute instead of registering a webhook.
+    #[arg(long)]
+    poll_only: bool,
+    /// Workspace (name or ID) to opt in; repeat for more (default: all workspaces of the repository).
+    #[arg(long = "workspace", short, value_name = "WORKSPACE")]
+    workspaces: Vec<String>,
+}
+
+pub(super) async fn run(app: &App, args: &ConnectArgs) -> anyhow::Result<Outcome> {
+    let url = find::parse_url(&args.url)?;
+    let credential = credential_id(app, args.api_credential.as_deref()).await?;
+    let workspace_ids = workspaces::find_ids(app, &args.workspaces).await?;
+    if registers_webhook(app, args, &url).await? {
+        ensure_secret(app).await?;
+    }
+    let body = json!({
+        "url": args.url, "forge": args.forge.map(Forge::kind), "api_credential_id": credential,
+        "poll_only": args.poll_only, "workspace_ids": workspace_ids,
+    });
+    let started = app.client.call(routes::CONNECT_REPOSITORY, []).fields(body).creates(None).send().await?;
+    let connected: ConnectedRepository = started.read()?;
+    runs::warn(&app.screen, connected.warnings.iter().cloned().chain(loopback_warning(&connected)));
+
+    let (task, result) = wait_for_sync(app, &started).await.context(STILL_CONNECTED)?;
+    app.report(&task, &summary(&connected, &result))?;
+    let failures = Vec::from_iter(
+        [
+            ("The webhook could not be registered", result.webhook_error),
+            ("The first sync failed", result.error),
+        ]
+        .into_iter()
+        .filter_map(|(failure, why)| why.map(|why| format!("  {failure}: {why}"))),
+    );
+    anyhow::ensure!(
+        failures.is_empty(),
+        "{STILL_CONNECTED}, but:\n{}\nFix the cause, then run this command again.",
+        failures.join("\n")
+    );
+    app.screen.note(&next_step(&connected, &args.url));
+    Ok(Outcome::Done)
+}
+
+/// Predicts the server's choice of forge. An unknown forge needs no secret, because the server rejects the request.
+async fn registers_webhook(app: &App, args: &ConnectArgs, url: &RepoUrl) -> anyhow::Result<bool> {
+    if args.poll_only || url.transport() == Transport::Local {
+        return Ok(false);
+    }
+    if let Some(forge) = args.forge {
+        return Ok(forge.kind() != ForgeKind::None);
+    }
+    let key = repository_key(url);
+    // At version 1, the repository was recorded for a workspace and no user has chosen its forge.
+    let known = find::all(app).await?.into_iter().find(|repo| repo.key == key && repo.version > 1);
+    Ok(known.map_or_else(|| ForgeKind::of_host(host_of_key(&key)).is_some(), |repo| repo.forge != "none"))
+}
+
+/// Never replaces a secret: the webhooks of the business unit's other repositories are signed with it.
+async fn ensure_secret(app: &App) -> anyhow::Result<()> {
+    let seen = app.client.call(routes::GET_WEBHOOK, []).send().await?;
+    if seen.read::<Value>()?["secret"]["configured"] != false {
+        return Ok(());
+    }
+    let body = json!({ "secret": URL_SAFE_NO_PAD.encode(rand::random::<[u8; 32]>()) });
+    let call = app.client.call(routes::UPDATE_WEBHOOK, []).if_match(&seen).body(body);
+    call.send().await.context("cannot set the webhook secret")?;
+    app.screen.note("Generated the business unit's webhook secret.");
+    Ok(())
+}
+
+fn loopback_warning(connected: &ConnectedRepository) -> Option<String> {
+    let url: Server = connected.webhook_url.as_ref()?.parse().ok()?;
+    let warning = "the webhook URL is a loopback address, which a forge on another machine cannot reach; \
+                   use --poll-only to connect without a webhook";
+    url.is_loopback().then(|| warning.into())
+}
+
+fn summary(connected: &ConnectedRepository, result: &SyncResult) -> String {
+    let webhook = match (&connected.webhook_url, &result.webhook_error) {
+        (Some(url), None) => url.clone(),
+        (Some(url), Some(_)) => format!("{url} (not registered)"),
+        (None, _) => "none; changes are found by polling".into(),
+    };
+    facts(&[
+        ("repository", Some(connected.repository.key.clone())),
+        ("forge", Some(connected.repository.forge.clone())),
+        ("webhook", Some(webhook)),
+        ("opted in", Some(counted(connected.workspace_ids.len(), "workspace"))),
+        ("started", (result.runs_started > 0).then(|| counted(result.runs_started, "run"))),
+    ])
+}
+
+fn next_step(connected: &ConnectedRepository, url: &str) -> String {
+    let repository = &connected.repository;
+    if connected.workspace_ids.is_empty() {
+        format!("Next: plumb workspace import {url}")
+    } else if repository.forge == "none" {
+        "Next: push a change, then see plumb run list".into()
+    } else {
+        let host = host_of_key(&repository.key);
+        format!("Next: open a pull request. To use comment commands: plumb forge link {host} LOGIN")
+    }
+}

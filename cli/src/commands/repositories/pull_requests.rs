@@ -1,0 +1,86 @@
+//! Pull requests and the runs of the workspaces that they affect.
+
+use anyhow::Context as _;
+use clap::Args;
+
+use super::{find_id, find_optional_id};
+use crate::api::routes;
+use crate::api::views::{PullRequest, PullRequestWorkspace};
+use crate::app::App;
+use crate::args::PageArgs;
+use crate::outcome::Outcome;
+use crate::output::{Screen, Table, facts};
+
+/// `plumb repo pulls`
+#[derive(Debug, Args)]
+pub struct ListArgs {
+    /// Repository ID, URL or OWNER/NAME (default: all repositories).
+    repo: Option<String>,
+    /// Filter by status.
+    #[arg(long, value_parser = ["open", "merged", "closed"])]
+    status: Option<String>,
+    #[command(flatten)]
+    page: PageArgs,
+}
+
+pub(super) async fn list(app: &App, args: &ListArgs) -> anyhow::Result<Outcome> {
+    let repository = find_optional_id(app, args.repo.as_deref()).await?;
+    let call = app.client.call(routes::LIST_PULL_REQUESTS, []).query("repository_id", repository);
+    let found = call.query("status", args.status.as_ref()).page(&args.page).send().await?;
+    let table = Table::new(&["NUMBER", "STATUS", "AUTHOR", "WORKSPACES", "TITLE", "URL"]).shrinking("TITLE");
+    app.table(&found, table, "No pull requests.", |pull: PullRequest| {
+        let (status, workspaces) = (status(&pull), pull.workspaces.len().to_string());
+        [pull.number.to_string(), status, pull.author, workspaces, pull.title, pull.url]
+    })
+}
+
+pub(super) async fn show(app: &App, repo: &str, number: i64) -> anyhow::Result<Outcome> {
+    let repository = find_id(app, repo).await?;
+    let call = app.client.call(routes::LIST_PULL_REQUESTS, []).query("repository_id", Some(repository));
+    let found = call.find(|pull: &PullRequest| pull.number == number).await?;
+    let found =
+        found.with_context(|| format!("pull request {number} not found; see plumb repo pulls {repo}"))?;
+    app.show(&app.client.call(routes::GET_PULL_REQUEST, [&found.id]).send().await?, describe)
+}
+
+fn describe(screen: &Screen, pull: PullRequest) -> anyhow::Result<()> {
+    let status = status(&pull);
+    screen.print(&facts(&[
+        ("pull request", Some(format!("#{} {}", pull.number, pull.title))),
+        ("url", Some(pull.url)),
+        ("status", Some(status)),
+        ("author", Some(pull.author)),
+        ("branch", Some(format!("{} into {}", pull.head_branch, pull.base_branch))),
+        ("commit", Some(pull.head_sha)),
+        ("merge commit", pull.merge_commit_sha),
+        ("notice", pull.notice),
+        ("report error", pull.report_error),
+    ]))?;
+    screen.print("")?;
+    let mut table =
+        Table::new(&["WORKSPACE", "ENVIRONMENT", "PLAN RUN", "APPLY RUN", "NOTES"]).shrinking("NOTES");
+    for workspace in pull.workspaces {
+        let notes = notes(&workspace);
+        let [plan, apply] =
+            [workspace.plan_run_id, workspace.apply_run_id].map(|id| id.unwrap_or_else(|| "-".into()));
+        table.row([workspace.name, workspace.environment, plan, apply, notes]);
+    }
+    table.print(screen, "It affects no opted-in workspace.", None)
+}
+
+fn status(pull: &PullRequest) -> String {
+    words(&[(true, pull.status.as_str()), (pull.is_draft, "draft"), (pull.is_fork, "fork")])
+}
+
+fn notes(workspace: &PullRequestWorkspace) -> String {
+    words(&[
+        (workspace.is_removed, "directory removed"),
+        (workspace.is_outdated, "outdated"),
+        (workspace.is_provisional, "provisional"),
+        (workspace.is_held, "held"),
+    ])
+}
+
+fn words(flags: &[(bool, &str)]) -> String {
+    Vec::from_iter(flags.iter().filter(|(is_set, _)| *is_set).map(|(_, word)| *word)).join(", ")
+}

@@ -1,0 +1,93 @@
+//! The Git settings of a workspace.
+
+use clap::{Args, ValueEnum};
+use serde::Serialize;
+use serde_json::json;
+
+use super::{find_id, find_ids};
+use crate::api::views::WorkspaceGit;
+use crate::api::{given, routes};
+use crate::app::App;
+use crate::commands::{replacement, runs};
+use crate::outcome::Outcome;
+use crate::output::{Screen, facts};
+
+/// `plumb workspace git`
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Omitted options keep their values. Operators can use --enable and --disable; the other options
+require the admin role.
+
+Examples:
+  plumb workspace git web-prod   # show the settings
+  plumb workspace git web-prod --enable --trigger-path 'scripts/**' --depends-on network-prod"
+)]
+pub struct GitArgs {
+    /// Workspace name or ID.
+    workspace: String,
+    /// Let pushes and pull requests start runs.
+    #[arg(long)]
+    enable: bool,
+    /// Stop pushes and pull requests from starting runs.
+    #[arg(long, conflicts_with = "enable")]
+    disable: bool,
+    /// When changes from Git are applied.
+    #[arg(long, value_enum, value_name = "MODE")]
+    apply_mode: Option<ApplyMode>,
+    /// Additional files whose changes start runs, relative to the repository root; repeat for more. Replaces the
+    /// existing list.
+    #[arg(long = "trigger-path", value_name = "GLOB")]
+    trigger_paths: Vec<String>,
+    /// Clear the list of trigger paths.
+    #[arg(long, conflicts_with = "trigger_paths")]
+    no_trigger_paths: bool,
+    /// Workspace (name or ID) that must apply its latest change first; repeat for more. Replaces the existing list.
+    #[arg(long, value_name = "WORKSPACE")]
+    depends_on: Vec<String>,
+    /// Clear the list of upstream workspaces.
+    #[arg(long, conflicts_with = "depends_on")]
+    no_depends_on: bool,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, ValueEnum)]
+#[serde(rename_all = "snake_case")]
+enum ApplyMode {
+    /// After the change reaches the workspace's branch.
+    AfterMerge,
+    /// Also from an open pull request, with a `plumb apply` comment.
+    BeforeMerge,
+    /// Never: pushes and pull requests only start plans.
+    PlanOnly,
+}
+
+pub(super) async fn run(app: &App, args: &GitArgs) -> anyhow::Result<Outcome> {
+    let id = find_id(app, &args.workspace).await?;
+    let upstream = find_ids(app, &args.depends_on).await?.unwrap_or_default();
+    let fields = given(json!({
+        "webhook_enabled": (args.enable || args.disable).then_some(args.enable), "apply_mode": args.apply_mode,
+        "trigger_paths": replacement(&args.trigger_paths, args.no_trigger_paths),
+        "depends_on": replacement(&upstream, args.no_depends_on),
+    }));
+    let call = if fields.is_empty() {
+        app.client.call(routes::GET_WORKSPACE_GIT, [&id])
+    } else {
+        app.client.call(routes::UPDATE_WORKSPACE_GIT, [&id]).body(fields.into())
+    };
+    app.show(&call.send().await?, describe)
+}
+
+fn describe(screen: &Screen, git: WorkspaceGit) -> anyhow::Result<()> {
+    let lines = |values: &[String]| (!values.is_empty()).then(|| values.join("\n"));
+    screen.print(&facts(&[
+        ("enabled", Some(git.webhook_enabled.to_string())),
+        ("repository", git.repository_id),
+        // As --apply-mode takes it.
+        ("apply mode", Some(git.apply_mode.replace('_', "-"))),
+        ("trigger paths", lines(&git.trigger_paths)),
+        ("depends on", lines(&git.depends_on)),
+        ("latest push run", git.push_run_id),
+        ("held by pull request", git.held_by_pull_request_id),
+    ]))?;
+    runs::warn(screen, git.warnings.into_iter());
+    Ok(())
+}
