@@ -8,6 +8,7 @@ mod git_credentials;
 mod installation;
 mod people;
 mod policies;
+mod repositories;
 mod schedules;
 mod services;
 mod settings;
@@ -51,6 +52,7 @@ fn rows() -> Vec<Row> {
     rows.extend(people::rows());
     rows.extend(settings::rows());
     rows.extend(git_credentials::rows());
+    rows.extend(repositories::rows());
     rows.extend(policies::rows());
     rows.extend(gates::rows());
     rows.extend(schedules::rows());

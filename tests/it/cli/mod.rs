@@ -14,6 +14,8 @@ mod git_credentials;
 mod help;
 mod logins;
 mod problems;
+mod pull_requests;
+mod repositories;
 mod runs;
 pub mod server;
 mod sessions;

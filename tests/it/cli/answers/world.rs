@@ -6,6 +6,10 @@ use crate::cli::server::{FakeServer, Reply};
 
 /// Ids of the one thing of each kind, and the letter that stands for it in the table.
 pub(super) const IDS: &[(char, &str)] = &[
+    ('C', "0190f3c2-0000-7000-8000-000000000093"),
+    ('F', "0190f3c2-0000-7000-8000-000000000094"),
+    ('M', "0190f3c2-0000-7000-8000-000000000095"),
+    ('O', "0190f3c2-0000-7000-8000-000000000096"),
     ('G', "0190f3c2-0000-7000-8000-000000000091"),
     ('I', "0190f3c2-0000-7000-8000-0000000000a9"),
     ('K', "0190f3c2-0000-7000-8000-0000000000a1"),
@@ -55,7 +59,7 @@ pub(super) fn replies(command: &str) -> Vec<(&'static str, u16, Value)> {
         "entries": [{ "path": "stacks/web", "name": "web", "environment": "prod", "region": "eu-west-1",
                       "aws_account_id": "global", "kind": "terraform" }],
         "created": [{ "id": id('W'), "path": "stacks/web", "name": "web" }], "skipped": [],
-        "branches": ["main", "feature/x"], "default_branch": "main",
+        "branches": ["main", "feature/x"], "default_branch": "main", "runs_started": 2, "added": 3,
         "outcome": "ok", "detail": "it can be read", "repo_url": "https://git.example.com/infra.git",
         "subscription_name": "Payments", "client_email": "plumbline@p.iam.gserviceaccount.com",
         "server_version": "v1.33.1", "rules_evaluated": 3, "tests": [{ "name": "test_tags", "outcome": "passed" }], "team_name": "Acme", "bot_name": "plumbline",
@@ -133,6 +137,7 @@ pub(super) fn replies(command: &str) -> Vec<(&'static str, u16, Value)> {
         ("GET /runs/R", 200, run("apply", "awaiting_approval")),
         ("POST /runs/R/cancel", 200, run("apply", "cancelled")),
         ("POST /runs/R/promote", 201, run("apply", "pending")),
+        ("POST /runs/R/release", 200, run("apply", "pending")),
         ("POST /runs/R/repeat", 201, run("apply", "pending")),
         (
             "GET /runs/R/steps",
@@ -246,6 +251,7 @@ pub(super) fn replies(command: &str) -> Vec<(&'static str, u16, Value)> {
     .chain(people())
     .chain(super::accounts::replies())
     .chain(super::policies::replies())
+    .chain(super::repositories::replies())
     .chain(super::gates::replies())
     .chain(super::schedules::replies())
     .chain(super::services::replies())
