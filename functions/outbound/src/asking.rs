@@ -26,7 +26,7 @@ impl Asker {
 
     /// The same with room for longer answers.
     pub(crate) fn reading(mut self, bytes_max: usize) -> Self {
-        self.reach.bytes_max = bytes_max;
+        self.reach.bounds.bytes_max = bytes_max;
         self
     }
 

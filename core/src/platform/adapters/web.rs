@@ -57,7 +57,8 @@ pub struct Bounds {
 /// The limits of a call, and the private networks that it may reach over an encrypted connection.
 #[derive(Clone, Debug)]
 pub struct Reach {
-    bounds: Bounds,
+    /// The limits.
+    pub bounds: Bounds,
     private_networks: PrivateNetworks,
 }
 

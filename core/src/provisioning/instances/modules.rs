@@ -267,6 +267,7 @@ fn failure_of(run: &Run) -> Ended {
         | EndReason::Expired
         | EndReason::GateClosed
         | EndReason::Lost
+        | EndReason::Superseded
         | EndReason::UnitArchived => Ended::permanent(&why),
         EndReason::Error
         | EndReason::TimedOut

@@ -94,6 +94,7 @@ fn because(reason: EndReason) -> Option<&'static str> {
         EndReason::Lost => Some("the executor stopped responding"),
         EndReason::TimedOut => Some("the run timed out"),
         EndReason::UnitArchived => Some("the business unit was archived"),
+        EndReason::Superseded => Some("a newer run replaced it"),
         EndReason::GateClosed => Some("a scan, policy or budget gate failed"),
     }
 }
