@@ -290,6 +290,25 @@ CREATE TABLE catalogs (
     CONSTRAINT catalogs_pkey PRIMARY KEY (version)
 );
 
+CREATE TABLE changelog_entries (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    repository_id uuid,
+    pull_request_number bigint,
+    title text NOT NULL,
+    body text,
+    author text NOT NULL,
+    url text,
+    date timestamp with time zone NOT NULL,
+    deleted_at timestamp with time zone,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT changelog_entries_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT changelog_entries_business_unit_id_repository_id_fkey FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT changelog_entries_pkey PRIMARY KEY (id),
+    CONSTRAINT changelog_entries_pull_request UNIQUE (repository_id, pull_request_number),
+    CONSTRAINT changelog_entries_source CHECK (((repository_id IS NULL) = (pull_request_number IS NULL)))
+);
+
 CREATE TABLE ci_issuer_wishes (
     business_unit_id uuid NOT NULL,
     issuer text NOT NULL,
@@ -363,6 +382,27 @@ CREATE TABLE clusters (
     CONSTRAINT clusters_unit UNIQUE (business_unit_id, id)
 );
 
+CREATE TABLE deliveries (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    repository_id uuid,
+    forge text NOT NULL,
+    delivery_key text NOT NULL,
+    event text NOT NULL,
+    branch text,
+    commit_sha text,
+    pull_request_number bigint,
+    sender_account text,
+    verdict text NOT NULL,
+    reason text NOT NULL,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT deliveries_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT deliveries_business_unit_id_repository_id_fkey FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT deliveries_key UNIQUE (business_unit_id, forge, delivery_key),
+    CONSTRAINT deliveries_pkey PRIMARY KEY (id),
+    CONSTRAINT deliveries_verdict_check CHECK ((verdict = ANY (ARRAY['ignored'::text, 'queued'::text, 'started'::text, 'no_run'::text, 'failed'::text])))
+);
+
 CREATE TABLE executors (
     id uuid NOT NULL,
     business_unit_id uuid NOT NULL,
@@ -412,6 +452,23 @@ CREATE TABLE finished_tasks (
     finished_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     CONSTRAINT finished_tasks_outcome_check CHECK ((outcome = ANY (ARRAY['done'::text, 'dead'::text, 'cancelled'::text, 'superseded'::text]))),
     CONSTRAINT finished_tasks_pkey PRIMARY KEY (id)
+);
+
+CREATE TABLE forge_identities (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    user_id uuid NOT NULL,
+    host text NOT NULL,
+    login text NOT NULL,
+    account text,
+    code_hash bytea,
+    code_expires_at timestamp with time zone,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT forge_identities_account UNIQUE (business_unit_id, account),
+    CONSTRAINT forge_identities_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT forge_identities_pkey PRIMARY KEY (id),
+    CONSTRAINT forge_identities_user UNIQUE (business_unit_id, user_id, host),
+    CONSTRAINT forge_identities_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
 );
 
 CREATE TABLE gate_waivers (
@@ -478,6 +535,7 @@ CREATE TABLE git_credentials (
     created_by uuid,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     updated_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    paused_until timestamp with time zone,
     CONSTRAINT git_credentials_app CHECK (((kind = 'github_app'::text) = ((app_id IS NOT NULL) AND (installation_id IS NOT NULL) AND (api_url IS NOT NULL)))),
     CONSTRAINT git_credentials_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT git_credentials_business_unit_id_id_key UNIQUE (business_unit_id, id),
@@ -783,6 +841,68 @@ CREATE TABLE promotions (
     CONSTRAINT promotions_target FOREIGN KEY (business_unit_id, target_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE
 );
 
+CREATE TABLE pull_request_commands (
+    business_unit_id uuid NOT NULL,
+    pull_request_id uuid NOT NULL,
+    comment_id bigint NOT NULL,
+    login text NOT NULL,
+    reply text,
+    is_acknowledged boolean DEFAULT false NOT NULL,
+    CONSTRAINT pull_request_commands_business_unit_id_pull_request_id_fkey FOREIGN KEY (business_unit_id, pull_request_id) REFERENCES pull_requests(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT pull_request_commands_pkey PRIMARY KEY (pull_request_id, comment_id)
+);
+
+CREATE TABLE pull_request_workspaces (
+    business_unit_id uuid NOT NULL,
+    pull_request_id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    base_fingerprint bytea,
+    is_removed boolean DEFAULT false NOT NULL,
+    plan_run_id uuid,
+    apply_run_id uuid,
+    CONSTRAINT pull_request_workspaces_business_unit_id_pull_request_id_fkey FOREIGN KEY (business_unit_id, pull_request_id) REFERENCES pull_requests(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT pull_request_workspaces_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT pull_request_workspaces_pkey PRIMARY KEY (pull_request_id, workspace_id)
+);
+
+CREATE TABLE pull_requests (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    repository_id uuid NOT NULL,
+    number bigint NOT NULL,
+    status text,
+    title text DEFAULT ''::text NOT NULL,
+    url text DEFAULT ''::text NOT NULL,
+    author text DEFAULT ''::text NOT NULL,
+    author_account text DEFAULT ''::text NOT NULL,
+    is_draft boolean DEFAULT false NOT NULL,
+    is_fork boolean DEFAULT false NOT NULL,
+    head_branch text DEFAULT ''::text NOT NULL,
+    head_sha text DEFAULT ''::text NOT NULL,
+    base_branch text DEFAULT ''::text NOT NULL,
+    merge_commit_sha text,
+    queue_commit_sha text,
+    notice text,
+    is_landed boolean DEFAULT false NOT NULL,
+    is_unplanned boolean DEFAULT false NOT NULL,
+    needs_sync boolean DEFAULT true NOT NULL,
+    listed_update timestamp with time zone,
+    listings integer DEFAULT 0 NOT NULL,
+    sync_version bigint DEFAULT 0 NOT NULL,
+    synced_at timestamp with time zone,
+    comment_id bigint,
+    published jsonb DEFAULT '{}'::jsonb NOT NULL,
+    reporting_task_id uuid,
+    reported_at timestamp with time zone,
+    report_error text,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT pull_requests_business_unit_id_repository_id_fkey FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT pull_requests_number UNIQUE (repository_id, number),
+    CONSTRAINT pull_requests_pkey PRIMARY KEY (id),
+    CONSTRAINT pull_requests_status_check CHECK ((status = ANY (ARRAY['open'::text, 'merged'::text, 'closed'::text]))),
+    CONSTRAINT pull_requests_unit UNIQUE (business_unit_id, id)
+);
+
 CREATE TABLE quarantined_states (
     id uuid NOT NULL,
     business_unit_id uuid NOT NULL,
@@ -866,6 +986,32 @@ CREATE TABLE release_scans (
     error text,
     CONSTRAINT release_scans_cluster_id_fkey FOREIGN KEY (cluster_id) REFERENCES clusters(id) ON DELETE CASCADE,
     CONSTRAINT release_scans_pkey PRIMARY KEY (cluster_id)
+);
+
+CREATE TABLE repositories (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    key text NOT NULL,
+    url text NOT NULL,
+    forge text DEFAULT 'none'::text NOT NULL,
+    api_credential_id uuid,
+    allow_forks boolean DEFAULT false NOT NULL,
+    trusted_bots text[] DEFAULT '{}'::text[] NOT NULL,
+    show_diffs boolean DEFAULT false NOT NULL,
+    branches jsonb DEFAULT '{}'::jsonb NOT NULL,
+    pull_requests_since timestamp with time zone,
+    sync_version bigint DEFAULT 0 NOT NULL,
+    attempted_at timestamp with time zone,
+    synced_at timestamp with time zone,
+    last_error text,
+    polled_at timestamp with time zone,
+    version integer DEFAULT 1 NOT NULL,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT repositories_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT repositories_forge_check CHECK ((forge = ANY (ARRAY['github'::text, 'forgejo'::text, 'gitlab'::text, 'none'::text]))),
+    CONSTRAINT repositories_key UNIQUE (business_unit_id, key),
+    CONSTRAINT repositories_pkey PRIMARY KEY (id),
+    CONSTRAINT repositories_unit UNIQUE (business_unit_id, id)
 );
 
 CREATE TABLE resources (
@@ -991,6 +1137,14 @@ CREATE TABLE runs (
     risk text,
     options jsonb DEFAULT '{}'::jsonb NOT NULL,
     working_directory_sha256 bytea,
+    pull_request_id uuid,
+    base_sha text,
+    head_ref text,
+    effect_digest bytea,
+    effect_parts jsonb,
+    carry_over jsonb,
+    hold_reason text,
+    authors text[] DEFAULT '{}'::text[] NOT NULL,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
@@ -1474,6 +1628,14 @@ CREATE TABLE workspaces (
     instance_id uuid,
     var_files jsonb DEFAULT '[]'::jsonb NOT NULL,
     terraform_workspace text,
+    repository_id uuid,
+    linked_url text,
+    apply_mode text DEFAULT 'after_merge'::text NOT NULL,
+    trigger_paths text[] DEFAULT '{}'::text[] NOT NULL,
+    depends_on uuid[] DEFAULT '{}'::uuid[] NOT NULL,
+    fingerprint bytea,
+    push_run_id uuid,
+    held_by_pull_request_id uuid,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
@@ -1517,11 +1679,21 @@ CREATE INDEX blobs_run_artifacts ON public.blobs USING btree (split_part(key, '/
 
 CREATE INDEX blobs_run_logs ON public.blobs USING btree (created_at) WHERE (key ~~ 'runs/%/logs/%'::text);
 
+CREATE INDEX changelog_entries_by_date ON public.changelog_entries USING btree (business_unit_id, date DESC, id DESC) WHERE (deleted_at IS NULL);
+
 CREATE INDEX ci_trust_rule_workspaces_workspace ON public.ci_trust_rule_workspaces USING btree (workspace_id);
 
 CREATE INDEX ci_trust_rules_issuer ON public.ci_trust_rules USING btree (issuer);
 
 CREATE INDEX clusters_of_aws_account ON public.clusters USING btree (business_unit_id, aws_account_id) WHERE (aws_account_id IS NOT NULL);
+
+CREATE INDEX deliveries_by_age ON public.deliveries USING btree (created_at);
+
+CREATE INDEX deliveries_by_commit ON public.deliveries USING btree (repository_id, commit_sha);
+
+CREATE INDEX deliveries_of_repository ON public.deliveries USING btree (repository_id, created_at);
+
+CREATE INDEX deliveries_of_unit ON public.deliveries USING btree (business_unit_id, id DESC);
 
 CREATE INDEX executors_alive ON public.executors USING btree (status) WHERE (status <> 'stopped'::text);
 
@@ -1575,6 +1747,12 @@ CREATE UNIQUE INDEX policies_name ON public.policies USING btree (business_unit_
 
 CREATE INDEX promotions_of_target ON public.promotions USING btree (target_id);
 
+CREATE INDEX pull_request_workspaces_of_workspace ON public.pull_request_workspaces USING btree (workspace_id);
+
+CREATE INDEX pull_requests_by_merge ON public.pull_requests USING btree (repository_id, merge_commit_sha);
+
+CREATE INDEX pull_requests_of_unit ON public.pull_requests USING btree (business_unit_id, id DESC);
+
 CREATE INDEX quarantined_states_expired ON public.quarantined_states USING btree (id) WHERE (expired_at IS NOT NULL);
 
 CREATE INDEX quarantined_states_of_workspace ON public.quarantined_states USING btree (workspace_id, id DESC);
@@ -1588,6 +1766,8 @@ CREATE INDEX run_comments_of_run ON public.run_comments USING btree (run_id, id)
 CREATE INDEX run_steps_to_compact ON public.run_steps USING btree (run_id) WHERE ((log_bytes > 0) AND (log_blob_id IS NULL));
 
 CREATE INDEX runs_by_status ON public.runs USING btree (business_unit_id, status, id DESC);
+
+CREATE INDEX runs_held ON public.runs USING btree (business_unit_id) WHERE (waiting AND (hold_reason IS NOT NULL));
 
 CREATE INDEX runs_of_unit ON public.runs USING btree (business_unit_id, id DESC);
 
@@ -1655,7 +1835,13 @@ CREATE INDEX workspaces_of_gcp_project ON public.workspaces USING btree (busines
 
 CREATE UNIQUE INDEX workspaces_of_instance ON public.workspaces USING btree (instance_id) WHERE (instance_id IS NOT NULL);
 
+CREATE INDEX workspaces_of_repository ON public.workspaces USING btree (repository_id);
+
 CREATE INDEX workspaces_of_state_aws_account ON public.workspaces USING btree (business_unit_id, state_aws_account_id) WHERE (state_aws_account_id IS NOT NULL);
+
+CREATE INDEX workspaces_unlinked ON public.workspaces USING btree (id) WHERE ((linked_url IS DISTINCT FROM repo_url) AND (instance_id IS NULL));
+
+CREATE INDEX workspaces_with_upstream ON public.workspaces USING btree (business_unit_id) WHERE (depends_on <> '{}'::uuid[]);
 
 CREATE TRIGGER audit_checkpoints_no_delete BEFORE DELETE ON public.audit_checkpoints FOR EACH ROW EXECUTE FUNCTION audit_refuse();
 

@@ -51,10 +51,9 @@ const HARMLESS_ENDS: [&str; 8] = ["_prefix", "_hash", "_age", "_sealed", "_id", 
 const PLAIN: [&str; 5] = ["String", "str", "u8", "Bytes", "Value"];
 
 /// Fields that are called so and hold none, and why.
-const NO_SECRETS: [(&str, &str); 24] = [
+const NO_SECRETS: [(&str, &str); 23] = [
     ("cli/src/api/views/git.rs ForgeIdentity", "the public name of a forge account"),
     ("cli/src/commands/repositories.rs EditArgs", "the name or ID of a credential"),
-    ("cli/src/commands/repositories/connect.rs ConnectArgs", "the name or ID of a credential"),
     ("cli/src/api/views.rs Promotion", "names of variables"),
     ("cli/src/api/views/administration.rs ConfigChange", "the history holds no secret's values"),
     ("cli/src/api/views/administration.rs Tunable", "the API shows no secret's value"),

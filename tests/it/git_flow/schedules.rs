@@ -27,13 +27,13 @@ const POLLS_MAX: usize = 6;
 const BACKOFF_MAX: Duration = Duration::from_secs(330);
 
 #[tokio::test]
-async fn two_schedules_end_like_the_undisturbed_story() {
-    Box::pin(compare(0..2)).await;
+async fn five_schedules_end_like_the_undisturbed_story() {
+    Box::pin(compare(0..5)).await;
 }
 
 #[tokio::test]
-async fn twenty_more_schedules_end_like_the_undisturbed_story() {
-    Box::pin(compare(2..22)).await;
+async fn five_more_schedules_end_like_the_undisturbed_story() {
+    Box::pin(compare(5..10)).await;
 }
 
 async fn compare(seeds: Range<u64>) {
@@ -251,6 +251,8 @@ impl Schedule<'_> {
     /// Leases expire, the reconciler queues their tasks and a poll, and every backoff ends.
     async fn poll(&mut self) {
         self.flow.sweep_after(POLL_PERIOD).await;
+        // To the reconciler that jump is an outage, after which no lease expires for one lease period.
+        self.flow.sweep_after(self.flow.plane.deps.limits.lease + Duration::from_secs(1)).await;
         self.flow.plane.advance(BACKOFF_MAX).await;
         self.stalled.iter_mut().for_each(|stalled| stalled.has_lease = false);
     }

@@ -5,12 +5,12 @@ WITH run AS (
     FROM runs r JOIN workspaces w ON w.id = r.workspace_id WHERE r.id = $1
 ), named AS (
     -- A merge belongs to the author of its pull request, and any other commit to its pushers.
-    SELECT coalesce('account/' || p.author_account, 'account/' || d.sender_account, author) AS author
-    FROM run CROSS JOIN unnest(run.authors) author
-    LEFT JOIN pull_requests p ON p.repository_id = run.repository_id AND p.merge_commit_sha = substr(author, 8)
-        AND starts_with(author, 'commit/')
-    LEFT JOIN deliveries d ON d.repository_id = run.repository_id AND d.commit_sha = substr(author, 8)
-        AND starts_with(author, 'commit/') AND p.id IS NULL
+    SELECT coalesce('account/' || p.author_account, 'account/' || d.sender_account, stored.name) AS author
+    FROM run CROSS JOIN unnest(run.authors) AS stored (name)
+    LEFT JOIN pull_requests p ON p.repository_id = run.repository_id AND p.merge_commit_sha = substr(stored.name, 8)
+        AND starts_with(stored.name, 'commit/')
+    LEFT JOIN deliveries d ON d.repository_id = run.repository_id AND d.commit_sha = substr(stored.name, 8)
+        AND starts_with(stored.name, 'commit/') AND p.id IS NULL
     UNION
     SELECT 'account/' || p.author_account
     FROM run

@@ -116,6 +116,8 @@ fn attribute(attribute: &AttributeChange) -> String {
         for changed in &attribute.lines {
             let sign = changed.chars().next().filter(|sign| matches!(sign, '+' | '-')).unwrap_or(' ');
             let content = changed.strip_prefix(sign).unwrap_or(changed);
+            // With a blank sign, the user's text would start the line, where GitLab looks for quick actions.
+            let sign = if sign == ' ' { '=' } else { sign };
             text += &format!("{sign}      {}\n", line(content, LINE_CHARS_MAX));
         }
         return text;
