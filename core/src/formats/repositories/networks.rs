@@ -64,7 +64,7 @@ impl PrivateNetworks {
     }
 
     /// The networks that are open to a connection: none unless it is encrypted.
-    pub fn if_encrypted(&self, is_encrypted: bool) -> Self {
+    pub fn open_to(&self, is_encrypted: bool) -> Self {
         if is_encrypted { self.clone() } else { Self::default() }
     }
 

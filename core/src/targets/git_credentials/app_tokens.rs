@@ -159,7 +159,7 @@ async fn resolve(
     if addresses.is_empty() {
         return Err(away(host));
     }
-    let networks = networks.if_encrypted(url.scheme() == "https");
+    let networks = networks.open_to(url.scheme() == "https");
     for address in &addresses {
         networks.check(host, address.ip(), allow_private).map_err(AppTokenError::Refused)?;
     }

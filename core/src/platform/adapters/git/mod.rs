@@ -142,7 +142,7 @@ impl<'a> Git<'a> {
             repository.endpoint().ok_or_else(|| GitError::Refused("the URL has no host".into()))?;
         let is_encrypted =
             repository.transport() == Transport::Ssh || repository.as_str().starts_with("https://");
-        let networks = self.private_networks.if_encrypted(is_encrypted);
+        let networks = self.private_networks.open_to(is_encrypted);
         let addresses = resolve(host, port, self.allow_private_addresses, &networks).await?;
         match (repository.transport(), login) {
             (Transport::Ssh, Some(GitLogin::Key { private_key, host_keys })) => {
