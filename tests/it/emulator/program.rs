@@ -8,7 +8,8 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use plumbline_emulator::Facts;
 
-pub const DEADLINE: Duration = Duration::from_secs(60);
+/// Bounds a hang. Real providers can need over a minute while other tests share the cores.
+pub const DEADLINE: Duration = Duration::from_secs(240);
 
 /// Where `make test` built the programs: beside the directory of this test.
 pub fn programs() -> PathBuf {

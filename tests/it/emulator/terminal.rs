@@ -96,7 +96,7 @@ impl Terminal {
         shell.env_clear().env("PATH", "/usr/bin:/bin").env("HOME", self.checkout.join("home"));
         shell.stdin(pty.slave).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
         let running = shell.spawn().expect("sh starts").wait_with_output();
-        let output = tokio::time::timeout(DEADLINE * 3, running).await.expect(line).expect("sh ends");
+        let output = tokio::time::timeout(DEADLINE, running).await.expect(line).expect("sh ends");
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         Printed { code: output.status.code(), stdout: text(&output.stdout), stderr: text(&output.stderr) }
     }
