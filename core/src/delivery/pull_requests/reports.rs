@@ -41,7 +41,7 @@ pub(super) async fn gather(
     let find = |id: Option<RunId>| runs.iter().find(|run| Some(run.id) == id).cloned();
     let mut rows = Vec::new();
     for workspace in affected {
-        let is_approvable = rules::approvable(&workspace, &runs, takes_votes).is_some();
+        let approvable = rules::approvable(&workspace, &runs, takes_votes);
         let shown = workspace.apply_run_id.or(workspace.plan_run_id);
         let mut row = ReportRow {
             plan: find(workspace.plan_run_id),
@@ -53,10 +53,10 @@ pub(super) async fn gather(
             changes_left_out: 0,
             workspace,
         };
-        if let Some(run) = find(shown).filter(|_| is_approvable)
+        if let Some(run) = approvable
             && let Some(workspace) = workspaces::service::find(&conn, Scope::All, run.workspace_id).await?
         {
-            let standing = approvals::standing_of(&conn, &run, &workspace).await?;
+            let standing = approvals::standing_of(&conn, run, &workspace).await?;
             row.approvals = standing.approvals.len();
             row.missing_approvals =
                 standing.rules.into_iter().filter_map(|rule| Some((rule.name, rule.missing?))).collect();
