@@ -10,6 +10,7 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Component, Path, PathBuf};
 
 use plumbline_core::formats::protocol::{Merge, Source};
+use plumbline_core::formats::repositories::is_commit_id;
 use plumbline_core::targets::git_credentials::ssh;
 
 use crate::askpass;
@@ -21,7 +22,6 @@ use crate::logs::Log;
 use crate::remotes::{Remote, remote};
 use crate::session::{Session, passed_on};
 
-const COMMIT_DIGITS: [usize; 2] = [40, 64];
 /// How git and ssh say that they are not let in. Trying again would not help.
 const NOT_LET_IN: [&str; 4] =
     ["could not read Username", "could not read Password", "Authentication failed", "Permission denied ("];
@@ -98,10 +98,6 @@ async fn clone_into(
     // Last, because each submodule writes its own credential files.
     Git { answers: None, key: None, ..git }.check_out_submodules(source, depth).await?;
     Ok(commit)
-}
-
-fn is_commit_id(text: &str) -> bool {
-    COMMIT_DIGITS.contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 /// The working directory, which lies in the clone even when symlinks are followed.

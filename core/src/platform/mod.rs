@@ -21,6 +21,8 @@ pub mod attempts;
 pub mod db;
 #[cfg(feature = "store")]
 pub mod deps;
+#[cfg(feature = "git-client")]
+pub(crate) mod http_client;
 #[cfg(feature = "store")]
 pub mod ports;
 #[cfg(feature = "store")]

@@ -2,8 +2,9 @@
 //! `.gitattributes` file can select a merge driver or a filter.
 
 use plumbline_core::formats::protocol::Merge;
+use plumbline_core::formats::repositories::is_commit_id;
 
-use super::{Git, NO_SUCH_REF, is_commit_id};
+use super::{Git, NO_SUCH_REF};
 use crate::child::Output;
 use crate::error::StepError;
 

@@ -1,6 +1,7 @@
 //! Parses the commands that users post as comments.
 
 use super::model::{Command, Verb};
+use crate::formats::repositories::is_commit_id;
 
 /// The reply to `plumb help`, as plain text.
 pub(super) const HELP: &str = "Put a command in the first line of a new comment. \
@@ -88,7 +89,7 @@ impl<'a> Arguments<'a> {
 
     fn commit_sha(&mut self) -> Result<Option<String>, String> {
         let Some(sha) = self.next_value() else { return Ok(None) };
-        if matches!(sha.len(), 40 | 64) && sha.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+        if is_commit_id(sha) {
             return Ok(Some(sha.to_ascii_lowercase()));
         }
         Err(format!("{} is not a full commit SHA. To plan one workspace, use `-w NAME`.", echo(sha)))

@@ -22,16 +22,16 @@ pub(super) fn sync_task(unit: BusinessUnitId, id: RepositoryId) -> NewTask {
     NewTask::new(TaskKind::RepositorySync, unit, id, format!("repository_sync:{id}"))
 }
 
-/// Links the workspaces that are new or have a new URL, in one transaction per URL. Returns how many there were.
-pub(super) async fn link_workspaces(deps: &Deps, unit: Option<BusinessUnitId>) -> Result<usize, DbError> {
-    let unlinked = tracked::unlinked(&deps.db.conn().await?, unit).await?;
+/// Links the workspaces that are new or have a new URL, in one transaction per URL.
+pub(super) async fn link_workspaces(deps: &Deps) -> Result<(), DbError> {
+    let unlinked = tracked::unlinked(&deps.db.conn().await?, None).await?;
     for (unit, url, ids) in &unlinked {
         let mut conn = deps.db.conn().await?;
         let tx = conn.begin().await?;
         link(&tx, deps.ids, *unit, url, ids).await?;
         tx.commit().await?;
     }
-    Ok(unlinked.iter().map(|(.., ids)| ids.len()).sum())
+    Ok(())
 }
 
 /// Links workspaces with this URL to its repository, which is created if necessary.

@@ -14,7 +14,7 @@ const POLL_PRIORITY: i32 = 180;
 
 /// Links new workspaces to their repositories, and queues the syncs that are due.
 pub async fn enqueue_due(deps: &Deps) -> Result<usize, DbError> {
-    requests::link_workspaces(deps, None).await?;
+    requests::link_workspaces(deps).await?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let due = store::claim_due(&tx, BATCH).await?;

@@ -9,7 +9,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::{Hint, MalformedPayload, Payload, Push, RawDelivery};
 use crate::formats::forges::{ForgeKind, repository_key};
-use crate::formats::repositories::{LocalRepos, RepoUrl, check_branch};
+use crate::formats::repositories::{LocalRepos, RepoUrl, check_branch, is_commit_id};
 use crate::formats::text::is_line;
 
 /// Longest event name or delivery ID that is stored.
@@ -146,7 +146,7 @@ fn push(body: &Object<'_>, sender_field: &str) -> Result<Hint, MalformedPayload>
         return Ok(irrelevant(NOT_A_BRANCH, None));
     };
     let tip: String = body.get("after")?;
-    if !matches!(tip.len(), 40 | 64) || !tip.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+    if !is_commit_id(&tip) {
         return Err(MalformedPayload::Field("after"));
     }
     if tip.bytes().all(|byte| byte == b'0') {

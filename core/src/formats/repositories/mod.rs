@@ -9,5 +9,5 @@ mod repo_url;
 pub use addresses::may_reach;
 pub use directories::check_working_dir;
 pub use networks::{InvalidNetwork, PrivateNetworks};
-pub use refs::check_branch;
+pub use refs::{check_branch, is_commit_id};
 pub use repo_url::{LocalRepos, RepoUrl, Transport};

@@ -23,3 +23,8 @@ pub fn check_branch(name: &str) -> Result<(), &'static str> {
     }
     Ok(())
 }
+
+/// Whether `text` is a full SHA-1 or SHA-256 object name.
+pub fn is_commit_id(text: &str) -> bool {
+    matches!(text.len(), 40 | 64) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+}

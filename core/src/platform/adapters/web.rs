@@ -17,6 +17,7 @@ use url::Url;
 
 use crate::Deps;
 use crate::formats::repositories::PrivateNetworks;
+use crate::platform::http_client;
 use crate::platform::secrets::SecretText;
 
 pub use tls::Trust;
@@ -175,14 +176,7 @@ pub async fn ask(question: Question<'_>, reach: impl Into<Reach>) -> Result<Answ
     }
     let port = url.port_or_known_default().unwrap_or(443);
     let addresses = addresses_of(host, port, reach).await?;
-    // The provider can only be installed once; a second time changes nothing.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    let client = reqwest::Client::builder()
-        .redirect(reqwest::redirect::Policy::none())
-        .no_proxy()
-        .timeout(bounds.timeout)
-        .user_agent(concat!("plumbline/", env!("CARGO_PKG_VERSION")));
-    let (client, address) = question.trust.apply(client, url, &addresses)?;
+    let (client, address) = question.trust.apply(http_client::builder(bounds.timeout), url, &addresses)?;
     let mut answer = send(client, &question, address).await.map_err(|error| said(host, &error))?;
     match answer.status() {
         status if status.is_redirection() => {

@@ -13,6 +13,7 @@ use url::Url;
 use super::{ForgeError, failures};
 use crate::Deps;
 use crate::platform::adapters::web::{self, WebError};
+use crate::platform::http_client;
 use crate::platform::secrets::SecretText;
 
 /// The most pages that are read of one list.
@@ -72,13 +73,7 @@ impl Http {
         let reach = web::Reach::of(deps, REQUEST_TIMEOUT, RESPONSE_BYTES_MAX);
         let port = url.port_or_known_default().unwrap_or(443);
         let addresses = web::addresses_of(&host, port, reach).await.map_err(from_web)?;
-        // Fails harmlessly if a provider is already installed.
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let client = reqwest::Client::builder()
-            .redirect(reqwest::redirect::Policy::none())
-            .no_proxy()
-            .timeout(REQUEST_TIMEOUT)
-            .user_agent(concat!("plumbline/", env!("CARGO_PKG_VERSION")))
+        let client = http_client::builder(REQUEST_TIMEOUT)
             .resolve_to_addrs(&host, &addresses)
             .build()
             .map_err(|_| ForgeError::Unavailable("failed to create an HTTP client".into()))?;

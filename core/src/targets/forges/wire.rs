@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{Account, Comment, CommitStatus, ForgeError, ForgePullRequest, StatusState};
+use crate::formats::repositories::is_commit_id;
 
 /// Any object of which only the ID matters.
 #[derive(Deserialize)]
@@ -100,7 +101,7 @@ pub(super) fn text(text: impl Into<Option<String>>) -> String {
 
 /// A full SHA-1 or SHA-256 commit ID in lower case. It is safe in a URL and as an argument of Git.
 pub(super) fn commit_id(id: &str) -> Result<String, ForgeError> {
-    if matches!(id.len(), 40 | 64) && id.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+    if is_commit_id(id) {
         Ok(id.to_ascii_lowercase())
     } else {
         Err(ForgeError::Refused("a commit ID is invalid: expected 40 or 64 hexadecimal digits".into()))

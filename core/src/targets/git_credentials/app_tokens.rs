@@ -17,6 +17,7 @@ use url::Url;
 use super::AppKey;
 use super::app_keys::{self, Layout};
 use crate::formats::repositories::PrivateNetworks;
+use crate::platform::http_client;
 
 /// What goes beside an installation token.
 pub const USERNAME: &str = "x-access-token";
@@ -71,13 +72,7 @@ pub async fn mint_within(
     let url = Url::parse(&app.api_url).map_err(|_| refused("has an invalid API URL"))?;
     let addresses = resolve(&url, allow_private, networks).await?;
     let host = url.host_str().unwrap_or_default();
-    // The provider can only be installed once; a second time changes nothing.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    let client = reqwest::Client::builder()
-        .redirect(reqwest::redirect::Policy::none())
-        .no_proxy()
-        .timeout(TIMEOUT)
-        .user_agent(concat!("plumbline/", env!("CARGO_PKG_VERSION")))
+    let client = http_client::builder(TIMEOUT)
         .resolve_to_addrs(host, &addresses)
         .build()
         .map_err(|_| AppTokenError::Unavailable("failed to create an HTTP client".into()))?;

@@ -8,9 +8,10 @@ pub mod slack;
 pub mod teams;
 pub mod webhook;
 
-use super::{Event, Notice, RunFacts};
+use super::{Event, Notice};
 use crate::delivery::runs::EndReason;
 use crate::formats::protocol::RunCommand;
+use crate::formats::runs::run_url;
 
 /// A message for people.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,7 +53,7 @@ impl Message {
             facts: facts.into_iter().filter_map(|(name, value)| Some((name, value?))).collect(),
             note: run.apply_skipped.then_some("The plan had no changes, so the apply was skipped."),
             quote: run.error.clone().filter(|error| !error.trim().is_empty()),
-            link: (label, run_url(run, public_url)),
+            link: (label, run_url(public_url, run.id)),
         }
     }
 
@@ -97,9 +98,4 @@ fn because(reason: EndReason) -> Option<&'static str> {
         EndReason::Superseded => Some("a newer run replaced it"),
         EndReason::GateClosed => Some("a scan, policy or budget gate failed"),
     }
-}
-
-/// Where the run can be read.
-fn run_url(run: &RunFacts, public_url: &str) -> String {
-    format!("{public_url}/api/v1/runs/{}", run.id)
 }

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 use sha2::Sha256;
 use uuid::Uuid;
 
-use super::run_url;
 use crate::delivery::notifications::Notice;
+use crate::formats::runs::run_url;
 
 /// Rises when a field changes its meaning or goes away; new ones may come at any time.
 const VERSION: u32 = 1;
@@ -17,7 +17,7 @@ pub fn render(notice: &Notice, triggered_by: Option<&str>, public_url: &str) -> 
     body["version"] = json!(VERSION);
     body["run"]["triggered_by"] =
         json!(notice.run.triggered_by.map(|id| json!({ "id": id, "name": triggered_by })));
-    body["run"]["url"] = json!(run_url(&notice.run, public_url));
+    body["run"]["url"] = json!(run_url(public_url, notice.run.id));
     body
 }
 

@@ -17,7 +17,6 @@ use markdown::{code, counted, prose};
 
 use super::model::Report;
 use crate::formats::forges::PullRequestStatus;
-use crate::formats::ids::RunId;
 
 /// GitHub rejects a comment of more than 65,536 characters.
 const COMMENT_BYTES_MAX: usize = 60_000;
@@ -66,10 +65,6 @@ pub(super) fn render(report: &Report) -> String {
 /// Where a link to the pull request in Plumbline leads.
 pub(super) fn pull_request_url(report: &Report) -> String {
     format!("{}/api/v1/pull-requests/{}", report.public_url.trim_end_matches('/'), report.pull.id)
-}
-
-fn run_url(report: &Report, id: RunId) -> String {
-    format!("{}/api/v1/runs/{id}", report.public_url.trim_end_matches('/'))
 }
 
 /// The marker, the headline, the totals and the notice.

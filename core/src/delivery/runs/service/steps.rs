@@ -4,6 +4,7 @@ use super::reports::require_lease;
 use crate::Deps;
 use crate::delivery::runs::{RunError, pipeline, rules, store};
 use crate::formats::protocol::{StepReport, StepStatus};
+use crate::formats::repositories::is_commit_id;
 use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::db::Query;
 use crate::targets::workspaces::{Tool, check_version};
@@ -88,10 +89,7 @@ async fn pin(
     position: i16,
     report: &StepReport,
 ) -> Result<(), RunError> {
-    let well_formed = report.commit.as_ref().is_none_or(|commit| {
-        matches!(commit.len(), 40 | 64) && commit.bytes().all(|b| b.is_ascii_hexdigit())
-    });
-    if !well_formed {
+    if !report.commit.as_deref().is_none_or(is_commit_id) {
         return Err(RunError::Step { position, reason: "the commit must be 40 or 64 hex digits" });
     }
     if report.tool.as_deref().is_some_and(|tool| Tool::parse(tool).is_none()) {

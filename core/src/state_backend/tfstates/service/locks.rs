@@ -6,7 +6,8 @@ use serde_json::json;
 
 use super::{StateActor, find_row, lock_row};
 use crate::Deps;
-use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, WorkspaceId};
+use crate::formats::runs::run_url;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, Draft};
 use crate::platform::db::{DbError, Query};
@@ -63,14 +64,10 @@ pub async fn lock(
     Err(too_many_races())
 }
 
-fn run_url(deps: &Deps, run: RunId) -> String {
-    format!("{}/api/v1/runs/{run}", deps.public_url)
-}
-
 /// What whoever meets the lock is shown: a person's words as they sent them, of a run which one it is and where.
 fn told<'a>(deps: &Deps, actor: &StateActor<'_>, info: &'a LockInfo) -> Cow<'a, LockInfo> {
     let StateActor::Executor { run_id, .. } = actor else { return Cow::Borrowed(info) };
-    let url = run_url(deps, *run_id);
+    let url = run_url(&deps.public_url, *run_id);
     Cow::Owned(
         info.told_by_us(&format!("Plumbline, run {run_id}"), &format!("plumb run show {run_id}, {url}")),
     )
@@ -165,6 +162,6 @@ pub async fn get_lock(deps: &Deps, ctx: &Ctx, workspace_id: WorkspaceId) -> Resu
     let mut view = find_row(&conn, ctx.scope.unit(), workspace_id).await?.lock_view();
     let holder = view.lock_id.as_deref();
     view.waiters = store::list_waiters(&conn, workspace_id, holder, WAITER_PATIENCE_SECONDS).await?;
-    view.run_url = view.run_id.map(|run| run_url(deps, run));
+    view.run_url = view.run_id.map(|run| run_url(&deps.public_url, run));
     Ok(view)
 }
