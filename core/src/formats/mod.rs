@@ -19,6 +19,7 @@ pub mod runs;
 pub mod scans;
 pub mod shapes;
 pub mod text;
+pub mod text_files;
 pub mod workspaces;
 
 #[cfg(feature = "store")]
