@@ -7,6 +7,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde::de::{Deserializer as _, Error as _, MapAccess, Visitor};
+use serde_json::Value;
 use serde_json::value::RawValue;
 
 /// Why a plan could not be read.
@@ -20,8 +21,11 @@ pub enum PlanUnreadable {
     Format(String),
 }
 
-/// After a plan, these continue a document that was closed too early. No log line starts with them.
-const CONTINUATIONS: [char; 4] = [',', '"', '}', ']'];
+/// A line that starts with one of these is a piece of JSON, not a wrapper's message.
+const JSON_STARTS: [&str; 8] = [",", "\"", "{", "}", "]", "[{", "[\"", "[["];
+
+/// A JSON object with one of these keys is a log record of Terraform or a wrapper.
+const LOG_KEYS: [&str; 2] = ["@level", "level"];
 
 /// Longest format version that a message repeats, in characters.
 const VERSION_CHARS_MAX: usize = 20;
@@ -123,10 +127,7 @@ fn find_plan(text: &str) -> Result<&str, PlanUnreadable> {
             Some(Ok(document)) => {
                 match (check(document.get()), found) {
                     (Ok(()), Some(_)) => return Err(not_a_plan("it contains more than one plan")),
-                    (Ok(()), None) if is_continued(&rest[documents.byte_offset()..]) => {
-                        return Err(not_a_plan("invalid JSON: unexpected data after the closing brace"));
-                    }
-                    (Ok(()), None) => found = Some(document.get()),
+                    (Ok(()), None) => found = Some((at + brace, at + brace + documents.byte_offset())),
                     (Err(error), _) => refusal = refusal.or(Some(error)),
                 }
                 documents.byte_offset()
@@ -143,11 +144,25 @@ fn find_plan(text: &str) -> Result<&str, PlanUnreadable> {
         };
         at += brace + length;
     }
-    found.ok_or_else(|| refusal.unwrap_or_else(|| not_a_plan("it contains no JSON object")))
+    let (start, end) =
+        found.ok_or_else(|| refusal.unwrap_or_else(|| not_a_plan("it contains no JSON object")))?;
+    let before = text[..start].trim_end();
+    if before.ends_with('[') || before.ends_with("\":") {
+        return Err(not_a_plan("invalid JSON: unexpected data before the opening brace"));
+    }
+    let mut after = text[end..].lines().map(str::trim);
+    if after.next().is_some_and(|same_line| !same_line.is_empty()) || after.any(is_stray_json) {
+        return Err(not_a_plan("invalid JSON: unexpected data after the closing brace"));
+    }
+    Ok(&text[start..end])
 }
 
-fn is_continued(after_plan: &str) -> bool {
-    after_plan.trim_start().starts_with(CONTINUATIONS)
+/// Whether a line after the plan may be the rest of a document that was closed too early.
+fn is_stray_json(line: &str) -> bool {
+    match serde_json::from_str::<Value>(line) {
+        Ok(value) => LOG_KEYS.iter().all(|key| value.get(key).is_none()),
+        Err(_) => line == "[" || JSON_STARTS.iter().any(|start| line.starts_with(start)),
+    }
 }
 
 /// The members of an object. A repeated key is an error: a parser would silently drop one of its values.

@@ -1,6 +1,7 @@
 //! Tests of the pure half, over a corpus of plans in `tests/fixtures/plans`.
 
 mod books;
+mod cases;
 mod corpus;
 mod counts;
 mod drift;
