@@ -53,15 +53,15 @@ impl Part {
             (Self::StateValues, "outputs") => Self::Named(&Self::Output),
             (Self::Record, "change") => Self::Change,
 
-            // `manifests` holds the rendered objects of a Helm plan.
+            // `manifests` holds the rendered objects of a Helm plan, and `message` the text of a failed check.
             (Self::Plan, "manifests")
             | (Self::Output, "value")
-            | (Self::Record, "value" | "values" | "config_values" | "identity")
+            | (Self::Record, "value" | "values" | "config_values" | "identity" | "message")
             | (Self::Change, "before" | "after" | "before_identity" | "after_identity" | "importing") => {
                 Self::Value
             }
             (Self::Output, "type")
-            | (Self::Record, "sensitive_values" | "sensitive_config_values" | "config_unknown")
+            | (Self::Record, "sensitive_values" | "config_sensitive" | "config_unknown")
             | (Self::Change, "before_sensitive" | "after_sensitive" | "after_unknown") => Self::Shape,
             (Self::Variable, "value")
             | (Self::Declaration, "default")

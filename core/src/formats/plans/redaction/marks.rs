@@ -59,6 +59,23 @@ pub(super) fn redact(value: &mut Value, mark: &Value, hidden: &mut Hidden) {
     }
 }
 
+/// Empties the parts of `after_unknown` that describe a masked value, because they repeat its keys.
+pub(super) fn drop_masked_keys(unknown: &mut Value, after: &Value) {
+    let is_masked = *after == MASK || *after == MASK_CHANGED;
+    match unknown {
+        Value::Object(members) if is_masked => members.clear(),
+        Value::Array(items) if is_masked => items.clear(),
+        Value::Object(members) => {
+            let nested = members.iter_mut().filter(|(_, inner)| !inner.is_boolean());
+            nested.for_each(|(name, inner)| drop_masked_keys(inner, &after[name]));
+        }
+        Value::Array(items) => {
+            items.iter_mut().enumerate().for_each(|(at, item)| drop_masked_keys(item, &after[at]));
+        }
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
+}
+
 /// Hides what is marked before or after a change, and says where a hidden value changes.
 pub(super) fn redact_pair(
     before: &mut Value,

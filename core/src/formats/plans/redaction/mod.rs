@@ -10,7 +10,7 @@ mod names;
 mod repeats;
 
 pub use known::Scrub;
-use marks::{redact, redact_pair};
+use marks::{drop_masked_keys, redact, redact_pair};
 pub(crate) use names::is_secret as is_secret_name;
 use repeats::Hidden;
 use serde_json::{Map, Value};
@@ -25,7 +25,7 @@ pub(crate) const MASK_CHANGED: &str = "(sensitive value, changed)";
 
 /// Which mark belongs to which value, in one object. `before` and `after` are redacted together, see [`redact_change`].
 const PAIRS: [(&str, &str); 3] =
-    [("values", "sensitive_values"), ("config_values", "sensitive_config_values"), ("value", "sensitive")];
+    [("values", "sensitive_values"), ("config_values", "config_sensitive"), ("value", "sensitive")];
 
 /// The marks of a change, for what was and what will be.
 const MARKS_OF_CHANGES: [&str; 2] = ["before_sensitive", "after_sensitive"];
@@ -50,7 +50,7 @@ impl Known<'static> {
 /// Replaces every sensitive value of `terraform show -json <plan>`. Returns whether marks were missing, so that values
 /// were hidden by the names of their attributes: that is less safe.
 pub(super) fn redact_plan(plan: &mut Value, known: Known<'_>) -> bool {
-    let declared = declared_sensitive(plan);
+    let declared = sensitive_variables(plan.pointer("/configuration/root_module"));
     let by_name = plan.get("format_version").and_then(Value::as_str) == Some(FORMAT_BY_NAME);
     let mut pass = Pass { hidden: Hidden::default(), by_name, hidden_by_name: by_name };
     if let Some(Value::Object(variables)) = plan.get_mut("variables") {
@@ -69,8 +69,8 @@ pub(super) fn redact_plan(plan: &mut Value, known: Known<'_>) -> bool {
     pass.hidden_by_name
 }
 
-fn declared_sensitive(plan: &Value) -> Vec<String> {
-    let variables = plan.pointer("/configuration/root_module/variables").and_then(Value::as_object);
+fn sensitive_variables(module: Option<&Value>) -> Vec<String> {
+    let variables = module.and_then(|module| module.get("variables")?.as_object());
     variables
         .into_iter()
         .flatten()
@@ -99,8 +99,9 @@ impl Pass {
             (_, Value::Object(object)) => {
                 match part {
                     Part::Change => self.redact_change(object),
-                    Part::Record | Part::Output => self.redact_pairs(object),
-                    Part::Declaration => self.redact_default(object),
+                    Part::Record => self.redact_pairs(object),
+                    Part::Output => self.redact_output(object),
+                    Part::Declaration => self.redact_declaration(object),
                     _ => {}
                 }
                 object.iter_mut().for_each(|(name, inner)| self.redact(inner, part.child(name)));
@@ -110,11 +111,32 @@ impl Pass {
         }
     }
 
-    fn redact_default(&mut self, declaration: &mut Map<String, Value>) {
-        if is_true(declaration.get("sensitive"))
-            && let Some(default) = declaration.get_mut("default")
+    fn redact_output(&mut self, output: &mut Map<String, Value>) {
+        self.redact_pairs(output);
+        // The type of an object lists its keys.
+        if is_true(output.get("sensitive"))
+            && let Some(kind @ Value::Array(_)) = output.get_mut("type")
         {
-            self.hidden.mask(default);
+            *kind = "dynamic".into();
+        }
+    }
+
+    /// Masks the literals of sensitive variables and outputs. Below the root module, nothing else marks them.
+    fn redact_declaration(&mut self, declaration: &mut Map<String, Value>) {
+        if is_true(declaration.get("sensitive")) {
+            if let Some(default) = declaration.get_mut("default") {
+                self.hidden.mask(default);
+            }
+            self.mask_constant(declaration.get_mut("expression"));
+        }
+        for name in sensitive_variables(declaration.get("module")) {
+            self.mask_constant(declaration.get_mut("expressions").and_then(|all| all.get_mut(&name)));
+        }
+    }
+
+    fn mask_constant(&mut self, expression: Option<&mut Value>) {
+        if let Some(constant) = expression.and_then(|expression| expression.get_mut("constant_value")) {
+            self.hidden.mask(constant);
         }
     }
 
@@ -168,6 +190,9 @@ impl Pass {
             let named = [names::marks(&before), names::marks(&after)];
             redact_pair(&mut before, &mut after, named.each_ref().map(Some), &mut self.hidden);
             self.hidden_by_name = true;
+        }
+        if let Some(unknown) = change.get_mut("after_unknown") {
+            drop_masked_keys(unknown, &after);
         }
         for (name, value) in [("before", before), ("after", after)] {
             change.insert(name.to_owned(), value);
