@@ -27,7 +27,7 @@ pub use decode::PlanUnreadable;
 pub(crate) use decode::decode;
 pub use effect::EffectBuilder;
 pub use graph::{EdgeKind, GraphEdge, GraphNode, PlanGraph};
-pub use redaction::{Known, Scrub};
+pub use redaction::{Known, Scrub, SensitiveValues};
 pub(crate) use redaction::{MASK, MASK_CHANGED, is_secret_name};
 pub use risk::{PlanRisk, RiskClass};
 pub use summary::{PlanSummary, summarise};

@@ -215,6 +215,6 @@ fn is_unknown(unknown: &Value) -> bool {
 }
 
 /// An object or a list that a text is the JSON of.
-fn json_in(text: &str) -> Option<Value> {
+pub(super) fn json_in(text: &str) -> Option<Value> {
     text.trim_start().starts_with(['{', '[']).then(|| serde_json::from_str(text).ok()).flatten()
 }

@@ -4,15 +4,19 @@
 //! hidden wherever else the plan repeats it, marked there or not. Formats without marks are redacted by the names of
 //! attributes. Marks and values are found by their position in the format, never by a key alone.
 
+mod encodings;
 mod known;
 mod marks;
 mod names;
 mod repeats;
+mod search;
+mod sensitive;
 
 pub use known::Scrub;
 use marks::{drop_masked_keys, redact, redact_pair};
 pub(crate) use names::is_secret as is_secret_name;
 use repeats::Hidden;
+pub use sensitive::SensitiveValues;
 use serde_json::{Map, Value};
 
 use super::format::Part;
@@ -50,12 +54,20 @@ impl Known<'static> {
 /// Replaces every sensitive value of `terraform show -json <plan>`. Returns whether marks were missing, so that values
 /// were hidden by the names of their attributes: that is less safe.
 pub(super) fn redact_plan(plan: &mut Value, known: Known<'_>) -> bool {
+    let pass = mask_marked(plan, known.variables);
+    pass.hidden.hide_repeats(plan, Part::Plan);
+    known::scrub(plan, Part::Plan, known.scrub);
+    pass.hidden_by_name
+}
+
+/// Masks values where they are marked or declared sensitive, but not their copies.
+fn mask_marked(plan: &mut Value, secret_variables: &[&str]) -> Pass {
     let declared = sensitive_variables(plan.pointer("/configuration/root_module"));
     let by_name = plan.get("format_version").and_then(Value::as_str) == Some(FORMAT_BY_NAME);
     let mut pass = Pass { hidden: Hidden::default(), by_name, hidden_by_name: by_name };
     if let Some(Value::Object(variables)) = plan.get_mut("variables") {
         for (name, variable) in variables {
-            let is_secret = known.variables.contains(&name.as_str())
+            let is_secret = secret_variables.contains(&name.as_str())
                 || declared.contains(name)
                 || by_name && names::is_secret(name);
             if is_secret && let Some(value) = variable.get_mut("value") {
@@ -64,9 +76,7 @@ pub(super) fn redact_plan(plan: &mut Value, known: Known<'_>) -> bool {
         }
     }
     pass.redact(plan, Part::Plan);
-    pass.hidden.hide_repeats(plan, Part::Plan);
-    known::scrub(plan, Part::Plan, known.scrub);
-    pass.hidden_by_name
+    pass
 }
 
 fn sensitive_variables(module: Option<&Value>) -> Vec<String> {

@@ -28,6 +28,14 @@ pub(crate) fn is_secret(name: &str) -> bool {
     SECRET_WORDS.iter().any(|word| name.contains(word))
 }
 
+/// Whether a provider argument of this name may be a credential, such as `license_key` or an `Authorization` header.
+pub(super) fn is_credential(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    is_secret(&name)
+        || name.ends_with("key")
+        || ["authorization", "jwt", "client_cert"].iter().any(|word| name.contains(word))
+}
+
 /// Marks for a value that has none, in the form in which Terraform writes them.
 pub(super) fn marks(value: &Value) -> Value {
     match value {

@@ -9,12 +9,14 @@ use super::{MASK, MASK_CHANGED};
 use crate::formats::plans::format::Part;
 
 /// Shorter texts are only hidden where they are marked: `root` or `443` are everywhere. In bytes.
-const REPEATED_BYTES_MIN: usize = 6;
+pub(super) const REPEATED_BYTES_MIN: usize = 6;
 
 /// Hidden texts and numbers. They hold secrets, so this has no `Debug`.
 #[derive(Default)]
 pub(super) struct Hidden {
-    texts: HashSet<String>,
+    pub(super) texts: HashSet<String>,
+    /// The keys of hidden objects.
+    pub(super) keys: HashSet<String>,
     /// Those that are hidden everywhere, however short they are.
     everywhere: HashSet<String>,
 }
@@ -25,7 +27,7 @@ impl Hidden {
         self.collect(mem::replace(value, MASK.into()));
     }
 
-    /// Remembers every text and number in a value.
+    /// Remembers every text, number and key in a value.
     pub(super) fn collect(&mut self, value: Value) {
         match value {
             Value::String(text) if text.is_empty() || text == MASK || text == MASK_CHANGED => {}
@@ -36,7 +38,12 @@ impl Hidden {
                 self.texts.insert(number.to_string());
             }
             Value::Array(items) => items.into_iter().for_each(|item| self.collect(item)),
-            Value::Object(object) => object.into_iter().for_each(|(_, inner)| self.collect(inner)),
+            Value::Object(object) => {
+                for (key, inner) in object {
+                    self.keys.insert(key);
+                    self.collect(inner);
+                }
+            }
             Value::Null | Value::Bool(_) => {}
         }
     }
@@ -44,6 +51,7 @@ impl Hidden {
     /// Takes over what others remembered.
     pub(super) fn absorb(&mut self, other: Self) {
         self.texts.extend(other.texts);
+        self.keys.extend(other.keys);
     }
 
     /// Has a value hidden wherever values stand, also if it is short.

@@ -8,6 +8,7 @@ mod drift;
 mod effects;
 mod goldens;
 mod redaction;
+mod sensitive;
 
 use std::path::{Path, PathBuf};
 
