@@ -48,6 +48,7 @@ mod provider;
 mod queue;
 mod reconcile;
 mod secret_scan;
+mod sensitive_plans;
 mod soak;
 mod store;
 mod tf;
