@@ -55,6 +55,28 @@ pub fn is_line(text: &str, chars_max: usize) -> bool {
         && !text.chars().any(char::is_control)
 }
 
+/// Whether a character can be shown as text: it moves no cursor and reorders no line. Newlines and tabs can.
+pub fn is_displayable(character: char) -> bool {
+    let is_bidi_control = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    matches!(character, '\n' | '\t') || !(character.is_control() || is_bidi_control)
+}
+
+/// The address in `Name <address>` or `mailto:address`, as mail programs copy it. Any other text is only trimmed.
+pub fn bare_email(text: &str) -> &str {
+    let text = text.trim();
+    let named = text.strip_suffix('>').and_then(|rest| rest.split_once('<'));
+    // An @ before the bracket may be another recipient.
+    let address = named.filter(|(name, _)| !name.contains('@')).map_or(text, |(_, address)| address.trim());
+    address.strip_prefix("mailto:").unwrap_or(address)
+}
+
+/// The IANA time zone with this name in any letter case.
+pub fn find_time_zone(name: &str) -> Option<chrono_tz::Tz> {
+    let any_case =
+        || chrono_tz::TZ_VARIANTS.iter().copied().find(|zone| zone.name().eq_ignore_ascii_case(name));
+    name.parse().ok().or_else(any_case)
+}
+
 /// Seconds of a text such as `90s`, `1h30m` or `30d`. `None` for anything else, also for nothing.
 pub fn parse_seconds(text: &str) -> Option<u64> {
     let mut rest = text;
