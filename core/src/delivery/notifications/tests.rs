@@ -193,13 +193,15 @@ fn markup(value: &Value) -> Vec<&str> {
 }
 
 #[test]
-fn nobodys_names_call_a_whole_channel_in_slack() {
-    let body = slack::render(&Message::of(&notice(), None, URL), ID);
-    let texts = markup(&body);
-    assert_eq!(texts.len(), 8, "the facts: {texts:?}");
-    assert!(texts.contains(&"*Workspace*\nnet &lt;!channel&gt; (prod)"), "{texts:?}");
-    assert!(texts.iter().all(|text| !text.contains('<')), "{texts:?}");
+fn user_text_is_plain_text_in_slack() {
+    let mut notice = notice();
+    notice.workspace.path = Some("@here *b*\u{202e}".into());
+    let body = slack::render(&Message::of(&notice, None, URL), ID);
+    assert_eq!(markup(&body), Vec::<&str>::new());
+    let path = json!({ "type": "plain_text", "text": "Path:\n@here *b*", "emoji": false });
+    assert_eq!(body["blocks"][1]["fields"][1], path);
     assert_eq!(body["text"], "❌ Run failed: net &lt;!channel&gt;");
+    assert_eq!(body["mrkdwn"], false);
     let button = &body["blocks"][3]["elements"][0];
     assert_eq!(
         button["url"],
@@ -214,6 +216,7 @@ fn a_card_for_teams_has_runs_of_text_and_no_markup() {
     let blocks = card["body"].as_array().expect("blocks");
     assert_eq!(blocks.len(), 10, "title, facts, error: {blocks:?}");
     assert!(blocks.iter().all(|block| block["type"] != "TextBlock"), "a text block would read markdown");
+    assert_eq!(card["fallbackText"], "❌ Run failed");
     assert_eq!(card["actions"][0]["title"], "View run");
 }
 

@@ -12,6 +12,7 @@ use super::{Event, Notice};
 use crate::delivery::runs::EndReason;
 use crate::formats::protocol::RunCommand;
 use crate::formats::runs::run_url;
+use crate::formats::text::is_displayable;
 
 /// A message for people.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,10 +50,10 @@ impl Message {
         let label = if notice.event == Event::AwaitingApproval { "Review run" } else { "View run" };
         Self {
             icon,
-            title,
-            facts: facts.into_iter().filter_map(|(name, value)| Some((name, value?))).collect(),
+            title: displayable(&title),
+            facts: facts.into_iter().filter_map(|(name, value)| Some((name, displayable(&value?)))).collect(),
             note: run.apply_skipped.then_some("The plan had no changes, so the apply was skipped."),
-            quote: run.error.clone().filter(|error| !error.trim().is_empty()),
+            quote: run.error.as_deref().map(displayable).filter(|error| !error.trim().is_empty()),
             link: (label, run_url(public_url, run.id)),
         }
     }
@@ -68,6 +69,10 @@ impl Message {
             link: ("Open Plumbline", public_url.to_owned()),
         }
     }
+}
+
+fn displayable(text: &str) -> String {
+    text.chars().filter(|c| is_displayable(*c)).collect()
 }
 
 fn headline(notice: &Notice) -> (&'static str, String) {

@@ -7,21 +7,22 @@ use super::Message;
 
 /// Longest header, in characters.
 const HEADER_CHARS_MAX: usize = 150;
-/// Longest value of a field, in characters; escaped it may be five times as long, and Slack takes 2,000.
+/// Longest value of a field, in characters.
 const VALUE_CHARS_MAX: usize = 300;
 
 /// What an incoming webhook takes, and a bot with the channel beside it.
 pub fn render(message: &Message, id: Uuid) -> Value {
     let header = cut(&[message.icon, " ", &message.title].concat(), HEADER_CHARS_MAX);
-    let field = |(name, value): &(&str, String)| json!({ "type": "mrkdwn", "text": format!("*{name}*\n{}", escaped(&cut(value, VALUE_CHARS_MAX))) });
+    // Even with `verbatim`, `mrkdwn` formats *, _ and `, which cannot be escaped.
+    let field = |(name, value): &(&str, String)| plain(&format!("{name}:\n{}", cut(value, VALUE_CHARS_MAX)));
     let fields: Vec<Value> = message.facts.iter().map(field).collect();
     // Seen by whoever looks for a repetition.
     let mut blocks = vec![
-        json!({ "type": "header", "block_id": id, "text": { "type": "plain_text", "text": header, "emoji": true } }),
+        json!({ "type": "header", "block_id": id, "text": plain(&header) }),
         json!({ "type": "section", "fields": fields }),
     ];
     if let Some(note) = message.note {
-        blocks.push(json!({ "type": "context", "elements": [{ "type": "plain_text", "text": note }] }));
+        blocks.push(json!({ "type": "context", "elements": [plain(note)] }));
     }
     if let Some(quote) = &message.quote {
         let text = json!({ "type": "text", "text": quote });
@@ -29,12 +30,16 @@ pub fn render(message: &Message, id: Uuid) -> Value {
         blocks.push(json!({ "type": "rich_text", "elements": [block] }));
     }
     let (label, url) = &message.link;
-    let button = json!({ "type": "button", "url": url, "text": { "type": "plain_text", "text": label } });
+    let button = json!({ "type": "button", "url": url, "text": plain(label) });
     blocks.push(json!({ "type": "actions", "elements": [button] }));
-    json!({ "text": escaped(&header), "blocks": blocks, "unfurl_links": false })
+    json!({ "text": escaped(&header), "mrkdwn": false, "blocks": blocks, "unfurl_links": false })
 }
 
-/// Slack's own three; without them somebody's branch could call everybody.
+fn plain(text: &str) -> Value {
+    json!({ "type": "plain_text", "text": text, "emoji": false })
+}
+
+/// The fallback text is parsed for `<!channel>` and links even without `mrkdwn`.
 fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }

@@ -27,7 +27,8 @@ pub fn render(message: &Message, id: Uuid) -> Value {
         "$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
         "type": "AdaptiveCard",
         "version": "1.4",
-        "fallbackText": title,
+        // Clients may read this field as Markdown, so it omits the workspace name.
+        "fallbackText": title.split(':').next(),
         "body": body,
         "actions": [{ "type": "Action.OpenUrl", "title": label, "url": url }],
     });
