@@ -40,7 +40,8 @@ impl World {
 #[tokio::test]
 async fn a_schedule_shows_its_next_three_times_and_none_while_it_is_paused() {
     let world = World::new().await;
-    let made = world.schedule("hourly", json!({ "cron": "0 * * * *", "time_zone": "UTC" })).await;
+    let made = world.schedule("hourly", json!({ "cron": "0 * * * *", "time_zone": "utc" })).await;
+    assert_eq!(made["time_zone"], "UTC");
     let times: Vec<chrono::DateTime<chrono::Utc>> =
         serde_json::from_value(made["next_times"].clone()).unwrap();
     assert_eq!(times.len(), 3);

@@ -1,11 +1,12 @@
 //! Approval rules as plain data.
 
 use chrono::{DateTime, Utc};
-use serde::{Deserialize, Serialize};
+use serde::de::IntoDeserializer as _;
+use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::formats::ids::{ApprovalRuleId, UserId, WorkspaceId};
 use crate::formats::plans::RiskClass;
-use crate::formats::text::words;
+use crate::formats::text::{find_time_zone, words};
 
 words! {
     /// A day of the week.
@@ -49,13 +50,28 @@ impl Weekday {
 #[schema(as = ApprovalWindow)]
 pub struct Window {
     /// Days of the week on which the window opens.
+    #[serde(deserialize_with = "days_in_any_case")]
     pub days: Vec<Weekday>,
     /// Local start time, such as `09:00`.
     pub from: String,
     /// Local end time, such as `17:00`.
     pub to: String,
     /// IANA time zone, such as `Europe/Vienna`.
+    #[serde(deserialize_with = "zone_in_any_case")]
     pub zone: String,
+}
+
+fn days_in_any_case<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Weekday>, D::Error> {
+    let day = |word: String| -> Result<Weekday, D::Error> {
+        Weekday::deserialize(word.to_lowercase().into_deserializer())
+    };
+    Vec::<String>::deserialize(deserializer)?.into_iter().map(day).collect()
+}
+
+/// An unknown name is kept, because the database decides which zones exist.
+fn zone_in_any_case<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    let name = String::deserialize(deserializer)?;
+    Ok(find_time_zone(&name).map_or(name, |zone| zone.name().into()))
 }
 
 /// A rule that defines which plans need approval, and from whom.

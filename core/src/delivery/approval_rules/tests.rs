@@ -95,3 +95,15 @@ fn a_rule_that_nobody_could_meet_is_refused() {
     assert_eq!(refused(with(window(&[Weekday::Mon], "09:00", "09:00"))), "window.to");
     assert!(two_people().check().is_ok());
 }
+
+#[test]
+fn a_window_accepts_days_and_a_zone_in_any_case() {
+    let read = |day: &str| {
+        let typed =
+            serde_json::json!({ "days": [day], "from": "09:00", "to": "17:00", "zone": "europe/VIENNA" });
+        serde_json::from_value::<Window>(typed)
+    };
+    let window = read("Sat").unwrap();
+    assert_eq!((window.days, window.zone.as_str()), (vec![Weekday::Sat], "Europe/Vienna"));
+    assert!(read("Caturday").is_err());
+}

@@ -35,6 +35,7 @@ pub async fn create(
     business_units::service::require_in_use::<ScheduleError>(tx, ctx, unit).await?;
     let now = store::now(tx).await?;
     let timing = timing::check(new, now, deps.limits.schedule_gap_min)?;
+    let new = &NewSchedule { time_zone: timing.zone_name().into(), ..new.clone() };
     let count = store::count(tx, workspace.id).await?;
     if count >= SCHEDULES_MAX {
         return Err(ScheduleError::TooMany(count));
@@ -87,6 +88,7 @@ pub async fn update(
             ctx.require(permission_for(new.command.into()))?;
             let now = store::now(tx).await?;
             let timing = timing::check(&new, now, deps.limits.schedule_gap_min)?;
+            let new = NewSchedule { time_zone: timing.zone_name().into(), ..new };
             let after = store::update(tx, id, &new, next(&before, &new, &timing, now)).await?;
             record(tx, ctx, &after, Action::ScheduleUpdate).await?;
             Ok(look_ahead(after))

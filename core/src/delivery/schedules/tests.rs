@@ -91,3 +91,10 @@ fn what_never_comes_comes_too_often_or_says_nothing_is_refused_by_field() {
         assert_eq!(refusal("@daily", wrong).expect("it is no zone").0, "time_zone", "{wrong:?}");
     }
 }
+
+#[test]
+fn time_zones_and_weekdays_are_accepted_in_any_case() {
+    for (typed, canonical) in [("utc", "UTC"), ("EUROPE/vienna", "Europe/Vienna")] {
+        assert_eq!(Timing::parse("0 3 * * Sat", typed).unwrap().zone_name(), canonical);
+    }
+}

@@ -8,7 +8,7 @@ use croner::Cron;
 use croner::parser::{CronParser, FixedTimeRule, Seconds, Year};
 
 use super::NewSchedule;
-use crate::formats::text::is_line;
+use crate::formats::text::{find_time_zone, is_line};
 use crate::targets::workspaces::InvalidField;
 
 const NAME_CHARS_MAX: usize = 100;
@@ -39,10 +39,15 @@ impl Timing {
             .map_err(|error| {
                 InvalidField::new("cron", format!("must be a cron expression such as 0 3 * * 1-5: {error}"))
             })?;
-        let zone = time_zone
-            .parse()
-            .map_err(|_| InvalidField::new("time_zone", "must be an IANA time zone such as Europe/Vienna"))?;
+        let zone = find_time_zone(time_zone).ok_or_else(|| {
+            InvalidField::new("time_zone", "must be an IANA time zone such as Europe/Vienna")
+        })?;
         Ok(Self { cron, zone })
+    }
+
+    /// The time zone's name in its canonical spelling.
+    pub fn zone_name(&self) -> &'static str {
+        self.zone.name()
     }
 
     /// The first time after this one; `None` if there is none, as for 30 February.
