@@ -5,6 +5,7 @@ use std::str::FromStr;
 use anyhow::Context as _;
 use chrono::Utc;
 use clap::{Args, Subcommand, ValueEnum};
+use plumbline_core::formats::text::bare_email;
 use serde::Serialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -329,8 +330,14 @@ async fn find(app: &App, text: &str) -> anyhow::Result<Option<String>> {
     if text.parse::<Uuid>().is_ok() {
         return Ok(Some(text.into()));
     }
-    let found = app.client.call(routes::LIST_USERS, []).query("email", Some(text)).send().await?;
-    Ok(found.read::<Page<User>>()?.items.pop().map(|user| user.id))
+    // The text as typed comes first: earlier releases stored `Name <address>` as the address.
+    for email in std::iter::once(text).chain(Some(bare_email(text)).filter(|bare| *bare != text)) {
+        let found = app.client.call(routes::LIST_USERS, []).query("email", Some(email)).send().await?;
+        if let Some(user) = found.read::<Page<User>>()?.items.pop() {
+            return Ok(Some(user.id));
+        }
+    }
+    Ok(None)
 }
 
 fn tell(app: &App, user: &Document, done: &str) -> anyhow::Result<Outcome> {

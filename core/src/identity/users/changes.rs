@@ -48,7 +48,7 @@ pub struct CheckedUser {
 pub async fn check_new(deps: &Deps, ctx: &Ctx, new: NewUser) -> Result<CheckedUser, UserError> {
     ctx.require(Permission::AdministerUsers)?;
     let NewUser { email, display_name, password, is_superadmin, memberships } = new;
-    let email = rules::normal_email(&email).ok_or(UserError::Email)?;
+    let email = rules::new_email(&email).ok_or(UserError::Email)?;
     check_name(display_name.as_deref())?;
     check_memberships(&memberships, &[])?;
     let password_hash = match password {

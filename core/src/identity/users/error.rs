@@ -43,7 +43,7 @@ pub enum UserError {
         reason: &'static str,
     },
     /// The e-mail cannot be one.
-    #[error("the email address must be 3 to 255 characters long and contain an @")]
+    #[error("the email address must be a single address such as ada@example.com, of at most 255 characters")]
     Email,
     /// The password will not do.
     #[error("{field}: {}", .fault.reason())]

@@ -1,13 +1,24 @@
 //! What an e-mail and a password must look like, and whose hands a person is in.
 
 use crate::formats::ids::{BusinessUnitId, UserId};
-use crate::formats::text::is_line;
+use crate::formats::text::{bare_email, is_displayable, is_line};
 
 /// The e-mail as it is stored and looked up; `None` if it cannot be one.
 pub fn normal_email(text: &str) -> Option<String> {
     let email = text.trim().to_lowercase();
     let shaped = (3..=255).contains(&email.chars().count()) && email.contains('@');
     (shaped && !email.chars().any(char::is_control)).then_some(email)
+}
+
+/// The address of a new user; `None` unless the text has exactly one.
+///
+/// Stricter than [`normal_email`], which must still find the users that earlier releases created.
+pub(super) fn new_email(text: &str) -> Option<String> {
+    let email = normal_email(bare_email(text))?;
+    let is_allowed =
+        |c: char| is_displayable(c) && !c.is_whitespace() && !"<>()[],;:\\\"@\u{feff}".contains(c);
+    let is_part = |part: &str| !part.is_empty() && part.chars().all(is_allowed);
+    email.split_once('@').is_some_and(|(name, host)| is_part(name) && is_part(host)).then_some(email)
 }
 
 /// Whether a name can be kept.
@@ -219,5 +230,24 @@ mod tests {
         for bad in ["", "  ", "a\nb", &"x".repeat(256)] {
             assert!(!check_display_name(Some(bad)), "{bad}");
         }
+    }
+
+    #[test]
+    fn a_new_user_gets_the_address_alone_and_an_existing_odd_address_is_still_found() {
+        for typed in [
+            " Ops@Example.com",
+            "Ops <ops@example.com>",
+            "\"O, P\" <ops@example.com>",
+            "mailto:ops@example.com",
+        ] {
+            assert_eq!(new_email(typed).as_deref(), Some("ops@example.com"), "{typed}");
+        }
+        assert_eq!(new_email("o'neil+é@localhost").as_deref(), Some("o'neil+é@localhost"));
+        for typed in
+            ["a@b, c@d", "a@b, C <c@d>", "A <a@b>, C <c@d>", "Ops ops@example.com", "a@b;", "@ops", "ops@"]
+        {
+            assert_eq!(new_email(typed), None, "{typed}");
+        }
+        assert_eq!(normal_email("Ops <ops@example.com>").as_deref(), Some("ops <ops@example.com>"));
     }
 }

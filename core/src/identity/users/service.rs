@@ -45,7 +45,7 @@ pub async fn me(deps: &Deps, ctx: &Ctx) -> Result<Me, UserError> {
 /// Makes the first user: a superadmin, and admin of the business unit `default`, which is made too if it is missing.
 /// [`UserError::NotFirst`] if there is any user.
 pub async fn bootstrap_admin(deps: &Deps, email: &str, password: &str) -> Result<UserId, UserError> {
-    let email = rules::normal_email(email).ok_or(UserError::Email)?;
+    let email = rules::new_email(email).ok_or(UserError::Email)?;
     check_password("password", password, &email)?;
     let hash = hash(deps, password).await?;
     deps.db
