@@ -53,7 +53,7 @@ pub(super) async fn run(app: &App, args: &ConnectArgs) -> anyhow::Result<Outcome
         ensure_secret(app).await?;
     }
     let body = json!({
-        "url": args.url, "forge": args.forge.map(Forge::kind), "api_credential_id": credential,
+        "url": url.as_str(), "forge": args.forge.map(Forge::kind), "api_credential_id": credential,
         "poll_only": args.poll_only, "workspace_ids": workspace_ids,
     });
     let started = app.client.call(routes::CONNECT_REPOSITORY, []).fields(body).creates(None).send().await?;

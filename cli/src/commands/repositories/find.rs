@@ -15,9 +15,11 @@ pub(super) async fn find_id(app: &App, text: &str) -> anyhow::Result<String> {
     }
     let (key, suffix) = match parse_url(text) {
         Ok(url) => (repository_key(&url), None),
-        Err(error) if text.contains("://") => return Err(error),
+        Err(error) if text.contains("://") || text.contains('@') => return Err(error),
         Err(_) => (text.to_lowercase(), Some(format!("/{}", text.to_lowercase()))),
     };
+    // A URL may contain a token, so messages show its key.
+    let text = if suffix.is_none() { key.as_str() } else { text };
     let (mut found, others): (Vec<_>, Vec<_>) = all(app).await?.into_iter().partition(|repo| repo.key == key);
     if let Some(suffix) = suffix.filter(|_| found.is_empty()) {
         found.extend(others.into_iter().filter(|repo| repo.key.to_lowercase().ends_with(&suffix)));

@@ -7,6 +7,7 @@ use url::{Host, Url};
 const URL_BYTES_MAX: usize = 2048;
 /// Another spelling of a path on this machine; it is stored as the plain path.
 const LOCAL_PREFIX: &str = "local://";
+const HAS_PASSWORD: &str = "must not contain a password; provide credentials separately";
 
 /// Whether repositories may be paths on this machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,7 +39,7 @@ pub struct RepoUrl {
 
 impl RepoUrl {
     /// Checks an address. The scheme and the host become lower case and trailing slashes go, so that one repository
-    /// has one spelling.
+    /// has one spelling. The username of an HTTP URL is dropped: it may be a token.
     pub fn parse(text: &str, local: LocalRepos) -> Result<Self, &'static str> {
         if text.is_empty() || text.len() > URL_BYTES_MAX {
             return Err("must be 1 to 2,048 bytes long");
@@ -110,14 +111,17 @@ impl RepoUrl {
     }
 
     fn url(text: &str) -> Result<Self, &'static str> {
-        let url = Url::parse(text).map_err(|_| "is not a URL")?;
+        let mut url = Url::parse(text).map_err(|_| "is not a URL")?;
         let transport = match url.scheme() {
             "http" | "https" => Transport::Http,
             "ssh" => Transport::Ssh,
             _ => return Err("only https, http and ssh are allowed"),
         };
-        if url.password().is_some() || (transport == Transport::Http && !url.username().is_empty()) {
-            return Err("must not contain a username or password; provide credentials separately");
+        if url.password().is_some() {
+            return Err(HAS_PASSWORD);
+        }
+        if transport == Transport::Http {
+            url.set_username("").map_err(|()| "must include a host")?;
         }
         if url.username().starts_with('-') || url.username().contains('%') {
             return Err("the SSH username must not start with a dash or contain %");
@@ -137,6 +141,10 @@ impl RepoUrl {
 
     fn scp_like(text: &str) -> Result<Self, &'static str> {
         let (place, path) = text.split_once(':').ok_or("is neither a URL nor of the form user@host:path")?;
+        // `user:password@host/path` would be read as the host `user`.
+        if !place.contains('@') && path.split('/').next().is_some_and(|first| first.contains('@')) {
+            return Err(HAS_PASSWORD);
+        }
         let (user, host) = place.split_once('@').unwrap_or(("git", place));
         let word = |word: &str| {
             !word.is_empty()

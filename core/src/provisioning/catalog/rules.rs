@@ -121,6 +121,13 @@ fn check_helm(chart: &Chart) -> Result<(), Wrong> {
 }
 
 fn check_module(service: &Service, module: &Module) -> Result<(), Wrong> {
+    // A catalog is stored as written, so a username, which may be a token, cannot be dropped from it.
+    if url::Url::parse(&module.repo).is_ok_and(|url| url.scheme() != "ssh" && !url.username().is_empty()) {
+        return Err(wrong(
+            ".terraform.repo",
+            "must not contain a username or password; remove the part before @",
+        ));
+    }
     Settings::validate(module.workspace("instance"), LocalRepos::Refused).map_err(|error| {
         let field = match error.field {
             "repo_url" => "repo",

@@ -94,6 +94,7 @@ fn a_module_is_checked_as_its_workspace_would_be() {
     parse(good).expect("a good file");
     for (was, is, place) in [
         ("https://", "https://me:secret@", "terraform.repo"),
+        ("https://", "https://secret@", "terraform.repo"),
         ("path: db", "path: ../db", "terraform.path"),
         ("v1", "../heads/main", "terraform.version"),
         ("disk", "a disk", "invalid variable \"a disk\""),
