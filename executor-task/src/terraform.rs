@@ -5,6 +5,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use plumbline_core::formats::protocol::ArtifactKind;
+use plumbline_core::formats::text_files;
 use plumbline_state_proxy::{Backing, Digests, StateProxy};
 use serde_json::Value;
 
@@ -114,7 +115,10 @@ pub(crate) fn write_cli_config(session: &Session) -> Result<(), StepError> {
 /// any, the tool takes what a plan's code may have left in its home directory.
 fn cli_config(session: &Session) -> Result<Vec<u8>, StepError> {
     if let Some(path) = &session.settings.cli_config {
-        return std::fs::read(path).map_err(StepError::machine("failed to read PLUMBLINE_CLI_CONFIG"));
+        let bytes = std::fs::read(path).map_err(StepError::machine("failed to read PLUMBLINE_CLI_CONFIG"))?;
+        let text = text_files::decode(&bytes)
+            .map_err(|error| StepError::Permanent(format!("PLUMBLINE_CLI_CONFIG is {error}")))?;
+        return Ok(text.into_owned().into_bytes());
     }
     let Some(mirror) = &session.settings.provider_mirror else { return Ok(Vec::new()) };
     if session.isolation.uid().is_some() && !reachable_by_others(&mirror.join("x")) {

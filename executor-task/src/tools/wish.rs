@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use plumbline_core::formats::configurations::VersionConstraint;
-use plumbline_core::formats::protocol;
+use plumbline_core::formats::{protocol, text_files};
 use semver::Version;
 
 use crate::configuration::Configuration;
@@ -83,8 +83,9 @@ fn find_version_file(
         let file = links::shown(&path, root);
         let bytes = read_left_by_child(&real, VERSION_FILE_BYTES_MAX)
             .map_err(|error| StepError::Permanent(format!("{file} cannot be read: {error}")))?;
-        let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
-        let mut lines = text.trim_start_matches('\u{feff}').lines().filter_map(|line| line.split('#').next());
+        let text = text_files::decode(bytes.as_deref().unwrap_or_default())
+            .map_err(|error| StepError::Permanent(format!("{file} cannot be read: {error}")))?;
+        let mut lines = text.lines().filter_map(|line| line.split('#').next());
         if let Some(line) = lines.find(|line| !line.trim().is_empty()) {
             return Ok(Some((file, line.trim().to_owned())));
         }
@@ -148,5 +149,15 @@ mod tests {
         assert!(wish(&asked(Some("~> 1.9"), false), None).is_err());
         let tofu = Configuration { tool: Some("tofu".into()), ..Configuration::default() };
         assert_eq!(version(asked(Some("1.11.4"), false), Some(&tofu)), None);
+    }
+
+    #[test]
+    fn a_version_file_may_be_utf16() {
+        let directory = tempfile::tempdir().unwrap();
+        let root = directory.path().canonicalize().unwrap();
+        let bytes = Vec::from_iter("\u{feff}# pinned\r\n1.9.8\r\n".encode_utf16().flat_map(u16::to_le_bytes));
+        std::fs::write(root.join(".terraform-version"), bytes).unwrap();
+        let (_, version) = find_version_file(".terraform-version", &root, &root).unwrap().unwrap();
+        assert_eq!(version, "1.9.8");
     }
 }

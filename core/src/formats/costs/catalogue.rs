@@ -9,6 +9,7 @@ use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use super::decimal::Decimal;
+use crate::formats::text_files;
 
 /// The only format there is.
 const FORMAT: u32 = 1;
@@ -105,8 +106,9 @@ impl Catalogue {
         if json.len() > BYTES_MAX {
             return Err(CatalogueError::Shape(format!("the file exceeds {} MiB", BYTES_MAX >> 20)));
         }
+        let text = text_files::decode(json).map_err(|error| CatalogueError::Shape(error.to_string()))?;
         let catalogue: Self =
-            serde_json::from_slice(json).map_err(|error| CatalogueError::Shape(error.to_string()))?;
+            serde_json::from_str(&text).map_err(|error| CatalogueError::Shape(error.to_string()))?;
         catalogue.check()?;
         Ok(catalogue)
     }

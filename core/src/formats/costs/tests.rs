@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::{Catalogue, CostError, CostReport, ResourceCost, estimate, findings, infracost};
 use crate::formats::gates::{Finding, Severity};
 use crate::formats::protocol::CostSettings;
+use crate::formats::text_files::{in_every_encoding, normalize};
 
 const PLAN: &[u8] = include_bytes!("recorded/plan.json");
 
@@ -261,5 +262,13 @@ fn a_call_of_infracost_that_failed_is_an_error_and_never_free() {
     ] {
         let said = ask_infracost(&answer).expect_err("no report").to_string();
         assert!(said.contains(expected), "{expected}: {said}");
+    }
+}
+
+#[test]
+fn a_price_catalogue_is_read_in_every_encoding() {
+    let saved = include_str!("../../../../tests/fixtures/cases/files/saved/prices-bom.json");
+    for bytes in in_every_encoding(&normalize(saved)) {
+        assert_eq!(Catalogue::parse(&bytes).expect("a catalogue").currency(), "USD");
     }
 }

@@ -5,9 +5,11 @@ use url::{Host, Url};
 
 use super::RoleMapping;
 use super::model::{Given, Kind, Nearby, SecretShape, Setting, TextShape, Value};
+use super::registry::SMTP_PASSWORD;
 use super::views::Changed;
 use crate::formats::repositories::{LocalRepos, RepoUrl, check_branch, check_working_dir};
 use crate::formats::text::{is_line, secret_tail};
+use crate::formats::text_files::{normalize, trim_token};
 use crate::formats::workspaces::Chain;
 use crate::platform::business_units::check_slug;
 use crate::platform::secrets::SecretText;
@@ -41,7 +43,9 @@ pub(super) fn read(setting: &Setting, given: &Json, nearby: Nearby) -> Result<Gi
         Kind::Text(shape) => text(shape, text_of(given)?, nearby.repositories).map(|text| plain_text(&text)),
         Kind::Url => url(text_of(given)?, &["https", "http"]).map(plain_text),
         Kind::Secret(shape) => {
-            let secret = secret(shape, text_of(given)?, nearby)?;
+            let text = normalize(text_of(given)?);
+            let is_password = setting.name == SMTP_PASSWORD.name;
+            let secret = secret(shape, if is_password { &*text } else { trim_token(&text) }, nearby)?;
             Ok(Given::Secret(SecretText::new(secret.to_owned())))
         }
     }
@@ -92,10 +96,10 @@ fn text_of(given: &Json) -> Result<&str, String> {
 
 fn text(shape: TextShape, text: &str, local: LocalRepos) -> Result<String, String> {
     if shape == TextShape::RoleMapping {
-        return role_mapping(text);
+        return role_mapping(&normalize(text));
     }
     if shape == TextShape::Certificates {
-        return certificates(text);
+        return certificates(&normalize(text));
     }
     if matches!(shape, TextShape::Repository) {
         return Ok(RepoUrl::parse(text, local)?.as_str().to_owned());

@@ -132,13 +132,20 @@ fn texts_have_the_form_that_their_reader_needs() {
 
 #[test]
 fn secrets_have_a_least_length_and_no_line_ends() {
-    for refused in ["", "fifteen-letters", " sixteen-letters-", "sixteen\nletters-", &"x".repeat(4097)] {
+    for refused in ["", "fifteen-letters", " fifteen-letters ", "sixteen\nletters-", &"x".repeat(4097)] {
         let why = read(&keys::WEBHOOK_SECRET, json!(refused)).expect_err(refused);
         assert!(refused.is_empty() || !why.contains(refused), "the reason does not tell the value: {why}");
     }
     assert!(accepts(&keys::WEBHOOK_SECRET, json!("sixteen letters-")));
     assert!(accepts(&keys::SLACK_WEBHOOK_URL, json!("https://hooks.example.com/services/T/B/x")));
     assert!(!accepts(&keys::SLACK_WEBHOOK_URL, json!("http://hooks.example.com/services/T/B/x")));
+}
+
+#[test]
+fn a_token_loses_surrounding_whitespace_and_a_password_is_never_trimmed() {
+    let token = |text: &str| read(&keys::WEBHOOK_SECRET, json!(text)).unwrap();
+    assert_eq!(token("\u{feff}sixteen-letters- \r\n"), token("sixteen-letters-"));
+    assert!(!accepts(&keys::SMTP_PASSWORD, json!("password ")));
 }
 
 #[test]

@@ -8,6 +8,7 @@ use super::places::clouds_of;
 use super::{DiscoverRequest, ImportEntry, ImportRequest};
 use crate::Deps;
 use crate::formats::ids::TaskId;
+use crate::formats::text_files::trim_token;
 use crate::platform::access::{Actor, Ctx, Permission};
 use crate::platform::adapters::GitLogin;
 use crate::platform::audit::{self, Action, Entry};
@@ -218,6 +219,7 @@ fn login(
     if !encrypted && !local_wire {
         return Err(InvalidField::new("token", "can only be used with an https repository URL"));
     }
+    let token = SecretText::new(trim_token(&token).to_owned());
     let plain = |text: &str| !text.is_empty() && !text.chars().any(char::is_control);
     let username = username.unwrap_or_else(|| DEFAULT_USERNAME.into());
     if !plain(&username) || username.chars().count() > USERNAME_CHARS_MAX {

@@ -6,6 +6,7 @@ use super::model::{GitCredential, GitCredentialChange, GitCredentialKind, NewGit
 use super::places::{own_port, with_port};
 use super::{AppKey, GitSecret, app_keys, ssh_keys};
 use crate::formats::text::secret_tail;
+use crate::formats::text_files::{normalize, trim_token};
 use crate::platform::secrets::SecretText;
 use crate::targets::workspaces::{InvalidField, Transport};
 
@@ -255,16 +256,18 @@ struct Checked {
 }
 
 fn token(text: SecretText) -> Result<Checked, InvalidField> {
-    if text.is_empty() || text.len() > TOKEN_BYTES_MAX || !is_plain(&text) {
+    let text = trim_token(&text);
+    if text.is_empty() || text.len() > TOKEN_BYTES_MAX || !is_plain(text) {
         return Err(InvalidField::new("token", "must be 1 to 4,096 bytes, without control characters"));
     }
-    let masked_tail = secret_tail(&text);
-    Ok(Checked { secret: NewSecret { text: text.expose().to_owned(), masked_tail }, public_key: None })
+    let masked_tail = secret_tail(text);
+    Ok(Checked { secret: NewSecret { text: text.to_owned(), masked_tail }, public_key: None })
 }
 
 /// Keys show no tail: the end of a key is part of it.
 fn private_key(kind: GitCredentialKind, text: &str) -> Result<Checked, InvalidField> {
     let wrong = |reason: &str| InvalidField::new("private_key", reason);
+    let text = &*normalize(text);
     if text.len() > KEY_BYTES_MAX {
         return Err(wrong("must be at most 16 KiB"));
     }
@@ -304,7 +307,8 @@ fn host_keys(lines: &[String], host: &str) -> Result<Vec<String>, InvalidField> 
     }
     let mut keys = Vec::new();
     for (at, line) in lines.iter().enumerate() {
-        let key = ssh_keys::host_key(line, host).map_err(|reason| wrong(format!("{at}: {reason}")))?;
+        let key =
+            ssh_keys::host_key(trim_token(line), host).map_err(|reason| wrong(format!("{at}: {reason}")))?;
         if !keys.contains(&key) {
             keys.push(key);
         }

@@ -282,3 +282,22 @@ fn nothing_that_holds_a_secret_prints_it() {
         serde_json::from_value(json!({ "token": "planted", "private_key": "planted" })).unwrap();
     assert!(!format!("{new:?} {change:?}").contains("planted"));
 }
+
+#[test]
+fn a_secret_saved_on_windows_is_stored_like_the_plain_one() {
+    let cases = [
+        (json!({ "kind": "token" }), "token", "not-a-real-token".to_owned()),
+        (json!({ "kind": "ssh_key", "host_keys": [host_key()] }), "private_key", ed25519()),
+        (json!({ "kind": "github_app", "app_id": "1", "installation_id": 1 }), "private_key", app_key()),
+    ];
+    for (mut body, field, plain) in cases {
+        body["name"] = json!("n");
+        body["host"] = json!("git.example.com");
+        let saved = format!("\u{feff}{} \r\n", plain.replace('\n', "\r\n"));
+        let [plain, saved] = [plain, saved].map(|text| {
+            body[field] = json!(text);
+            settings(body.clone()).unwrap().secret.unwrap().text
+        });
+        assert_eq!(saved, plain);
+    }
+}

@@ -9,6 +9,7 @@ use super::{Author, StateActor, find_row, key_of, lock_row};
 use crate::Deps;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{IdSource, QuarantinedStateId, StateVersionId, WorkspaceId};
+use crate::formats::text_files::{self, Encoding};
 use crate::platform::audit::{self, Action, Draft};
 use crate::platform::db::Tx;
 use crate::platform::ports::BlobStore;
@@ -65,6 +66,7 @@ pub async fn write_inline(
     if write.lock_id.is_some_and(|id| id.len() > LOCK_ID_LENGTH_MAX || id.contains('\0')) {
         return Err(StateError::Invalid("ID must be 1 to 255 characters"));
     }
+    let write = &in_plain_utf8(write);
     let md5 = checked_md5(write)?;
     let facts = parse_state(&write.body)?;
     let fence = match (write.lock_id, actor) {
@@ -237,6 +239,19 @@ pub(super) async fn discard_body(blobs: &dyn BlobStore, key: &str) {
     if let Err(error) = blobs.delete(key).await {
         tracing::warn!(blob.key = key, error = %error, "failed to delete an unreferenced state file");
     }
+}
+
+/// Converts a hand-uploaded file that has a byte order mark or is UTF-16. Terraform always sends Content-MD5, which
+/// identifies the exact bytes, so its writes are never changed.
+fn in_plain_utf8<'a>(write: &InlineWrite<'a>) -> InlineWrite<'a> {
+    let mut plain = write.clone();
+    if write.content_md5.is_none()
+        && Encoding::of(&write.body) != Encoding::Utf8
+        && let Ok(text) = text_files::decode(&write.body)
+    {
+        plain.body = text.into_owned().into();
+    }
+    plain
 }
 
 fn checked_md5(write: &InlineWrite<'_>) -> Result<[u8; 16], StateError> {

@@ -7,6 +7,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::rules::is_client_email;
+use crate::formats::text_files::normalize;
 use crate::targets::cloud_accounts::rules::refuse;
 use crate::targets::workspaces::InvalidField;
 
@@ -55,7 +56,7 @@ impl ServiceAccount {
             return refuse(FIELD, "must be between 50 bytes and 16 KiB");
         }
         // serde's own words could repeat a piece of the key.
-        let Ok(read) = serde_json::from_str::<Self>(text) else {
+        let Ok(read) = serde_json::from_str::<Self>(&normalize(text)) else {
             return refuse(
                 FIELD,
                 "must be a JSON key file with type, project_id, client_email and private_key",
@@ -142,6 +143,8 @@ mod tests {
         expected.as_object_mut().unwrap().remove("auth_uri");
         assert_eq!(kept, expected);
         assert!(!format!("{read:?}").contains("MIIsecret"));
+        let saved = format!("\u{feff}{:#}\n", key()).replace('\n', "\r\n");
+        assert_eq!(ServiceAccount::parse(&saved, "payments-prod").unwrap(), read);
     }
 
     #[test]
