@@ -8,6 +8,7 @@ use crate::api::{Client, Document, Page, Server};
 use crate::args::GlobalArgs;
 use crate::config;
 use crate::failure::Usage;
+use crate::input::token_from_environment;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, confirm};
 use crate::session::SessionStore;
@@ -96,7 +97,7 @@ impl App {
 
 /// The key of a program; never an argument, which other users of the machine could read.
 fn api_key() -> Option<String> {
-    std::env::var("PLUMB_API_KEY").ok().filter(|key| !key.is_empty())
+    token_from_environment("PLUMB_API_KEY")
 }
 
 fn business_unit(global: &GlobalArgs) -> Option<String> {

@@ -4,6 +4,7 @@ use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use crate::api::ApiError;
+use crate::output::plain;
 
 /// The command line asked for something that makes no sense here: exit code 2, as clap's own errors.
 #[derive(Debug, thiserror::Error)]
@@ -28,11 +29,11 @@ pub fn report(error: &anyhow::Error, no_color: bool) -> ExitCode {
     eprintln!("{word} {}", sentence(error));
     if let Some(api) = error.downcast_ref::<ApiError>() {
         for fact in api.facts() {
-            eprintln!("  {fact}");
+            eprintln!("  {}", plain(&fact));
         }
         let next = api.next_step();
         if !next.is_empty() {
-            eprintln!("{next}");
+            eprintln!("{}", plain(&next));
         }
     }
     if error.is::<Usage>() { ExitCode::from(2) } else { ExitCode::FAILURE }
@@ -41,7 +42,7 @@ pub fn report(error: &anyhow::Error, no_color: bool) -> ExitCode {
 /// An error and its causes as one text.
 pub(crate) fn sentence(error: &anyhow::Error) -> String {
     let causes: Vec<String> = error.chain().map(ToString::to_string).collect();
-    crate::output::clean(&causes.join(": "))
+    plain(&causes.join(": "))
 }
 
 fn is_broken_pipe(error: &anyhow::Error) -> bool {

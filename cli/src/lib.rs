@@ -11,6 +11,7 @@ pub mod commands;
 pub mod config;
 pub mod failure;
 mod help;
+mod input;
 pub mod loopback;
 pub mod outcome;
 pub mod output;

@@ -133,8 +133,7 @@ pub(super) fn on_the_command_line(name: &str) -> anyhow::Error {
 
 /// A value from a file, without the newline at its end.
 pub(super) fn read_file(path: &std::path::Path) -> anyhow::Result<String> {
-    let text = std::fs::read_to_string(path)
-        .map_err(|error| Usage::error(format!("cannot read {}: {error}", path.display())))?;
+    let text = super::read_text(path).map_err(|error| Usage::error(format!("{error:#}")))?;
     Ok(text.trim_end_matches(['\r', '\n']).to_owned())
 }
 

@@ -1,6 +1,5 @@
 //! Git credentials: what lets Git into a unit's repositories.
 
-use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -15,11 +14,12 @@ use crate::api::{Document, given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::failure::Usage;
+use crate::input::read_secret_file;
 use crate::outcome::Outcome;
 use crate::output::{Table, ago, facts};
 
-/// Longest secret that is read.
-const SECRET_BYTES_MAX: u64 = 64 << 10;
+/// Longest secret that is sent.
+const SECRET_BYTES_MAX: usize = 64 << 10;
 
 /// `plumb git-credential …`
 #[derive(Debug, Subcommand)]
@@ -303,20 +303,11 @@ fn secret_field(is_token: bool) -> String {
     if is_token { "token" } else { "private_key" }.into()
 }
 
-/// The secret without line ends around it.
+/// The token or key, without surrounding whitespace.
 fn read_secret(file: Option<&Path>) -> anyhow::Result<String> {
-    let mut text = String::new();
-    match file.filter(|path| *path != Path::new("-")) {
-        Some(path) => {
-            let file =
-                std::fs::File::open(path).with_context(|| format!("cannot read {}", path.display()))?;
-            file.take(SECRET_BYTES_MAX + 1).read_to_string(&mut text)
-        }
-        None => std::io::stdin().lock().take(SECRET_BYTES_MAX + 1).read_to_string(&mut text),
-    }
-    .context("cannot read the secret")?;
-    let secret = text.trim_matches(['\r', '\n']);
-    if secret.is_empty() || text.len() as u64 > SECRET_BYTES_MAX {
+    let text = read_secret_file(file.unwrap_or(Path::new("-")))?;
+    let secret = text.trim();
+    if secret.is_empty() || secret.len() > SECRET_BYTES_MAX {
         return Err(Usage::error("the secret is empty or larger than 64 KiB; check --secret-file or stdin"));
     }
     Ok(secret.to_owned())

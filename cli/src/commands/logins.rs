@@ -1,6 +1,6 @@
 //! Signing in: through the browser, with a password, or with an API key.
 
-use std::io::{BufRead as _, IsTerminal as _, Write as _};
+use std::io::{IsTerminal as _, Write as _};
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -11,9 +11,10 @@ use crate::api::routes;
 use crate::api::views::{AuthConfig, Me};
 use crate::app::App;
 use crate::failure::Usage;
+use crate::input::read_stdin_line;
 use crate::loopback::{Answer, Loopback};
 use crate::outcome::Outcome;
-use crate::output::read_secret_line;
+use crate::output::{read_secret_line, read_token_line};
 
 /// As long as the server remembers a sign-in that was begun.
 const BROWSER_TIMEOUT: Duration = Duration::from_secs(10 * 60);
@@ -84,7 +85,7 @@ pub async fn login(app: &App, args: &LoginArgs) -> anyhow::Result<Outcome> {
 }
 
 async fn with_key(app: &App) -> anyhow::Result<Outcome> {
-    app.client.sign_in_with_key(&read_secret_line("API key")?).await?;
+    app.client.sign_in_with_key(&read_token_line("API key")?).await?;
     app.say(&format!("Saved the API key for {}.", app.server()))
 }
 
@@ -154,9 +155,7 @@ fn ask_email() -> anyhow::Result<String> {
     }
     eprint!("Email: ");
     std::io::stderr().flush()?;
-    let mut email = String::new();
-    std::io::stdin().lock().read_line(&mut email)?;
-    Ok(email.trim().into())
+    Ok(read_stdin_line()?.trim().into())
 }
 
 fn password(args: &LoginArgs) -> anyhow::Result<String> {

@@ -41,15 +41,13 @@ pub mod waivers;
 mod watch;
 pub mod workspaces;
 
-use std::path::Path;
-
-use anyhow::Context as _;
 use serde_json::{Map, Value};
 
 use crate::api::given;
 use crate::app::App;
 use crate::args::{Args, Command};
 use crate::failure::Usage;
+use crate::input::read_text;
 use crate::outcome::Outcome;
 
 /// Runs one command.
@@ -105,10 +103,6 @@ pub async fn run(args: Args) -> anyhow::Result<Outcome> {
         Command::Account(command) => cloud_accounts::run(&app, command).await,
         Command::Cluster(command) => cloud_accounts::run_cluster(&app, command).await,
     }
-}
-
-fn read_text(path: &Path) -> anyhow::Result<String> {
-    std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))
 }
 
 /// Like [`given`], for options whose value `none` clears the field.

@@ -47,7 +47,7 @@ pub async fn change(app: &App, args: &PasswordArgs) -> anyhow::Result<Outcome> {
 /// Sets the first password of somebody who was invited.
 pub async fn accept_invite(app: &App, args: &AcceptInviteArgs) -> anyhow::Result<Outcome> {
     let token = secret("Invitation token", INVITE_VARIABLE, args.stdin)?;
-    app.client.accept_invite(&token, &new(args.stdin)?).await?;
+    app.client.accept_invite(token.trim(), &new(args.stdin)?).await?;
     app.say(&format!("Your password is set. Sign in: plumb login --server {}", app.server()))
 }
 

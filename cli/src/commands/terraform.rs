@@ -26,7 +26,7 @@ use crate::api::views::Workspace;
 use crate::app::App;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
-use crate::output::clean;
+use crate::output::plain;
 
 /// `plumb tf`
 #[derive(Debug, Args)]
@@ -82,7 +82,7 @@ pub async fn run(app: &App, args: TerraformArgs) -> anyhow::Result<Outcome> {
     let live = Live { upstream, delivery, child: Child::Person, unlock_patience: Some(patience) };
     let proxy =
         StateProxy::start(Backing::Live(live), "").await.context("cannot start the local state proxy")?;
-    proxy.tell(|what| eprintln!("plumb: {}", clean(what)));
+    proxy.tell(|what| eprintln!("plumb: {}", plain(what)));
     let ended = child::run(&tool, &args.command, proxy.environment(), &mut signals).await;
     drop(added);
     let delivered = close(&proxy, patience, &mut signals).await;

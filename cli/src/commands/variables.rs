@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use chrono::Utc;
 use clap::{Args, Subcommand};
+use plumbline_core::formats::text_files::Encoding;
 use serde_json::{Map, Value, json};
 
 use super::{variable_sets, workspaces};
@@ -283,8 +284,12 @@ fn value(app: &App, args: &SetArgs) -> anyhow::Result<Option<String>> {
     if bytes.ends_with(b"\n") {
         app.screen.note("The value ends with a newline, which is stored as part of it.");
     }
-    let text = String::from_utf8(bytes)
-        .map_err(|_| Usage::error("the value is not valid UTF-8; encode it first, for example as base64"))?;
+    if Encoding::of(&bytes) == Encoding::Utf8Bom {
+        app.screen.note("The value starts with a byte order mark, which is stored as part of it.");
+    }
+    let text = String::from_utf8(bytes).map_err(|_| {
+        Usage::error("the value is not valid UTF-8; save text as UTF-8, and encode binary data as base64")
+    })?;
     Ok(Some(text))
 }
 

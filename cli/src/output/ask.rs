@@ -1,8 +1,10 @@
 //! Questions to the person at the terminal, and secrets from stdin.
 
-use std::io::{BufRead as _, IsTerminal as _, Write as _};
+use std::io::{IsTerminal as _, Write as _};
 
+use super::plain;
 use crate::failure::Usage;
+use crate::input::read_stdin_line;
 
 const SECRET_BYTES_MAX: usize = 4096;
 
@@ -13,22 +15,26 @@ pub async fn confirm(question: &str, flag: &str) -> anyhow::Result<bool> {
             "{question} Cannot prompt without a terminal; pass {flag} to confirm"
         )));
     }
-    let question = format!("{question} Type yes to confirm: ");
+    let question = format!("{} Type yes to confirm: ", plain(question));
     let answer = tokio::task::spawn_blocking(move || {
         eprint!("{question}");
         std::io::stderr().flush()?;
-        let mut answer = String::new();
-        std::io::stdin().lock().read_line(&mut answer)?;
-        Ok::<_, std::io::Error>(answer)
+        read_stdin_line()
     });
     Ok(answer.await??.trim().eq_ignore_ascii_case("yes"))
 }
 
-/// A secret from stdin: its first line, without the newline.
+/// A password from stdin: the next line, with nothing removed but its line ending.
 pub fn read_secret_line(what: &str) -> anyhow::Result<String> {
-    let mut secret = String::new();
-    std::io::stdin().lock().read_line(&mut secret)?;
-    let secret = secret.trim_end_matches(['\r', '\n']);
+    require_secret(&read_stdin_line()?, what)
+}
+
+/// A token or key from stdin: the next line, without surrounding whitespace.
+pub(crate) fn read_token_line(what: &str) -> anyhow::Result<String> {
+    require_secret(read_stdin_line()?.trim(), what)
+}
+
+fn require_secret(secret: &str, what: &str) -> anyhow::Result<String> {
     if secret.is_empty() || secret.len() > SECRET_BYTES_MAX {
         return Err(Usage::error(format!("expected the {what} on the first line of stdin")));
     }

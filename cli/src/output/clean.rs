@@ -1,59 +1,86 @@
-//! Text from elsewhere, made harmless for a terminal.
+//! Makes untrusted text harmless for a terminal.
 //!
-//! Logs and names come from code and people that we do not trust; an escape sequence in them could move the cursor,
-//! set the clipboard or hide a line of a plan.
+//! An escape sequence in a log or a name could move the cursor, set the clipboard or hide a line of a plan. Without its
+//! control characters, the rest of a sequence is ordinary text.
 
-/// The text without control characters, but for newlines, tabs and colours (`ESC [ … m`).
+use plumbline_core::formats::text::is_displayable;
+
+const ESCAPE: char = '\u{1b}';
+const RESET: &str = "\u{1b}[0m";
+
+/// The text without control characters, except newlines, tabs and colours (`ESC [ … m`). No colour outlasts it.
 pub fn clean(text: &str) -> String {
+    filter(text, true)
+}
+
+/// Like [`clean`], without colours.
+pub(crate) fn plain(text: &str) -> String {
+    filter(text, false)
+}
+
+pub(super) fn filter(text: &str, keeps_color: bool) -> String {
     let mut out = String::with_capacity(text.len());
-    let mut chars = text.chars().peekable();
-    while let Some(character) = chars.next() {
-        match character {
-            '\u{1b}' => {
-                let color = color_sequence(chars.clone());
-                if let Some(sequence) = color {
-                    chars.nth(sequence.len() - 1);
-                    out.push('\u{1b}');
-                    out.push_str(&sequence);
-                }
-            }
-            '\n' | '\t' => out.push(character),
-            other if other.is_control() || is_direction_override(other) => {}
-            other => out.push(other),
+    let mut is_colored = false;
+    for (index, part) in text.split(ESCAPE).enumerate() {
+        let style = if index == 0 { None } else { split_style(part) };
+        if let Some((codes, _)) = style.filter(|(codes, _)| keeps_color && !conceals(codes)) {
+            out.extend(["\u{1b}[", codes, "m"]);
+            is_colored = !matches!(codes, "" | "0");
         }
+        out.extend(style.map_or(part, |(_, rest)| rest).chars().filter(|c| is_displayable(*c)));
+    }
+    if is_colored {
+        out.insert_str(out.trim_end().len(), RESET);
     }
     out
 }
 
-/// The rest of a colour sequence after its escape character.
-fn color_sequence(chars: impl Iterator<Item = char>) -> Option<String> {
-    let mut sequence = String::new();
-    for (index, character) in chars.enumerate() {
-        sequence.push(character);
-        match (index, character) {
-            (0, '[') => {}
-            (1.., '0'..='9' | ';') => {}
-            (1.., 'm') => return Some(sequence),
-            _ => return None,
-        }
-    }
-    None
+/// Splits `[1;32mtext`, which followed an escape character, into the codes and the text.
+fn split_style(text: &str) -> Option<(&str, &str)> {
+    let (codes, rest) = text.strip_prefix('[')?.split_once('m')?;
+    codes.bytes().all(|byte| byte.is_ascii_digit() || byte == b';').then_some((codes, rest))
 }
 
-/// Characters that make a line read otherwise than it is.
-fn is_direction_override(character: char) -> bool {
-    matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+/// Whether the codes include 8, which makes text invisible.
+fn conceals(codes: &str) -> bool {
+    let mut codes = codes.split(';').map(|code| code.trim_start_matches('0'));
+    while let Some(code) = codes.next() {
+        match code {
+            "8" => return true,
+            // An extended colour has arguments: 5 and an index, or 2 and three components.
+            "38" | "48" | "58" => {
+                let last = if codes.next() == Some("2") { 2 } else { 0 };
+                codes.nth(last);
+            }
+            _ => {}
+        }
+    }
+    false
 }
 
 #[cfg(test)]
 mod tests {
-    use super::clean;
+    use super::{clean, plain};
 
     #[test]
-    fn colours_stay_and_everything_that_moves_the_cursor_goes() {
-        assert_eq!(clean("a\u{1b}[1;32mgreen\u{1b}[0m\tb\n"), "a\u{1b}[1;32mgreen\u{1b}[0m\tb\n");
-        assert_eq!(clean("over\rwrite\u{1b}[2J\u{8}"), "overwrite[2J");
-        assert_eq!(clean("\u{1b}]52;c;aGk=\u{7}x"), "]52;c;aGk=x");
-        assert_eq!(clean("a\u{202e}b\u{1b}"), "ab");
+    fn everything_that_controls_a_terminal_is_removed() {
+        for (text, shown) in [
+            ("over\rwrite\u{1b}[2J\u{8}\r\n", "overwrite[2J\n"),
+            ("\u{1b}[2Kgone\u{1b}]0;title\u{7}\n", "[2Kgone]0;title\n"),
+            ("\u{9b}2J\u{9d}0;title\u{9c}", "2J0;title"),
+            ("a\u{202e}b\u{2066}c\u{1b}", "abc"),
+            ("\u{1b}\u{1b}\r[2J\u{1b}[>4;2m", "[2J[>4;2m"),
+            ("\u{1b}[1;08mhidden", "hidden"),
+            ("[1m\tcafé\n", "[1m\tcafé\n"),
+        ] {
+            assert_eq!([clean(text), plain(text)], [shown, shown], "{text:?}");
+        }
+    }
+
+    #[test]
+    fn colours_stay_only_if_wanted_and_end_with_the_text() {
+        let text = "a\u{1b}[1;32mb\u{1b}[38;5;8mc\u{1b}[48;2;8;8;8md\u{1b}[0m\n";
+        assert_eq!([clean(text), plain(text)], [text, "abcd\n"]);
+        assert_eq!(clean("\u{1b}[30mblack\n"), "\u{1b}[30mblack\u{1b}[0m\n");
     }
 }

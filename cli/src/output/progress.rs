@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use super::clean;
+use super::clean::filter;
+use super::{Screen, plain};
 
 const TICK: Duration = Duration::from_millis(120);
 
@@ -12,29 +13,31 @@ const TICK: Duration = Duration::from_millis(120);
 #[derive(Debug)]
 pub struct Progress {
     wanted: bool,
+    color: bool,
     bar: ProgressBar,
 }
 
 impl Progress {
-    pub(super) fn new(wanted: bool) -> Self {
+    pub(super) fn new(screen: &Screen) -> Self {
+        let wanted = !screen.quiet;
         // Hides itself when stderr is not a terminal.
         let bar = if wanted { ProgressBar::new_spinner() } else { ProgressBar::hidden() };
         if let Ok(style) = ProgressStyle::with_template("{spinner} {msg} ({elapsed})") {
             bar.set_style(style);
         }
         bar.enable_steady_tick(TICK);
-        Self { wanted, bar }
+        Self { wanted, color: screen.color, bar }
     }
 
     /// What the moving line says now.
     pub fn now(&self, text: &str) {
-        self.bar.set_message(clean(text).replace('\n', " "));
+        self.bar.set_message(plain(text).replace('\n', " "));
     }
 
     /// A line that stays, above the moving one.
     pub fn line(&self, text: &str) {
         if self.wanted {
-            self.bar.suspend(|| eprintln!("{}", clean(text).trim_end()));
+            self.bar.suspend(|| eprintln!("{}", filter(text, self.color).trim_end()));
         }
     }
 

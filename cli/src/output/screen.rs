@@ -2,7 +2,8 @@
 
 use std::io::{IsTerminal as _, Write as _};
 
-use super::{Progress, clean};
+use super::Progress;
+use super::clean::filter;
 use crate::api::Document;
 use crate::args::GlobalArgs;
 
@@ -26,7 +27,9 @@ pub struct Screen {
     pub json: bool,
     /// Errors only on stderr.
     pub quiet: bool,
-    color: bool,
+    pub(super) color: bool,
+    /// Stdout is redirected and `--no-color` was not requested.
+    has_raw_logs: bool,
     /// Columns of the terminal; `None` when stdout is a pipe or a file.
     pub width: Option<usize>,
 }
@@ -37,8 +40,10 @@ impl Screen {
         let terminal = std::io::stdout().is_terminal();
         let width =
             terminal.then(terminal_size::terminal_size).flatten().map(|(width, _)| usize::from(width.0));
-        let color = terminal && !global.no_color && std::env::var_os("NO_COLOR").is_none();
-        Self { json: global.json, quiet: global.quiet, color, width }
+        let allows_color = !global.no_color && std::env::var_os("NO_COLOR").is_none();
+        // Not derived from the width: a terminal may have no size.
+        let (color, has_raw_logs) = (allows_color && terminal, allows_color && !terminal);
+        Self { json: global.json, quiet: global.quiet, color, has_raw_logs, width }
     }
 
     /// An answer as the server wrote it. Nothing for an answer without a body.
@@ -51,18 +56,19 @@ impl Screen {
 
     /// One or more lines of the answer for people.
     pub fn print(&self, text: &str) -> anyhow::Result<()> {
-        writeln!(std::io::stdout().lock(), "{}", clean(text).trim_end())?;
+        writeln!(std::io::stdout().lock(), "{}", filter(text, self.color).trim_end())?;
         Ok(())
     }
 
-    /// Text of a log, as it is; harmless if it goes to a terminal.
+    /// Prints part of a log. It is unchanged only in a pipe or file, and without `--no-color`.
     pub fn print_log(&self, text: &str) -> anyhow::Result<()> {
+        if self.has_raw_logs { self.print_exact(text) } else { self.print_exact(&filter(text, self.color)) }
+    }
+
+    /// Prints JSON or other raw output unchanged.
+    pub(crate) fn print_exact(&self, text: &str) -> anyhow::Result<()> {
         let mut out = std::io::stdout().lock();
-        if self.width.is_some() {
-            out.write_all(clean(text).as_bytes())?;
-        } else {
-            out.write_all(text.as_bytes())?;
-        }
+        out.write_all(text.as_bytes())?;
         out.flush()?;
         Ok(())
     }
@@ -70,13 +76,13 @@ impl Screen {
     /// A hint on stderr.
     pub fn note(&self, text: &str) {
         if !self.quiet {
-            eprintln!("{}", clean(text));
+            eprintln!("{}", filter(text, self.color));
         }
     }
 
     /// A line on stderr that moves while something takes long.
     pub fn progress(&self) -> Progress {
-        Progress::new(!self.quiet)
+        Progress::new(self)
     }
 
     /// The word in the tone's colour, if colours are wanted.

@@ -118,6 +118,12 @@ async fn an_export_is_whole_private_and_verifies_without_a_server() {
     let text = format!("-----BEGIN PUBLIC KEY-----\n{}\n-----END PUBLIC KEY-----\n", desk.key().await);
     std::fs::write(&pem, text).unwrap();
     assert_eq!(desk.verify_with(&desk.file("log.jsonl"), pem.to_str().unwrap()).await.code, 0);
+    for encoding in super::saved_files::AS_ON_WINDOWS {
+        let (log, key) = (desk.file("saved.jsonl"), desk.file("saved.pem"));
+        std::fs::write(&log, encoding(&lines.join("\n"))).unwrap();
+        std::fs::write(&key, encoding(&std::fs::read_to_string(&pem).unwrap())).unwrap();
+        assert_eq!(desk.verify_with(&log, key.to_str().unwrap()).await.json(), verdict);
+    }
 
     // One chain alone is whole, too.
     let chain = serde_json::from_str::<Value>(&lines[find(&lines, "head", 1)]).unwrap()["chain_id"].clone();

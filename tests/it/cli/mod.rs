@@ -17,6 +17,7 @@ mod problems;
 mod pull_requests;
 mod repositories;
 mod runs;
+pub mod saved_files;
 pub mod server;
 mod sessions;
 mod users;

@@ -159,6 +159,23 @@ async fn followed_logs_are_read_by_offset_and_each_byte_once() {
 }
 
 #[tokio::test]
+async fn logs_without_colour_have_no_control_sequences_but_a_redirected_step_is_raw() {
+    let parts = ["\u{1b}[2Kgone\u{1b}]0;title\u{7}\n\u{1b}[3", "2mgreen\u{1b}[0m\r\u{9b}\u{202e}\n"];
+    let raw = parts.concat();
+    for (more, shown) in [(&[][..], "[2Kgone]0;title\ngreen\n"), (&["--step", "1"][..], raw.as_str())] {
+        let server = FakeServer::start().await;
+        server.on("GET", &format!("/runs/{RUN}/steps"), [Reply::json(&step("succeeded", 40))]);
+        let chunks = [chunk(0, parts[0], false), chunk(parts[0].len(), parts[1], true)];
+        server.on("GET", &format!("/runs/{RUN}/logs"), chunks);
+        let plumb = Plumb::signed_in(&server).await;
+
+        let ran = plumb.run(&[&["run", "logs", RUN, "--no-color"], more].concat()).await;
+
+        assert_eq!((ran.code, ran.stdout.as_str()), (0, shown), "{ran:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_followed_run_shows_steps_and_harmless_logs_on_stderr_and_the_answer_on_stdout() {
     let server = server_with_growing_log().await;
     let plumb = Plumb::signed_in(&server).await;

@@ -4,8 +4,9 @@ use http::StatusCode;
 use serde_json::{Value, json};
 
 use super::socket::Socket;
+use crate::cli::saved_files::AS_ON_WINDOWS;
 use crate::plane::slug;
-use crate::store::state_client::{Backend, md5_of, state};
+use crate::store::state_client::{Backend, basic, md5_of, state};
 
 const LINEAGE: &str = "l";
 
@@ -123,6 +124,14 @@ async fn no_bad_body_is_stored_or_a_server_error_and_each_is_told_why() {
     {
         assert_eq!(backend.write(Some("mine"), &odd).await.0, StatusCode::OK, "{serial}");
         assert_eq!(backend.read().await.2, odd);
+    }
+    // Without Content-MD5, as curl sends a file, other encodings are converted.
+    for (serial, encoding) in (9..).zip(AS_ON_WINDOWS) {
+        let plain = state(serial, LINEAGE, "café");
+        let request =
+            http::Request::post(backend.path() + "?ID=mine").header("authorization", basic(&backend.token));
+        assert_eq!(backend.raw(request.body(encoding(&plain).into()).unwrap()).await.0, StatusCode::OK);
+        assert_eq!(backend.read().await.2, plain);
     }
 }
 

@@ -99,3 +99,17 @@ async fn a_lock_is_broken_by_rm_lock_after_a_question() {
     assert_eq!(stage.lock().await["held"], false);
     assert_eq!(stage.backend.audited().await.last().unwrap(), "state.force_unlock");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_state_saved_on_windows_is_stored_as_plain_utf8() {
+    let Some(stage) = Stage::start(MODULE).await else { return };
+    let workspace = stage.workspace();
+    let plain =
+        include_str!("../../fixtures/cases/files/saved/state-bom.json").replace(['\u{feff}', '\r'], "");
+    for (name, message) in [("state-utf16.json", "Pushed serial 3"), ("state-bom.json", "already")] {
+        let file = format!("{}/fixtures/cases/files/saved/{name}", env!("CARGO_MANIFEST_DIR"));
+        let pushed = stage.run(&["state", "push", &workspace, &file, "--yes"]).await;
+        assert!(pushed.code == 0 && pushed.stdout.contains(message), "{pushed:?}");
+        assert_eq!(stage.backend.read().await.2, plain);
+    }
+}

@@ -1,5 +1,7 @@
 //! Reading logs.
 
+use std::io::IsTerminal as _;
+
 use clap::Args;
 use uuid::Uuid;
 
@@ -9,6 +11,7 @@ use crate::api::{Page, routes};
 use crate::app::App;
 use crate::failure::Usage;
 use crate::outcome::Outcome;
+use crate::output::Screen;
 
 /// `plumb run logs`
 #[derive(Debug, Args)]
@@ -47,7 +50,10 @@ pub(super) async fn logs(app: &App, args: &LogsArgs) -> anyhow::Result<Outcome> 
             let piece = call.query("offset", args.offset).query("limit", args.limit).send().await?;
             app.screen.document(&piece)?;
         }
-        Some(step) => print_step(app, &id, step, args.offset.unwrap_or(0)).await?,
+        Some(step) => {
+            let print = if std::io::stdout().is_terminal() { Screen::print_log } else { Screen::print_exact };
+            print_step(app, &id, step, args.offset.unwrap_or(0), print).await?;
+        }
         None if app.screen.json => {
             return Err(Usage::error("--json requires --step POSITION; see plumb run steps"));
         }
@@ -60,7 +66,7 @@ async fn print_all(app: &App, id: &str) -> anyhow::Result<()> {
     let steps: Page<Step> = app.client.call(routes::LIST_STEPS, [id]).send().await?.read()?;
     for step in steps.items.iter().filter(|step| step.log_bytes > 0) {
         app.screen.note(&format!("── {} {} ──", step.phase, step.name));
-        print_step(app, id, step.position, 0).await?;
+        print_step(app, id, step.position, 0, Screen::print_log).await?;
         if step.log_truncated {
             app.screen.note("(the log exceeded the size limit; its middle part was removed)");
         }
@@ -68,15 +74,25 @@ async fn print_all(app: &App, id: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn print_step(app: &App, id: &str, position: i64, mut offset: i64) -> anyhow::Result<()> {
+async fn print_step(
+    app: &App,
+    id: &str,
+    position: i64,
+    mut offset: i64,
+    print: fn(&Screen, &str) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
+    let mut pending = String::new();
     loop {
         let call = app.client.call(routes::READ_LOG, [id]);
         let call = call.query("position", Some(position)).query("offset", Some(offset));
         let chunk: LogChunk = call.send().await?.read()?;
-        app.screen.print_log(&chunk.text)?;
+        pending.push_str(&chunk.text);
         if chunk.complete || chunk.next_offset <= offset {
-            return Ok(());
+            return print(&app.screen, &pending);
         }
+        // A chunk may end inside a colour sequence, so only whole lines are printed.
+        let rest = pending.split_off(pending.rfind('\n').map_or(0, |at| at + 1));
+        print(&app.screen, &std::mem::replace(&mut pending, rest))?;
         offset = chunk.next_offset;
     }
 }

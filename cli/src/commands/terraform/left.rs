@@ -9,12 +9,12 @@ use super::spool::{About, Spool};
 use crate::api::routes;
 use crate::api::views::StateLock;
 use crate::app::App;
-use crate::output::confirm;
+use crate::output::{confirm, plain};
 
 /// Says where the state lies that the server does not have, and what to do.
 pub(super) fn explain(spool: &Spool, workspace: &str, reason: Option<&str>) -> anyhow::Result<()> {
     if let Some(reason) = reason {
-        eprintln!("plumb: {}", crate::output::clean(reason));
+        eprintln!("plumb: {}", plain(reason));
     }
     if let Some(body) = spool.newest()? {
         eprintln!("The state was not uploaded. It is saved in {}", body.path.display());
@@ -83,7 +83,7 @@ async fn send(upstream: &dyn Upstream, spool: &Spool, path: &Path) -> anyhow::Re
     match send_file(upstream, path, &found, spool.lock_id().as_deref()).await {
         Ok(_) => Ok(()),
         Err(Unsent::Quarantined(reason)) => {
-            eprintln!("{}", crate::output::clean(&reason));
+            eprintln!("{}", plain(&reason));
             Ok(())
         }
         Err(unsent) => anyhow::bail!("cannot upload {}: {unsent}", path.display()),
@@ -94,7 +94,7 @@ async fn unlock(upstream: &dyn Upstream, spool: &Spool, workspace: &str) -> anyh
     let Some(info) = spool.lock() else { return Ok(()) };
     if let Err(refusal) = give_lock_back(upstream, info).await? {
         // It was taken away meanwhile, or somebody else has another by now.
-        eprintln!("Cannot release the lock: {}. See: plumb lock show {workspace}", refusal.reason());
+        eprintln!("Cannot release the lock: {}. See: plumb lock show {workspace}", plain(&refusal.reason()));
     }
     Ok(())
 }

@@ -10,12 +10,14 @@ use plumbline_state_proxy::{
 };
 use reqwest::StatusCode;
 use serde_json::{Value, json};
+use tempfile::NamedTempFile;
 use uuid::Uuid;
 
 use super::{find_current, workspaces};
 use crate::api::StateUpstream;
 use crate::api::views::StateVersion;
 use crate::app::App;
+use crate::input::utf8_copy;
 use crate::outcome::Outcome;
 use crate::output::{bytes, confirm};
 
@@ -43,7 +45,9 @@ pub struct PushArgs {
 }
 
 pub(super) async fn push(app: &App, args: &PushArgs) -> anyhow::Result<Outcome> {
-    let (facts, found) = look_at(&args.file).await?;
+    let copy = utf8_copy(&args.file).with_context(|| format!("cannot read {}", args.file.display()))?;
+    let file = copy.as_ref().map_or(args.file.as_path(), NamedTempFile::path);
+    let (facts, found) = look_at(file, &args.file).await?;
     let workspace_id = workspaces::find_id(app, &args.workspace).await?;
     let current = find_current(app, &workspace_id).await?;
     if current.as_ref().is_some_and(|current| current.sha256 == found.sha256.to_string()) {
@@ -60,7 +64,7 @@ pub(super) async fn push(app: &App, args: &PushArgs) -> anyhow::Result<Outcome> 
         lock(&upstream, &info).await?;
     }
     let sent = tokio::select! {
-        sent = send_file(&upstream, &args.file, &found, Some(&id)) => {
+        sent = send_file(&upstream, file, &found, Some(&id)) => {
             sent.map_err(|unsent| anyhow::anyhow!(explain(unsent, &args.workspace)))
         }
         _ = tokio::signal::ctrl_c() => Err(anyhow::anyhow!("interrupted; the state was not pushed")),
@@ -88,10 +92,10 @@ pub(super) async fn push(app: &App, args: &PushArgs) -> anyhow::Result<Outcome> 
     app.say(&format!("Pushed serial {} as the current state.", facts.serial))
 }
 
-/// Everything that can be said about a file before anything is sent.
-async fn look_at(path: &Path) -> anyhow::Result<(StateFileFacts, Digests)> {
+/// Validates `file` before anything is sent. Errors name `path`, the file that the user specified.
+async fn look_at(file: &Path, path: &Path) -> anyhow::Result<(StateFileFacts, Digests)> {
     let unreadable = || format!("cannot read {}", path.display());
-    let owned = path.to_owned();
+    let owned = file.to_owned();
     let looked =
         tokio::task::spawn_blocking(move || Ok::<_, std::io::Error>((check_file(&owned)?, digests(&owned)?)));
     let (facts, found) = looked.await?.with_context(unreadable)?;

@@ -26,6 +26,7 @@ use crate::api::{StateUpstream, routes};
 use crate::app::App;
 use crate::commands::tfstates::find_current;
 use crate::failure::sentence;
+use crate::input::utf8_copy;
 use crate::outcome::Outcome;
 use crate::output::Progress;
 
@@ -207,6 +208,8 @@ impl Adopter<'_> {
         file: &Path,
         source: Option<String>,
     ) -> anyhow::Result<(AdoptionEffect, String)> {
+        let copy = utf8_copy(file)?;
+        let file = copy.as_ref().map_or(file, tempfile::NamedTempFile::path);
         let owned = file.to_owned();
         let read = move || Ok::<_, std::io::Error>((check_file(&owned)?, digests(&owned)?));
         let (facts, found) = tokio::task::spawn_blocking(read).await??;

@@ -11,8 +11,9 @@ use super::find::find_id;
 use crate::api::{Document, given, routes};
 use crate::app::App;
 use crate::commands::{read_text, tasks};
+use crate::input::token_from_environment;
 use crate::outcome::Outcome;
-use crate::output::{Screen, Table, read_secret_line};
+use crate::output::{Screen, Table, read_token_line};
 
 /// A repository and how to get in.
 #[derive(Debug, Args)]
@@ -90,8 +91,8 @@ pub(super) async fn branches(app: &App, workspace: &str, no_wait: bool) -> anyho
 /// The entries in a file, and the ref that they were discovered at if the file has it.
 fn read_entries(path: &Path) -> anyhow::Result<(Value, Option<Value>)> {
     let text = read_text(path)?;
-    let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}'))
-        .with_context(|| format!("{} is not valid JSON", path.display()))?;
+    let file: Value =
+        serde_json::from_str(&text).with_context(|| format!("{} is not valid JSON", path.display()))?;
     let result = file.get("result").unwrap_or(&file);
     let entries = result.get("candidates").unwrap_or(result);
     anyhow::ensure!(
@@ -104,9 +105,9 @@ fn read_entries(path: &Path) -> anyhow::Result<(Value, Option<Value>)> {
 
 fn body(repository: &Repository) -> anyhow::Result<Map<String, Value>> {
     let token = if repository.token_stdin {
-        Some(read_secret_line("token")?)
+        Some(read_token_line("token")?)
     } else {
-        std::env::var("PLUMB_GIT_TOKEN").ok().filter(|token| !token.is_empty())
+        token_from_environment("PLUMB_GIT_TOKEN")
     };
     let Repository { repo_url, reference, username, .. } = repository;
     Ok(given(json!({ "repo_url": repo_url, "ref": reference, "username": username, "token": token })))

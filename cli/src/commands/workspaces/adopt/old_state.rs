@@ -10,6 +10,7 @@ use super::AdoptArgs;
 use super::checkouts::Code;
 use crate::api::views::Workspace;
 use crate::commands::terraform::find_tool;
+use crate::input::{read_text, utf8_copy};
 
 /// Where a state was read.
 #[derive(Clone, Debug)]
@@ -204,8 +205,12 @@ impl Read<'_> {
                 found.push(root.join(path));
             }
         }
+        let check = |path: &Path| {
+            let copy = utf8_copy(path)?;
+            check_file(copy.as_ref().map_or(path, tempfile::NamedTempFile::path))
+        };
         if let [committed, own] = &found[..]
-            && let (Ok(committed), Ok(own)) = (check_file(committed)?, check_file(own)?)
+            && let (Ok(committed), Ok(own)) = (check(committed)?, check(own)?)
             && own.lineage == committed.lineage
             && own.serial > committed.serial
         {
@@ -221,7 +226,7 @@ impl Read<'_> {
                 backend.settings.insert(key.to_owned(), value.to_owned());
                 continue;
             }
-            let text = std::fs::read_to_string(self.backend_config_file(argument)?)?;
+            let text = read_text(&self.backend_config_file(argument)?)?;
             let block = format!("terraform {{\nbackend \"local\" {{\n{text}\n}}\n}}\n");
             let parsed = Module::parse([("backend.tf", block.as_bytes())]);
             anyhow::ensure!(parsed.unreadable.is_empty(), "--backend-config {argument} is not valid HCL");

@@ -141,7 +141,7 @@ impl Item {
 impl Report {
     pub(super) fn print(&self, screen: &Screen) -> anyhow::Result<()> {
         if screen.json {
-            return screen.print_log(&format!("{}\n", serde_json::to_string(self)?));
+            return screen.print_exact(&format!("{}\n", serde_json::to_string(self)?));
         }
         if self.items.is_empty() {
             screen.note("There are no Terraform workspaces. Create them with `plumb workspace import URL`.");
