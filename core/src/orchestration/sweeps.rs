@@ -5,7 +5,7 @@ use std::future::Future;
 use std::time::{Duration, Instant};
 
 use crate::Deps;
-use crate::delivery::{repositories, runs, schedules};
+use crate::delivery::{policies, repositories, runs, schedules};
 use crate::identity::{api_keys, oidc_logins, presence, sessions};
 use crate::orchestration::{executors, leases};
 use crate::platform::ports::Launcher;
@@ -47,6 +47,7 @@ pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
         run("instances.releases", instances::releases::enqueue_due(deps)).await,
         run("tfstates.uploads", tfstates::service::sweep_uploads(deps)).await,
         run("resources.due", resources::sweeps::enqueue_due(deps)).await,
+        run("policies.due", policies::sweeps::enqueue_due(deps)).await,
         run("audit.checkpoint", async { audit::service::checkpoint(deps).await.map(usize::from) }).await,
         run("sessions.retention", async { sessions::service::forget(deps).await.map(rows) }).await,
         run("oidc_logins.retention", async { oidc_logins::service::forget(deps).await.map(rows) }).await,

@@ -1,27 +1,36 @@
-//! Tenants' Rego: a look at what was saved, tests over a plan, unit tests. It is evaluated in a process of its own.
+//! Short tasks that evaluate tenants' Rego: validation of a saved version, tests against a plan, and unit tests.
 
 use std::io::Write;
 
 use plumbline_core::Deps;
 use plumbline_core::delivery::gates::Severity;
-use plumbline_core::delivery::policies::tasks::{record_check, to_check, to_test, to_verify};
-use plumbline_core::delivery::policies::{Candidate, CheckStatus, PolicyCheck};
+use plumbline_core::delivery::policies::tasks::{
+    load_input, postpone_check, record_check, to_check, to_test, to_verify,
+};
+use plumbline_core::delivery::policies::{Candidate, CheckStatus, PolicyCheck, TestInput};
+use plumbline_core::formats::text_files::normalize;
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
-use plumbline_policy::{Finding, Limits, Policy, Request, TestOutcome, TestResult};
+use plumbline_policy::{
+    Engine, EngineError, Finding, Limits, Policy, Report, Request, TestOutcome, TestResult,
+};
 use serde_json::{Value, json};
 
-/// Findings in the result of a task, which is a row.
-const FINDINGS_MAX: usize = 200;
+/// The most findings, and the most warnings, in a task's result, whose size is limited.
+const ENTRIES_MAX: usize = 200;
 
 /// Shorter than the time that this function has, and room for it beside the worker.
 fn limits() -> Limits {
     Limits { seconds: 60, ..Limits::default() }
 }
 
-/// Looks at a saved version. That it is refused is a result, too.
+/// Validates a saved version. An invalid policy is a result; an unavailable engine postpones the task.
 pub(crate) async fn check(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
-    let policy = Policy::new("policy", plumbline_policy::Severity::Block, to_check(deps, task).await?);
-    let check = match evaluated(move || plumbline_policy::check(&policy, &limits())).await? {
+    let policy = unnamed(&to_check(deps, task).await?);
+    let checked = match with_engine(move |engine| engine.check(&policy)).await? {
+        Ok(checked) => checked,
+        Err(cause) => return Err(postpone_check(deps, task, &cause).await),
+    };
+    let check = match checked {
         Ok(checked) => PolicyCheck { status: CheckStatus::Passed, reason: None, warnings: checked.warnings },
         Err(reason) => {
             PolicyCheck { status: CheckStatus::Refused, reason: Some(reason), warnings: Vec::new() }
@@ -31,51 +40,63 @@ pub(crate) async fn check(deps: &Deps, task: &ClaimedTask) -> Result<Value, Fail
     Ok(json!(check))
 }
 
-/// Evaluates policies over a plan: `ok`, what was found, and what could not be evaluated.
+/// Evaluates policies against a plan.
 pub(crate) async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let (asked, candidates) = to_test(deps, task).await?;
-    let plan = match (&asked.plan_key, &asked.plan_json) {
-        (Some(key), _) => {
-            let plan = deps.blobs.get(key).await;
-            plan.map_err(|error| FailedAttempt::Retry(format!("the plan could not be read: {error}")))?
-        }
-        (None, plan) => serde_json::to_vec(plan).unwrap_or_default().into(),
-    };
+    let input = load_input(deps, task, &asked).await?;
     let mut policies: Vec<Policy> = candidates.into_iter().map(policy).collect();
     if asked.bundled {
         policies.extend(plumbline_policy::bundled(plumbline_policy::Severity::Block));
     }
-    let facts = asked.facts;
-    let evaluation = evaluated(move || {
-        let mut file = tempfile::NamedTempFile::new()?;
-        file.write_all(&plan)?;
-        let request = Request { input: file.path(), facts: &facts, policies: &policies };
-        Ok::<_, std::io::Error>(plumbline_policy::evaluate(&request, &limits()))
-    });
-    let evaluation = evaluation
-        .await?
+    // Only its owner can read the file, and it is deleted when the evaluation ends.
+    let file = tempfile::NamedTempFile::new()
+        .and_then(|mut file| file.write_all(&input.json).map(|()| file))
         .map_err(|error| FailedAttempt::Retry(format!("the plan could not be written: {error}")))?;
+    let facts = asked.facts;
+    let report = with_engine(move |engine| {
+        engine.evaluate(&Request { input: file.path(), facts: &facts, policies: &policies })
+    });
+    // A user is waiting, and a retry would not install the engine.
+    let report = report.await?.map_err(|cause| FailedAttempt::Permanent(input.sensitive.scrub(&cause)))?;
+    Ok(test_result(&report, &input))
+}
+
+/// The result of a policy test. Every text that a policy can influence is masked, because the result is stored.
+fn test_result(report: &Report, input: &TestInput) -> Value {
+    let (evaluation, sensitive) = (&report.evaluation, &input.sensitive);
     let blocks = |finding: &Finding| finding.severity == plumbline_policy::Severity::Block;
-    let errors: Vec<Value> = evaluation
-        .errors
-        .iter()
-        .map(|error| json!({ "policy": error.policy, "reason": error.reason }))
-        .collect();
-    Ok(json!({
-        "ok": errors.is_empty() && !evaluation.findings.iter().any(blocks),
+    let findings = evaluation.findings.iter().take(ENTRIES_MAX).map(|finding| scrubbed(finding, input));
+    let errors = evaluation.errors.iter();
+    let errors =
+        errors.map(|error| json!({ "policy": error.policy, "reason": sensitive.scrub(&error.reason) }));
+    let warnings = report.warnings.iter().take(ENTRIES_MAX);
+    let warnings = warnings.map(|one| json!({ "policy": one.policy, "text": sensitive.scrub(&one.text) }));
+    json!({
+        "ok": evaluation.errors.is_empty() && !evaluation.findings.iter().any(blocks),
         "rules_evaluated": evaluation.rules_evaluated,
         "findings_total": evaluation.findings.len(),
-        "findings": evaluation.findings.iter().take(FINDINGS_MAX).collect::<Vec<_>>(),
-        "errors": errors,
-    }))
+        "findings": findings.collect::<Vec<_>>(),
+        "errors": errors.collect::<Vec<_>>(),
+        "warnings": warnings.collect::<Vec<_>>(),
+        "plan_redacted": input.is_redacted,
+    })
+}
+
+fn scrubbed(finding: &Finding, input: &TestInput) -> Value {
+    let mut shown = json!(finding);
+    for field in ["message", "guideline", "metadata"] {
+        input.sensitive.scrub_json(&mut shown[field]);
+    }
+    shown["resource"] = json!(finding.resource.as_deref().map(|resource| input.scrub_resource(resource)));
+    shown
 }
 
 /// Runs the unit tests of a policy: `ok`, and how each of them ended.
 pub(crate) async fn verify(task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let asked = to_verify(task)?;
-    let policy =
-        Policy::new("policy", plumbline_policy::Severity::Block, asked.rego).with_tests(asked.tests_rego);
-    let verified = evaluated(move || plumbline_policy::verify(&policy, &limits())).await?;
+    let policy = unnamed(&asked.rego).with_tests(normalize(&asked.tests_rego));
+    let verified =
+        with_engine(move |engine| engine.verify(&policy)).await?.map_err(FailedAttempt::Permanent)?;
     Ok(match verified {
         Ok(tests) => json!({
             "ok": tests.iter().all(|test| test.outcome == TestOutcome::Passed),
@@ -100,11 +121,19 @@ fn policy(candidate: Candidate) -> Policy {
         Severity::Warn => plumbline_policy::Severity::Warn,
         Severity::Info => plumbline_policy::Severity::Info,
     };
-    Policy::new(candidate.name, severity, candidate.rego)
+    Policy::new(candidate.name, severity, normalize(&candidate.rego))
 }
 
-/// Waits for a worker without keeping others from going on.
-async fn evaluated<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, FailedAttempt> {
-    let work = tokio::task::spawn_blocking(work).await;
-    work.map_err(|_| FailedAttempt::Retry("the policy evaluation crashed".into()))
+fn unnamed(rego: &str) -> Policy {
+    Policy::new("policy", plumbline_policy::Severity::Block, normalize(rego))
+}
+
+/// Calls the engine on a blocking thread. The inner error says why the engine is unavailable.
+async fn with_engine<T: Send + 'static>(
+    work: impl FnOnce(&Engine) -> Result<T, EngineError> + Send + 'static,
+) -> Result<Result<T, String>, FailedAttempt> {
+    let work =
+        move || Engine::find(limits()).and_then(|engine| work(&engine)).map_err(|error| error.to_string());
+    let done = tokio::task::spawn_blocking(work).await;
+    done.map_err(|_| FailedAttempt::Retry("the policy evaluation crashed".into()))
 }

@@ -1,15 +1,20 @@
-//! Policies of a unit: versions, the look at each, what runs evaluate, and trying them. The real `outbound` does the tasks, with
-//! a real worker: this program, started again.
+//! Policy versions, their validation, and dry runs. The real `outbound` handles the tasks with the real conftest.
+
+mod dry_runs;
+
+use std::time::Duration;
 
 use http::StatusCode;
 use plumbline_core::delivery::policies::service::for_run;
+use plumbline_core::delivery::policies::tasks::postpone_check;
+use plumbline_core::orchestration::{dispatch, sweeps};
 use plumbline_core::platform::access::Role;
-use plumbline_core::platform::tasks::TaskClass;
+use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
-use crate::executors::FakeExecutor;
 use crate::plane::slug;
+use crate::queue::fake_launcher::FakeLauncher;
 use crate::world::World;
 
 const DENIES: &str = "package main\ndeny contains change.address if some change in input.resource_changes";
@@ -40,6 +45,20 @@ impl World {
     async fn check_of(&self, policy: &Value) -> Value {
         self.get(&format!("policies/{}", policy["id"].as_str().unwrap())).await.1["check"].clone()
     }
+
+    async fn fail_policy_task(&self, task: &ClaimedTask, failure: &FailedAttempt) {
+        let worker = self.plane.as_function(Function::Worker);
+        let failed =
+            worker.db.transaction(async |tx| dispatch::fail_attempt(tx, &worker, task, failure).await);
+        failed.await.unwrap();
+    }
+
+    /// Runs the sweeps and returns how many validations they queued.
+    async fn restarted_checks(&self) -> usize {
+        let reconciler = self.plane.as_function(Function::Reconciler);
+        let reports = Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+        reports.into_iter().find(|report| report.name == "policies.due").unwrap().outcome.unwrap()
+    }
 }
 
 #[tokio::test]
@@ -47,7 +66,6 @@ async fn runs_evaluate_the_newest_version_that_passed_its_check() {
     let world = World::new().await;
     let policy = world.saved("tags", DENIES).await;
     assert_eq!(policy["check"]["status"], "waiting");
-    assert_eq!(world.in_use().await, []);
     world.plane.do_short_and_settle().await.unwrap();
     assert_eq!(world.check_of(&policy).await["status"], "passed");
     assert_eq!(world.in_use().await, [("tags".into(), 1, "block")]);
@@ -80,27 +98,54 @@ async fn a_check_that_ends_late_does_not_take_a_newer_version_out_of_use() {
 }
 
 #[tokio::test]
-async fn a_check_that_never_ends_says_so_and_leaves_the_policy_out_of_use() {
+async fn a_policy_that_cannot_be_validated_stays_in_the_gate_and_is_validated_later() {
     let world = World::new().await;
     let policy = world.saved("tags", DENIES).await;
-    let worker = world.plane.as_function(Function::Worker);
-    let limits = &world.plane.deps.limits;
-    let mut claimed =
-        plumbline_core::platform::tasks::service::claim(&worker.db, TaskClass::Short, "test", 1, limits)
-            .await
-            .unwrap();
-    let (task, failure) = (
-        claimed.pop().unwrap(),
-        plumbline_core::platform::tasks::FailedAttempt::Permanent("no memory".into()),
-    );
-    let failed = worker.db.transaction(async |tx| {
-        plumbline_core::orchestration::dispatch::fail_attempt(tx, &worker, &task, &failure).await
-    });
-    failed.await.unwrap();
-    let check = world.check_of(&policy).await;
-    assert_eq!(check["status"], "refused");
-    assert!(check["reason"].as_str().unwrap().contains("no memory"), "{check}");
+    let pending = |cause: &str| json!({ "status": "waiting", "reason": cause, "warnings": [] });
+    let outbound = world.plane.as_function(Function::Outbound);
+
+    // More often than the task has attempts.
+    for _ in 0..3 {
+        let task = world.plane.claim_short().await;
+        let failure = postpone_check(&outbound, &task, "conftest is not installed").await;
+        world.fail_policy_task(&task, &failure).await;
+        world.plane.advance(Duration::from_secs(61)).await;
+    }
+    assert_eq!(world.check_of(&policy).await, pending("conftest is not installed"));
+    assert_eq!(world.restarted_checks().await, 0, "the task is still queued");
+
+    let task = world.plane.claim_short().await;
+    world.fail_policy_task(&task, &FailedAttempt::Permanent("no memory".into())).await;
+    assert_eq!(world.check_of(&policy).await, pending("no memory"));
+    assert_eq!(world.in_use().await, [("tags".into(), 1, "block")]);
+    assert_eq!(world.restarted_checks().await, 0, "the task failed a moment ago");
+
+    world.plane.advance(Duration::from_secs(601)).await;
+    assert_eq!(world.restarted_checks().await, 1);
+    let check = world.plane.do_short_and_settle().await.unwrap();
+    assert_eq!((&check["status"], &check["reason"]), (&json!("passed"), &Value::Null));
+}
+
+#[tokio::test]
+async fn a_refused_text_is_validated_again_when_it_is_saved_again() {
+    let world = World::new().await;
+    let windows = format!("\u{feff}{}", dry_runs::case("policies/imported-input.rego").replace('\n', "\r\n"));
+    let policy = world.saved("queues", &windows).await;
+    let conn = world.plane.db().conn().await.unwrap();
+    let refuse =
+        "UPDATE policy_versions SET check_status = 'refused', check_reason = '1:1: invalid character';
+        DELETE FROM tasks WHERE kind = 'policy_check'";
+    conn.batch(refuse).await.unwrap();
     assert_eq!(world.in_use().await, []);
+
+    let saved = world.edited(&policy, json!({ "rego": windows })).await;
+    let check = world.plane.do_short_and_settle().await.unwrap();
+
+    assert_eq!(check["status"], "passed", "{check}");
+    assert!(check["warnings"].to_string().contains("no plan has input.tfplan"), "{check}");
+    assert_eq!(saved["rego"], windows, "the text is stored as it was sent");
+    let in_use = for_run(&conn, world.plane.unit("default").await).await.unwrap();
+    assert_eq!(in_use[0].rego, dry_runs::case("policies/imported-input.rego"));
 }
 
 #[tokio::test]
@@ -146,45 +191,6 @@ async fn an_edit_of_an_older_version_is_refused_and_so_is_a_second_policy_of_the
 }
 
 #[tokio::test]
-async fn policies_are_tried_over_the_plan_of_a_run_and_over_one_that_is_sent_along() {
-    let world = World::new().await;
-    world.saved("tags", DENIES).await;
-    world.plane.do_short_and_settle().await.unwrap();
-    let run = world.trigger("plan").await;
-    let plan = r#"{"format_version":"1.2","resource_changes":[
-        {"address":"terraform_data.a","mode":"managed","change":{"actions":["delete"]}}]}"#;
-    assert_eq!(FakeExecutor::start(&world.plane).await.plan(plan).await.0, StatusCode::NO_CONTENT);
-
-    let tried = async |request: Value| {
-        let (status, asked) = world.post("policies/test", request).await;
-        assert_eq!(status, StatusCode::ACCEPTED, "{asked}");
-        world.plane.do_short_and_settle().await.unwrap()
-    };
-    let found = tried(json!({ "run_id": run, "bundled": true })).await;
-    assert_eq!(found["ok"], false);
-    assert_eq!(found["findings"][0]["policy"], "bundled/destroy", "{found}");
-    let allowed = tried(json!({ "run_id": run, "bundled": true, "allow_destroy": true })).await;
-    assert_eq!((&allowed["ok"], &allowed["errors"]), (&json!(true), &json!([])), "{allowed}");
-    let found = tried(json!({ "run_id": run })).await;
-    assert_eq!(found["findings"][0]["message"], "terraform_data.a", "{found}");
-
-    let sensitive = json!({ "format_version": "1.2", "complete": true, "resource_changes": [{ "address": "a.b", "change": { "actions": ["create"],
-        "after": { "password": "planted" }, "after_sensitive": { "password": true } } }] });
-    let tells = "package main\ndeny contains input.resource_changes[0].change.after.password";
-    let found = tried(json!({ "plan_json": sensitive, "rego": tells })).await;
-    assert_eq!(found["findings"][0]["policy"], "candidate", "{found}");
-    assert!(!found.to_string().contains("planted"), "{found}");
-    let broken =
-        tried(json!({ "plan_json": { "format_version": "1.2", "complete": true }, "rego": "package main\ndeny contains" }))
-            .await;
-    assert_eq!((&broken["ok"], &broken["errors"][0]["policy"]), (&json!(false), &json!("candidate")));
-
-    for wrong in [json!({}), json!({ "run_id": run, "plan_json": {} }), json!({ "plan_json": [] })] {
-        assert_eq!(world.post("policies/test", wrong).await.0, StatusCode::UNPROCESSABLE_ENTITY);
-    }
-}
-
-#[tokio::test]
 async fn a_policy_that_ends_its_worker_is_an_error_and_leaves_the_others() {
     let world = World::new().await;
     let good = world.saved("good", DENIES).await;
@@ -210,12 +216,13 @@ async fn unit_tests_are_run_without_saving_anything() {
     let (status, asked) = crate::world::post(&world.plane, &operator, "/api/v1/policies/verify", body).await;
     assert_eq!(status, StatusCode::ACCEPTED, "{asked}");
     let found = world.plane.do_short_and_settle().await.unwrap();
-    let outcomes: Vec<(&str, &str)> = found["tests"]
+    let mut outcomes: Vec<(&str, &str)> = found["tests"]
         .as_array()
         .unwrap()
         .iter()
         .map(|test| (test["name"].as_str().unwrap(), test["outcome"].as_str().unwrap()))
         .collect();
+    outcomes.sort_unstable();
     assert_eq!(outcomes, [("test_none", "failed"), ("test_one", "passed")]);
     assert_eq!(found["ok"], false);
 }

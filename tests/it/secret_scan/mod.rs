@@ -5,6 +5,7 @@ mod crawl;
 mod fields;
 mod people;
 mod places;
+mod policies;
 mod processes;
 mod repositories;
 mod runs;
@@ -113,6 +114,7 @@ async fn a_secret_in_every_field_is_found_nowhere_after_everything_was_done_with
     people::keys(&stage, &workspace).await;
     people::ci_logins(&stage).await;
     repositories::waiting_task(&stage).await;
+    policies::submitted_plans(&stage).await;
     rekey(&mut stage).await;
     crawl::every_answer(&stage).await;
 

@@ -2,6 +2,7 @@
 
 use crate::platform::access::AccessError;
 use crate::platform::db::DbError;
+use crate::platform::secrets::SealError;
 use crate::targets::workspaces::InvalidField;
 
 /// Why something with a policy did not work.
@@ -28,6 +29,9 @@ pub enum PolicyError {
     /// The database.
     #[error(transparent)]
     Db(DbError),
+    /// The plan of a policy test cannot be encrypted.
+    #[error(transparent)]
+    Seal(#[from] SealError),
 }
 
 const NAME_CONSTRAINT: &str = "policies_name";

@@ -11,7 +11,7 @@ use crate::formats::ids::{BusinessUnitId, PolicyId, RunId, UserId};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum CheckStatus {
-    /// The version has not been validated yet.
+    /// The version has not been validated yet. Runs evaluate it only if no version of the policy has passed.
     Waiting,
     /// The version is valid, and runs can evaluate it.
     Passed,
@@ -38,9 +38,9 @@ impl CheckStatus {
 /// Validation result of a policy version.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
 pub struct PolicyCheck {
-    /// Validation status. Runs evaluate only versions that passed.
+    /// Validation status.
     pub status: CheckStatus,
-    /// Why validation failed.
+    /// Why validation failed or, while the status is `waiting`, why it could not run and is being retried.
     pub reason: Option<String>,
     /// Likely mistakes that do not fail validation.
     pub warnings: Vec<String>,
@@ -96,7 +96,8 @@ pub struct Policy {
     pub business_unit_id: BusinessUnitId,
     /// Policy name, unique in the business unit.
     pub name: String,
-    /// The version that runs evaluate: the latest that passed validation. Null if none has passed yet.
+    /// The version that runs evaluate: the latest that passed validation. Null if none has passed yet, in
+    /// which case runs evaluate the latest `waiting` version.
     pub version_in_use: Option<i32>,
     /// When the policy was created.
     pub created_at: DateTime<Utc>,
@@ -167,10 +168,11 @@ pub struct PolicyChange {
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TestPolicies {
-    /// ID of the run whose plan is evaluated. Specify either this or `plan_json`.
+    /// ID of the run whose redacted plan is evaluated. Specify either this or `plan_json`.
     #[serde(default)]
     pub run_id: Option<RunId>,
-    /// Plan to evaluate, as printed by `terraform show -json`. Sensitive values are hidden from the policies.
+    /// Plan to evaluate, as printed by `terraform show -json`, or an object with a list of Kubernetes `manifests`.
+    /// Policies read its real values; sensitive values are masked in the result. It is stored encrypted until the task ends.
     #[serde(default)]
     pub plan_json: Option<Value>,
     /// IDs of the policies to evaluate, each at its latest version. If this, `rego` and `bundled` are omitted, the policies

@@ -1,5 +1,7 @@
 //! SQL of policies and their versions.
 
+use std::time::Duration;
+
 use uuid::Uuid;
 
 use super::model::{
@@ -8,6 +10,7 @@ use super::model::{
 use crate::delivery::gates::Severity;
 use crate::formats::ids::{BusinessUnitId, PolicyId, UserId};
 use crate::formats::protocol::PolicyText;
+use crate::formats::text_files::normalize;
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query, Row, Tx};
 
@@ -247,23 +250,25 @@ pub(super) async fn record_check(
     Ok(())
 }
 
-const IN_USE: &str = "
-    SELECT p.name, used.version, newest.severity, used.rego
-    FROM policies p
-    JOIN policy_versions newest ON newest.policy_id = p.id AND newest.version = p.version
-    JOIN policy_versions used ON used.policy_id = p.id AND used.version = p.version_in_use
-    WHERE p.business_unit_id = $1 AND p.deleted_at IS NULL AND newest.enabled
-    ORDER BY p.name";
+/// Pending versions that no task is validating, unless a task of their policy ended less than `pause` ago.
+pub(super) async fn list_abandoned(
+    query: &impl Query,
+    pause: Duration,
+    limit: i64,
+) -> Result<Vec<(BusinessUnitId, PolicyId, i32)>, DbError> {
+    let rows = query.query(include_str!("sql/list_abandoned.sql"), &[&pause.as_secs_f64(), &limit]).await?;
+    Ok(rows.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
+}
 
-/// What runs evaluate. Whether, and how much it weighs, is what was said last; the text is the one that passed.
+/// The policies that runs evaluate. Severity and enabled status come from the latest version, whichever text is used.
 pub(super) async fn in_use(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<PolicyText>, DbError> {
-    let rows = query.query(IN_USE, &[&unit]).await?;
+    let rows = query.query(include_str!("sql/in_use.sql"), &[&unit]).await?;
     let text = |row: &Row| {
         Ok(PolicyText {
             name: row.get("name"),
             version: row.get("version"),
             severity: severity(row)?,
-            rego: row.get("rego"),
+            rego: normalize(row.get("rego")).into_owned(),
         })
     };
     rows.iter().map(text).collect()

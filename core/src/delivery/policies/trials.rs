@@ -4,12 +4,11 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::model::{Candidate, TestPolicies, VerifyPolicy};
-use super::tasks::TestPayload;
-use super::{PolicyError, required_tags, rules, store};
+use super::tasks::{TestPayload, seal_plan};
+use super::{PolicyError, inputs, required_tags, rules, store};
 use crate::Deps;
 use crate::delivery::runs;
 use crate::formats::ids::{BusinessUnitId, TaskId};
-use crate::formats::plans::{Known, read_plan};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::config::{self, registry};
@@ -43,13 +42,8 @@ pub async fn request_test(
         (None, Some(_)) => return Err(InvalidField::new("plan_json", "must be an object").into()),
         _ => return Err(InvalidField::new("run_id", "specify exactly one of run_id and plan_json").into()),
     };
-    let mut plan_json = request.plan_json;
-    if let Some(plan) = plan_json.as_mut().filter(|plan| plan.get("manifests").is_none()) {
-        // A task is no place for secrets.
-        let unread = |reason: String| PolicyError::from(InvalidField::new("plan_json", reason));
-        let read = read_plan(plan.to_string().as_bytes(), Known::NOTHING);
-        let read = read.map_err(|error| unread(error.to_string()))?;
-        *plan = serde_json::from_slice(&read.json).map_err(|error| unread(error.to_string()))?;
+    if let Some(plan) = &request.plan_json {
+        inputs::check(plan).map_err(|reason| InvalidField::new("plan_json", reason))?;
     }
     for id in request.policy_ids.iter().flatten() {
         store::find(tx, ctx.scope, *id).await?.ok_or(PolicyError::NotFound("policy"))?;
@@ -62,9 +56,11 @@ pub async fn request_test(
     }
     let settings = config::service::of_unit(tx, unit, &[&registry::OPA_REQUIRED_TAGS]).await?;
     let tags = settings.text(&registry::OPA_REQUIRED_TAGS, &deps.limits).unwrap_or_default();
+    let task = new_task(deps, unit, TaskKind::PolicyTest);
     let payload = TestPayload {
         plan_key,
-        plan_json,
+        plan_json: None,
+        plan_sealed: request.plan_json.map(|plan| seal_plan(deps, task.subject_id, &plan)).transpose()?,
         policy_ids: request.policy_ids,
         candidate: request.rego.map(|rego| Candidate {
             name: "candidate".into(),
@@ -74,7 +70,7 @@ pub async fn request_test(
         bundled: request.bundled,
         facts: json!({ "allow_destroy": request.allow_destroy, "required_tags": required_tags(&tags) }),
     };
-    enqueue(tx, deps, ctx, unit, TaskKind::PolicyTest, json!(payload)).await
+    enqueue(tx, deps, ctx, task, json!(payload)).await
 }
 
 /// Asks for a run of unit tests. The result of the task has how each ended.
@@ -87,32 +83,35 @@ pub async fn request_verification(
     ctx.require(Permission::PlanRuns)?;
     rules::check_text("rego", &request.rego)?;
     rules::check_text("tests_rego", &request.tests_rego)?;
-    enqueue(tx, deps, ctx, ctx.unit()?, TaskKind::PolicyVerify, json!(request)).await
+    let task = new_task(deps, ctx.unit()?, TaskKind::PolicyVerify);
+    enqueue(tx, deps, ctx, task, json!(request)).await
+}
+
+fn new_task(deps: &Deps, unit: BusinessUnitId, kind: TaskKind) -> NewTask {
+    let subject: Uuid = deps.ids.mint();
+    NewTask::new(kind, unit, subject, format!("{}:{subject}", kind.as_str()))
 }
 
 async fn enqueue(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
-    unit: BusinessUnitId,
-    kind: TaskKind,
+    mut task: NewTask,
     payload: Value,
 ) -> Result<TaskId, PolicyError> {
-    let subject: Uuid = deps.ids.mint();
-    let mut task = NewTask::new(kind, unit, subject, format!("{}:{subject}", kind.as_str()));
     task.payload = payload;
     task.traceparent = ctx.traceparent.clone();
     task.requested_by = Some(ctx.person()?);
     let task_id = tasks::service::enqueue(tx, deps.ids, &task).await?.task_id();
     let entry = Entry {
-        business_unit_id: Some(unit),
+        business_unit_id: Some(task.business_unit_id),
         actor: ctx.actor.clone(),
         action: Action::PolicyTest,
         resource_type: "task",
         resource_id: task_id.to_string(),
         workspace_id: None,
         run_id: None,
-        details: json!({ "kind": kind }),
+        details: json!({ "kind": task.kind }),
     };
     audit::service::record(tx, &entry).await?;
     Ok(task_id)

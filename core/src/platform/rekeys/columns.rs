@@ -102,4 +102,7 @@ sealed_columns! {
     { Git "finished_tasks" "payload.login_sealed", id "id", row "subject_id", value "payload ->> 'login_sealed'",
       set "payload = jsonb_set(sealed_row.payload, '{login_sealed}', to_jsonb(fresh.new))",
       bound to "tasks" "payload" }
+    { Config "tasks" "payload.plan_sealed", id "id", row "subject_id", value "payload ->> 'plan_sealed'",
+      set "payload = jsonb_set(sealed_row.payload, '{plan_sealed}', to_jsonb(fresh.new))",
+      bound to "tasks" "payload" }
 }

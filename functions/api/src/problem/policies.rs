@@ -18,6 +18,7 @@ impl From<PolicyError> for Problem {
             PolicyError::VersionMismatch { actual } => etag::changed_to(actual),
             PolicyError::Access(error) => error.into(),
             PolicyError::Db(error) => error.into(),
+            PolicyError::Seal(error) => Self::internal(&error),
         }
     }
 }

@@ -46,7 +46,7 @@ async fn list_policies(
     Ok(Json(service::list(&deps, &ctx, query.page(&deps)).await?))
 }
 
-/// Create a policy. A background task validates it; runs evaluate the policy once `check` is `passed`.
+/// Create a policy. A background task validates it. Runs evaluate the policy from now on, unless `check` becomes `refused`.
 #[utoipa::path(post, path = "/policies", tag = "policies", request_body = NewPolicy,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses(
@@ -151,6 +151,10 @@ async fn restore_policy_version(
 }
 
 /// Evaluate policies against a run's plan or a supplied plan (dry run).
+///
+/// The task's result has `ok`, `rules_evaluated`, `findings_total`, the first 200 `findings`, `errors` for policies that
+/// could not be evaluated, `warnings` about likely mistakes in policies, and `plan_redacted`. A run's plan is redacted, so
+/// rules that read sensitive values or provider settings can give a different result than in the run.
 #[utoipa::path(post, path = "/policies/test", tag = "policies", request_body = TestPolicies,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses((status = 202, body = TaskAccepted, description = "A task is queued. Its result contains the findings.")))]

@@ -5,7 +5,8 @@ WITH gone AS (
     USING unnest((SELECT $1::uuid[]), $2::bigint[], $3::jsonb[]) AS l (id, token, result)
     WHERE t.id = l.id AND t.lease_token = l.token AND t.lease_expires_at IS NOT NULL
       AND t.business_unit_id = $4 AND t.class = 'short'
-    RETURNING t.id, business_unit_id, class, kind, subject_id, payload - 'login_sealed', priority, attempts, attempts_max,
+    RETURNING t.id, business_unit_id, class, kind, subject_id, payload - 'login_sealed' - 'plan_sealed',
+        priority, attempts, attempts_max,
         lease_token, dedupe_key, traceparent, requested_by, last_error, replay_of, result, created_at, claimed_at
 ), lowered AS (
     UPDATE queue_units SET running = running - (SELECT count(*) FROM gone) WHERE business_unit_id = $4 AND class = 'short'

@@ -31,9 +31,10 @@ WITH held AS MATERIALIZED (
     INSERT INTO finished_tasks (id, business_unit_id, class, kind, subject_id, payload, priority, outcome, attempts,
         attempts_max, lease_token, dedupe_key, traceparent, requested_by, last_error, replay_of, result, created_at,
         claimed_at)
-    -- A login that came with the request is kept only where a replay could need it.
+    -- A login that came with the request is kept only where a replay could need it, and a submitted plan never.
     SELECT id, business_unit_id, class, kind, subject_id,
-        CASE WHEN outcome = 'dead' THEN payload ELSE payload - 'login_sealed' END, priority, outcome, attempts, attempts_max,
+        CASE WHEN outcome = 'dead' THEN payload ELSE payload - 'login_sealed' END - 'plan_sealed',
+        priority, outcome, attempts, attempts_max,
         lease_token, dedupe_key, traceparent, requested_by, coalesce($4, last_error), replay_of, $5, created_at,
         claimed_at
     FROM held WHERE outcome IS NOT NULL
