@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use chrono::Utc;
 use clap::{Args, Subcommand};
+use plumbline_core::formats::text_files;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -18,6 +19,8 @@ use crate::outcome::Outcome;
 use crate::output::{Table, ago};
 
 const PAUSE: Duration = Duration::from_millis(300);
+const REDACTED_PLAN: &str = "Note: this test used the run's redacted plan. Rules that read sensitive values or provider \
+    settings can give a different result in a run. To test with the real values, use --plan FILE.";
 
 /// `plumb policy …`
 #[derive(Debug, Subcommand)]
@@ -95,10 +98,10 @@ pub struct Fields {
 /// What to evaluate over what.
 #[derive(Debug, Args)]
 pub struct TestArgs {
-    /// ID of the run whose plan to evaluate.
+    /// ID of the run whose plan to evaluate. Its sensitive values are redacted.
     #[arg(long, value_name = "RUN", required_unless_present = "plan", conflicts_with = "plan")]
     run: Option<Uuid>,
-    /// Plan file to evaluate: the output of `terraform show -json`, at most 1 MB.
+    /// Plan file to evaluate: the output of `terraform show -json`, or JSON with a `manifests` list; at most 1 MB.
     #[arg(long, value_name = "FILE")]
     plan: Option<PathBuf>,
     /// Rego file to evaluate (default: the policies that runs currently use).
@@ -190,28 +193,32 @@ async fn save(app: &App, name: &str, file: &Path, fields: &Fields) -> anyhow::Re
     tell_check(app, saved).await
 }
 
-/// Waits until the saved version was looked at, and says what was found.
+/// Waits until the saved version is validated, or the server reports why it cannot be, and prints the result.
 async fn tell_check(app: &App, mut document: Document) -> anyhow::Result<Outcome> {
     let progress = app.screen.progress();
     let mut policy: Policy = document.read()?;
-    while policy.check.status == "waiting" {
+    while policy.check.status == "waiting" && policy.check.reason.is_none() {
         progress.now("validating the policy");
         tokio::time::sleep(PAUSE).await;
         document = app.client.call(routes::GET_POLICY, [&policy.id]).send().await?;
         policy = document.read()?;
     }
     drop(progress);
-    let is_refused = policy.check.status == "refused";
+    let is_valid = policy.check.status == "passed";
     app.show(&document, |screen, policy: Policy| {
-        let Policy { name, version, check, .. } = policy;
+        let Policy { id, name, version, check, .. } = policy;
         match check.reason {
+            Some(cause) if check.status == "waiting" => screen.print(&format!(
+                "Saved {name} as version {version}, but validation could not run: {cause}\n\
+                 The server retries automatically. For the result, run: plumb policy versions {id}"
+            ))?,
             Some(reason) => screen
                 .print(&format!("Saved {name} as version {version}, but validation failed: {reason}"))?,
             None => screen.print(&format!("Saved {name} as version {version}."))?,
         }
         check.warnings.iter().try_for_each(|warning| screen.print(&format!("Warning: {warning}")))
     })?;
-    Ok(if is_refused { Outcome::Failed } else { Outcome::Done })
+    Ok(Outcome::of(is_valid))
 }
 
 async fn versions(app: &App, policy: &str) -> anyhow::Result<Outcome> {
@@ -249,7 +256,10 @@ async fn delete(app: &App, text: &str, yes: bool) -> anyhow::Result<Outcome> {
 async fn test(app: &App, args: &TestArgs) -> anyhow::Result<Outcome> {
     let parse = |path: &Path| {
         let invalid = || format!("{} is not valid JSON; use `terraform show -json`", path.display());
-        serde_json::from_str::<Value>(&read_text(path)?).with_context(invalid)
+        let bytes = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+        // A binary plan file is the usual mistake, and needs the same advice.
+        let text = text_files::decode(&bytes).with_context(invalid)?;
+        serde_json::from_str::<Value>(&text).with_context(invalid)
     };
     let body = json!({
         "bundled": args.bundled, "run_id": args.run, "plan_json": args.plan.as_deref().map(parse).transpose()?,
@@ -277,6 +287,12 @@ async fn test(app: &App, args: &TestArgs) -> anyhow::Result<Outcome> {
     table.shrinking("MESSAGE").print(&app.screen, "No findings.", None)?;
     if left_out > 0 {
         app.screen.print(&format!("And {left_out} more."))?;
+    }
+    for warning in &tested.warnings {
+        app.screen.print(&format!("Warning: {}: {}", warning.policy, warning.text))?;
+    }
+    if tested.plan_redacted {
+        app.screen.print(REDACTED_PLAN)?;
     }
     Ok(Outcome::of(tested.ok))
 }

@@ -13,6 +13,7 @@ mod downloads;
 mod git_credentials;
 mod help;
 mod logins;
+mod policies;
 mod problems;
 mod pull_requests;
 mod repositories;

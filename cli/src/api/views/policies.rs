@@ -42,6 +42,17 @@ pub struct PolicyTest {
     pub findings: Vec<PolicyFinding>,
     #[serde(default)]
     pub errors: Vec<NotEvaluated>,
+    #[serde(default)]
+    pub warnings: Vec<PolicyWarning>,
+    #[serde(default)]
+    pub plan_redacted: bool,
+}
+
+/// A likely mistake in a policy.
+#[derive(Clone, Debug, Deserialize)]
+pub struct PolicyWarning {
+    pub policy: String,
+    pub text: String,
 }
 
 /// Something that a policy found.
