@@ -6,6 +6,7 @@
 
 #[cfg(feature = "store")]
 mod error;
+mod partial;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
@@ -20,4 +21,5 @@ pub use crate::formats::gates::{
 };
 #[cfg(feature = "store")]
 pub use error::GateError;
+pub use partial::conclude_partly;
 pub use rules::{FINDINGS_MAX, Refused, conclude, missing, refused, refused_now, waive};

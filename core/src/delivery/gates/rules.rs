@@ -8,7 +8,7 @@ use crate::formats::protocol;
 /// Findings that are kept of one gate; more are counted.
 pub const FINDINGS_MAX: usize = 2_000;
 /// Longest reason of a result, in characters.
-const REASON_CHARS_MAX: usize = 300;
+pub(super) const REASON_CHARS_MAX: usize = 300;
 /// Longest text of a finding, in characters. Together the findings of a gate stay within what one answer has room for.
 const TEXT_CHARS_MAX: usize = 500;
 
