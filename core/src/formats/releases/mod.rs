@@ -1,7 +1,8 @@
 //! Helm releases: what a repository asks for, how `helm` is told, and what an upgrade would change. Pure.
 //!
 //! Invariants: nothing that a repository names can be an option of a program or a file outside of the repository. A
-//! value of a Secret is in no plan. A release whose last operation did not succeed is never "no changes".
+//! value of a Secret is in no plan, only in [`unmasked_document`].
+//! A release whose last operation did not succeed is never "no changes".
 
 mod changes;
 mod commands;
@@ -28,7 +29,7 @@ pub use manifest::{Manifest, ManifestError};
 pub use model::{Action, Conflicts, Fact, LiveRelease, ObjectChange, Operation, ReleasePlan, WantedRelease};
 pub use objects::{Object, ObjectKey, Part};
 pub use output::without_secret_data;
-pub use plan::{plan_uninstall, plan_upgrade};
+pub use plan::{plan_uninstall, plan_upgrade, unmasked_document};
 pub(crate) use rules::{check_namespace, parse_timeout};
 pub use secrets::{InvalidSecret, likely_secrets};
 pub(crate) use settings::chart_source;

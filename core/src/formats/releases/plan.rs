@@ -16,6 +16,8 @@ use super::settings::ReleaseName;
 
 /// Objects as they are to be compared, by key.
 type Bodies = BTreeMap<ObjectKey, Value>;
+/// How an object is written into a plan, given its key, its body and its earlier body.
+type Show = fn(&ObjectKey, &Value, Option<&Value>) -> Value;
 
 /// What `helm upgrade --install` would do.
 pub fn plan_upgrade(
@@ -23,8 +25,37 @@ pub fn plan_upgrade(
     wanted: WantedRelease<'_>,
     live: LiveRelease<'_>,
 ) -> Result<ReleasePlan, Conflicts> {
+    upgrade(release, wanted, live, masked)
+}
+
+/// What `helm uninstall` would do. Nothing, if nothing is installed.
+pub fn plan_uninstall(release: &ReleaseName, live: LiveRelease<'_>) -> ReleasePlan {
+    uninstall(release, live, masked)
+}
+
+/// The [document](ReleasePlan::document) of an upgrade, or of an uninstall if nothing is wanted, with the real values of
+/// Secrets. It is the input of policies and must not be stored or shown.
+pub fn unmasked_document(
+    release: &ReleaseName,
+    wanted: Option<WantedRelease<'_>>,
+    live: LiveRelease<'_>,
+) -> Result<Value, Conflicts> {
+    let unmasked: Show = |_, body, _| body.clone();
+    let plan = match wanted {
+        Some(wanted) => upgrade(release, wanted, live, unmasked)?,
+        None => uninstall(release, live, unmasked),
+    };
+    Ok(plan.document())
+}
+
+fn upgrade(
+    release: &ReleaseName,
+    wanted: WantedRelease<'_>,
+    live: LiveRelease<'_>,
+    show: Show,
+) -> Result<ReleasePlan, Conflicts> {
     let operation = if live.history.latest().is_some() { Operation::Upgrade } else { Operation::Install };
-    let sides = Sides::new(release, live);
+    let sides = Sides::new(release, live, show);
     let (mut changes, mut conflicts) = (Vec::new(), Vec::new());
     for object in wanted.manifest.objects() {
         match object.part {
@@ -57,14 +88,13 @@ pub fn plan_upgrade(
             .manifest
             .objects()
             .iter()
-            .map(|object| masked(&object.key, &settled(object), None))
+            .map(|object| show(&object.key, &settled(object), None))
             .collect(),
     })
 }
 
-/// What `helm uninstall` would do. Nothing, if nothing is installed.
-pub fn plan_uninstall(release: &ReleaseName, live: LiveRelease<'_>) -> ReleasePlan {
-    let sides = Sides::new(release, live);
+fn uninstall(release: &ReleaseName, live: LiveRelease<'_>, show: Show) -> ReleasePlan {
+    let sides = Sides::new(release, live, show);
     let mut facts = Vec::new();
     if let Some(latest) = live.history.latest() {
         facts.push(fact("chart", Some(&latest.chart), None));
@@ -90,10 +120,11 @@ struct Sides<'a> {
     release: &'a ReleaseName,
     last: Bodies,
     live: Bodies,
+    show: Show,
 }
 
 impl<'a> Sides<'a> {
-    fn new(release: &'a ReleaseName, live: LiveRelease<'_>) -> Self {
+    fn new(release: &'a ReleaseName, live: LiveRelease<'_>, show: Show) -> Self {
         let found = live.objects.iter().filter_map(|body| {
             let key = ObjectKey::of(body, &release.namespace)?;
             let mut body = without_nulls(body.clone());
@@ -104,7 +135,7 @@ impl<'a> Sides<'a> {
             Some((key, body))
         });
         let last = live.manifest.resources().map(|object| (object.key.clone(), settled(object)));
-        Self { release, last: last.collect(), live: found.collect() }
+        Self { release, last: last.collect(), live: found.collect(), show }
     }
 
     /// `None` if the object belongs to somebody else.
@@ -114,9 +145,9 @@ impl<'a> Sides<'a> {
         let last = self.last.get(key);
         let Some(live) = self.live.get(key) else {
             return Some(ObjectChange {
-                after: Some(masked(key, &next, None)),
+                after: Some((self.show)(key, &next, None)),
                 // If the release has given it before, somebody has removed it.
-                given: last.map(|last| masked(key, last, None)),
+                given: last.map(|last| (self.show)(key, last, None)),
                 ..plain(object, Action::Create)
             });
         };
@@ -131,9 +162,9 @@ impl<'a> Sides<'a> {
             Some(_) => Action::Update,
         };
         Some(ObjectChange {
-            before: Some(masked(key, live, None)),
-            after: Some(masked(key, &after, Some(live))),
-            given: given.map(|given| masked(key, &given, Some(live))),
+            before: Some((self.show)(key, live, None)),
+            after: Some((self.show)(key, &after, Some(live))),
+            given: given.map(|given| (self.show)(key, &given, Some(live))),
             ..plain(object, action)
         })
     }
@@ -154,7 +185,7 @@ impl<'a> Sides<'a> {
             Operation::Install | Operation::Upgrade => Object::survives_upgrade(live),
             Operation::Uninstall => object.survives_uninstall(),
         };
-        let before = Some(masked(&object.key, live, None));
+        let before = Some((self.show)(&object.key, live, None));
         Some(ObjectChange { before, ..plain(object, if is_kept { Action::Forget } else { Action::Delete }) })
     }
 
