@@ -70,6 +70,8 @@ pub(crate) async fn clone_other(
     into: &Path,
 ) -> Result<String, StepError> {
     let access = GitAccess::open(source).await;
+    // A GitHub App token is created only now, so the session does not know it yet.
+    session.secrets.add(access.secrets());
     clone_into(session, log, source, &access, into, Checkout::BranchOrTag, 0).await
 }
 

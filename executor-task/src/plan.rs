@@ -30,7 +30,7 @@ const PLAN_NAME: &str = "tfplan";
 /// The plan as JSON and as text, with everything that is in it.
 pub(crate) const RAW_JSON: &str = "plan.json";
 pub(crate) const RAW_TEXT: &str = "plan.raw.txt";
-/// What people, hooks and gates see of the plan.
+/// The plan as users, hooks and cost estimates see it.
 pub(crate) const REDACTED_JSON: &str = "plan.redacted.json";
 
 /// Runs all steps and reports the plan.
@@ -103,7 +103,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
         .await?;
     let plan_json = session.layout.ours.join(REDACTED_JSON);
     hooks::after_plan(session, configuration, &directory, &plan_json).await?;
-    gates.policy(&plan_json).await?;
+    gates.policy(&session.layout.ours.join(RAW_JSON)).await?;
     gates.cost(&plan_json).await?;
     let told = gates.finish().await?;
     (done.gates, done.gates_sha256) = (told.results, told.sha256);

@@ -37,16 +37,28 @@ pub(crate) struct Told {
     pub(crate) sha256: Option<Sha256Digest>,
 }
 
+/// The findings of a gate, and the errors that may have left them incomplete.
+struct Found {
+    findings: Vec<Finding>,
+    errors: Vec<String>,
+}
+
+impl From<Vec<Finding>> for Found {
+    fn from(findings: Vec<Finding>) -> Self {
+        Self { findings, errors: Vec::new() }
+    }
+}
+
 impl<'a> Gates<'a> {
     pub(crate) fn new(session: &'a Session) -> Self {
         Self { session, reports: Vec::new() }
     }
 
-    async fn ask(
+    async fn ask<F: Into<Found>>(
         &mut self,
         gate: GateKind,
         step: &str,
-        look: impl AsyncFnOnce(&Log, &mut Report) -> Result<Vec<Finding>, StepError>,
+        look: impl AsyncFnOnce(&Log, &mut Report) -> Result<F, StepError>,
     ) -> Result<(), StepError> {
         let settings = &self.session.bundle.gates;
         let mode = settings.modes.of(gate);
@@ -57,18 +69,16 @@ impl<'a> Gates<'a> {
         let report = self
             .session
             .step(step, async |log, told| {
-                let looked = match look(log, told).await {
+                let Found { findings, errors } = match look(log, told).await {
                     // These say nothing about the plan.
                     Err(error @ (StepError::Cancelled | StepError::TimedOut(_) | StepError::Fenced(_))) => {
                         return Err(error);
                     }
-                    looked => looked.map_err(|error| error.to_string()),
+                    Err(error) => Found { findings: Vec::new(), errors: vec![error.to_string()] },
+                    Ok(found) => found.into(),
                 };
-                let report = conclude(
-                    gate,
-                    mode,
-                    looked.map(|findings| gates::waive(gate, findings, &settings.waivers)),
-                );
+                let findings = gates::waive(gate, findings, &settings.waivers);
+                let report = gates::conclude_partly(gate, mode, findings, &errors);
                 show(&report, log);
                 if report.result.is_closed() {
                     told.status = StepStatus::Failed;

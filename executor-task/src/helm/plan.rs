@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use plumbline_core::delivery::gates::GateKind;
+use plumbline_core::delivery::gates::{GateKind, GateMode};
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::plans::EffectBuilder;
 use plumbline_core::formats::protocol::{PlanDone, RunCommand};
 use plumbline_core::formats::releases::{
-    ChartSource, HelmBlock, History, LiveRelease, Manifest, ReleaseName, ReleasePlan, ReleaseSettings,
-    WantedRelease, plan_uninstall, plan_upgrade,
+    ChartSource, Conflicts, HelmBlock, History, LiveRelease, Manifest, ReleaseName, ReleasePlan,
+    ReleaseSettings, WantedRelease, plan_uninstall, plan_upgrade, unmasked_document,
 };
 use reqwest::Method;
 use serde::Deserialize;
@@ -31,6 +31,8 @@ use crate::{effect, terraform};
 const CHART_FILE_BYTES_MAX: u64 = 1 << 20;
 /// Where a chart names what it depends on; the second by charts of Helm 2.
 const CHART_FILES: [&str; 2] = ["Chart.yaml", "requirements.yaml"];
+/// The plan with the values of Secrets. It is never uploaded.
+const POLICY_INPUT: &str = "plan.unmasked.json";
 
 /// Runs all steps and reports the plan.
 pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
@@ -84,7 +86,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     let mut gates = Gates::new(session);
     gates.pass(GateKind::Scan, "scans do not apply to Helm charts");
     gates.pass(GateKind::Budget, "cost estimates do not apply to Helm charts");
-    gates.policy(&plan_json).await?;
+    gates.policy(&session.layout.ours.join(POLICY_INPUT)).await?;
     let told = gates.finish().await?;
     (done.gates, done.gates_sha256) = (told.results, told.sha256);
     session.callback.tell(Method::POST, "plan/complete", &done).await
@@ -238,7 +240,8 @@ async fn compare(
 }
 
 /// Renders the package and compares three sides. Also returns the long values of the rendered and the last Secrets,
-/// and the unmasked rendered objects, which an uninstall does not have.
+/// and the unmasked rendered objects, which an uninstall does not have. Writes [`POLICY_INPUT`] unless the policy gate
+/// is off.
 pub(super) async fn render(
     client: &Client<'_>,
     release: &ReleaseName,
@@ -270,11 +273,17 @@ pub(super) async fn render(
     let objects = cluster.live(&manifests).await?;
     client.mask_secrets_of(&Manifest::of_secrets(&objects, &release.namespace));
     let live = LiveRelease { history, manifest: &last, hooks: &hooks, objects: &objects };
-    let plan = match &wanted {
-        Some((chart, manifest)) => plan_upgrade(release, WantedRelease { chart, manifest }, live)
-            .map_err(|conflicts| StepError::Permanent(conflicts.to_string()))?,
+    let upgrade = wanted.as_ref().map(|(chart, manifest)| WantedRelease { chart, manifest });
+    let refuse = |conflicts: Conflicts| StepError::Permanent(conflicts.to_string());
+    let plan = match upgrade {
+        Some(upgrade) => plan_upgrade(release, upgrade, live).map_err(refuse)?,
         None => plan_uninstall(release, live),
     };
+    if client.session.bundle.gates.modes.policy != GateMode::Off {
+        let document = unmasked_document(release, upgrade, live).map_err(refuse)?;
+        std::fs::write(client.session.layout.ours.join(POLICY_INPUT), document.to_string())
+            .map_err(StepError::machine("failed to save the plan"))?;
+    }
     Ok((plan, secrets, wanted.map(|(_, manifest)| manifest)))
 }
 

@@ -35,7 +35,7 @@ fn set(world: &mut World, gate: GateKind, mode: GateMode) {
 }
 
 /// What the run told of a gate. Findings are there unless it was off.
-fn told(finished: &Finished, gate: GateKind) -> Option<GateReport> {
+pub(super) fn told(finished: &Finished, gate: GateKind) -> Option<GateReport> {
     let told = finished.fake.told();
     let bytes = told.artifacts.get("gate_results")?;
     let reports: Vec<GateReport> = serde_json::from_slice(bytes).unwrap();
@@ -170,7 +170,7 @@ async fn a_scanner_that_is_gone_killed_or_answers_garbage_has_not_looked() {
     assert!(reason.contains("checkov is not installed"), "{reason}");
 }
 
-fn own(rego: &str) -> PolicyText {
+pub(super) fn own(rego: &str) -> PolicyText {
     PolicyText { name: "own".into(), version: 1, severity: Severity::Block, rego: rego.into() }
 }
 

@@ -22,6 +22,7 @@ mod identity_tokens;
 mod launcher;
 mod options;
 mod plan;
+mod policies;
 mod pull_requests;
 mod scans;
 mod stopping;

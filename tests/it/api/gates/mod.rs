@@ -233,3 +233,23 @@ async fn waivers_reach_the_runs_they_are_for_until_they_end() {
     let world = World { token, ..world };
     assert_eq!(world.get("gate-waivers").await.1["items"], json!([]));
 }
+
+#[tokio::test]
+async fn the_policy_repository_reaches_the_executor_with_the_credential_of_its_host() {
+    let world = World::new().await;
+    let host = "policies.example.com";
+    let credential = json!({ "name": "policies", "kind": "token", "host": host, "token": "policy-token" });
+    assert_eq!(world.post("git-credentials", credential).await.0, StatusCode::CREATED);
+    let url = format!("https://{host}/rules.git");
+    let settings = json!({ "mode": "enforce", "repo_url": url, "repo_ref": "v2", "repo_dir": "prod", "git_severity": "warn" });
+    let (token, any) = (world.token.as_str(), [("if-match", "*")]);
+    let answer = world.plane.call_with("PUT", "/api/v1/integrations/opa", token, settings, &any).await;
+    assert_eq!(answer.0, StatusCode::OK, "{}", answer.2);
+
+    world.trigger("apply").await;
+    let executor = FakeExecutor::start(&world.plane).await;
+    let repository = executor.bundle.gates.policies.repository.as_ref().unwrap();
+    let source = &repository.source;
+    assert_eq!([&source.repo_url, &source.branch, &source.working_dir], [url.as_str(), "v2", "prod"]);
+    assert_eq!((repository.severity, source.credentials[0].host.as_str()), (Severity::Warn, host));
+}

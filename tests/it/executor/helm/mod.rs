@@ -5,6 +5,7 @@
 mod eks;
 mod failures;
 mod lifecycle;
+mod policies;
 mod private;
 mod pull_requests;
 mod secrets;
