@@ -4,8 +4,8 @@ use clap::{Args as ClapArgs, Parser, Subcommand};
 
 use crate::api::Server;
 use crate::commands::{
-    admin, api_keys, approval_rules, approvals, audit, backends, business_units, catalog, changelog,
-    ci_logins, cloud_accounts, completions, config, forge_identities, git_credentials, instances,
+    admin, api_keys, approval_rules, approvals, audit, backends, baselines, business_units, catalog,
+    changelog, ci_logins, cloud_accounts, completions, config, forge_identities, git_credentials, instances,
     integrations, logins, passwords, policies, repositories, runs, schedules, sessions, state_locks, tasks,
     terraform, tfstates, users, variable_sets, variables, waivers, workspaces,
 };
@@ -108,6 +108,9 @@ pub enum Command {
     /// Temporarily waive security scan or policy findings.
     #[command(subcommand)]
     Waiver(waivers::WaiverCommand),
+    /// Accept existing security scan findings, so that only new ones block.
+    #[command(subcommand)]
+    Baseline(baselines::BaselineCommand),
     /// Order and manage instances of catalog services.
     #[command(subcommand)]
     Instance(instances::InstanceCommand),

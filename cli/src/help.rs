@@ -10,7 +10,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
     ("Workspaces and runs", &["workspace", "run", "approve", "reject", "schedule", "var", "variable-set"]),
     ("Git", &["repo", "forge", "changelog"]),
     ("State", &["state", "lock", "tf", "backend-config"]),
-    ("Policies and approvals", &["policy", "waiver", "approval-rule"]),
+    ("Policies and approvals", &["policy", "waiver", "baseline", "approval-rule"]),
     ("Service catalog", &["catalog", "instance", "fleet"]),
     ("Credentials", &["account", "cluster", "git-credential", "api-key", "ci-trust", "password", "session"]),
     ("Administration", &["business-unit", "user", "integration", "config", "audit", "tasks", "admin"]),

@@ -141,6 +141,7 @@ fn row(action: Action) -> (Story, &'static str, By) {
         A::CredentialsUse => (Story::Accounts, "aws_account", System),
         A::RunBreakGlass | A::RunVote => (Story::Gates, "run", Person),
         A::GateWaive | A::GateWaiverEnd => (Story::Gates, "gate_waiver", Person),
+        A::GateBaselineAccept | A::GateBaselineClear => (Story::Gates, "workspace", Person),
         A::ApprovalRuleCreate | A::ApprovalRuleDelete => (Story::Gates, "approval_rule", Person),
         A::RunTrigger | A::RunApprove | A::RunRead => (Story::Applied, "run", Person),
         A::RunPlanned | A::RunApplyBegin | A::RunEnd => (Story::Applied, "run", System),

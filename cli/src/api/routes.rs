@@ -206,6 +206,9 @@ routes! {
     LIST_WAIVERS: 0 = Get "/api/v1/gate-waivers";
     CREATE_WAIVER: 0 = Post "/api/v1/gate-waivers";
     END_WAIVER: 1 = Delete "/api/v1/gate-waivers/{id}";
+    LIST_BASELINE: 1 = Get "/api/v1/workspaces/{id}/baseline";
+    ACCEPT_BASELINE: 1 = Post "/api/v1/workspaces/{id}/baseline";
+    CLEAR_BASELINE: 1 = Delete "/api/v1/workspaces/{id}/baseline";
     LIST_APPROVAL_RULES: 0 = Get "/api/v1/approval-rules";
     CREATE_APPROVAL_RULE: 0 = Post "/api/v1/approval-rules";
     DELETE_APPROVAL_RULE: 1 = Delete "/api/v1/approval-rules/{id}";

@@ -6,6 +6,7 @@ pub mod approval_rules;
 pub mod approvals;
 pub mod audit;
 pub mod backends;
+pub mod baselines;
 pub mod business_units;
 pub mod catalog;
 pub mod changelog;
@@ -83,6 +84,7 @@ pub async fn run(args: Args) -> anyhow::Result<Outcome> {
         Command::ApprovalRule(command) => approval_rules::run(&app, command).await,
         Command::Policy(command) => policies::run(&app, command).await,
         Command::Waiver(command) => waivers::run(&app, command).await,
+        Command::Baseline(command) => baselines::run(&app, command).await,
         Command::Instance(command) => instances::run(&app, command).await,
         Command::Catalog(command) => catalog::run(&app, command).await,
         Command::Fleet(command) => catalog::run_fleet(&app, command).await,

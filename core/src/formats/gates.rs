@@ -100,7 +100,7 @@ impl GateModes {
 pub struct Waived {
     /// Justification given for the waiver.
     pub reason: String,
-    /// Waiver ID; absent if the finding is suppressed by a comment in the code.
+    /// Waiver ID; absent if the finding is suppressed by a comment in the code or by the baseline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiver_id: Option<GateWaiverId>,
 }

@@ -77,7 +77,7 @@ impl<'a> Gates<'a> {
                     Err(error) => Found { findings: Vec::new(), errors: vec![error.to_string()] },
                     Ok(found) => found.into(),
                 };
-                let findings = gates::waive(gate, findings, &settings.waivers);
+                let findings = gates::exempt(gate, findings, settings);
                 let report = gates::conclude_partly(gate, mode, findings, &errors);
                 show(&report, log);
                 if report.result.is_closed() {
@@ -129,7 +129,13 @@ impl<'a> Gates<'a> {
 }
 
 fn show(report: &GateReport, log: &Log) {
-    for finding in &report.findings {
+    // A baseline can waive thousands of findings, which would bury the new ones.
+    const WAIVED_SHOWN_MAX: u32 = 10;
+    let waived = report.result.counts.waived;
+    if waived > WAIVED_SHOWN_MAX {
+        log.line(&format!("{waived} waived findings are not listed; see `plumb run findings`"));
+    }
+    for finding in report.findings.iter().filter(|one| one.waived.is_none() || waived <= WAIVED_SHOWN_MAX) {
         let word = match (&finding.waived, finding.severity) {
             (Some(_), _) => "waived",
             (None, Severity::Block) => "BLOCKING",

@@ -94,6 +94,7 @@ GRANT SELECT, UPDATE (check_status, check_reason, check_warnings) ON policy_vers
 GRANT SELECT, INSERT, DELETE ON state_consumers TO plumbline_api;
 -- What does not count, and who must approve: people's to say. A waiver is ended, never deleted.
 GRANT SELECT, INSERT, UPDATE (expires_at) ON gate_waivers TO plumbline_api;
+GRANT SELECT, INSERT, DELETE ON gate_baseline_entries TO plumbline_api;
 GRANT SELECT, INSERT, DELETE ON approval_rules TO plumbline_api;
 GRANT SELECT, INSERT, UPDATE (digest, comment, created_at) ON run_approvals TO plumbline_api;
 GRANT SELECT, INSERT, UPDATE, DELETE ON schedules TO plumbline_api;
@@ -170,7 +171,7 @@ GRANT UPDATE (last_used_at) ON git_credentials TO plumbline_callback;
 -- What a bundle hands out; written by people alone.
 GRANT SELECT ON aws_accounts, azure_subscriptions, gcp_projects, clusters TO plumbline_callback;
 -- How gates are to be asked.
-GRANT SELECT ON unit_config, gate_waivers TO plumbline_callback;
+GRANT SELECT ON unit_config, gate_waivers, gate_baseline_entries TO plumbline_callback;
 -- It signs tokens, and makes the keys that sign.
 GRANT SELECT, INSERT ON issuer_keys TO plumbline_callback;
 

@@ -292,6 +292,7 @@ pub(super) fn body_for(route: &Route) -> Option<Value> {
         ("PUT", "/api/v1/runtime-config/{key}") => json!({ "value": 60 }),
         ("PUT", pattern) if pattern.ends_with("/state-consumers") => json!({ "workspace_ids": [] }),
         (_, pattern) if pattern.ends_with("/lock") => json!({ "reason": "by hand" }),
+        (_, pattern) if pattern.ends_with("/baseline") => json!({ "reason": "legacy" }),
         (_, pattern) if pattern.ends_with("/unblock") => json!({ "note": "looked at it" }),
         _ => json!({}),
     };

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::ok;
 use crate::api::cloud_accounts::{self, KINDS};
-use crate::api::gates::{approval_rule, waiver};
+use crate::api::gates::{approval_rule, fail_scan, waiver};
 use crate::api::issuer_keys;
 use crate::executors::FakeExecutor;
 use crate::plane::TestPlane;
@@ -118,6 +118,11 @@ pub(super) async fn gates() -> TestPlane {
         let path = format!("{place}/{}", made["id"].as_str().unwrap());
         ok(&world.plane, &world.token, "DELETE", &path, None).await;
     }
+    world.trigger("plan").await;
+    fail_scan(&FakeExecutor::start(&world.plane).await).await;
+    let baseline = format!("workspaces/{}/baseline", world.workspace);
+    ok(&world.plane, &world.token, "POST", &baseline, json!({ "reason": "legacy" })).await;
+    ok(&world.plane, &world.token, "DELETE", &baseline, None).await;
     ok(&world.plane, &world.token, "POST", "approval-rules", approval_rule("two")).await;
     let approve = format!("approvals/{}/approve", world.planned().await);
     ok(&world.plane, &world.token, "POST", &approve, json!({})).await;

@@ -10,7 +10,7 @@ pub const FINDINGS_MAX: usize = 2_000;
 /// Longest reason of a result, in characters.
 pub(super) const REASON_CHARS_MAX: usize = 300;
 /// Longest text of a finding, in characters. Together the findings of a gate stay within what one answer has room for.
-const TEXT_CHARS_MAX: usize = 500;
+pub(super) const TEXT_CHARS_MAX: usize = 500;
 
 /// What a gate says after it has looked, or why it could not.
 pub fn conclude(gate: GateKind, mode: GateMode, looked: Result<Vec<Finding>, String>) -> GateReport {

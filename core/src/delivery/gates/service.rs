@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{GateError, GateMode, GateModes, Severity, waivers};
+use super::{GateError, GateMode, GateModes, Severity, baselines, waivers};
 use crate::Deps;
 use crate::delivery::policies;
 use crate::formats::ids::BusinessUnitId;
@@ -67,7 +67,8 @@ pub async fn for_attempt(
         GateMode::Warn | GateMode::Enforce => policies(tx, deps, &values, workspace, facts).await?,
     };
     let waivers = waivers::in_force(tx, unit, workspace.id).await?;
-    Ok((GateSettings { modes, waivers, policies, ..off }, opened))
+    let baseline = baselines::of_workspace(tx, workspace).await?;
+    Ok((GateSettings { modes, waivers, baseline, policies, ..off }, opened))
 }
 
 fn modes_of(text: impl Fn(&Setting) -> Option<String>) -> GateModes {

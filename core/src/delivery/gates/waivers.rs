@@ -18,7 +18,7 @@ use crate::targets::workspaces;
 /// Longest rule and address, in characters.
 const PATTERN_CHARS_MAX: usize = 300;
 /// Longest reason, in characters.
-const REASON_CHARS_MAX: usize = 1_000;
+pub(crate) const REASON_CHARS_MAX: usize = 1_000;
 /// Longest life, in days: a waiver is looked at again.
 const DAYS_MAX: i32 = 365;
 /// Waivers that may be in force in one business unit.

@@ -33,8 +33,8 @@ pub use pipeline::steps_of;
 pub use rules::{ApprovalFacts, approval_digest, has_changes};
 #[cfg(feature = "store")]
 pub use service::{
-    approvals, artifacts, chart_logins, comments, downloads, gates, locks, logs, plans, reports, retention,
-    scheduled, steps, sweeps, touched, variables,
+    approvals, artifacts, baselines, chart_logins, comments, downloads, gates, locks, logs, plans, reports,
+    retention, scheduled, steps, sweeps, touched, variables,
 };
 #[cfg(feature = "store")]
 pub(crate) use service::{batches, carry_over, followers, ordered};

@@ -16,6 +16,9 @@ pub struct GateSettings {
     /// What does not count now.
     #[serde(default)]
     pub waivers: Vec<Waiver>,
+    /// The workspace's accepted scan findings.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub baseline: Vec<AcceptedFindings>,
     /// What policies are evaluated, unless they are off.
     #[serde(default)]
     pub policies: PolicySet,
@@ -30,10 +33,20 @@ impl GateSettings {
         Self {
             modes: GateModes::OFF,
             waivers: Vec::new(),
+            baseline: Vec::new(),
             policies: PolicySet::default(),
             costs: CostSettings::default(),
         }
     }
+}
+
+/// Scan findings that were accepted for the same reason.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AcceptedFindings {
+    /// The admin's justification.
+    pub reason: String,
+    /// Pairs of a rule and a resource address or file, without wildcards.
+    pub findings: Vec<(String, String)>,
 }
 
 /// A finding that does not count, because a person said so. It has not expired when it is handed out.

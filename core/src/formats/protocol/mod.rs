@@ -22,7 +22,10 @@ pub use bundle::{
 pub use changes::{Effect, EffectSettings, Merge};
 pub use chart_logins::{ChartLogin, ChartLogins, ChartLoginsRequest};
 pub use credentials::{AwsCredentials, AwsKeys, AwsRole, ClusterAccess, EksAccess};
-pub use gates::{CostSettings, GateSettings, PlanBlocked, PolicyRepository, PolicySet, PolicyText, Waiver};
+pub use gates::{
+    AcceptedFindings, CostSettings, GateSettings, PlanBlocked, PolicyRepository, PolicySet, PolicyText,
+    Waiver,
+};
 pub use identity::IdentityProof;
 pub use identity_tokens::{IdentityToken, IdentityTokenRequest, TokenFile, TokenFor};
 pub use instances::{Assignment, InstanceBundle, InstanceDone, InstanceOrder, Operation, OutputKey};

@@ -123,6 +123,8 @@ actions! {
     ApprovalRuleDelete => "approval_rule.delete",
     GateWaive => "gate.waive",
     GateWaiverEnd => "gate.waiver_end",
+    GateBaselineAccept => "gate.baseline_accept",
+    GateBaselineClear => "gate.baseline_clear",
     RunComment => "run.comment",
     RunCommentDelete => "run.comment_delete",
     RunReject => "run.reject",

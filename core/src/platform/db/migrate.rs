@@ -67,6 +67,7 @@ migrations! {
     1092 "state_adoptions";
     1093 "git_flow";
     1094 "changelog";
+    1096 "gate_baselines";
 }
 
 const CREATE_TABLE: &str = "

@@ -358,6 +358,9 @@ pub const RULES: &[Rule] = &[
     put   ("/workspaces/{id}",                                        May(AdministerWorkspaces),      Workspace),
     delete("/workspaces/{id}",                                        May(AdministerWorkspaces),      Workspace),
     post  ("/workspaces/{id}/accept-next-lineage",                    May(AdministerState),           Workspace),
+    get   ("/workspaces/{id}/baseline",                               May(Read),                      Workspace),
+    post  ("/workspaces/{id}/baseline",                               May(AdministerGates),           Unit),
+    delete("/workspaces/{id}/baseline",                               May(AdministerGates),           Unit),
     // Its result is a task of the unit.
     post  ("/workspaces/{id}/branches",                               May(Read),                      Unit),
     get   ("/workspaces/{id}/git",                                    May(Read),                      Workspace),

@@ -5,16 +5,18 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
+use plumbline_core::delivery::gates::baselines::{self, BaselineEntry};
 use plumbline_core::delivery::gates::waivers::{self, NewWaiver};
-use plumbline_core::delivery::gates::{GateReport, Waiver};
+use plumbline_core::delivery::gates::{BaselineChange, GateReport, Waiver};
 use plumbline_core::delivery::runs;
-use plumbline_core::formats::ids::{GateWaiverId, RunId};
+use plumbline_core::delivery::runs::baselines::BaselineRequest;
+use plumbline_core::formats::ids::{GateWaiverId, RunId, WorkspaceId};
 use plumbline_core::platform::page::Page;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::runs::Items;
-use crate::body::{PageQuery, Path, Query};
+use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
@@ -25,6 +27,7 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
         .routes(routes!(list_run_findings))
         .routes(routes!(list_waivers, create_waiver))
         .routes(routes!(revoke_waiver))
+        .routes(routes!(list_baseline, accept_baseline, clear_baseline))
 }
 
 /// List a run's gate findings. Returns at most 2,000 findings per gate, highest severity first.
@@ -73,5 +76,41 @@ async fn revoke_waiver(
     Path(id): Path<GateWaiverId>,
 ) -> Result<StatusCode, Problem> {
     waivers::end(&deps, &ctx, id).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// List a workspace's accepted scan findings, newest first.
+#[utoipa::path(get, path = "/workspaces/{id}/baseline", tag = "gates", params(("id" = Uuid, Path), PageQuery),
+    responses((status = 200, body = Page<BaselineEntry>)))]
+async fn list_baseline(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<WorkspaceId>,
+    Query(query): Query<PageQuery>,
+) -> Result<Json<Page<BaselineEntry>>, Problem> {
+    Ok(Json(baselines::list(&deps, &ctx, id, query.page(&deps)).await?))
+}
+
+/// Add a run's blocking scan findings to a workspace's baseline. They stop blocking, starting with the next plan.
+#[utoipa::path(post, path = "/workspaces/{id}/baseline", tag = "gates", params(("id" = Uuid, Path)),
+    request_body = BaselineRequest, responses((status = 200, body = BaselineChange)))]
+async fn accept_baseline(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<WorkspaceId>,
+    Body(request): Body<BaselineRequest>,
+) -> Result<Json<BaselineChange>, Problem> {
+    Ok(Json(runs::baselines::accept(&deps, &ctx, id, &request).await?))
+}
+
+/// Clear a workspace's baseline. Its findings block again, starting with the next plan.
+#[utoipa::path(delete, path = "/workspaces/{id}/baseline", tag = "gates", params(("id" = Uuid, Path)),
+    responses((status = 204)))]
+async fn clear_baseline(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<WorkspaceId>,
+) -> Result<StatusCode, Problem> {
+    baselines::clear(&deps, &ctx, id).await?;
     Ok(StatusCode::NO_CONTENT)
 }

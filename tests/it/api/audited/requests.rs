@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::super::cloud_accounts::{KINDS, Kind};
-use super::super::gates::{approval_rule, waiver};
+use super::super::gates::{approval_rule, fail_scan, waiver};
 use super::super::integrations::everything;
 use super::super::schedules::schedule;
 use super::super::shell::Route;
@@ -247,6 +247,11 @@ async fn workspaces(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Req
             let block = "UPDATE workspaces SET blocked_at = plumbline_now(), blocked_reason = 'lost'";
             stage.execute(&format!("{block} WHERE id = '{workspace}'")).await;
             Some(json!({ "note": "looked at it" }))
+        }
+        ("POST", "workspaces/{id}/baseline") => {
+            let run = stage.id(unit, "runs", json!({ "workspace_id": workspace, "command": "plan" })).await;
+            fail_scan(&stage.executor(&run).await).await;
+            Some(json!({ "reason": "legacy" }))
         }
         ("POST", "workspaces/{id}/schedules") => Some(schedule("nightly")),
         ("POST", "workspaces/{id}/lock") => Some(json!({ "reason": "by hand" })),

@@ -324,6 +324,9 @@ rows! {
     "PUT /api/v1/workspaces/{id}"                                      unit WorkspaceUpdate;
     "DELETE /api/v1/workspaces/{id}"                                   unit WorkspaceDelete;
     "POST /api/v1/workspaces/{id}/accept-next-lineage"                 unit StateAcceptLineage;
+    "GET /api/v1/workspaces/{id}/baseline"                             nothing NAMES;
+    "POST /api/v1/workspaces/{id}/baseline"                            unit RunRead GateBaselineAccept;
+    "DELETE /api/v1/workspaces/{id}/baseline"                          unit GateBaselineClear;
     "POST /api/v1/workspaces/{id}/branches"                            nothing ASKS_A_FORGE;
     "GET /api/v1/workspaces/{id}/git"                                  nothing NAMES;
     "PATCH /api/v1/workspaces/{id}/git"                                unit WorkspaceUpdate;

@@ -1,6 +1,7 @@
 //! Gates: what they do to a run in each mode, when they are asked again, and what opens them.
 
 mod approvals;
+mod baselines;
 mod requests;
 
 use http::{Method, StatusCode};
@@ -21,6 +22,19 @@ pub(crate) fn waiver(rule: &str) -> Value {
 /// A rule that wants two people.
 pub(crate) fn approval_rule(name: &str) -> Value {
     json!({ "name": name, "risk_min": "no_op", "approvers_min": 2 })
+}
+
+/// Ends the executor's run with one blocking scan finding, whatever the gate's mode.
+pub(crate) async fn fail_scan(executor: &FakeExecutor<'_>) {
+    let scan = conclude(GateKind::Scan, GateMode::Enforce, Ok(vec![finding(Severity::Block)]));
+    stop_at(executor, scan).await;
+}
+
+async fn stop_at(executor: &FakeExecutor<'_>, report: GateReport) {
+    let (results, sha256) = executor.upload_gates(&[report]).await;
+    let blocked = json!({ "gates": results, "gates_sha256": sha256 });
+    let (status, answer) = executor.call(Method::POST, "plan/blocked", blocked).await;
+    assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
 }
 
 fn finding(severity: Severity) -> Finding {
@@ -70,11 +84,7 @@ async fn plan(executor: &FakeExecutor<'_>, gate: GateKind, looked: Result<Vec<Fi
     let gates = saying(&executor.bundle, gate, &looked);
     // The scan comes before there is a plan.
     if gate == GateKind::Scan && gates[0].result.is_closed() {
-        let (results, sha256) = executor.upload_gates(&gates[..1]).await;
-        let blocked = json!({ "gates": results, "gates_sha256": sha256 });
-        let (status, answer) = executor.call(Method::POST, "plan/blocked", blocked).await;
-        assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
-        return;
+        return stop_at(executor, gates[0].clone()).await;
     }
     executor.upload_plan(ADDS_ONE).await;
     let summary = plumbline_core::delivery::runs::summarise(ADDS_ONE.as_bytes()).ok();

@@ -16,7 +16,13 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     let report = json!({ "gate": "scan", "mode": "enforce", "verdict": "violated", "findings": [finding],
         "findings_left_out": 4 });
     let state = json!({ "name": "two", "counted": 1, "needed": 2, "missing": "1 more approval required" });
+    let entry = json!({ "rule": "CKV_1", "resource": "a.b", "reason": "known" });
+    let change = json!({ "run_id": id('R'), "branch": "main", "pull_request_id": null, "accepted": [entry],
+        "not_acceptable": 0, "not_listed": 7 });
     vec![
+        ("GET /workspaces/W/baseline", 200, json!({ "items": [entry] })),
+        ("POST /workspaces/W/baseline", 200, change),
+        ("DELETE /workspaces/W/baseline", 204, Value::Null),
         ("GET /gate-waivers", 200, json!({ "items": [waiver.clone()] })),
         ("POST /gate-waivers", 201, waiver),
         ("DELETE /gate-waivers/L", 204, Value::Null),
@@ -43,6 +49,25 @@ pub(super) fn rows() -> Vec<Row> {
             "Waived CKV_1 until 2027-01-31, starting with the next plan.",
         ),
         ("waiver end L", "DELETE /gate-waivers/L", Nothing, "Ended the waiver, starting with the next plan."),
+        (
+            "baseline show W",
+            "GET /workspaces/W/baseline",
+            Get("GET /workspaces/W/baseline"),
+            "RULE RESOURCE REASON\nCKV_1 a.b known",
+        ),
+        (
+            "baseline accept W --reason known --yes",
+            r#"POST /workspaces/W/baseline {"dry_run":false,"reason":"known","run_id":"R"}"#,
+            Get("POST /workspaces/W/baseline"),
+            "Accepted 1 finding, starting with the next plan.\n\
+             Blocking findings that the run did not store: 7. Plan again, then accept again to add them.",
+        ),
+        (
+            "baseline clear W --yes",
+            "DELETE /workspaces/W/baseline",
+            Nothing,
+            "Cleared the baseline, starting with the next plan.",
+        ),
         (
             "approval-rule list",
             "GET /approval-rules",

@@ -2,6 +2,7 @@
 
 pub mod approvals;
 pub mod artifacts;
+pub mod baselines;
 pub(crate) mod batches;
 pub(crate) mod carry_over;
 pub mod chart_logins;
