@@ -78,7 +78,7 @@ pub async fn print(app: &App, args: BackendConfigArgs) -> anyhow::Result<Outcome
 }
 
 /// One word of a POSIX shell, whatever it holds.
-fn quoted(value: &str) -> String {
+pub(super) fn quoted(value: &str) -> String {
     format!("'{}'", value.replace('\'', r"'\''"))
 }
 

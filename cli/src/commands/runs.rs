@@ -1,6 +1,7 @@
 //! Runs.
 
 mod comments;
+mod failed_gate;
 mod follow;
 mod gates;
 mod logs;

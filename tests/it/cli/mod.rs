@@ -10,6 +10,7 @@ mod config;
 mod contract;
 mod doctor;
 mod downloads;
+mod failed_gates;
 mod git_credentials;
 mod help;
 mod logins;

@@ -1,64 +1,82 @@
 //! What gates and people say of a run's plan.
 
 use plumbline_core::delivery::approval_rules::RuleState;
+use plumbline_core::delivery::gates::Finding;
 use serde::Deserialize;
 
+use super::failed_gate;
+use crate::api::views::Run;
 use crate::api::{Page, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
-use crate::output::Table;
+use crate::output::{Screen, Table};
 
 #[derive(Deserialize)]
-struct GateReport {
-    gate: String,
-    verdict: String,
-    reason: Option<String>,
-    findings: Vec<Finding>,
+pub(super) struct GateReport {
+    pub(super) gate: String,
+    pub(super) verdict: String,
+    pub(super) reason: Option<String>,
+    #[serde(default)]
+    pub(super) counts: Counts,
+    pub(super) findings: Vec<Finding>,
     #[serde(default)]
     findings_left_out: u64,
 }
 
-#[derive(Deserialize)]
-struct Finding {
-    rule: String,
-    severity: String,
-    message: String,
-    resource: Option<String>,
-    place: Option<String>,
-    waived: Option<Waived>,
+#[derive(Default, Deserialize)]
+pub(super) struct Counts {
+    pub(super) block: usize,
 }
 
-#[derive(Deserialize)]
-struct Waived {
-    reason: String,
+impl GateReport {
+    /// Whether this result fails an enforced gate.
+    pub(super) fn has_failed(&self) -> bool {
+        matches!(self.verdict.as_str(), "violated" | "broken")
+    }
 }
 
 /// `plumb run findings`
 pub(super) async fn findings(app: &App, run: &str) -> anyhow::Result<Outcome> {
     let found = app.client.call(routes::LIST_FINDINGS, [run]).send().await?;
-    app.show(&found, |screen, page: Page<GateReport>| {
-        let mut table = Table::new(&["GATE", "SEVERITY", "RULE", "LOCATION", "MESSAGE"]).shrinking("MESSAGE");
-        let mut left_out = 0;
-        for report in page.items {
-            if let Some(reason) = report.reason {
-                table.row([report.gate.clone(), report.verdict, String::new(), String::new(), reason]);
-            }
-            left_out += report.findings_left_out;
-            for finding in report.findings {
-                let (weighs, message) = match finding.waived {
-                    Some(waived) => ("waived".into(), format!("{} ({})", finding.message, waived.reason)),
-                    None => (finding.severity, finding.message),
-                };
-                let place = finding.resource.or(finding.place).unwrap_or_default();
-                table.row([report.gate.clone(), weighs, finding.rule, place, message]);
-            }
+    if app.screen.json {
+        app.screen.document(&found)?;
+        return Ok(Outcome::Done);
+    }
+    let reports = found.read::<Page<GateReport>>()?.items;
+    print_table(&app.screen, &reports)?;
+    if reports.iter().any(GateReport::has_failed) {
+        let run: Run = app.client.call(routes::GET_RUN, [run]).send().await?.read()?;
+        if let Some(explanation) = failed_gate::explain(&run, &reports) {
+            app.screen.note(&format!("\n{explanation}"));
         }
-        table.print(screen, "No findings.", None)?;
-        if left_out > 0 {
-            screen.note(&format!("{left_out} more findings are not shown."));
+    }
+    Ok(Outcome::Done)
+}
+
+fn print_table(screen: &Screen, reports: &[GateReport]) -> anyhow::Result<()> {
+    let mut table = Table::new(&["GATE", "SEVERITY", "RULE", "LOCATION", "MESSAGE"]).shrinking("MESSAGE");
+    for report in reports {
+        if let Some(reason) = report.reason.clone() {
+            table.row([report.gate.clone(), report.verdict.clone(), String::new(), String::new(), reason]);
         }
-        Ok(())
-    })
+        for finding in report.findings.iter().cloned() {
+            let (severity, message) = match finding.waived {
+                Some(waived) => ("waived".into(), format!("{} ({})", finding.message, waived.reason)),
+                None => (finding.severity.to_string(), finding.message),
+            };
+            let location = match (finding.resource, finding.place) {
+                (Some(resource), Some(place)) => format!("{resource} ({place})"),
+                (resource, place) => resource.or(place).unwrap_or_default(),
+            };
+            table.row([report.gate.clone(), severity, finding.rule, location, message]);
+        }
+    }
+    table.print(screen, "No findings.", None)?;
+    let left_out: u64 = reports.iter().map(|report| report.findings_left_out).sum();
+    if left_out > 0 {
+        screen.note(&format!("{left_out} more findings are not shown."));
+    }
+    Ok(())
 }
 
 #[derive(Deserialize)]

@@ -2,6 +2,7 @@
 
 use chrono::Utc;
 
+use super::failed_gate;
 use super::plans::plan;
 use crate::api::Page;
 use crate::api::views::{Artifact, CarryOver, PlanSummary, Run, RunCredential, Step, Unrecorded, Waiting};
@@ -133,6 +134,9 @@ pub(super) fn carry_over(result: &CarryOver) -> String {
 /// How a run ended, and what to do next.
 pub(super) async fn ending(app: &App, run: &Run) -> anyhow::Result<String> {
     let id = &run.id;
+    if let Some(explanation) = failed_gate::fetch(app, run).await {
+        return Ok(explanation);
+    }
     Ok(match run.status.as_str() {
         "awaiting_approval" => format!(
             "{}\n\nRun {id} is awaiting approval.\nApprove it: plumb approve {id}\nReject it:  plumb reject {id}",

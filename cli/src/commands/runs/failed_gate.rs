@@ -1,0 +1,150 @@
+//! Explains a failed gate: its blocking findings, and the commands that resolve them.
+//!
+//! Findings contain text from repositories and policies. It must not add lines, colors or shell syntax to the output.
+
+use plumbline_core::delivery::gates::{Finding, GateKind, baseline_key, is_blocking};
+use plumbline_core::formats::text::is_line;
+
+use super::gates::GateReport;
+use crate::api::views::Run;
+use crate::api::{Page, routes};
+use crate::app::App;
+use crate::commands::backends::quoted;
+use crate::output::clean;
+
+const FINDINGS_SHOWN_MAX: usize = 5;
+/// Longest rule or address that a waiver accepts.
+const PATTERN_CHARS_MAX: usize = 300;
+
+/// `None` unless the run failed because of a gate's result. Also `None` if the findings cannot be read, which must not
+/// hide the run's own error.
+pub(super) async fn fetch(app: &App, run: &Run) -> Option<String> {
+    if run.status_reason.as_deref() != Some("gate_closed") {
+        return None;
+    }
+    let found = app.client.call(routes::LIST_FINDINGS, [&run.id]).send().await.ok()?;
+    explain(run, &found.read::<Page<GateReport>>().ok()?.items)
+}
+
+/// `None` unless one of the reports made the run fail.
+pub(super) fn explain(run: &Run, reports: &[GateReport]) -> Option<String> {
+    // Only the error names the gate: another one may have failed too, and been overridden with break-glass.
+    let error = run.error.as_deref()?;
+    let is_cause = |report: &&GateReport| error.starts_with(&format!("the {} gate failed", report.gate));
+    let report = reports.iter().filter(|report| report.has_failed()).find(is_cause)?;
+    let gate = GateKind::parse(&report.gate)?;
+    let blocking: Vec<&Finding> = report.findings.iter().filter(|finding| is_blocking(finding)).collect();
+    let shown = &blocking[..blocking.len().min(FINDINGS_SHOWN_MAX)];
+    let total = report.counts.block.max(blocking.len());
+
+    let mut ways = Vec::new();
+    let cause = if report.verdict == "broken" {
+        ways.push(format!(
+            "Find the cause in the log, fix it and start a new run:\n    plumb run logs {}",
+            run.id
+        ));
+        format!("the check did not complete: {}", line(report.reason.as_deref().unwrap_or("unknown cause")))
+    } else {
+        ways.extend(remedies(gate, &run.workspace_id, shown));
+        format!("{total} blocking finding{}", if total == 1 { "" } else { "s" })
+    };
+    if gate == GateKind::Scan && blocking.iter().any(|finding| baseline_key(finding).is_some()) {
+        ways.push(format!(
+            "Accept the findings on the workspace's branch, so that only new ones block (admin):\n    \
+             plumb baseline accept {} --reason TEXT",
+            run.workspace_id
+        ));
+    }
+    ways.extend(overrides(gate, run));
+
+    let mut parts = vec![format!("Run {} failed: the {gate} gate failed: {cause}", run.id)];
+    parts.extend(shown.iter().copied().map(describe));
+    if total > shown.len() {
+        parts.push(format!("  … and {} more: plumb run findings {}", total - shown.len(), run.id));
+    }
+    parts.push(format!("To continue, do one of the following.\n  {}", ways.join("\n  ")));
+    Some(parts.join("\n\n"))
+}
+
+fn describe(finding: &Finding) -> String {
+    let mut lines = vec![format!("  {}: {}", line(&finding.rule), line(&finding.message))];
+    for (label, value) in [
+        ("resource: ", &finding.resource),
+        ("file:     ", &finding.place),
+        ("guideline:", &finding.guideline),
+    ] {
+        lines.extend(value.as_deref().map(|value| format!("    {label} {}", line(value))));
+    }
+    lines.join("\n")
+}
+
+/// The ways to resolve individual findings.
+fn remedies(gate: GateKind, workspace: &str, findings: &[&Finding]) -> Vec<String> {
+    if gate == GateKind::Budget {
+        return vec![
+            "Reduce the cost and start a new run.".into(),
+            "Raise the budget (admin):\n    plumb integration set budget monthly_increase_max=AMOUNT".into(),
+        ];
+    }
+    let mut ways = vec!["Fix the code and start a new run.".to_owned()];
+    if let Some(finding) = findings.iter().find(|finding| gate == GateKind::Scan && can_skip(finding)) {
+        let (rule, resource) = (line(&finding.rule), line(finding.resource.as_deref().unwrap_or_default()));
+        ways.push(format!(
+            "Skip a check with a comment inside the block of {resource}:\n    #checkov:skip={rule}:REASON"
+        ));
+    }
+    let mut waivers: Vec<String> = findings.iter().map(|finding| waiver(gate, workspace, finding)).collect();
+    waivers.dedup();
+    ways.push(format!("Waive a finding for 30 days (admin):\n    {}", waivers.join("\n    ")));
+    ways
+}
+
+/// Comments work for Checkov's own checks, in HCL that is part of the repository.
+fn can_skip(finding: &Finding) -> bool {
+    let is_editable = finding.place.as_deref().is_some_and(|place| !place.contains(".terraform/modules/"));
+    finding.rule.starts_with("CKV") && finding.resource.is_some() && is_editable
+}
+
+fn waiver(gate: GateKind, workspace: &str, finding: &Finding) -> String {
+    let rule = argument(&finding.rule, "RULE");
+    let resource =
+        finding.resource.as_deref().map(|address| format!(" --resource {}", argument(address, "ADDRESS")));
+    let resource = resource.unwrap_or_default();
+    format!("plumb waiver create {gate} {rule}{resource} --workspace {workspace} --reason TEXT")
+}
+
+/// The ways past the gate as a whole.
+fn overrides(gate: GateKind, run: &Run) -> Vec<String> {
+    let integration = match gate {
+        GateKind::Scan => "checkov",
+        GateKind::Policy => "opa",
+        GateKind::Budget => "budget",
+    };
+    let mut ways = vec![format!(
+        "Stop enforcing the gate in the whole business unit (admin):\n    plumb integration set {integration} mode=warn"
+    )];
+    let applies = matches!(run.command.as_str(), "apply" | "destroy") && run.pull_request_id.is_none();
+    if gate != GateKind::Scan && applies {
+        let branch = run.branch.as_deref().map(|branch| format!(" --branch {}", argument(branch, "BRANCH")));
+        ways.push(format!(
+            "In an emergency, override the gate for one run (admin; add the options of the failed run):\n    \
+             plumb run {} {}{} --break-glass REASON",
+            run.command,
+            run.workspace_id,
+            branch.unwrap_or_default()
+        ));
+    }
+    ways
+}
+
+/// The text as one shell word, or the placeholder if the command would not mean exactly this text.
+fn argument(text: &str, placeholder: &str) -> String {
+    let is_printable = is_line(text, PATTERN_CHARS_MAX) && clean(text) == text;
+    // A waiver would read `*` as a wildcard.
+    let is_literal = !text.starts_with('-') && !text.contains('*');
+    if is_printable && is_literal { quoted(text) } else { placeholder.to_owned() }
+}
+
+fn line(text: &str) -> String {
+    text.replace(char::is_control, " ")
+}

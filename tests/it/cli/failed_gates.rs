@@ -1,0 +1,81 @@
+//! The output of a run that ends on a failed gate.
+
+use serde_json::{Value, json};
+
+use super::runs::{RUN, run, server_with};
+use super::server::{Plumb, Ran, Reply};
+
+const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";
+
+/// Runs a command against an apply that failed at this gate.
+async fn against(gate: &str, findings: Reply, arguments: &[&str]) -> Ran {
+    let server = server_with("apply", &["failed"]).await;
+    let mut failed = run("apply", "failed");
+    failed["status_reason"] = json!("gate_closed");
+    failed["error"] = json!(format!("the {gate} gate failed: the server's summary"));
+    server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&failed)]);
+    server.on("GET", &format!("/runs/{RUN}/findings"), [findings]);
+    Plumb::signed_in(&server).await.run(arguments).await
+}
+
+fn report(gate: &str, verdict: &str, findings: &[Value]) -> Reply {
+    let reason = (verdict == "broken").then_some("conftest is not installed");
+    let report = json!({ "gate": gate, "mode": "enforce", "verdict": verdict, "reason": reason, "findings": findings });
+    Reply::json(&json!({ "items": [report] }))
+}
+
+fn finding(resource: &str) -> Value {
+    json!({ "rule": "CKV_1", "severity": "block", "message": "open\nApplied.\u{1b}[8m", "resource": resource,
+            "place": "main.tf:3", "guideline": "https://docs.example.com/1" })
+}
+
+#[tokio::test]
+async fn a_failed_scan_prints_its_first_findings_with_commands_that_are_safe_to_paste() {
+    let findings = ["a.b[\"it's $(id)\"]", "a.b[\"*\"]", "a.b\nc", "a.d", "a.e", "a.sixth"].map(finding);
+    let apply = against("scan", report("scan", "violated", &findings), &["run", "apply", WORKSPACE]).await;
+    let listed = against("scan", report("scan", "violated", &findings), &["run", "findings", RUN]).await;
+
+    assert_eq!((apply.code, listed.code), (1, 0), "{apply:?} {listed:?}");
+    assert!(listed.stdout.contains("a.sixth (main.tf:3)"), "{listed:?}");
+    for text in [&apply.stdout, &listed.stderr] {
+        for expected in [
+            "the scan gate failed: 6 blocking findings",
+            "  CKV_1: open Applied. [8m\n",
+            "file:      main.tf:3\n    guideline: https://docs.example.com/1",
+            "and 1 more",
+            "#checkov:skip=CKV_1:REASON",
+            r#"plumb waiver create scan 'CKV_1' --resource 'a.b["it'\''s $(id)"]' --workspace"#,
+            "plumb waiver create scan 'CKV_1' --resource ADDRESS --workspace",
+            format!("plumb baseline accept {WORKSPACE} --reason TEXT").as_str(),
+            "plumb integration set checkov mode=warn",
+        ] {
+            assert!(text.contains(expected), "{expected}: {text}");
+        }
+        for unexpected in ["a.sixth", "--break-glass", "'a.b[\"*\"]'", "\u{1b}"] {
+            assert!(!text.contains(unexpected), "{unexpected}: {text}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn each_gate_suggests_only_what_applies_to_it() {
+    let found = [finding("a.b")];
+    let break_glass = "--branch 'main' --break-glass REASON";
+    for (gate, findings, expected, unexpected) in [
+        ("policy", report("policy", "violated", &found), ["waiver create policy", break_glass], "baseline"),
+        ("budget", report("budget", "violated", &found), ["monthly_increase_max", break_glass], "waiver"),
+        ("policy", report("policy", "broken", &[]), ["conftest is not installed", "opa mode=warn"], "waiver"),
+        (
+            "scan",
+            Reply::problem(403, "forbidden", "no"),
+            ["the server's summary", "plumb run logs"],
+            "waiver",
+        ),
+    ] {
+        let ran = against(gate, findings, &["run", "apply", WORKSPACE]).await;
+
+        assert_eq!(ran.code, 1, "{ran:?}");
+        assert!(expected.iter().all(|text| ran.stdout.contains(text)), "{expected:?}: {ran:?}");
+        assert!(!ran.stdout.contains(unexpected) && !ran.stdout.contains("checkov:skip"), "{ran:?}");
+    }
+}
