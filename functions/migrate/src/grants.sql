@@ -172,6 +172,7 @@ GRANT UPDATE (last_used_at) ON git_credentials TO plumbline_callback;
 GRANT SELECT ON aws_accounts, azure_subscriptions, gcp_projects, clusters TO plumbline_callback;
 -- How gates are to be asked.
 GRANT SELECT ON unit_config, gate_waivers, gate_baseline_entries TO plumbline_callback;
+GRANT SELECT, INSERT, UPDATE, DELETE ON scan_results TO plumbline_callback;
 -- It signs tokens, and makes the keys that sign.
 GRANT SELECT, INSERT ON issuer_keys TO plumbline_callback;
 

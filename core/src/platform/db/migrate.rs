@@ -67,6 +67,7 @@ migrations! {
     1092 "state_adoptions";
     1093 "git_flow";
     1094 "changelog";
+    1095 "scan_results";
     1096 "gate_baselines";
 }
 
