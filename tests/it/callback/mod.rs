@@ -44,7 +44,7 @@ const fn json_with(optional: &'static [&'static str], anything: &'static [&'stat
     Takes::Json { optional, anything }
 }
 
-const ROUTES: [Route; 22] = [
+const ROUTES: [Route; 23] = [
     route("POST", "/trade", json_with(&["identity"], &[])),
     route("POST", "/heartbeat", Takes::Nothing),
     route("POST", "/identity-token", json_with(&[], &[])),
@@ -58,6 +58,7 @@ const ROUTES: [Route; 22] = [
     route("POST", "/artifacts", json_with(&[], &[])),
     route("GET", "/artifacts/{kind}", Takes::Nothing),
     route("POST", "/artifacts/{kind}/commit", Takes::Nothing),
+    route("PUT", "/scan-result", json_with(&[], &[])),
     route("POST", "/plan/blocked", json_with(&[], &[])),
     route(
         "POST",
@@ -103,6 +104,7 @@ impl Route {
             "/steps/{position}" => json!({ "status": "running", "summary": {}, "commit": "c0".repeat(20),
                                            "tool": "terraform", "tool_version": "1.11.4" }),
             "/artifacts" => json!({ "kind": "plan_file", "size_bytes": 1, "sha256": digest }),
+            "/scan-result" => json!({ "input_sha256": digest, "findings": [] }),
             "/plan/blocked" => json!({ "gates": [], "gates_sha256": digest}),
             "/plan/complete" => json!({ "plan_sha256": digest, "plan_json_sha256": digest, "risk": "replace",
                                         "gates": [], "gates_sha256": digest,

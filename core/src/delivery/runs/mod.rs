@@ -34,7 +34,7 @@ pub use rules::{ApprovalFacts, approval_digest, has_changes};
 #[cfg(feature = "store")]
 pub use service::{
     approvals, artifacts, baselines, chart_logins, comments, downloads, gates, locks, logs, plans, reports,
-    retention, scheduled, steps, sweeps, touched, variables,
+    retention, scan_results, scheduled, steps, sweeps, touched, variables,
 };
 #[cfg(feature = "store")]
 pub(crate) use service::{batches, carry_over, followers, ordered};

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::Source;
 use crate::formats::digest::Sha256Digest;
-use crate::formats::gates::{GateKind, GateModes, GateResult, Severity};
+use crate::formats::gates::{Finding, GateKind, GateModes, GateResult, Severity};
 use crate::formats::ids::GateWaiverId;
 
 /// How the gates of one plan are to be asked.
@@ -13,6 +13,9 @@ use crate::formats::ids::GateWaiverId;
 pub struct GateSettings {
     /// Which are asked, and how they take what they find.
     pub modes: GateModes,
+    /// Earlier scans that may be reused. `None` if the control plane does not cache scan results.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scan_results: Option<Vec<ScanResult>>,
     /// What does not count now.
     #[serde(default)]
     pub waivers: Vec<Waiver>,
@@ -32,6 +35,7 @@ impl GateSettings {
     pub fn off() -> Self {
         Self {
             modes: GateModes::OFF,
+            scan_results: None,
             waivers: Vec::new(),
             baseline: Vec::new(),
             policies: PolicySet::default(),
@@ -108,6 +112,21 @@ pub struct CostSettings {
     pub currency: String,
     /// What a plan may add to the monthly cost, in whole units of the currency; `None` is any amount.
     pub monthly_increase_max: Option<i64>,
+}
+
+/// `PUT scan-result`: the result of a complete scan, for later runs with the same input.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ScanResult {
+    /// Digest of the scanner's files, arguments, environment and installation.
+    pub input_sha256: Sha256Digest,
+    /// The findings before waivers. They contain no secrets.
+    pub findings: Vec<Finding>,
+}
+
+impl ScanResult {
+    /// Largest list of findings that is cached, as JSON.
+    pub const BYTES_MAX: usize = 512 << 10;
 }
 
 /// `POST plan/blocked`: a gate is closed, and the run is over. The artifact `gate_results` must be committed before.

@@ -24,7 +24,7 @@ pub use chart_logins::{ChartLogin, ChartLogins, ChartLoginsRequest};
 pub use credentials::{AwsCredentials, AwsKeys, AwsRole, ClusterAccess, EksAccess};
 pub use gates::{
     AcceptedFindings, CostSettings, GateSettings, PlanBlocked, PolicyRepository, PolicySet, PolicyText,
-    Waiver,
+    ScanResult, Waiver,
 };
 pub use identity::IdentityProof;
 pub use identity_tokens::{IdentityToken, IdentityTokenRequest, TokenFile, TokenFor};

@@ -5,6 +5,7 @@ mod chart_logins;
 mod ends;
 mod identity_tokens;
 mod instances;
+mod scan_results;
 mod steps;
 mod tfstate;
 mod trade;
@@ -53,6 +54,7 @@ fn table() -> Vec<Route> {
         post_at("/artifacts", artifacts::begin),
         get_at("/artifacts/{kind}", artifacts::read),
         post_at("/artifacts/{kind}/commit", artifacts::commit),
+        put_at("/scan-result", scan_results::save),
         post_at("/plan/blocked", ends::plan_blocked),
         post_at("/plan/complete", ends::plan_complete),
         post_at("/apply/begin", ends::apply_begin),

@@ -127,7 +127,7 @@ pub(super) async fn executor_request(stage: &Stage, method: &str, path: &str) ->
     if let Some(report) = below.strip_prefix("instance/") {
         return instance(stage, unit, report).await;
     }
-    let plans = ["heartbeat", "steps", "plan", "fail"];
+    let plans = ["heartbeat", "steps", "scan-result", "plan", "fail"];
     let by_planner = plans.iter().any(|one| below.starts_with(one))
         || (below.starts_with("artifacts") && method == "POST");
     if by_planner {
@@ -220,6 +220,7 @@ async fn plan(stage: &Stage, unit: &Unit, method: &str, below: &str) -> Request 
         "plan/complete" => (below.to_owned(), stage.finished_plan(&executor).await),
         "steps/{position}" => ("steps/1".into(), json!({ "status": "running" })),
         "steps/{position}/log" => ("steps/1/log?offset=0".into(), json!("a line")),
+        "scan-result" => (below.to_owned(), json!({ "input_sha256": "ab".repeat(32), "findings": [] })),
         "artifacts" => (below.to_owned(), announced),
         "artifacts/{kind}/commit" => {
             let (_, begun) = executor.call(http::Method::POST, "artifacts", announced).await;

@@ -376,6 +376,7 @@ rows! {
     "POST /executor/v1/artifacts"                                      nothing LATER;
     "GET /executor/v1/artifacts/{kind}"                                nothing OF_THE_RUN;
     "POST /executor/v1/artifacts/{kind}/commit"                        nothing PROGRESS;
+    "PUT /executor/v1/scan-result"                                     nothing PROGRESS;
     "POST /executor/v1/plan/blocked"                                   system RunEnd;
     "POST /executor/v1/plan/complete"                                  system RunPlanned;
     "POST /executor/v1/apply/begin"                                    system RunApplyBegin;

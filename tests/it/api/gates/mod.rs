@@ -3,6 +3,7 @@
 mod approvals;
 mod baselines;
 mod requests;
+mod scan_results;
 
 use http::{Method, StatusCode};
 use plumbline_core::delivery::gates::{Finding, GateKind, GateMode, GateReport, Severity, conclude};

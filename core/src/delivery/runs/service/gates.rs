@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::ending::{self, Ending};
 use super::reports::{close_phase, lock};
-use super::{artifacts, reading};
+use super::{artifacts, reading, scan_results};
 use crate::Deps;
 use crate::delivery::gates::service::Facts;
 use crate::delivery::gates::{self, GateKind, GateMode, GateModes, GateReport, GateResult, Refused, Verdict};
@@ -46,6 +46,9 @@ pub(in crate::delivery::runs) async fn for_attempt(
         }
     };
     settings.modes = applicable(settings.modes, run.run.command);
+    if settings.modes.scan != GateMode::Off {
+        settings.scan_results = Some(scan_results::reusable(tx, run, workspace).await?);
+    }
     tx.execute(PIN_MODES, &[&run.run.id, &json!(settings.modes)]).await?;
     Ok((settings, opened))
 }

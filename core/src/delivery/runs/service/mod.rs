@@ -21,6 +21,7 @@ mod reading;
 pub mod reports;
 pub mod retention;
 mod revisions;
+pub mod scan_results;
 pub mod scheduled;
 pub mod steps;
 pub mod sweeps;
