@@ -58,7 +58,8 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     }
     let (proxy, lock_file, modules) = session
         .step(names::INIT, async |log, _| {
-            let proxy = terraform::start_proxy(session, pinned_state(session).await?).await?;
+            let state = Backing::Pinned(download_pinned_state(session).await?);
+            let proxy = terraform::start_proxy(session, state).await?;
             terraform::tell(&proxy, log);
             terraform.init(log, &proxy).await?;
             // Before any provider has run: what providers are checked against.
@@ -88,6 +89,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
                 )));
             }
             let mut done = derive(session, &terraform, lock_file.as_deref(), log).await?;
+            gates.settle_scan(log).await?;
             done.effect =
                 effect.take().map(|effect| effect::finish_terraform(effect, session)).transpose()?;
             if lock_file.as_ref().is_some_and(|lock| String::from_utf8_lossy(lock).contains("/archive\"")) {
@@ -148,8 +150,9 @@ async fn set_version<'a>(
         .await
 }
 
-async fn pinned_state(session: &Session) -> Result<Backing, StepError> {
-    let Some(pinned) = &session.bundle.state else { return Ok(Backing::Pinned(None)) };
+/// Downloads the state that the plan reads. `None` before the first apply.
+pub(crate) async fn download_pinned_state(session: &Session) -> Result<Option<PathBuf>, StepError> {
+    let Some(pinned) = &session.bundle.state else { return Ok(None) };
     let path = session.layout.ours.join("pinned-state.json");
     if !plumbline_state_proxy::download(&session.callback, &path).await.map_err(unread)? {
         return Err(StepError::Transient("the state version pinned for this plan was not found".into()));
@@ -159,7 +162,7 @@ async fn pinned_state(session: &Session) -> Result<Backing, StepError> {
         // It moved since the attempt began; the next attempt is pinned to what is there then.
         return Err(StepError::Transient("the state changed after this attempt started".into()));
     }
-    Ok(Backing::Pinned(Some(path)))
+    Ok(Some(path))
 }
 
 fn unread(error: ReadError) -> StepError {

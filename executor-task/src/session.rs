@@ -280,8 +280,13 @@ impl Session {
 
     /// Reports a step that has nothing to do.
     pub(crate) async fn skip(&self, name: &str) -> Result<(), StepError> {
+        self.set_status(name, StepStatus::Skipped).await
+    }
+
+    /// Reports the status of a step.
+    pub(crate) async fn set_status(&self, name: &str, status: StepStatus) -> Result<(), StepError> {
         let position = self.position(name)?;
-        self.callback.report(position, &report(StepStatus::Skipped)).await
+        self.callback.report(position, &report(status)).await
     }
 
     fn position(&self, name: &str) -> Result<i16, StepError> {

@@ -2,9 +2,12 @@
 //! follows from the answers is the control plane's to decide.
 
 mod cost;
+mod deletions;
 mod planned_code;
 mod policy;
 mod scan;
+mod scan_cache;
+mod scan_variables;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -28,6 +31,8 @@ use crate::uploads::upload;
 pub(crate) struct Gates<'a> {
     session: &'a Session,
     reports: Vec<GateReport>,
+    /// A scan that the plan decides. Until then the gate has no result, which the control plane treats as failed.
+    pending_scan: Option<GateReport>,
 }
 
 /// What a finished plan tells of its gates.
@@ -51,7 +56,7 @@ impl From<Vec<Finding>> for Found {
 
 impl<'a> Gates<'a> {
     pub(crate) fn new(session: &'a Session) -> Self {
-        Self { session, reports: Vec::new() }
+        Self { session, reports: Vec::new(), pending_scan: None }
     }
 
     async fn ask<F: Into<Found>>(
@@ -66,6 +71,7 @@ impl<'a> Gates<'a> {
             self.reports.push(conclude(gate, mode, Ok(Vec::new())));
             return self.session.skip(step).await;
         }
+        let mut is_pending = false;
         let report = self
             .session
             .step(step, async |log, told| {
@@ -81,12 +87,17 @@ impl<'a> Gates<'a> {
                 let report = gates::conclude_partly(gate, mode, findings, &errors);
                 show(&report, log);
                 if report.result.is_closed() {
-                    told.status = StepStatus::Failed;
+                    is_pending = deletions::awaits_plan(self.session, &report, log).await?;
+                    told.status = if is_pending { StepStatus::Running } else { StepStatus::Failed };
                 }
                 Ok(report)
             })
             .await?;
-        self.reports.push(report);
+        if is_pending {
+            self.pending_scan = Some(report);
+        } else {
+            self.reports.push(report);
+        }
         Ok(())
     }
 

@@ -1,7 +1,7 @@
-//! Copies the code that a plan uses, and nothing else, to a directory for the scanner.
+//! Collects the code that a plan uses, and nothing else, for the scanner.
 //!
-//! A scanner reads every subdirectory, including examples and tests that no module calls. The copy has the root module
-//! and the modules in Terraform's own manifest, at their paths in the repository, so that local sources resolve and
+//! A scanner reads every subdirectory, including examples and tests that no module calls. It gets a copy with the root
+//! module and the modules in Terraform's own manifest, at their paths in the repository, so that local sources resolve and
 //! findings name real files. Whatever cannot be copied is a blocking finding.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,12 +9,18 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use plumbline_core::delivery::gates::{Finding, Severity};
-use plumbline_core::formats::configurations::{Module, is_configuration_file, resolve};
+use plumbline_core::formats::configurations::{
+    Module, assigned_names, is_configuration_file, resolve, set_workspace_name,
+};
+use plumbline_core::formats::protocol::Bundle;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use super::scan_variables;
+use crate::environment;
+use crate::error::StepError;
 use crate::files::read_left_by_child;
-use crate::isolation::Isolation;
+use crate::logs::Log;
 use crate::modules::{self, MANIFEST, Record};
 use crate::session::Session;
 use crate::terraform::Terraform;
@@ -22,44 +28,107 @@ use crate::terraform::Terraform;
 const FILE_BYTES_MAX: u64 = 16 << 20;
 const COPY_BYTES_MAX: usize = 256 << 20;
 
-/// The copy. It is removed when this is dropped.
+/// File contents by their paths relative to the repository's root.
+pub(super) type Files = BTreeMap<PathBuf, Vec<u8>>;
+
+/// The scanner's input. It stays in memory unless the scanner has to run.
+#[derive(Default)]
 pub(super) struct PlannedCode {
-    directory: TempDir,
-    isolation: Isolation,
     /// The repository's root.
     root: PathBuf,
-    copied: BTreeSet<PathBuf>,
-    copied_bytes: usize,
+    /// The value of `terraform.workspace`.
+    workspace_name: Option<String>,
+    directories: BTreeSet<PathBuf>,
+    size_bytes: usize,
+    /// Everything that the scanner will see.
+    pub(super) files: Files,
     /// Files and modules that the scanner will not see.
     pub(super) unscanned: Vec<Finding>,
 }
 
 impl PlannedCode {
-    /// Copies the code. The modules must be downloaded already, and no program of the child may be running.
-    pub(super) fn copy(session: &Session, terraform: &Terraform<'_>) -> io::Result<Self> {
+    /// Downloads the modules and reads the code. No program of the child may be running.
+    pub(super) async fn read(
+        session: &Session,
+        terraform: &Terraform<'_>,
+        log: &Log,
+    ) -> Result<Self, StepError> {
+        let failed = || StepError::machine("failed to read the code for the scan");
+        let (tool, working_dir) = (terraform.name(), terraform.directory());
         let mut code = Self {
-            directory: tempfile::Builder::new().prefix("scan-").tempdir_in(&session.layout.given)?,
-            isolation: session.isolation,
-            root: session.layout.repo.canonicalize()?,
-            copied: BTreeSet::new(),
-            copied_bytes: 0,
-            unscanned: Vec::new(),
+            root: session.layout.repo.canonicalize().map_err(failed())?,
+            workspace_name: session.bundle.terraform.workspace_name.clone(),
+            ..Self::default()
         };
-        let modules = code.find_modules(terraform.directory())?;
-        for (key, directory) in &modules {
-            code.copy_module(directory, key.is_empty() || terraform.name() == "tofu")?;
+        let declared = modules::read(&tool, working_dir, &code.root)?;
+        code.add_root(working_dir, &declared, &session.bundle).map_err(failed())?;
+        // Terraform explains a syntax error better than the scanner does.
+        if declared.unreadable.is_empty() && code.unscanned.is_empty() && !may_call_modules(&code.files) {
+            return Ok(code);
         }
-        if let Some(root_module) = modules.get("") {
-            code.copy_var_files(root_module, &session.bundle.terraform.var_files)?;
-        }
-        let downloads = code.downloads(&modules)?;
-        code.write(Path::new(MANIFEST), json!({ "Modules": downloads }).to_string().as_bytes())?;
+        terraform.get(log).await.map_err(|error| match error {
+            StepError::Permanent(why) => StepError::Permanent(format!(
+                "the configuration or a module could not be loaded ({why}; see the log)"
+            )),
+            other => other,
+        })?;
+        code.add_called(working_dir, tool == "tofu").map_err(failed())?;
         Ok(code)
     }
 
-    /// The copy of the repository's root.
-    pub(super) fn path(&self) -> &Path {
-        self.directory.path()
+    /// Writes the files to a new directory that the child can read.
+    pub(super) fn write(&self, session: &Session) -> io::Result<TempDir> {
+        let copy = tempfile::Builder::new().prefix("scan-").tempdir_in(&session.layout.given)?;
+        for (relative, bytes) in &self.files {
+            let path = copy.path().join(relative);
+            std::fs::create_dir_all(path.parent().unwrap_or(copy.path()))?;
+            std::fs::write(&path, bytes)?;
+            let mut parts = path.ancestors().take_while(|part| part.starts_with(copy.path()));
+            parts.try_for_each(|part| session.isolation.share(part))?;
+        }
+        Ok(copy)
+    }
+
+    /// Adds the root module and the values of its variables.
+    fn add_root(&mut self, working_dir: &Path, declared: &Module, bundle: &Bundle) -> io::Result<()> {
+        let real = working_dir.canonicalize()?;
+        let directory = real.strip_prefix(&self.root).map_err(io::Error::other)?;
+        self.add_module(directory, true, true)?;
+        // Under names that are loaded automatically, after the repository's own and in their order.
+        for (position, file) in bundle.terraform.var_files.iter().enumerate() {
+            // The plan reports a missing one.
+            let Some(bytes) = self.read_file(&real.join(file))? else { continue };
+            let json =
+                if Path::new(file).extension().is_some_and(|end| end == "json") { ".json" } else { "" };
+            self.add(directory.join(format!("~var-file-{position:03}.auto.tfvars{json}")), bytes)?;
+        }
+        let mut assigned = BTreeSet::new();
+        for (path, bytes) in &self.files {
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            if is_var_file(&name) {
+                assigned.extend(assigned_names(&name, bytes));
+            }
+        }
+        let is_declared = |name: &str| !declared.unreadable.is_empty() || declared.variables.contains(name);
+        let inputs = environment::inputs(bundle);
+        for (name, text) in scan_variables::files(&bundle.variables, inputs, &assigned, is_declared) {
+            self.add(directory.join(name), text.into_bytes())?;
+        }
+        self.add_manifest(&[])
+    }
+
+    /// Adds the modules that `terraform get` has listed.
+    fn add_called(&mut self, working_dir: &Path, is_tofu: bool) -> io::Result<()> {
+        let modules = self.find_modules(working_dir)?;
+        for directory in modules.values() {
+            self.add_module(directory, false, is_tofu)?;
+        }
+        let downloads = self.downloads(&modules)?;
+        self.add_manifest(&downloads)
+    }
+
+    fn add_manifest(&mut self, downloads: &[Value]) -> io::Result<()> {
+        self.add(MANIFEST.into(), json!({ "Modules": downloads }).to_string().into_bytes())
     }
 
     /// The directory of each module by its key, relative to the repository's root.
@@ -81,26 +150,25 @@ impl PlannedCode {
         Ok(modules)
     }
 
-    fn copy_module(&mut self, directory: &Path, reports_tofu_files: bool) -> io::Result<()> {
-        if !self.copied.insert(directory.to_owned()) {
+    fn add_module(&mut self, directory: &Path, is_root: bool, reports_tofu_files: bool) -> io::Result<()> {
+        if !self.directories.insert(directory.to_owned()) {
             return Ok(());
         }
         for entry in std::fs::read_dir(self.root.join(directory))? {
             let entry = entry?;
             let (file, name) = (directory.join(entry.file_name()), entry.file_name());
             let name = name.to_string_lossy();
-            let native = name.trim_end_matches(".json");
-            let is_loaded = is_configuration_file(&name)
-                || native == "terraform.tfvars"
-                || native.ends_with(".auto.tfvars");
-            let is_tofu = native.ends_with(".tofu");
+            // Checkov would also load the var files of a called module, which Terraform ignores.
+            let is_loaded = is_configuration_file(&name) || (is_root && is_var_file(&name));
+            let is_tofu = name.trim_end_matches(".json").ends_with(".tofu");
             if !is_loaded || entry.file_type()?.is_dir() || (is_tofu && !reports_tofu_files) {
                 continue;
             }
-            let why = match self.read(&entry.path()) {
+            let why = match self.read_file(&entry.path()) {
                 _ if is_tofu => "Checkov does not read .tofu files".to_owned(),
                 Ok(Some(bytes)) => {
-                    self.write(&file, &bytes)?;
+                    let bytes = self.with_workspace_name(&name, bytes);
+                    self.add(file, bytes)?;
                     continue;
                 }
                 Ok(None) => "This file is a broken symbolic link".to_owned(),
@@ -108,18 +176,6 @@ impl PlannedCode {
             };
             let place = Some(file.display().to_string());
             self.unscanned.push(Finding { place, ..blocking("unreadable-file", &why) });
-        }
-        Ok(())
-    }
-
-    /// Copies the workspace's var files under names that are loaded automatically, last and in their order.
-    fn copy_var_files(&mut self, root_module: &Path, files: &[String]) -> io::Result<()> {
-        for (position, file) in files.iter().enumerate() {
-            // The plan reports a missing one.
-            let Some(bytes) = self.read(&self.root.join(root_module).join(file))? else { continue };
-            let json =
-                if Path::new(file).extension().is_some_and(|end| end == "json") { ".json" } else { "" };
-            self.write(&root_module.join(format!("~var-file-{position:03}.auto.tfvars{json}")), &bytes)?;
         }
         Ok(())
     }
@@ -143,21 +199,46 @@ impl PlannedCode {
     }
 
     /// Follows symbolic links inside the repository only.
-    fn read(&self, path: &Path) -> io::Result<Option<Vec<u8>>> {
+    fn read_file(&self, path: &Path) -> io::Result<Option<Vec<u8>>> {
         resolve(path, &self.root)?.map_or(Ok(None), |real| read_left_by_child(&real, FILE_BYTES_MAX))
     }
 
-    fn write(&mut self, relative: &Path, bytes: &[u8]) -> io::Result<()> {
-        self.copied_bytes += bytes.len();
-        if self.copied_bytes > COPY_BYTES_MAX {
+    /// Sets `terraform.workspace` as the plan will. The plan also reports a file in which that fails.
+    fn with_workspace_name(&self, file: &str, bytes: Vec<u8>) -> Vec<u8> {
+        let Some(name) = self.workspace_name.as_deref().filter(|_| is_configuration_file(file)) else {
+            return bytes;
+        };
+        let rewritten = set_workspace_name(file, &String::from_utf8_lossy(&bytes), name);
+        rewritten.ok().flatten().map_or(bytes, String::into_bytes)
+    }
+
+    fn add(&mut self, path: PathBuf, bytes: Vec<u8>) -> io::Result<()> {
+        self.size_bytes += bytes.len();
+        if self.size_bytes > COPY_BYTES_MAX {
             return Err(io::Error::other(format!("the code exceeds {} MiB", COPY_BYTES_MAX >> 20)));
         }
-        let path = self.path().join(relative);
-        std::fs::create_dir_all(path.parent().unwrap_or(self.path()))?;
-        std::fs::write(&path, bytes)?;
-        let mut parts = path.ancestors().take_while(|part| part.starts_with(self.path()));
-        parts.try_for_each(|part| self.isolation.share(part))
+        self.files.insert(path, bytes);
+        Ok(())
     }
+}
+
+/// Whether Terraform loads a file with this name automatically, for the root module.
+fn is_var_file(name: &str) -> bool {
+    let native = name.trim_end_matches(".json");
+    native == "terraform.tfvars" || native.ends_with(".auto.tfvars")
+}
+
+/// False only if no file can have a `module` block, so that Terraform alone decides which modules are called.
+fn may_call_modules(files: &Files) -> bool {
+    files.iter().any(|(path, bytes)| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let has_keyword = || {
+            let text = String::from_utf8_lossy(bytes);
+            text.match_indices("module").any(|(at, _)| !text[..at].ends_with("path."))
+        };
+        // JSON can spell the keyword with escapes.
+        is_configuration_file(&name) && (path.extension().is_some_and(|end| end == "json") || has_keyword())
+    })
 }
 
 fn blocking(rule: &str, message: &str) -> Finding {

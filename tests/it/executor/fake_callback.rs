@@ -28,6 +28,7 @@ pub(crate) struct Told {
     pub(crate) logs: BTreeMap<i16, Vec<u8>>,
     /// Committed artifacts by kind.
     pub(crate) artifacts: BTreeMap<String, Bytes>,
+    pub(crate) scan_result: Option<ScanResult>,
     pub(crate) plan_done: Option<PlanDone>,
     pub(crate) plan_blocked: Option<PlanBlocked>,
     pub(crate) apply_begun: bool,
@@ -94,6 +95,7 @@ impl FakeCallback {
             .route("/artifacts", post(begin))
             .route("/artifacts/{kind}", get(artifact))
             .route("/artifacts/{kind}/commit", post(commit))
+            .route("/scan-result", put(scan_result))
             .route("/plan/blocked", post(plan_blocked))
             .route("/plan/complete", post(plan_complete))
             .route("/apply/begin", post(apply_begin))
@@ -269,6 +271,11 @@ async fn object(
         Some(bytes) => bytes.clone().into_response(),
         None => StatusCode::NOT_FOUND.into_response(),
     }
+}
+
+async fn scan_result(State(fake): State<FakeCallback>, Json(result): Json<ScanResult>) -> StatusCode {
+    fake.told().scan_result = Some(result);
+    StatusCode::NO_CONTENT
 }
 
 async fn plan_blocked(State(fake): State<FakeCallback>, Json(blocked): Json<PlanBlocked>) -> StatusCode {

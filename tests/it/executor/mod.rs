@@ -24,6 +24,7 @@ mod options;
 mod plan;
 mod policies;
 mod pull_requests;
+mod scan_runs;
 mod scans;
 mod stopping;
 pub(crate) mod tools;

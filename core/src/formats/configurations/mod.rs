@@ -16,6 +16,7 @@ mod workspace_name;
 pub use files::resolve;
 pub use model::{Backend, Module, ModuleCall, RemoteState, Unreadable, is_configuration_file};
 pub use reduction::backend_only;
+pub use syntax::assigned_names;
 pub(crate) use syntax::parse_literals;
 pub use versions::VersionConstraint;
 pub use workspace_name::set_workspace_name;

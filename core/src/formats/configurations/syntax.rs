@@ -12,6 +12,14 @@ pub(crate) fn parse_literals(name: &str, bytes: &[u8]) -> Result<Value, String> 
     parse(&String::from_utf8_lossy(bytes), name.ends_with(".json"))
 }
 
+/// The variables that a var file sets. Empty if it cannot be parsed.
+pub fn assigned_names(name: &str, bytes: &[u8]) -> Vec<String> {
+    match parse_literals(name, bytes) {
+        Ok(Value::Object(members)) => members.into_iter().map(|(name, _)| name).collect(),
+        _ => Vec::new(),
+    }
+}
+
 /// Parses one file. The error gives the position and never quotes the text, which may hold credentials.
 pub(super) fn parse(text: &str, is_json: bool) -> Result<Value, String> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);

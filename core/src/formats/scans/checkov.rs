@@ -27,6 +27,15 @@ pub const CHECKOV: Scanner = Scanner {
 
 /// Longest error text that is shown, in characters.
 const ERROR_CHARS_MAX: usize = 200;
+const UNREADABLE_FILE: &str = "unreadable-file";
+/// Marks an internal error in Checkov's log.
+const ERROR_MARK: &str = "[ERROR]";
+
+/// Whether Checkov read every file and ran every check. Otherwise another try may have a different result.
+pub fn is_complete(ended: &Ended<'_>, findings: &[Finding]) -> bool {
+    !String::from_utf8_lossy(ended.stderr).contains(ERROR_MARK)
+        && findings.iter().all(|finding| finding.rule != UNREADABLE_FILE)
+}
 
 fn arguments(directory: &str, code: Code) -> Vec<String> {
     let frameworks: &[&str] = match code {
@@ -169,14 +178,14 @@ fn unreadable(file: &str, root: &str) -> Finding {
     let file = from_root(file, root);
     Finding {
         place: Some(file.clone()),
-        ..finding("unreadable-file", Severity::Block, &format!("Checkov cannot read {file}"))
+        ..finding(UNREADABLE_FILE, Severity::Block, &format!("Checkov cannot read {file}"))
     }
 }
 
 /// What went wrong inside is in no report and in no exit code, only in a line such as
 /// `… [ERROR]  Failed to run check CKV_AWS_27 on /main.tf:aws_sqs_queue.jobs`.
 fn logged_error(line: &str) -> Option<Finding> {
-    let text = line.split_once("[ERROR]")?.1.trim();
+    let text = line.split_once(ERROR_MARK)?.1.trim();
     let crashed = || {
         let (rule, place) = text.strip_prefix("Failed to run check ")?.split_once(" on ")?;
         let (file, resource) = place.rsplit_once(':')?;

@@ -6,8 +6,10 @@
 
 mod checkov;
 mod model;
+mod resources;
 #[cfg(test)]
 mod tests;
 
-pub use checkov::CHECKOV;
+pub use checkov::{CHECKOV, is_complete};
 pub use model::{Code, Ended, OUTPUT_BYTES_MAX, Scanner};
+pub use resources::Resources;

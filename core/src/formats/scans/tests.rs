@@ -21,6 +21,20 @@ fn short(finding: &Finding) -> Short<'_> {
 }
 
 #[test]
+fn a_scan_with_an_internal_error_or_an_unread_file_is_incomplete() {
+    let is_complete = |unread: &str, stderr: &str| {
+        let stdout = format!(
+            r#"{{"results": {{"passed_checks": [], "failed_checks": [], "skipped_checks": [], "parsing_errors": [{unread}]}}}}"#
+        );
+        let ended = Ended { exit_code: Some(0), stdout: stdout.as_bytes(), stderr: stderr.as_bytes() };
+        super::is_complete(&ended, &(CHECKOV.findings)(&ended, "/").unwrap())
+    };
+    assert!(is_complete("", "a warning"));
+    assert!(!is_complete("\"/main.tf\"", ""));
+    assert!(!is_complete("", "[ERROR] Failed to run check CKV_1 on /main.tf:a.b"));
+}
+
+#[test]
 fn findings_have_rule_resource_and_line_and_those_that_the_code_skips_are_shown_as_waived() {
     let findings = read(1, FINDINGS, "").expect("a report");
     let found: Vec<Short<'_>> = findings.iter().map(short).collect();

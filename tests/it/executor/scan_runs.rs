@@ -1,0 +1,165 @@
+//! The scan in whole runs: its variables, its cache, and findings about resources that the plan deletes.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use plumbline_core::delivery::gates::{GateKind, GateMode, GateReport, Verdict};
+use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::{StepStatus, Variable, Waiver};
+use serde_json::json;
+use uuid::Uuid;
+
+use super::world::{Finished, World, open_directory};
+
+const COUNTED: &str =
+    "variable \"n\" { default = 2 }\nresource \"terraform_data\" \"one\" { count = var.n }\n";
+
+/// A fake Checkov, laid out as pip installs it. It reports `terraform_data.one` and counts its calls.
+struct FakeScanner(tempfile::TempDir);
+
+impl FakeScanner {
+    fn install(world: &mut World) -> Self {
+        let scanner = Self(open_directory());
+        let prefix = scanner.0.path();
+        let failed = json!({ "check_id": "CKV_1", "check_result": {}, "file_abs_path": "main.tf",
+                             "resource": "terraform_data.one" });
+        let report = json!({ "results": { "passed_checks": [], "failed_checks": [failed], "skipped_checks": [],
+                                          "parsing_errors": [] } });
+        let script =
+            format!("#!/bin/sh\necho >> {0}/calls\ncat {0}/errors >&2\necho '{report}'\n", prefix.display());
+        let hash = URL_SAFE_NO_PAD.encode(Sha256Digest::of(script.as_bytes()).0);
+        scanner.write("bin/checkov", &script);
+        scanner.write("errors", "");
+        scanner.write(
+            "lib/python3/site-packages/checkov-3.dist-info/RECORD",
+            &format!("../../../bin/checkov,sha256={hash},1\n"),
+        );
+        enforce(world, &prefix.join("bin"));
+        scanner
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        let path = self.0.path().join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(&path, text).unwrap();
+        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
+    }
+
+    fn calls(&self) -> usize {
+        std::fs::read(self.0.path().join("calls")).unwrap().len()
+    }
+}
+
+fn enforce(world: &mut World, tools: &Path) {
+    world.environment.push(("PLUMBLINE_TOOL_DIRS".into(), tools.display().to_string()));
+    world.bundle.gates.modes.scan = GateMode::Enforce;
+}
+
+fn variable(key: &str, value: &str) -> Variable {
+    Variable { key: key.into(), value: value.into(), is_secret: false, is_hcl: false, warn_if_unused: false }
+}
+
+/// The scan's report and the last status of its step.
+fn scan_of(finished: &Finished) -> (GateReport, StepStatus) {
+    let logs = finished.fake.all_logs();
+    let steps = finished.fake.bundle.lock().unwrap().steps.clone();
+    let position = steps.iter().find(|step| step.name == names::SCAN).unwrap().position;
+    let told = finished.fake.told();
+    let bytes = told.artifacts.get("gate_results").unwrap_or_else(|| panic!("no results: {logs}"));
+    let reports: Vec<GateReport> = serde_json::from_slice(bytes).unwrap();
+    let status = told.steps.iter().rfind(|(at, _)| *at == position).unwrap().1.status;
+    (reports.into_iter().find(|report| report.result.gate == GateKind::Scan).unwrap(), status)
+}
+
+#[tokio::test]
+async fn checkov_sees_stored_variables_with_terraforms_precedence_and_no_secret() {
+    let Ok(checkov) = std::env::var("PLUMBLINE_TEST_CHECKOV") else {
+        eprintln!("SKIP: PLUMBLINE_TEST_CHECKOV does not name a checkov");
+        return;
+    };
+    let volume = |(name, default): (&str, bool)| {
+        format!(
+            "variable \"{name}\" {{ default = {default} }}\n\
+             resource \"aws_ebs_volume\" \"{name}\" {{ encrypted = var.{name} }}\n"
+        )
+    };
+    let defaults =
+        [("off", true), ("on", false), ("hcl", true), ("env", true), ("file", true), ("secret", false)];
+    let main = defaults.map(volume).concat();
+    let mut world = World::with(&[("main.tf", &main), ("terraform.tfvars", "off = true\nfile = true\n")]);
+    enforce(&mut world, Path::new(&checkov).parent().unwrap());
+    let expression = Variable { is_hcl: true, ..variable("hcl", "false") };
+    world.bundle.variables = vec![variable("off", "false"), variable("on", "true"), expression];
+    world.bundle.environment_variables =
+        vec![variable("TF_VAR_env", "false"), variable("TF_VAR_file", "false")];
+    world.secret("secret", "hunter2-hunter2");
+    world.bundle.gates.scan_results = Some(Vec::new());
+
+    let finished = world.run().await;
+
+    let (report, _) = scan_of(&finished);
+    let unencrypted = report.findings.iter().filter(|finding| finding.rule == "CKV_AWS_3");
+    let resources: Vec<&str> = unencrypted.filter_map(|finding| finding.resource.as_deref()).collect();
+    assert_eq!(resources, ["aws_ebs_volume.env", "aws_ebs_volume.hcl", "aws_ebs_volume.off"]);
+    assert!(finished.fake.told().scan_result.is_some(), "a real installation is recognized");
+}
+
+#[tokio::test]
+async fn a_complete_scan_is_reused_until_its_input_changes_and_waivers_still_apply() {
+    let mut world = World::with(&[("main.tf", COUNTED)]);
+    let scanner = FakeScanner::install(&mut world);
+    world.bundle.gates.scan_results = Some(Vec::new());
+    let saved = world.run().await.fake.told().scan_result.clone().expect("the result is saved");
+    world.bundle.gates.scan_results = Some(vec![saved]);
+
+    world.commit(&[("examples/main.tf", COUNTED)]);
+    world.bundle.variables = vec![variable("undeclared", "1")];
+    world.bundle.gates.waivers = vec![Waiver {
+        id: Uuid::now_v7().into(),
+        gate: GateKind::Scan,
+        rule: "CKV_1".into(),
+        resource: None,
+        reason: "known".into(),
+    }];
+    let reused = world.run().await;
+    let result = scan_of(&reused).0.result;
+    assert_eq!((scanner.calls(), result.verdict, result.counts.waived), (1, Verdict::Passed, 1));
+    assert!(reused.fake.log_of(names::SCAN).contains("Reusing an earlier Checkov result"));
+
+    world.bundle.gates.waivers.clear();
+    world.bundle.variables = vec![variable("n", "1")];
+    scanner.write("errors", "[ERROR] out of memory\n");
+    let incomplete = world.run().await;
+    assert_eq!(scanner.calls(), 2);
+    assert_eq!(incomplete.fake.told().scan_result, None);
+}
+
+#[tokio::test]
+async fn a_finding_blocks_its_resource_unless_the_plan_deletes_every_instance() {
+    let mut world = World::with(&[("main.tf", COUNTED)]);
+    let applied = world.apply(&world.run().await).await;
+    let _scanner = FakeScanner::install(&mut world);
+
+    for (count, verdict, status) in
+        [("1", Verdict::Violated, StepStatus::Failed), ("0", Verdict::Passed, StepStatus::Succeeded)]
+    {
+        world.bundle.variables = vec![variable("n", count)];
+        let finished = world.run_on_state_of(&applied).await;
+        let (report, step) = scan_of(&finished);
+        assert_eq!((report.result.verdict, step), (verdict, status), "{}", finished.fake.all_logs());
+        let reason = report.findings[0].waived.as_ref().map(|waived| waived.reason.as_str());
+        assert_eq!(reason, (count == "0").then_some("the plan deletes this resource"));
+        assert!(finished.fake.told().plan_done.as_ref().unwrap().gates.contains(&report.result));
+    }
+
+    // The reported resource is not in this state, so no plan can delete it.
+    let mut other = World::with(&[("main.tf", &COUNTED.replace("one", "other"))]);
+    let applied = other.apply(&other.run().await).await;
+    let _scanner = FakeScanner::install(&mut other);
+    let stopped = other.run_on_state_of(&applied).await;
+    assert!(stopped.fake.log_of(names::INIT).is_empty());
+    assert!(stopped.fake.told().plan_blocked.is_some());
+}
