@@ -9,10 +9,13 @@ use_postgres
 if [ "$*" = git ]; then
   # With --lambda, the emulator starts only if the executor and every function exist.
   binaries=(--bin=executor-task --bin=plumbline-{emulator,api,tfstate,signin,webhooks,callback,worker,outbound,reconciler})
+elif [ "$*" = scan ]; then
+  binaries=(--bins)
+  use_tool terraform checkov
 else
   binaries=(--bins)
   command -v pgbench >/dev/null || die "pgbench is missing: install Postgres's client programs (postgresql-contrib)"
-  use_tool terraform
+  use_tool terraform checkov
   use_helm
   # An established queue, to be measured beside ours.
   if graphile=$(tool graphile-worker); then

@@ -31,13 +31,14 @@ use std::process::ExitCode;
 
 use harness::Report;
 
-const GROUPS: [&str; 13] = [
+const GROUPS: [&str; 14] = [
     "policy",
     "queue",
     "state",
     "terraform",
     "runs",
     "end-to-end",
+    "scan",
     "plans",
     "audit",
     "login",
@@ -87,6 +88,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "terraform" => terraform::run(report).await,
         "runs" => runs::run(report).await,
         "end-to-end" => plan_runs::run(report).await,
+        "scan" => plan_runs::cached_scan(report).await,
         "plans" => plans::run(report),
         "audit" => {
             audit::run(report).await?;

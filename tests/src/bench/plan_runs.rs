@@ -1,8 +1,8 @@
-//! A whole run through `plumb` against the same commands by hand, and the executor's memory with a large working directory.
+//! Whole runs through `plumb`: against the same commands by hand, with a cached scan, and with a large working directory.
 
 use std::fmt::Write as _;
 use std::io::Read as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
@@ -23,24 +23,7 @@ const COMMIT: &str = "git add -A && git -c user.name=bench -c user.email=bench@l
 pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
     let server = Server::start(&["--wakes", "once", "--scan", "off"]).await?;
     let root = tempfile::tempdir()?;
-    let stack = root.path().join("stack");
-    std::fs::create_dir(&stack)?;
-    let mut text = String::new();
-    for n in 0..RESOURCES {
-        writeln!(text, "resource \"terraform_data\" \"r{n}\" {{\n  input = \"value {n}\"\n}}")?;
-    }
-    std::fs::write(stack.join("main.tf"), text)?;
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
-    let repository = format!("http://{}/stack", listener.local_addr()?);
-    let git = GitServer { root: root.path().into(), credentials: None };
-    tokio::spawn(git.serve(listener, std::future::pending()));
-    let shell = Shell { server: &server, home: root.path(), repository };
-    shell.run(&stack, &format!("git init -q -b main && {COMMIT}")).await?;
-    let (email, password) = (&server.facts.admin_email, server.facts.password_file.display());
-    shell.run(&stack, &format!("\"$PLUMB\" login --email {email} --password-stdin < '{password}'")).await?;
-    shell
-        .run(&stack, r#""$PLUMB" workspace create stack --environment dev --repo-url "$REPOSITORY""#)
-        .await?;
+    let (shell, stack) = Shell::with_workspace(&server, root.path()).await?;
 
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
     for _ in 0..ROUNDS {
@@ -72,13 +55,68 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// A repeated plan with the scan on, against the same plan with it off.
+pub(crate) async fn cached_scan(report: &mut Report) -> anyhow::Result<()> {
+    let server = Server::start(&["--wakes", "once", "--scan", "enforce"]).await?;
+    let root = tempfile::tempdir()?;
+    let (shell, stack) = Shell::with_workspace(&server, root.path()).await?;
+    // The slower case: with a module call, the scan runs `terraform get`.
+    std::fs::create_dir(stack.join("called"))?;
+    std::fs::write(stack.join("called/main.tf"), "resource \"terraform_data\" \"it\" {}\n")?;
+    std::fs::write(stack.join("calls.tf"), "module \"called\" {\n  source = \"./called\"\n}\n")?;
+    shell.run(&stack, COMMIT).await?;
+    let first = shell.plan_with_scan(&stack, "enforce").await?;
+    let (mut on, mut off) = (Vec::new(), Vec::new());
+    for _ in 0..ROUNDS {
+        off.push(shell.plan_with_scan(&stack, "off").await?);
+        on.push(shell.plan_with_scan(&stack, "enforce").await?);
+    }
+    report.at_most(
+        &format!("repeated `plumb run plan` with the scan on, {RESOURCES} resources and a local module"),
+        "× scan off",
+        1.2,
+        median(on.iter().zip(&off).map(|(on, off)| on / off)),
+        format!(
+            "{:.3} s; {:.3} s with the scan off; {first:.1} s for the first scan",
+            median(on),
+            median(off)
+        ),
+    );
+    Ok(())
+}
+
 struct Shell<'a> {
     server: &'a Server,
     home: &'a Path,
     repository: String,
 }
 
-impl Shell<'_> {
+impl<'a> Shell<'a> {
+    /// Signs in and creates the workspace `stack`. Also returns the directory of its repository.
+    async fn with_workspace(server: &'a Server, home: &'a Path) -> anyhow::Result<(Self, PathBuf)> {
+        let stack = home.join("stack");
+        std::fs::create_dir(&stack)?;
+        let mut text = String::new();
+        for n in 0..RESOURCES {
+            writeln!(text, "resource \"terraform_data\" \"r{n}\" {{\n  input = \"value {n}\"\n}}")?;
+        }
+        std::fs::write(stack.join("main.tf"), text)?;
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
+        let repository = format!("http://{}/stack", listener.local_addr()?);
+        let git = GitServer { root: home.into(), credentials: None };
+        tokio::spawn(git.serve(listener, std::future::pending()));
+        let shell = Shell { server, home, repository };
+        shell.run(&stack, &format!("git init -q -b main && {COMMIT}")).await?;
+        let (email, password) = (&server.facts.admin_email, server.facts.password_file.display());
+        shell
+            .run(&stack, &format!("\"$PLUMB\" login --email {email} --password-stdin < '{password}'"))
+            .await?;
+        shell
+            .run(&stack, r#""$PLUMB" workspace create stack --environment dev --repo-url "$REPOSITORY""#)
+            .await?;
+        Ok((shell, stack))
+    }
+
     /// Seconds that a command line takes.
     async fn run(&self, directory: &Path, line: &str) -> anyhow::Result<f64> {
         let mut command = Command::new("sh");
@@ -95,6 +133,12 @@ impl Shell<'_> {
         let output = command.output().await.context("sh cannot be run")?;
         ensure!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));
         Ok(began.elapsed().as_secs_f64())
+    }
+
+    /// Seconds that a plan takes in this scan mode.
+    async fn plan_with_scan(&self, directory: &Path, mode: &str) -> anyhow::Result<f64> {
+        self.run(directory, &format!(r#""$PLUMB" integration set checkov mode={mode}"#)).await?;
+        self.run(directory, r#""$PLUMB" run plan stack"#).await
     }
 
     /// The highest resident memory of any executor process while a new workspace is planned and applied.
