@@ -21,6 +21,7 @@ pub mod shapes;
 pub mod text;
 pub mod text_files;
 pub mod workspaces;
+pub mod yaml;
 
 #[cfg(feature = "store")]
 pub mod public_key;
