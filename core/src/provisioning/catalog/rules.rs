@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::inputs::merge;
 use super::model::{CatalogFile, Chart, Service, ServiceChange, Size, Target};
@@ -11,6 +11,7 @@ use crate::formats::digest::Sha256Digest;
 use crate::formats::releases::{ChartSource, chart_source, check_namespace, parse_timeout};
 use crate::formats::shapes::differences;
 use crate::formats::text::{is_line, parse_seconds};
+use crate::formats::yaml::{self, Dialect, Node, YamlError};
 use crate::platform::audit::canonical_json;
 use crate::targets::variables::check_key;
 use crate::targets::workspaces::{InvalidField, LocalRepos, Settings};
@@ -34,12 +35,32 @@ pub fn parse(text: &str) -> Result<CatalogFile, InvalidField> {
     if text.len() > FILE_BYTES_MAX {
         return Err(invalid("is larger than 512 KiB".into()));
     }
-    let file: CatalogFile = serde_norway::from_str(text).map_err(|error| invalid(error.to_string()))?;
+    let file = read(text).map_err(|error| invalid(error.to_string()))?;
     if file.services.len() > SERVICES_MAX {
         return Err(invalid("has more than 200 services".into()));
     }
     for (name, service) in &file.services {
         check(name, service).map_err(|(place, why)| invalid(format!("services.{name}{place} {why}")))?;
+    }
+    Ok(file)
+}
+
+/// Only chart values get Helm's types. In Terraform variables and input schemas, `no` and `0644` are text.
+fn read(text: &str) -> Result<CatalogFile, YamlError> {
+    let values = |parent: Option<&Node>| match parent.and_then(|parent| parent.get("values")) {
+        Some(values) => values.to_helm_map(Dialect::Strict),
+        None => Ok(Map::new()),
+    };
+    let root = yaml::parse(text.as_bytes(), Dialect::Strict)?;
+    let mut file: CatalogFile = root.read()?;
+    for (name, service) in root.get("services").into_iter().flat_map(|services| services.pairs()) {
+        let Some(Service { helm: Some(chart), sizes, .. }) = file.services.get_mut(name) else { continue };
+        chart.values = values(service.get("helm"))?;
+        for (name, written) in service.get("sizes").into_iter().flat_map(|sizes| sizes.pairs()) {
+            if let Some(size) = sizes.get_mut(name) {
+                size.values = values(Some(written))?;
+            }
+        }
     }
     Ok(file)
 }

@@ -1,6 +1,7 @@
 use serde_json::{Value, json};
 
 use super::{Inputs, compare, parse, targets};
+use crate::formats::text_files::decode;
 
 const GOOD: &str = "
 services:
@@ -33,7 +34,9 @@ fn a_good_file_is_read_and_what_is_wrong_is_named_with_its_place() {
         ("type: integer", "type: number of things", "services.postgres.inputs"),
         ("{release}-auth", "{unit}-auth", "services.postgres.outputs.password.secret"),
         ("postgres:\n", "Post_gres:\n", "services.Post_gres"),
-        ("sizes:", "sises:", "sises"),
+        ("sizes:", "sises:", "`sises`; the nearest known key is `sizes`"),
+        ("days: [sat]", "days: [someday]", "services.postgres.maintenance_window.days[0]"),
+        ("c: 2", "c: 2, c: 3", "duplicate key `c`"),
     ] {
         let error = parse(&GOOD.replacen(was, is, 1)).expect_err(place);
         assert!(error.field == "catalog" && error.reason.contains(place), "{place}: {}", error.reason);
@@ -104,5 +107,52 @@ fn a_module_is_checked_as_its_workspace_would_be() {
     ] {
         let error = parse(&good.replacen(was, is, 1)).expect_err(place);
         assert!(error.reason.contains(place), "{place}: {}", error.reason);
+    }
+}
+
+#[test]
+fn chart_values_get_the_types_of_helm_and_other_values_do_not() {
+    let file =
+        parse(include_str!("../../../../tests/fixtures/cases/files/yaml/catalog-values.yaml")).unwrap();
+    assert_eq!(
+        json!(file.services["cache"])["helm"]["values"],
+        json!({ "public": false, "mode": 420, "web": { "cpu": 1 }, "worker": { "cpu": 1, "memory": 2 } })
+    );
+
+    let text = GOOD.replace("large: { values: { a: 9 }", "no: { values: { on: off, ratio: 1.0 }");
+    let text = text.replace("type: integer, maximum: 5", "enum: [yes, no]").replace("[sat]", "[Sat, SUN]");
+    let service = json!(parse(&text).unwrap().services["postgres"]);
+    // `1.0` stays a float: as `1` it would change the digest of a stored catalog and start a rollout.
+    assert_eq!(service["sizes"]["no"]["values"], json!({ "true": false, "ratio": 1.0 }));
+    assert_eq!(service["inputs"]["properties"]["replicas"]["enum"], json!(["yes", "no"]));
+    assert_eq!(service["maintenance_window"]["days"], json!(["sat", "sun"]));
+
+    let module = "services: { db: { description: D, sizes: { small: { values: { n: no, mode: 0644 } } },
+        terraform: { repo: 'https://git.example.com/db.git', version: 1.10 } } }";
+    let service = json!(parse(module).unwrap().services["db"]);
+    assert_eq!(service["sizes"]["small"]["values"], json!({ "n": "no", "mode": "0644" }));
+    assert_eq!(service["terraform"]["version"], "1.10");
+}
+
+#[test]
+fn a_catalog_saved_on_windows_is_the_same_catalog() {
+    assert_eq!(parse(&format!("\u{feff}{}", GOOD.replace('\n', "\r\n"))).unwrap(), parse(GOOD).unwrap());
+    let utf16 = include_bytes!("../../../../tests/fixtures/cases/files/saved/catalog-utf16.yaml");
+    assert!(parse(&decode(utf16).unwrap()).unwrap().services.contains_key("cache"));
+}
+
+#[test]
+fn duplicate_services_and_values_past_the_limits_are_refused() {
+    let with = |value: String| GOOD.replace("a: 9", &format!("a: {value}"));
+    let aliases = |count: usize| with(format!("[&a {}{}]", "x".repeat(100_000), ", *a".repeat(count)));
+    let twice = include_str!("../../../../tests/fixtures/cases/files/yaml/catalog-twice.yaml");
+    for (text, part) in [
+        (twice.to_owned(), "duplicate key `cache`, first set on line 2 (line 11)"),
+        (aliases(1000), "aliases expand to more than 4 MiB"),
+        (aliases(30_000), "aliases expand to more than 4 MiB"),
+        (with("[".repeat(20_000) + &"]".repeat(20_000)), "nested more than 100 levels"),
+    ] {
+        let reason = parse(&text).map(drop).unwrap_err().reason;
+        assert!(reason.contains(part), "{reason}");
     }
 }
