@@ -67,7 +67,7 @@ async fn a_kubeconfig_runs_only_known_plugins_and_names_no_file_and_no_proxy() {
     for text in [
         good.replace("current-context: ", r#"current-context: "\0" # "#),
         format!("{good}---\n{good}"),
-        format!("a: &a [x]\nb: [*a,*a]\n{good}"),
+        format!("extensions: [&a {}{}]\n{good}", "x".repeat(10_000), ", *a".repeat(1000)),
         format!("{good}hunter2: hunter2\n"),
         "x".repeat(200 << 10),
         "hunter2".into(),

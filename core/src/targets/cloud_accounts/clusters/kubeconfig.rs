@@ -5,12 +5,12 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use serde::de::IgnoredAny;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
-use serde_norway::Value;
 use url::Url;
 
 use super::exec_plugin::ExecPlugin;
+use crate::formats::yaml::{self, Dialect, Node, YamlError};
 use crate::platform::secrets::SecretText;
 use crate::targets::cloud_accounts::rules::refuse;
 use crate::targets::cloud_accounts::tasks::{ClusterTrial, WayIn};
@@ -18,7 +18,6 @@ use crate::targets::workspaces::InvalidField;
 
 const FIELD: &str = "kubeconfig";
 const BYTES_MAX: usize = 128 << 10;
-const ENTRIES_MAX: usize = 100;
 const URL_BYTES_MAX: usize = 2048;
 const TEXT_CHARS_MAX: usize = 16 << 10;
 /// What may not stand there, and why: the names that people will meet.
@@ -43,7 +42,7 @@ impl std::fmt::Debug for Kubeconfig {
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct File {
+struct File<S = NamedServer, U = NamedUser, C = NamedContext> {
     #[serde(rename = "apiVersion")]
     api_version: String,
     kind: String,
@@ -51,9 +50,9 @@ struct File {
     preferences: Option<IgnoredAny>,
     #[serde(default, skip_serializing)]
     extensions: Option<IgnoredAny>,
-    clusters: Vec<NamedServer>,
-    users: Vec<NamedUser>,
-    contexts: Vec<NamedContext>,
+    clusters: Vec<S>,
+    users: Vec<U>,
+    contexts: Vec<C>,
     #[serde(rename = "current-context")]
     current_context: String,
 }
@@ -126,27 +125,31 @@ struct Context {
 }
 
 impl Kubeconfig {
-    /// Reads and checks all of it; keeps the current context.
+    /// Reads and checks the current context with its cluster and user. Other entries are dropped unread.
     pub fn parse(text: &str, allow_insecure_tls: bool) -> Result<Self, InvalidField> {
         if text.len() > BYTES_MAX {
             return refuse(FIELD, "must be at most 128 KiB");
         }
-        if has_anchor(text) {
-            return refuse(FIELD, "must not contain YAML anchors or aliases (words starting with & or *)");
-        }
-        // The parser's words could repeat a piece of a secret.
-        let Ok(value) = serde_norway::from_str::<Value>(text) else {
-            return refuse(FIELD, "must be one YAML document without duplicate keys");
+        let root = yaml::parse(text.as_bytes(), Dialect::Strict)
+            .map_err(|error| InvalidField::new(FIELD, error.to_string()))?;
+        let outline: File<IgnoredAny, IgnoredAny, IgnoredAny> = root.read().map_err(|error| {
+            malformed("must have apiVersion, kind, clusters, users, contexts and current-context", &error)
+        })?;
+        let (_, context): (_, NamedContext) = entry(&root, "context", &outline.current_context)?;
+        let (cluster_at, cluster): (_, NamedServer) = entry(&root, "cluster", &context.context.cluster)?;
+        let (user_at, user): (_, NamedUser) = entry(&root, "user", &context.context.user)?;
+        let file = File {
+            api_version: outline.api_version,
+            kind: outline.kind,
+            preferences: None,
+            extensions: None,
+            clusters: vec![cluster],
+            users: vec![user],
+            contexts: vec![context],
+            current_context: outline.current_context,
         };
-        name_refused(&value)?;
-        let Ok(file) = serde_norway::from_value::<File>(value) else {
-            return refuse(
-                FIELD,
-                "must have apiVersion, kind, clusters, users, contexts and current-context, and no unknown fields",
-            );
-        };
-        file.check(allow_insecure_tls)?;
-        file.current().map(Self)
+        file.check(allow_insecure_tls, cluster_at, user_at)?;
+        Ok(Self(file))
     }
 
     /// Reads what was kept.
@@ -220,20 +223,15 @@ impl Kubeconfig {
 
     /// Refuses what was kept, if today's settings do not allow it.
     pub fn check_again(&self, allow_insecure_tls: bool) -> Result<(), InvalidField> {
-        self.0.check(allow_insecure_tls)
+        self.0.check(allow_insecure_tls, 0, 0)
     }
 }
 
 impl File {
-    fn check(&self, allow_insecure_tls: bool) -> Result<(), InvalidField> {
+    /// The indexes locate the cluster and the user in the submitted file, for error messages.
+    fn check(&self, allow_insecure_tls: bool, cluster_at: usize, user_at: usize) -> Result<(), InvalidField> {
         if (self.api_version.as_str(), self.kind.as_str()) != ("v1", "Config") {
             return refuse(FIELD, "apiVersion must be v1, and kind must be Config");
-        }
-        if [self.clusters.len(), self.users.len(), self.contexts.len()]
-            .iter()
-            .any(|count| *count > ENTRIES_MAX)
-        {
-            return refuse(FIELD, "may have at most 100 clusters, users and contexts");
         }
         let contexts = self.contexts.iter().map(|one| &one.context);
         let names = contexts
@@ -248,48 +246,42 @@ impl File {
                 return refuse(FIELD, why);
             }
         }
-        for (at, NamedServer { cluster, .. }) in self.clusters.iter().enumerate() {
+        for NamedServer { cluster, .. } in &self.clusters {
             if let Err(why) = cluster.check(allow_insecure_tls) {
-                return refuse(FIELD, format!("clusters[{at}].cluster.{why}"));
+                return refuse(FIELD, format!("clusters[{cluster_at}].cluster.{why}"));
             }
         }
-        for (at, NamedUser { user, .. }) in self.users.iter().enumerate() {
+        for NamedUser { user, .. } in &self.users {
             if let Err(why) = user.check() {
-                return refuse(FIELD, format!("users[{at}].user.{why}"));
+                return refuse(FIELD, format!("users[{user_at}].user.{why}"));
             }
         }
         Ok(())
     }
-
-    /// The current context, its cluster and its user, each of which is there exactly once.
-    fn current(self) -> Result<Self, InvalidField> {
-        let Some(context) = only(self.contexts, |one| one.name == self.current_context) else {
-            return refuse(FIELD, "current-context: must match exactly one context");
-        };
-        let Some(server) = only(self.clusters, |one| one.name == context.context.cluster) else {
-            return refuse(FIELD, "current-context: must match exactly one cluster");
-        };
-        let Some(user) = only(self.users, |one| one.name == context.context.user) else {
-            return refuse(FIELD, "current-context: must match exactly one user");
-        };
-        Ok(Self {
-            api_version: self.api_version,
-            kind: self.kind,
-            preferences: None,
-            extensions: None,
-            clusters: vec![server],
-            users: vec![user],
-            contexts: vec![context],
-            current_context: self.current_context,
-        })
-    }
 }
 
-/// Two of one name would be read by one tool as the first and by another as the last.
-fn only<T>(all: Vec<T>, is_it: impl Fn(&T) -> bool) -> Option<T> {
-    let mut found = all.into_iter().filter(is_it);
-    let first = found.next()?;
-    found.next().is_none().then_some(first)
+/// Reads the context, cluster or user of that name, and returns it with its index.
+fn entry<T: DeserializeOwned>(root: &Node, kind: &str, name: &str) -> Result<(usize, T), InvalidField> {
+    let entries = root.get(&format!("{kind}s")).map(Node::items).unwrap_or_default();
+    let mut named =
+        entries.iter().enumerate().filter(|(_, entry)| entry.get("name").and_then(Node::text) == Some(name));
+    // Of two entries with one name, some tools use the first and others the last.
+    let (Some((at, entry)), None) = (named.next(), named.next()) else {
+        return refuse(FIELD, format!("current-context: must match exactly one {kind}"));
+    };
+    let fields = entry.get(kind);
+    if let Some((key, why)) = REFUSED.iter().find(|(key, _)| fields.is_some_and(|one| one.get(key).is_some()))
+    {
+        return refuse(FIELD, format!("{kind}s[{at}].{kind}.{key}: {why}"));
+    }
+    let rule = format!("{kind}s[{at}] must have the required fields of a {kind}");
+    Ok((at, entry.read().map_err(|error| malformed(&rule, &error))?))
+}
+
+/// Gives only the line of the error: an unknown key may be a misplaced secret.
+fn malformed(rule: &str, error: &YamlError) -> InvalidField {
+    let line = error.line().map(|line| format!(" (line {line})")).unwrap_or_default();
+    InvalidField::new(FIELD, format!("{rule}, and no unknown fields{line}"))
 }
 
 impl Server {
@@ -342,30 +334,4 @@ fn check_base64(name: &str, data: Option<&str>) -> Result<(), String> {
 fn check_text(name: &str, text: Option<&str>) -> Result<(), String> {
     let is_fine = |text: &str| text.len() <= TEXT_CHARS_MAX && !text.chars().any(char::is_control);
     if text.is_none_or(is_fine) { Ok(()) } else { Err(format!("{name}: must be one line of at most 16 KiB")) }
-}
-
-/// Whether some word begins as an anchor or an alias does. A few aliases can stand for millions of nodes, and no
-/// kubeconfig needs one. Words in quotes count, too: to know that they are in quotes one would have to parse it.
-fn has_anchor(text: &str) -> bool {
-    let mut before = None;
-    text.chars().any(|c| {
-        let begins = matches!(c, '&' | '*') && !before.is_some_and(|b: char| b.is_ascii_alphanumeric());
-        before = Some(c);
-        begins
-    })
-}
-
-/// A refusal that says where, for what people are likely to have in their files.
-fn name_refused(value: &Value) -> Result<(), InvalidField> {
-    for (list, inside) in [("clusters", "cluster"), ("users", "user")] {
-        let entries = value.get(list).and_then(Value::as_sequence);
-        for (at, entry) in entries.into_iter().flatten().enumerate() {
-            let found =
-                REFUSED.iter().find(|(name, _)| entry.get(inside).is_some_and(|one| one.get(name).is_some()));
-            if let Some((name, why)) = found {
-                return refuse(FIELD, format!("{list}[{at}].{inside}.{name}: {why}"));
-            }
-        }
-    }
-    Ok(())
 }

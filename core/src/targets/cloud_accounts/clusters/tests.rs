@@ -67,8 +67,7 @@ fn files_proxies_and_unchecked_servers_are_refused_by_name() {
         ("certificate-authority-data", "certificate-authority-data: '***'"),
     ] {
         let why = with(authority, line);
-        let alias = why.contains("anchors");
-        assert!(alias || why.contains(&format!("clusters[0].cluster.{name}: ")), "{name}: {why}");
+        assert!(why.contains(&format!("clusters[0].cluster.{name}: ")), "{name}: {why}");
     }
     for server in [
         "http://k8s.example.com",
@@ -85,13 +84,13 @@ fn files_proxies_and_unchecked_servers_are_refused_by_name() {
 
 #[test]
 fn documents_that_are_several_too_large_or_bombs_are_refused_and_not_repeated() {
-    let bomb = format!("a: &a [x,x]\nb: &b [*a,*a]\n{CONFIG}");
-    assert!(reason(&bomb).contains("anchors"));
+    let bomb = format!("extensions: [&a {}{}]{CONFIG}", "x".repeat(10_000), ", *a".repeat(1000));
+    assert!(reason(&bomb).contains("aliases expand"));
     assert!(reason(&format!("{CONFIG}\n---\n{CONFIG}")).contains("one YAML document"));
-    assert!(reason(&format!("{CONFIG}\nkind: Config\n")).contains("duplicate"));
+    assert!(reason(&format!("{CONFIG}\nkind: Config\n")).contains("duplicate key `kind`"));
     assert!(reason(&"x".repeat((128 << 10) + 1)).contains("128 KiB"));
     assert!(reason(&format!("{CONFIG}\nmore: hunter2-hunter2\n")).contains("no unknown fields"));
-    assert!(reason(&"[".repeat(100_000)).contains("one YAML document"));
+    assert!(reason(&"[".repeat(100_000)).contains("100 levels"));
     assert!(reason("hunter2-hunter2").contains("must have"));
     for text in ["", "~", "[]", "hunter2: {", "token: !!binary hunter2", "hunter2: hunter2"] {
         assert!(!reason(text).contains("hunter2"), "{text}");
@@ -101,4 +100,28 @@ fn documents_that_are_several_too_large_or_bombs_are_refused_and_not_repeated() 
     }
     let twice = CONFIG.replace("name: other", "name: deployer");
     assert!(reason(&twice).contains("one user"));
+}
+
+#[test]
+fn comments_byte_order_marks_anchors_and_unused_entries_change_nothing() {
+    let plain = include_str!("../../../../../tests/fixtures/cases/files/yaml/kubeconfig-comment.yaml");
+    let expected = Kubeconfig::parse(plain, false).unwrap().to_json();
+    for text in [
+        include_str!("../../../../../tests/fixtures/cases/files/yaml/kubeconfig-other-user.yaml"),
+        include_str!("../../../../../tests/fixtures/cases/files/saved/kubeconfig-bom.yaml"),
+        &plain.replace("cluster: lab", "cluster: &name lab").replace("user: lab", "user: *name"),
+        &format!("{plain}- name: other\n  user: {{exec: {{command: ./login}}, as: admin}}\n"),
+        &plain
+            .replace("clusters:\n", "clusters:\n- {name: old, cluster: {server: 'http://localhost:8080'}}\n"),
+    ] {
+        assert_eq!(Kubeconfig::parse(text, false).expect(text).to_json(), expected);
+    }
+}
+
+#[test]
+fn the_entry_in_use_is_checked_after_merging_and_named_by_its_index() {
+    let text = CONFIG.replace("user: deployer", "user: other");
+    let with = |user: &str| reason(&text.replace("token: other-token", user));
+    assert!(with("<<: {tokenFile: token.txt}").contains("users[1].user.tokenFile: "));
+    assert!(with("client-key-data: '***'").contains("users[1].user.client-key-data: "));
 }
