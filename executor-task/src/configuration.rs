@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
+use plumbline_core::formats::releases::HelmBlock;
+use plumbline_core::formats::yaml::{self, Dialect, YamlError};
 use serde::Deserialize;
-use serde_norway::Value;
 
 use crate::error::StepError;
 use crate::files::read_left_by_child;
@@ -13,33 +14,36 @@ use crate::links;
 const FILE_BYTES_MAX: u64 = 64 << 10;
 const OWN_NAMES: [&str; 2] = ["plumbline.yaml", "plumbline.yml"];
 const OTHER_NAMES: [&str; 2] = ["terraducktel.yaml", "terraducktel.yml"];
+const KEYS: [&str; 5] = ["tool", "tool_version", "terraform", "helm", "hooks"];
+const TERRAFORM_KEYS: [&str; 1] = ["version"];
 
-/// The part of the file that we use. Other keys belong to others.
+/// The settings in the file.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Configuration {
     /// `terraform` or `tofu`.
     pub(crate) tool: Option<String>,
     /// Exact version.
     pub(crate) tool_version: Option<String>,
-    /// What a Helm workspace installs. Others may have written it for other tools.
-    pub(crate) helm: Option<Value>,
+    /// What a Helm workspace installs. An invalid block fails only Helm workspaces.
+    pub(crate) helm: Option<Result<HelmBlock, YamlError>>,
     /// Commands at certain points of a run.
     pub(crate) hooks: Hooks,
+    /// Unknown keys, which are ignored.
+    pub(crate) warnings: Vec<String>,
 }
 
 #[derive(Deserialize)]
 struct Document {
     tool: Option<String>,
-    tool_version: Option<Value>,
+    tool_version: Option<String>,
     terraform: Option<Terraform>,
-    helm: Option<Value>,
     #[serde(default)]
     hooks: Hooks,
 }
 
 #[derive(Deserialize)]
 struct Terraform {
-    version: Option<Value>,
+    version: Option<String>,
 }
 
 /// Reads the file in the working directory. Returns its name with it; `None` if there is none.
@@ -66,15 +70,18 @@ pub(crate) fn load(directory: &Path, root: &Path) -> Result<Option<(String, Conf
 }
 
 fn parse(text: &[u8]) -> Result<Configuration, String> {
-    let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
-    if text.iter().all(u8::is_ascii_whitespace) {
-        return Ok(Configuration::default());
+    let root = yaml::parse(text, Dialect::Strict).map_err(|error| error.to_string())?;
+    let document: Document = root.read().map_err(|error| error.to_string())?;
+    let helm = root.get("helm").and_then(|block| block.read::<Option<HelmBlock>>().transpose());
+    let mut warnings: Vec<String> = root.unknown_keys(&KEYS).iter().map(ToString::to_string).collect();
+    if let Some(terraform) = root.get("terraform") {
+        warnings
+            .extend(terraform.unknown_keys(&TERRAFORM_KEYS).iter().map(|key| format!("terraform: {key}")));
     }
-    let document: Document = serde_norway::from_slice(text).map_err(|error| format!("not valid: {error}"))?;
     hooks::check(&document.hooks)?;
     let versions = [document.terraform.and_then(|terraform| terraform.version), document.tool_version];
     let mut tool_version = None;
-    for version in versions.into_iter().flatten() {
+    for version in versions.into_iter().flatten().filter(|version| !version.trim().is_empty()) {
         let version = exact_version(&version)?;
         if tool_version.as_ref().is_some_and(|earlier| *earlier != version) {
             return Err("terraform.version and tool_version differ".into());
@@ -83,18 +90,14 @@ fn parse(text: &[u8]) -> Result<Configuration, String> {
     }
     match document.tool.as_deref() {
         None | Some("terraform" | "tofu") => {
-            let Document { tool, helm, hooks, .. } = document;
-            Ok(Configuration { tool, tool_version, helm, hooks })
+            let Document { tool, hooks, .. } = document;
+            Ok(Configuration { tool, tool_version, helm, hooks, warnings })
         }
         Some(_) => Err("tool must be terraform or tofu".into()),
     }
 }
 
-fn exact_version(value: &Value) -> Result<String, String> {
-    let Value::String(text) = value else {
-        // 1.10 without quotes is the number 1.1.
-        return Err("write the version in quotes, like \"1.11.4\"".into());
-    };
+fn exact_version(text: &str) -> Result<String, String> {
     let text = text.strip_prefix('v').unwrap_or(text);
     semver::Version::parse(text)
         .map(|version| version.to_string())
@@ -110,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn versions_are_exact_and_quoted() {
+    fn versions_are_exact() {
         assert_eq!(version("terraform:\n  version: v1.9.8\n"), Ok(Some("1.9.8".into())));
         assert_eq!(version("tool: tofu\ntool_version: \"1.8.0\"\n"), Ok(Some("1.8.0".into())));
         assert_eq!(version("helm:\n  chart: x\n"), Ok(None));
@@ -120,6 +123,45 @@ mod tests {
         assert!(version("tool_version: \"1.9.8\"\nterraform:\n  version: \"1.9.7\"\n").is_err());
         assert!(version("tool: pulumi\n").is_err());
         assert!(version("- a list").is_err());
+    }
+
+    #[test]
+    fn an_empty_version_is_not_set() {
+        let empty = include_str!("../../tests/fixtures/cases/files/yaml/terraducktel-empty-version.yaml");
+        assert_eq!(version(empty), Ok(None));
+        assert_eq!(version(&format!("{empty}tool_version: 1.9.8\n")), Ok(Some("1.9.8".into())));
+        assert_eq!(version("# Only a comment.\n"), Ok(None));
+    }
+
+    #[test]
+    fn unknown_keys_are_named_with_the_nearest_known_key() {
+        let misspelt = include_str!("../../tests/fixtures/cases/files/yaml/plumbline-misspelt.yaml");
+        let text = format!("{misspelt}terraform: {{verison: 1.9.8}}\n");
+        assert_eq!(
+            parse(text.as_bytes()).unwrap().warnings,
+            [
+                "unknown key `tool-version`; the nearest known key is `tool_version` (line 1)",
+                "unknown key `hook`; the nearest known key is `hooks` (line 2)",
+                "terraform: unknown key `verison`; the nearest known key is `version` (line 4)",
+            ]
+        );
+        for (text, part) in [
+            ("hooks: {pre-plan: [make]}", "nearest known key is `pre_plan`"),
+            ("hooks: {pre_plan: [{run: make, timeout: 5}]}", "nearest known key is `timeout_seconds`"),
+            ("hooks:\n  pre_plan: [a]\n  pre_plan: [b]", "duplicate key `pre_plan`"),
+        ] {
+            let error = parse(text.as_bytes()).unwrap_err();
+            assert!(error.contains(part), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_file_saved_on_windows_has_the_same_settings() {
+        let marked = include_str!("../../tests/fixtures/cases/files/saved/plumbline-bom.yaml");
+        let expected = parse(b"tool: terraform\nhooks: {pre_plan: [echo hello]}").unwrap();
+        let utf16: Vec<u8> = marked.replace('\n', "\r\n").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        assert_eq!(parse(marked.as_bytes()).unwrap(), expected);
+        assert_eq!(parse(&utf16).unwrap(), expected);
     }
 
     #[test]

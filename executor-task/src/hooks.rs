@@ -7,7 +7,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use plumbline_core::delivery::runs::pipeline::names;
-use serde::Deserialize;
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
 
 use crate::child::{Output, Program};
 use crate::configuration::Configuration;
@@ -46,18 +48,10 @@ impl Point {
 }
 
 /// One command, as a line for `sh`.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(from = "Written")]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Hook {
     line: String,
     timeout_seconds: u64,
-}
-
-#[derive(Deserialize)]
-#[serde(untagged)]
-enum Written {
-    Line(String),
-    Full(Full),
 }
 
 #[derive(Deserialize)]
@@ -72,12 +66,29 @@ fn usual_seconds() -> u64 {
     SECONDS
 }
 
-impl From<Written> for Hook {
-    fn from(written: Written) -> Self {
-        match written {
-            Written::Line(line) => Self { line, timeout_seconds: SECONDS },
-            Written::Full(Full { run, timeout_seconds }) => Self { line: run, timeout_seconds },
-        }
+// An untagged enum would hide which key of the long form is wrong.
+impl<'de> Deserialize<'de> for Hook {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(HookVisitor)
+    }
+}
+
+struct HookVisitor;
+
+impl<'de> Visitor<'de> for HookVisitor {
+    type Value = Hook;
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("a command as text, or a mapping with `run`")
+    }
+
+    fn visit_str<E: serde::de::Error>(self, line: &str) -> Result<Hook, E> {
+        Ok(Hook { line: line.to_owned(), timeout_seconds: SECONDS })
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Hook, A::Error> {
+        let Full { run, timeout_seconds } = Full::deserialize(MapAccessDeserializer::new(map))?;
+        Ok(Hook { line: run, timeout_seconds })
     }
 }
 

@@ -141,6 +141,9 @@ pub(crate) fn load_configuration(
     match configuration::load(directory, &session.layout.repo)? {
         Some((name, found)) => {
             log.line(&format!("Using {name}"));
+            for warning in &found.warnings {
+                log.warn(&format!("{name}: {warning}"));
+            }
             Ok(Some(found))
         }
         None => {

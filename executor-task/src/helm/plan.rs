@@ -7,9 +7,10 @@ use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::plans::EffectBuilder;
 use plumbline_core::formats::protocol::{PlanDone, RunCommand};
 use plumbline_core::formats::releases::{
-    ChartSource, Conflicts, HelmBlock, History, LiveRelease, Manifest, ReleaseName, ReleasePlan,
-    ReleaseSettings, WantedRelease, plan_uninstall, plan_upgrade, unmasked_document,
+    ChartSource, History, LiveRelease, Manifest, ReleaseName, ReleasePlan, ReleaseSettings, WantedRelease,
+    plan_uninstall, plan_upgrade, unmasked_document,
 };
+use plumbline_core::formats::yaml::{self, Dialect};
 use reqwest::Method;
 use serde::Deserialize;
 
@@ -97,8 +98,8 @@ fn settings(session: &Session, configuration: Option<&Configuration>) -> Result<
     let block = configuration
         .and_then(|found| found.helm.clone())
         .ok_or_else(|| StepError::Permanent(missing.into()))?;
-    let block: HelmBlock = serde_norway::from_value(block)
-        .map_err(|error| StepError::Permanent(format!("the helm block is not valid: {error}")))?;
+    let block =
+        block.map_err(|error| StepError::Permanent(format!("the helm block is not valid: {error}")))?;
     let namespace = session.bundle.cluster.as_ref().map(|cluster| cluster.default_namespace.as_str());
     block
         .check(&session.bundle.source.working_dir, namespace)
@@ -184,8 +185,7 @@ struct ChartFile {
 
 #[derive(Deserialize)]
 struct Dependency {
-    #[serde(default)]
-    repository: String,
+    repository: Option<String>,
 }
 
 /// Where a chart's dependencies come from, in their order.
@@ -196,8 +196,9 @@ fn dependencies(chart: &Path) -> Result<Vec<String>, StepError> {
         let text = read_left_by_child(&chart.join(name), CHART_FILE_BYTES_MAX)
             .map_err(|error| failed(error.to_string()))?;
         let Some(text) = text else { continue };
-        let file: ChartFile = serde_norway::from_slice(&text).map_err(|error| failed(error.to_string()))?;
-        dependencies.extend(file.dependencies.into_iter().map(|one| one.repository));
+        let file: ChartFile =
+            yaml::from_slice(&text, Dialect::Helm).map_err(|error| failed(error.to_string()))?;
+        dependencies.extend(file.dependencies.into_iter().map(|one| one.repository.unwrap_or_default()));
     }
     Ok(dependencies)
 }
@@ -296,7 +297,7 @@ struct ChartName {
 /// Name and version, as `helm history` shows them.
 async fn chart_name(client: &Client<'_>, chart: &str, log: &Log) -> Result<String, StepError> {
     let text = client.ask(log, client.options.show_chart(chart), Reach::Files).await?;
-    let found: ChartName = serde_norway::from_slice(&text)
+    let found: ChartName = yaml::from_slice(&text, Dialect::Helm)
         .map_err(|error| StepError::Permanent(format!("the chart's name cannot be read: {error}")))?;
     Ok(format!("{}-{}", found.name, found.version))
 }

@@ -66,6 +66,16 @@ async fn what_the_installation_names_comes_before_a_newer_one_on_the_path() {
 }
 
 #[tokio::test]
+async fn a_misspelt_key_is_a_warning_in_the_log() {
+    let files = [("main.tf", ""), ("plumbline.yaml", "tool-version: 1.98.0\n")];
+    let (world, _tools) = world_with_tools(&files, &["1.99.0"]);
+    let logs = world.run().await.fake.all_logs();
+    let warning =
+        "Warning: plumbline.yaml: unknown key `tool-version`; the nearest known key is `tool_version`";
+    assert!(logs.contains(warning), "{logs}");
+}
+
+#[tokio::test]
 async fn two_configuration_files_are_refused() {
     let world = World::with(&[("main.tf", ""), ("plumbline.yaml", ""), ("terraducktel.yaml", "")]);
     let error = world.run().await.fake.told().failed.clone().expect("a report").error;

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use super::sources::local_sources;
 use super::tree::{Entry, escape};
 use crate::formats::releases::HelmBlock;
+use crate::formats::yaml::{self, Dialect};
 
 /// Largest file that is read from a repository, in bytes.
 pub const FILE_BYTES_MAX: u64 = 4 << 20;
@@ -85,12 +86,12 @@ fn parse(format: Format, bytes: &[u8]) -> Option<Parsed> {
         Format::Symlink => Parsed::Paths(vec![escape(bytes)]),
         Format::Hcl | Format::Json => Parsed::Paths(local_sources(text, format == Format::Json)?),
         Format::Chart => {
-            let chart: Chart = serde_norway::from_slice(text).ok()?;
+            let chart: Chart = yaml::from_slice(bytes, Dialect::Helm).ok()?;
             let local = |one: Dependency| one.repository?.strip_prefix("file://").map(str::to_owned);
             Parsed::Paths(chart.dependencies.into_iter().flatten().filter_map(local).collect())
         }
         Format::Settings => {
-            let settings: Settings = serde_norway::from_slice(text).ok()?;
+            let settings: Settings = yaml::from_slice(bytes, Dialect::Strict).ok()?;
             settings.helm.map_or(Parsed::Nothing, Parsed::Release)
         }
         Format::Version => {

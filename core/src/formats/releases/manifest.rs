@@ -2,18 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize as _;
 use serde_json::{Map, Value};
 
 use super::objects::{Object, ObjectKey, Part};
 use super::secrets::{InvalidSecret, check, settled, texts, values};
+use crate::formats::text_files;
+use crate::formats::yaml::{self, Dialect};
 
 /// The largest manifest that is read, in bytes.
 const MANIFEST_BYTES_MAX: usize = 32 << 20;
 /// The most objects that a release may have.
 const OBJECTS_MAX: usize = 10_000;
-/// How deep merge keys may lead.
-const MERGES_MAX: usize = 32;
 
 /// Shorter values of Secrets are shown where else they stand.
 const SECRET_BYTES_MIN: usize = 12;
@@ -33,7 +32,7 @@ pub enum ManifestError {
     NotYaml {
         /// Which template, or which document.
         place: String,
-        /// Where in it, if known.
+        /// The line, if known, and the cause.
         line: String,
     },
     /// Something without a kind or a name.
@@ -64,16 +63,16 @@ impl Manifest {
         if bytes.len() > MANIFEST_BYTES_MAX {
             return Err(ManifestError::TooLarge);
         }
-        let text = std::str::from_utf8(bytes).map_err(|_| ManifestError::NotText)?;
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+        let text = text_files::decode(bytes).map_err(|_| ManifestError::NotText)?;
+        let mut parser = yaml::Reader::new(Dialect::Helm);
         let mut reader = Reader { namespace, places: BTreeMap::new(), objects: Vec::new() };
         let mut template = None;
-        for (document, at) in documents(text).into_iter().zip(1..) {
+        for (document, at) in documents(&text).into_iter().zip(1..) {
             // Helm names a file from `crds` once, however many documents it has.
             template =
                 document.lines().find_map(|line| line.strip_prefix(SOURCE)).map(str::trim).or(template);
             let place = template.map_or_else(|| format!("document {at}"), str::to_owned);
-            reader.take(read(document, &place)?, template, &place)?;
+            reader.take(read(&mut parser, document, &place)?, template, &place)?;
         }
         Ok(Self { objects: reader.objects })
     }
@@ -175,43 +174,10 @@ fn documents(text: &str) -> Vec<&str> {
 }
 
 /// Reads into JSON, where the last of two equal keys wins: Kubernetes reads charts so, and some of them rely on it.
-fn read(document: &str, place: &str) -> Result<Value, ManifestError> {
-    let is_blank = |line: &str| line.trim().is_empty() || line.trim_start().starts_with('#');
-    if document.lines().all(is_blank) {
-        return Ok(Value::Null);
-    }
-    let invalid = |line: String| ManifestError::NotYaml { place: place.to_owned(), line };
-    let value = Value::deserialize(serde_norway::Deserializer::from_str(document)).map_err(|error| {
-        // The message itself may quote a value.
-        invalid(error.location().map_or_else(String::new, |at| format!(" (line {})", at.line())))
-    })?;
-    merged(value, MERGES_MAX).ok_or_else(|| invalid(" (invalid merge keys)".into()))
-}
-
-/// Resolves `<<`: what an object names itself wins.
-fn merged(value: Value, depth: usize) -> Option<Value> {
-    match value {
-        Value::Array(items) => {
-            items.into_iter().map(|item| merged(item, depth)).collect::<Option<_>>().map(Value::Array)
-        }
-        Value::Object(mut object) => {
-            let others = match object.remove("<<") {
-                None => Vec::new(),
-                Some(Value::Array(others)) => others,
-                Some(other) => vec![other],
-            };
-            let mut own = Map::new();
-            for (key, value) in object {
-                own.insert(key, merged(value, depth)?);
-            }
-            for other in others {
-                let Value::Object(other) = merged(other, depth.checked_sub(1)?)? else { return None };
-                for (key, value) in other {
-                    own.entry(key).or_insert(value);
-                }
-            }
-            Some(Value::Object(own))
-        }
-        value => Some(value),
-    }
+fn read(parser: &mut yaml::Reader, document: &str, place: &str) -> Result<Value, ManifestError> {
+    let value = parser.document(document.as_bytes()).and_then(|node| node.to_helm_json(Dialect::Helm));
+    value.map_err(|error| {
+        let line = error.line().map(|line| format!(" (line {line})")).unwrap_or_default();
+        ManifestError::NotYaml { place: place.to_owned(), line: format!("{line}: {}", error.problem()) }
+    })
 }

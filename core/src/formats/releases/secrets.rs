@@ -1,5 +1,7 @@
 //! Secrets are compared and counted. Their values are shown nowhere.
 
+use std::collections::BTreeSet;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::{GeneralPurpose, PAD, STANDARD};
 use serde_json::{Map, Value, json};
@@ -7,6 +9,11 @@ use serde_json::{Map, Value, json};
 use super::objects::{Object, ObjectKey};
 use super::scalars::without_nulls;
 use crate::formats::plans::{MASK, MASK_CHANGED, is_secret_name};
+use crate::formats::text_files;
+use crate::formats::yaml::{self, Dialect};
+
+/// Shorter parts of a values file that cannot be parsed are not masked: they would hide line numbers in errors.
+const UNPARSED_BYTES_MIN: usize = 3;
 
 /// Base64 as the API server decodes it.
 const LENIENT: GeneralPurpose =
@@ -75,11 +82,34 @@ fn collect_scalars(value: &Value, found: &mut Vec<String>) {
     }
 }
 
-/// The values in a values file that are under a key such as `password` or `token`. Empty if the file is not YAML.
+/// The values in a values file that are under a key such as `password` or `token`. If the file cannot be parsed, which
+/// does not mean that Helm cannot, everything that looks like a value.
 pub fn likely_secrets(values_file: &[u8]) -> Vec<String> {
+    let documents = yaml::Reader::new(Dialect::Helm).documents(values_file).and_then(|documents| {
+        documents.iter().map(|document| document.to_helm_json(Dialect::Helm)).collect::<Result<Value, _>>()
+    });
+    let Ok(documents) = documents else { return unparsed_values(values_file) };
     let mut found = Vec::new();
-    collect_by_key(&serde_norway::from_slice(values_file).unwrap_or_default(), &mut found);
+    collect_by_key(&documents, &mut found);
     found
+}
+
+/// What follows the key on each line, both whole and split as a flow collection would be.
+fn unparsed_values(file: &[u8]) -> Vec<String> {
+    fn value(text: &str) -> &str {
+        let text = text.split_once(": ").map_or(text, |(_, value)| value);
+        let text = text.split_once(" #").map_or(text, |(value, _)| value).trim().trim_start_matches("- ");
+        let text = text
+            .strip_prefix('&')
+            .and_then(|anchored| anchored.split_once(' '))
+            .map_or(text, |(_, rest)| rest);
+        text.trim_matches(['"', '\'', '*'])
+    }
+    let text = text_files::decode(file).unwrap_or_else(|_| String::from_utf8_lossy(file));
+    let lines = text.lines().map(str::trim).filter(|line| !line.starts_with('#') && !line.ends_with(':'));
+    let parts = lines.flat_map(|line| line.split([',', '[', ']', '{', '}']).chain([line])).map(value);
+    let values: BTreeSet<&str> = parts.filter(|part| part.len() >= UNPARSED_BYTES_MIN).collect();
+    values.into_iter().map(str::to_owned).collect()
 }
 
 fn collect_by_key(value: &Value, found: &mut Vec<String>) {

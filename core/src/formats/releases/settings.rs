@@ -109,7 +109,8 @@ impl HelmBlock {
         }
         let values = self.values.iter().map(|path| resolve(working_dir, path)).collect::<Result<_, _>>();
         let chart = chart_source(working_dir, &self.chart, self.repo.as_deref())?;
-        if let Some(version) = &self.version {
+        let version = self.version.filter(|version| !version.trim().is_empty());
+        if let Some(version) = &version {
             check_version(version).map_err(|why| InvalidField::new("helm.version", why))?;
             if matches!(chart, ChartSource::Directory(_)) {
                 return Err(InvalidField::new("helm.version", "cannot be set for a local chart directory"));
@@ -122,7 +123,7 @@ impl HelmBlock {
         Ok(ReleaseSettings {
             release: ReleaseName { namespace, name: self.release_name },
             chart,
-            version: self.version,
+            version,
             values: values.map_err(|why| InvalidField::new("helm.values", why))?,
             patience: Patience { timeout_seconds, wait: self.wait },
         })

@@ -32,6 +32,13 @@ fn merge_keys_give_what_an_object_does_not_say_itself() {
 }
 
 #[test]
+fn scalars_have_the_types_that_kubernetes_gives_them() {
+    let manifest =
+        parse("apiVersion: v1\nkind: Pod\nmetadata: {name: one}\nspec: {hostPID: yes, mode: 0644}\n");
+    assert_eq!(manifest.unwrap().objects()[0].body["spec"], json!({ "hostPID": true, "mode": 420 }));
+}
+
+#[test]
 fn what_cannot_be_read_is_named_and_not_quoted() {
     let secret = "hunter2hunter2";
     for (text, part) in [

@@ -5,6 +5,7 @@ use crate::formats::releases::{
     Action, Conflicts, History, LiveRelease, Manifest, ReleaseName, ReleasePlan, WantedRelease,
     plan_uninstall, plan_upgrade,
 };
+use crate::formats::yaml::{Dialect, from_slice};
 
 const CHART: &str = "
 apiVersion: apps/v1
@@ -105,7 +106,7 @@ impl There {
         Self {
             history: history("deployed"),
             manifest: Manifest::parse(manifest.as_bytes(), "team").unwrap(),
-            objects: live.iter().map(|text| serde_norway::from_str(text).unwrap()).collect(),
+            objects: live.iter().map(|text| from_slice(text.as_bytes(), Dialect::Helm).unwrap()).collect(),
         }
     }
 
@@ -220,8 +221,10 @@ fn a_secret_is_counted_and_its_values_are_nowhere() {
 #[test]
 fn what_belongs_to_somebody_else_is_refused_and_what_carries_the_marks_is_taken_in() {
     let foreign = LIVE.replace("release-name: web", "release-name: other");
-    let there =
-        |live: &str| There { objects: vec![serde_norway::from_str(live).unwrap()], ..There::nothing() };
+    let there = |live: &str| There {
+        objects: vec![from_slice(live.as_bytes(), Dialect::Helm).unwrap()],
+        ..There::nothing()
+    };
     let refused = there(&foreign).upgrade(CHART).unwrap_err().to_string();
     assert!(refused.contains("Deployment team/web is already in the cluster"), "{refused}");
     let taken = there(LIVE).upgrade(CHART).unwrap();

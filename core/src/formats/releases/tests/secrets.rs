@@ -45,6 +45,21 @@ fn values_files_are_searched_by_key_and_references_to_secrets_are_left_alone() {
     assert_eq!(found, ["3", "one", "two"]);
 }
 
+#[test]
+fn no_values_file_is_skipped_in_the_search_for_secrets() {
+    for values in [
+        "password: old\npassword: hunter2\n",
+        "a: 1\n---\npassword: hunter2\n",
+        "a: &a {password: hunter2}\nb: {<<: *a}\n1: one\n",
+        "broken: [\npassword: 'hunter2' # comment\n",
+        "auth: {user: me, password: hunter2}\n}\n",
+        "a: &a hunter2\npassword: *a\nb: .inf\n",
+        "password: |\n  hunter2\n]\n",
+    ] {
+        assert!(likely_secrets(values.as_bytes()).contains(&"hunter2".to_owned()), "{values}");
+    }
+}
+
 /// The messages are shortened from those of Helm 3.19 and 4.2 with Kubernetes 1.34.
 #[test]
 fn quoted_data_and_notes_are_removed_and_the_cause_stays() {

@@ -1,7 +1,8 @@
 use crate::formats::releases::{ChartSource, Helm, HelmBlock, ReleaseSettings};
+use crate::formats::yaml::{Dialect, from_slice};
 
 fn check_in(working_dir: &str, yaml: &str) -> Result<ReleaseSettings, String> {
-    let block: HelmBlock = serde_norway::from_str(yaml).map_err(|error| error.to_string())?;
+    let block: HelmBlock = from_slice(yaml.as_bytes(), Dialect::Strict).map_err(|error| error.to_string())?;
     block.check(working_dir, Some("team")).map_err(|wrong| format!("{}: {}", wrong.field, wrong.reason))
 }
 
@@ -59,13 +60,21 @@ fn a_chart_comes_from_a_directory_a_repository_or_a_registry() {
 }
 
 #[test]
+fn names_and_versions_are_read_as_written_and_an_empty_version_is_not_set() {
+    let found = check("{release_name: no, chart: 'oci://example.com/a', version: 1.10, wait: no}").unwrap();
+    assert_eq!((found.release.name.as_str(), found.version.as_deref()), ("no", Some("1.10")));
+    assert!(!found.patience.wait);
+    assert_eq!(check("{release_name: web, version: ''}").unwrap().version, None);
+}
+
+#[test]
 fn what_a_block_says_wrong_is_named() {
     for (yaml, part) in [
         ("{}", "release_name"),
         ("{release_name: -web}", "helm.release_name"),
         ("{release_name: 'web; id'}", "helm.release_name"),
         ("{release_name: web, namespace: Prod}", "helm.namespace"),
-        ("{release_name: web, value: [a.yaml]}", "value"),
+        ("{release_name: web, value: [a.yaml]}", "`value`; the nearest known key is `values`"),
         ("{release_name: web, timeout: soon}", "helm.timeout"),
         ("{release_name: web, timeout: 3h}", "helm.timeout"),
     ] {
