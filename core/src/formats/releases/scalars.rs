@@ -1,6 +1,6 @@
 //! When two values are the same to Kubernetes, although they are written differently.
 
-use serde_json::{Number, Value};
+use serde_json::Value;
 
 /// Fields whose values, or whose fields' values, are amounts like `500m` or `1Gi`.
 const AMOUNTS: [&str; 14] = [
@@ -56,28 +56,11 @@ pub(super) fn is_empty(value: &Value) -> bool {
 pub(super) fn is_same(given: &Value, kept: &Value, amount: bool) -> bool {
     match (given, kept) {
         (Value::Number(given), Value::Number(kept)) => given == kept || given.as_f64() == kept.as_f64(),
-        (Value::String(given), Value::Number(kept)) => old_number(given).as_ref() == Some(kept),
-        (Value::String(given), Value::Bool(kept)) => old_bool(given) == Some(*kept),
         _ if given == kept => true,
         (Value::String(_) | Value::Number(_), Value::String(_)) if amount => {
             amount_of(given).is_some_and(|given| Some(given) == amount_of(kept))
         }
         _ => false,
-    }
-}
-
-/// Kubernetes reads YAML 1.1, where file modes like `0644` are octal.
-fn old_number(text: &str) -> Option<Number> {
-    let digits = text.strip_prefix('0')?;
-    i64::from_str_radix(digits.strip_prefix('o').unwrap_or(digits), 8).ok().map(Number::from)
-}
-
-/// And where there are more words for yes and no.
-fn old_bool(text: &str) -> Option<bool> {
-    match text.to_ascii_lowercase().as_str() {
-        "y" | "yes" | "on" | "true" => Some(true),
-        "n" | "no" | "off" | "false" => Some(false),
-        _ => None,
     }
 }
 
