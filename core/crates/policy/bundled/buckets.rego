@@ -8,6 +8,21 @@ import data.plumbline.plans
 
 public_acls := {"public-read", "public-read-write", "authenticated-read", "publicRead", "publicReadWrite"}
 
+switches := ["block_public_acls", "block_public_policy", "ignore_public_acls", "restrict_public_buckets"]
+
+# The attributes that the rules read.
+attributes := {
+	"aws_s3_bucket": ["acl", "policy"],
+	"aws_s3_bucket_acl": ["acl", "access_control_policy"],
+	"aws_s3_bucket_policy": ["policy"],
+	"aws_s3_bucket_public_access_block": switches,
+	"azurerm_storage_container": ["container_access_type"],
+	"google_storage_bucket_acl": ["predefined_acl", "role_entity"],
+	"google_storage_bucket_iam_binding": ["members"],
+	"google_storage_bucket_iam_member": ["member"],
+	"google_storage_default_object_acl": ["predefined_acl", "role_entity"],
+}
+
 everybody := {
 	"http://acs.amazonaws.com/groups/global/AllUsers",
 	"http://acs.amazonaws.com/groups/global/AuthenticatedUsers",
@@ -33,11 +48,11 @@ deny contains finding(change, "has an ACL grant that allows public access") if {
 deny contains finding(change, sprintf("does not enable %s", [concat(", ", off)])) if {
 	some change in plans.written
 	change.type == "aws_s3_bucket_public_access_block"
-	switches := ["block_public_acls", "block_public_policy", "ignore_public_acls", "restrict_public_buckets"]
 	off := [switch |
 		some switch in switches
 		not change.change.after[switch] == true
 		not plans.is_unknown(change, switch)
+		not plans.is_mask(object.get(change.change.after, switch, null))
 	]
 	count(off) > 0
 }
@@ -47,6 +62,7 @@ deny contains finding(change, "would be deleted while its bucket remains") if {
 	change.type == "aws_s3_bucket_public_access_block"
 	not "create" in change.change.actions
 	not change.change.before.bucket in destroyed_buckets
+	not plans.is_mask(object.get(change.change, ["before", "bucket"], null))
 }
 
 # A condition may say who is meant: only a person can judge that.
@@ -92,6 +108,19 @@ warn contains finding(change, "cannot be checked: its policy is unknown until ap
 	some change in plans.written
 	change.type == "aws_s3_bucket_policy"
 	plans.is_unknown(change, "policy")
+}
+
+warn contains plans.masked(change, attribute) if {
+	some change in plans.written
+	some attribute in attributes[change.type]
+	plans.has_mask(change.change.after[attribute])
+}
+
+warn contains plans.masked(change, "bucket") if {
+	some change in plans.destroyed
+	change.type == "aws_s3_bucket_public_access_block"
+	not "create" in change.change.actions
+	plans.is_mask(change.change.before.bucket)
 }
 
 destroyed_buckets contains change.change.before.bucket if {

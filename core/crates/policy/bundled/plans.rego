@@ -18,6 +18,22 @@ destroyed := [change |
 # Whether an attribute will be known only after the apply.
 is_unknown(change, attribute) if change.change.after_unknown[attribute] == true
 
+# A redacted plan has a mask in place of each sensitive value. Runs evaluate the real values.
+is_mask(value) if {
+	is_string(value)
+	contains(value, "(sensitive value")
+}
+
+has_mask(value) if {
+	walk(value, [_, part])
+	is_mask(part)
+}
+
+masked(change, attribute) := {
+	"msg": sprintf("%s could not be judged: the value of %s is hidden because it is sensitive", [change.address, attribute]),
+	"resource": change.address,
+}
+
 # A list, also of what stands alone.
 listed(value) := value if is_array(value)
 

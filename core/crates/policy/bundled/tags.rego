@@ -14,6 +14,7 @@ deny contains finding if {
 	not is_undecided(change)
 	missing := [tag | some tag in input.plumbline.required_tags; not has_tag(change, tag)]
 	count(missing) > 0
+	count(masked(change)) == 0
 	finding := {
 		"msg": sprintf("%s is missing required tags: %s", [change.address, concat(", ", missing)]),
 		"resource": change.address,
@@ -29,6 +30,24 @@ warn contains finding if {
 		"resource": change.address,
 	}
 }
+
+warn contains plans.masked(change, attribute) if {
+	count(input.plumbline.required_tags) > 0
+	some change in plans.written
+	some attribute in masked(change)
+}
+
+# A masked value may be empty, which does not count as a tag.
+warn contains plans.masked(change, sprintf("the tag %s", [tag])) if {
+	some tag in input.plumbline.required_tags
+	some change in plans.written
+	some attribute in attributes
+	some name, value in change.change.after[attribute]
+	lower(name) == lower(tag)
+	plans.is_mask(value)
+}
+
+masked(change) := {attribute | some attribute in attributes; plans.is_mask(change.change.after[attribute])}
 
 is_taggable(change) if {
 	some attribute, _ in change.change.after

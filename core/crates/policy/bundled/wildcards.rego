@@ -46,6 +46,21 @@ warn contains finding(change, "cannot be checked: its policy is unknown until ap
 	plans.is_unknown(change, "policy")
 }
 
+warn contains plans.masked(change, attribute) if {
+	some change in plans.written
+	some attribute in attributes(change.type)
+	plans.has_mask(change.change.after[attribute])
+}
+
+# The attributes that the rules read.
+attributes(type) := ["policy"] if type in policies
+
+attributes(type) := ["policy_arn"] if type in attachments
+
+attributes("aws_iam_role") := ["assume_role_policy", "inline_policy"]
+
+attributes("azurerm_role_definition") := ["permissions"]
+
 texts(change) := [change.change.after.policy] if change.type in policies
 
 texts(change) := [inline.policy | some inline in change.change.after.inline_policy] if change.type == "aws_iam_role"
@@ -55,10 +70,10 @@ excess(statement) := "allows every action" if {
 	action in {"*", "*:*"}
 } else := "allows every action not listed in NotAction" if {
 	statement.NotAction
-} else := sprintf("allows %s on every resource", [concat(", ", whole)]) if {
+} else := "allows every action of a service on every resource" if {
 	"*" in plans.listed(statement.Resource)
-	whole := [action | some action in plans.listed(statement.Action); endswith(action, ":*")]
-	count(whole) > 0
+	some action in plans.listed(statement.Action)
+	endswith(action, ":*")
 }
 
 finding(change, what) := {"msg": sprintf("%s %s", [change.address, what]), "resource": change.address}

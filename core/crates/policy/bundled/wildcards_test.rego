@@ -24,7 +24,7 @@ test_every_action_is_denied if {
 }
 
 test_a_whole_service_needs_a_resource if {
-	messages("aws_iam_user_policy", {"policy": allow(["iam:*"], ["*"])}) == {"x.this allows iam:* on every resource"}
+	messages("aws_iam_user_policy", {"policy": allow(["iam:*"], ["*"])}) == {"x.this allows every action of a service on every resource"}
 	messages("aws_iam_user_policy", {"policy": allow("s3:*", "arn:aws:s3:::logs/*")}) == set()
 }
 

@@ -1,10 +1,9 @@
-//! Looking at a policy before it is used. Runs in the worker.
+//! What a policy's references to `input` reveal: which input it expects, and fields that no plan has.
 
 use crate::syntax::Module;
-use crate::{Checked, Policy, evaluation, modules, samples};
 
-/// What a plan has, as terraform writes it, and the facts of Plumbline. Rendered charts have `manifests`.
-const PLAN: [&str; 20] = [
+/// What a plan has, as terraform writes it, and the facts of Plumbline. Rendered charts have `manifests` and `release`.
+const PLAN: [&str; 21] = [
     "format_version",
     "terraform_version",
     "variables",
@@ -24,6 +23,7 @@ const PLAN: [&str; 20] = [
     "complete",
     "errored",
     "manifests",
+    "release",
     "plumbline",
 ];
 const RESOURCE_CHANGE: [&str; 12] = [
@@ -54,24 +54,52 @@ const CHANGE: [&str; 11] = [
     "after_identity",
 ];
 
-/// Parses the policy, evaluates it over a small plan of every kind of change, and says what is odd about it.
-pub(crate) fn check(policy: &Policy) -> Result<Checked, String> {
-    let modules = modules::load(policy.files.iter().filter(|file| !file.is_test()))?;
-    let rules = evaluation::judging(&modules.read)?;
-    evaluation::evaluate(policy, &samples::input()?)?;
-    let mut warnings: Vec<String> = modules.read.iter().flat_map(warnings).collect();
-    warnings.dedup();
-    Ok(Checked { rules: rules.into_iter().collect(), warnings })
+/// Top-level fields that identify a policy for one Kubernetes manifest.
+const MANIFEST: [&str; 4] = ["apiVersion", "kind", "metadata", "spec"];
+
+/// What a package gets as `input` when the document has `manifests`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Expects {
+    Document,
+    Manifest,
+    /// It has rules of both kinds, or its references do not tell.
+    Both,
 }
 
-fn warnings(module: &Module) -> Vec<String> {
-    let strange = module.input_paths.iter().filter_map(|path| unknown_part(path));
-    let mut warnings: Vec<String> =
-        strange.map(|path| format!("{path} is not a plan field: rules that use it never match")).collect();
-    if module.rules.iter().any(|rule| rule.name == "exception") {
-        warnings.push("`exception` rules are ignored: create a waiver instead".into());
+/// Classifies a package by its modules and those that it depends on.
+pub(crate) fn expects(modules: &[&Module<'_>]) -> Expects {
+    let roots = || modules.iter().flat_map(|module| &module.input_paths).map(|path| root(path));
+    let mentions =
+        |words: &[&str]| modules.iter().any(|module| words.iter().any(|word| module.mentions(word)));
+    // Such as `object.get(input, "kind", "")`.
+    let is_indirect = roots().any(|root| root.is_none());
+    let reads_document = roots().flatten().any(|root| root != "plumbline" && PLAN.contains(&root))
+        || is_indirect && mentions(&["manifests", "resource_changes"]);
+    let reads_manifest = roots().flatten().any(|root| !PLAN.contains(&root));
+    match (reads_document, reads_manifest) {
+        (false, true) => Expects::Manifest,
+        (true, true) => Expects::Both,
+        (_, false) if is_indirect && mentions(&MANIFEST) => Expects::Both,
+        (_, false) => Expects::Document,
     }
-    warnings
+}
+
+/// Warnings about the fields that a package reads. `has` tells whether the actual input has a top-level field.
+pub(crate) fn warnings(modules: &[&Module<'_>], has: impl Fn(&str) -> bool) -> Vec<String> {
+    let paths = || modules.iter().flat_map(|module| &module.input_paths);
+    // Manifests may have any field.
+    let is_for_manifests = paths().filter_map(|path| root(path)).any(|root| MANIFEST.contains(&root));
+    paths()
+        .filter(|path| {
+            root(path).is_some_and(|root| PLAN.contains(&root) || !(is_for_manifests || has(root)))
+        })
+        .filter_map(|path| unknown_part(path))
+        .map(|path| format!("no plan has {path}: rules that use it never match"))
+        .collect()
+}
+
+fn root(path: &[Option<String>]) -> Option<&str> {
+    path.first()?.as_deref()
 }
 
 /// The path up to the first part that no plan has.

@@ -1,33 +1,40 @@
-//! Rego policies over the JSON of a plan, evaluated where they can do no harm.
+//! Rego policies over the JSON of a plan, evaluated by conftest.
 //!
-//! Policies are tenants' code. They are evaluated by a *worker*: this program again, without an environment, able to open
-//! nothing, with limits on memory, computing time and output. It goes through the policies one by one and says where it
-//! is, so that whatever ends it (endless recursion, a loop, a kill) is an error of one policy, and the others are
-//! evaluated all the same. Invariants: a policy that could not be evaluated is in `errors`, never silently without
-//! findings; the caller neither crashes nor waits longer than the worker may run.
+//! Policies are tenants' code. conftest runs them in a process with resource limits and without network, file, environment
+//! or clock functions. All policies normally share one process, each under its own root in `data`. If that process fails,
+//! they are evaluated in smaller groups until the failure belongs to one package.
 //!
-//! A program that calls [`evaluate`], [`verify`] or [`check`] must begin its `main` with [`worker_main_if_asked`].
+//! Invariants: a policy that could not be evaluated is in `errors`, never silently without findings; no policy sees or
+//! changes another; the caller waits no longer than [`Limits::seconds`].
 
+mod annotations;
 mod bundled;
 mod calls;
+mod collector;
+mod engine;
 mod evaluation;
-mod functions;
+mod findings;
+mod input;
 mod inspection;
 mod limits;
 mod model;
-mod modules;
+mod process;
+mod program;
+mod rewriting;
 mod samples;
+mod sandbox;
 mod syntax;
 #[cfg(test)]
 mod tests;
-mod worker;
+mod tokens;
+mod verification;
 
 pub use bundled::bundled;
-pub use calls::{check, evaluate, verify};
+pub use calls::{check, evaluate, verify, worker_main_if_asked};
+pub use engine::{Engine, EngineError};
 pub use limits::Limits;
 pub use model::{
-    Checked, Evaluation, Finding, Policy, PolicyError, Request, RuleName, Severity, SourceFile, TestOutcome,
-    TestResult,
+    Checked, Evaluation, Finding, Policy, PolicyError, PolicyWarning, Report, Request, RuleName, Severity,
+    SourceFile, TestOutcome, TestResult,
 };
 pub use samples::plan_of;
-pub use worker::worker_main_if_asked;

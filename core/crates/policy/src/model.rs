@@ -25,6 +25,15 @@ impl Severity {
             Self::Info => Self::Info,
         }
     }
+
+    /// Higher is more severe.
+    pub(crate) fn rank(self) -> u8 {
+        match self {
+            Self::Block => 2,
+            Self::Warn => 1,
+            Self::Info => 0,
+        }
+    }
 }
 
 /// A policy: files that are evaluated together and may import each other.
@@ -52,7 +61,7 @@ impl Policy {
     }
 }
 
-/// One file of Rego, in the syntax of v0 or v1.
+/// One file of Rego (v0 or v1), or a data file if its path ends in `.json`, `.yaml` or `.yml`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SourceFile {
     /// What errors call it.
@@ -65,6 +74,10 @@ impl SourceFile {
     pub(crate) fn is_test(&self) -> bool {
         self.path.ends_with("_test.rego")
     }
+
+    pub(crate) fn is_data(&self) -> bool {
+        [".json", ".yaml", ".yml"].iter().any(|ending| self.path.ends_with(ending))
+    }
 }
 
 /// What is to be evaluated.
@@ -76,6 +89,25 @@ pub struct Request<'r> {
     pub facts: &'r Value,
     /// The policies.
     pub policies: &'r [Policy],
+}
+
+/// An evaluation, and warnings about the policies themselves.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct Report {
+    /// The findings and errors.
+    pub evaluation: Evaluation,
+    /// Likely mistakes in the policies.
+    pub warnings: Vec<PolicyWarning>,
+}
+
+/// A likely mistake in a policy, such as a reference to a field that no plan has.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PolicyWarning {
+    /// The policy's name.
+    pub policy: String,
+    /// The warning, for people.
+    pub text: String,
 }
 
 /// What policies say of an input.

@@ -1,17 +1,13 @@
 //! Plans to try policies on.
 
-use regorus::Value as Rego;
 use serde_json::{Value, json};
 
-use crate::worker::read_input;
-
 /// One change of every kind, with the fields that terraform 1.x writes.
-const PLAN: &str = include_str!("sample_plan.json");
+pub(crate) const PLAN: &str = include_str!("sample_plan.json");
 
-/// The sample, as policies see it.
-pub(crate) fn input() -> Result<Rego, String> {
-    let facts = json!({"allow_destroy": false, "required_tags": ["Owner"]});
-    read_input(PLAN.as_bytes(), &facts)
+/// The facts that go with [`PLAN`].
+pub(crate) fn facts() -> Value {
+    json!({"allow_destroy": false, "required_tags": ["Owner"]})
 }
 
 /// A plan of at least so many bytes: many machines that are updated. As in plans of terraform, each stands in the changes, in

@@ -1,241 +1,159 @@
-//! What can be read in a module without evaluating it: its rules, what it calls, where it looks in the input.
+//! What the tokens of a module show: its package, its rules, and its references to `data` and `input`.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
-use regorus::unstable::{Expr, Literal, Module as Parsed, Query, Rule, RuleHead};
+use crate::SourceFile;
+use crate::tokens::{Kind, Token, tokens};
 
-/// One file.
-#[derive(Debug, Default)]
-pub(crate) struct Module {
-    /// Without `data`.
-    pub(crate) package: String,
-    /// What imports are called here.
-    pub(crate) imports: BTreeMap<String, String>,
-    pub(crate) rules: Vec<Declared>,
-    pub(crate) calls: Vec<Call>,
-    /// Paths below `input`. A part that is not a fixed name is `None`.
-    pub(crate) input_paths: Vec<Vec<Option<String>>>,
-    /// Where in the text the collections of `some … in …` begin and end, in bytes.
-    pub(crate) collections: Vec<(u32, u32)>,
+/// A reference below its root. A part that is not a fixed name is `None`.
+pub(crate) type Path = Vec<Option<String>>;
+
+/// A word after one of these continues a statement.
+const CONTINUING: [&str; 10] =
+    ["as", "contains", "else", "if", "import", "in", "not", "package", "some", "with"];
+
+/// A reference is not followed beyond an index of this length, so that deep nesting cannot take quadratic time.
+const INDEX_TOKENS_MAX: usize = 64;
+
+/// One Rego file.
+pub(crate) struct Module<'p> {
+    pub(crate) file: &'p SourceFile,
+    pub(crate) tokens: Vec<Token<'p>>,
+    /// Empty if the file does not start with a package clause.
+    pub(crate) package: Vec<String>,
+    /// The index of the first token after the package clause.
+    pub(crate) body: usize,
+    pub(crate) data_paths: Vec<Path>,
+    pub(crate) input_paths: Vec<Path>,
 }
 
-/// A rule's head.
-#[derive(Debug)]
-pub(crate) struct Declared {
-    pub(crate) name: String,
-    pub(crate) shape: Shape,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Shape {
-    /// It gives one value, or a set.
-    Value,
-    /// It gives an object: `name[key] if …` in v1.
-    Object,
-    Function,
-}
-
-/// A function that is called by this name.
-#[derive(Debug)]
-pub(crate) struct Call {
-    pub(crate) name: String,
-    /// `file:line`.
-    pub(crate) place: String,
-}
-
-pub(crate) fn read(parsed: &Parsed) -> Module {
-    let mut module =
-        Module { package: dotted(&parsed.package.refr).unwrap_or_default(), ..Module::default() };
-    for import in &parsed.imports {
-        let Some(path) = dotted(&import.refr) else { continue };
-        let last = path.rsplit('.').next().unwrap_or(&path).to_owned();
-        let name = import.r#as.as_ref().map_or(last, |name| name.text().to_owned());
-        module.imports.insert(name, path);
-    }
-    for rule in &parsed.policy {
-        module.rule(rule);
-    }
-    module
-}
-
-/// `a.b["c"]` as `a.b.c`, if all of it is fixed.
-fn dotted(expr: &Expr) -> Option<String> {
-    let parts: Option<Vec<String>> = parts(expr)?.into_iter().collect();
-    Some(parts?.join("."))
-}
-
-/// The parts of a reference; `None` if it does not begin with a name.
-fn parts(expr: &Expr) -> Option<Vec<Option<String>>> {
-    match expr {
-        Expr::Var { span, .. } => Some(vec![Some(span.text().to_owned())]),
-        Expr::RefDot { refr, field, .. } => {
-            let mut parts = parts(refr)?;
-            parts.push(Some(field.0.text().to_owned()));
-            Some(parts)
+impl<'p> Module<'p> {
+    pub(crate) fn read(file: &'p SourceFile) -> Self {
+        let mut module = Self {
+            file,
+            tokens: tokens(&file.text),
+            package: Vec::new(),
+            body: 0,
+            data_paths: Vec::new(),
+            input_paths: Vec::new(),
+        };
+        if module.text(0) == "package" && module.is_root(1) {
+            let (rest, body) = module.path(1);
+            module.package =
+                [module.text(1).to_owned()].into_iter().chain(rest.into_iter().flatten()).collect();
+            module.body = body;
         }
-        Expr::RefBrack { refr, index, .. } => {
-            let mut parts = parts(refr)?;
-            parts.push(match index.as_ref() {
-                Expr::String { value, .. } | Expr::RawString { value, .. } => {
-                    value.as_string().ok().map(|text| text.to_string())
-                }
-                _ => None,
-            });
-            Some(parts)
-        }
-        _ => None,
-    }
-}
-
-impl Module {
-    fn rule(&mut self, rule: &Rule) {
-        match rule {
-            Rule::Spec { head, bodies, .. } => {
-                self.head(head);
-                for body in bodies {
-                    if let Some(assign) = &body.assign {
-                        self.expr(&assign.value);
-                    }
-                    self.query(&body.query);
-                }
-            }
-            Rule::Default { refr, args, value, .. } => {
-                let shape = if args.is_empty() { Shape::Value } else { Shape::Function };
-                self.declare(refr, shape);
-                self.expr(value);
-            }
-        }
+        module.data_paths = module.roots("data").map(|at| module.path(at).0).collect();
+        module.input_paths = module.read_input_paths();
+        module
     }
 
-    fn head(&mut self, head: &RuleHead) {
-        match head {
-            RuleHead::Compr { refr, assign, .. } => {
-                let is_plain = matches!(refr.as_ref(), Expr::Var { .. });
-                self.declare(refr, if is_plain { Shape::Value } else { Shape::Object });
-                if let Some(assign) = assign {
-                    self.expr(&assign.value);
+    /// The text of a token; empty after the last.
+    pub(crate) fn text(&self, at: usize) -> &'p str {
+        self.tokens.get(at).map_or("", |token| token.text)
+    }
+
+    /// The text of the token before this one.
+    pub(crate) fn before(&self, at: usize) -> &'p str {
+        at.checked_sub(1).map_or("", |at| self.text(at))
+    }
+
+    /// Whether the tokens from `at` on are these.
+    pub(crate) fn has(&self, at: usize, texts: &[&str]) -> bool {
+        texts.iter().enumerate().all(|(offset, text)| self.text(at + offset) == *text)
+    }
+
+    /// The text of the next token if no space precedes it.
+    pub(crate) fn attached(&self, at: usize) -> &'p str {
+        let next = self.tokens.get(at + 1).filter(|next| next.start == self.tokens[at].end());
+        next.map_or("", |next| next.text)
+    }
+
+    /// Where this word stands other than as a field name.
+    pub(crate) fn roots(&self, word: &str) -> impl Iterator<Item = usize> {
+        (self.body..self.tokens.len()).filter(move |at| self.text(*at) == word && self.is_root(*at))
+    }
+
+    /// Whether this is a word or the value of a string anywhere in the code.
+    pub(crate) fn mentions(&self, word: &str) -> bool {
+        let is_string =
+            |token: &Token<'_>| token.kind == Kind::Text && token.string().as_deref() == Some(word);
+        self.tokens.iter().any(|token| token.text == word || is_string(token))
+    }
+
+    pub(crate) fn has_template(&self) -> bool {
+        self.tokens.iter().any(|token| token.kind == Kind::Text && token.text.starts_with('$'))
+    }
+
+    /// The words that may start a rule other than a function. Includes every such rule, and rarely another word.
+    pub(crate) fn heads(&self) -> impl Iterator<Item = usize> {
+        (self.body..self.tokens.len()).filter(|at| {
+            let is_function = self.attached(*at) == "(" && self.text(at + 2) != ")";
+            self.tokens[*at].depth == 0 && self.is_root(*at) && !is_function && !self.continues(*at)
+        })
+    }
+
+    /// The string literals that are passed to `regex.match` as patterns.
+    pub(crate) fn patterns(&self) -> impl Iterator<Item = String> {
+        let calls = self.roots("regex").filter(|at| self.has(at + 1, &[".", "match", "("])).map(|at| at + 4);
+        let old_calls = self.roots("re_match").filter(|at| self.text(at + 1) == "(").map(|at| at + 2);
+        calls.chain(old_calls).filter(|at| self.text(at + 1) == ",").filter_map(|at| self.tokens[at].string())
+    }
+
+    /// The reference that starts at this token, and the index of the token after it.
+    pub(crate) fn path(&self, mut at: usize) -> (Path, usize) {
+        let mut path = Vec::new();
+        loop {
+            match self.attached(at) {
+                "." if at + 2 < self.tokens.len() => {
+                    path.push(Some(self.text(at + 2).to_owned()));
+                    at += 2;
                 }
-                self.expr(refr);
-            }
-            RuleHead::Set { refr, key, .. } => {
-                self.declare(refr, Shape::Value);
-                if let Some(key) = key {
-                    self.expr(key);
+                "[" => {
+                    let depth = self.tokens[at].depth;
+                    let mut following = (at + 2..self.tokens.len()).take(INDEX_TOKENS_MAX);
+                    let Some(close) = following.find(|close| self.tokens[*close].depth == depth) else {
+                        path.push(None);
+                        return (path, at + 1);
+                    };
+                    path.push(self.tokens[at + 2].string().filter(|_| close == at + 3));
+                    at = close;
                 }
-            }
-            RuleHead::Func { refr, args, assign, .. } => {
-                self.declare(refr, Shape::Function);
-                for arg in args {
-                    self.expr(arg);
-                }
-                if let Some(assign) = assign {
-                    self.expr(&assign.value);
-                }
+                _ => return (path, at + 1),
             }
         }
     }
 
-    fn declare(&mut self, refr: &Expr, shape: Shape) {
-        let Some(parts) = parts(refr) else { return };
-        // A function may have dots in its name; of other rules the first part is what can be asked for.
-        let count = if shape == Shape::Function { parts.len() } else { 1 };
-        let name: Vec<String> = parts.into_iter().take(count).flatten().collect();
-        self.rules.push(Declared { name: name.join("."), shape });
+    fn is_root(&self, at: usize) -> bool {
+        let is_field =
+            self.before(at) == "." && !self.attached(at - 1).is_empty() && !self.ends_number(at - 1);
+        self.tokens.get(at).is_some_and(|token| token.kind == Kind::Word) && !is_field
     }
 
-    fn query(&mut self, query: &Query) {
-        for statement in &query.stmts {
-            match &statement.literal {
-                Literal::SomeVars { .. } => {}
-                Literal::SomeIn { key, value, collection, .. } => {
-                    self.collections.push((collection.span().start, collection.span().end));
-                    key.iter().chain([value, collection]).for_each(|expr| self.expr(expr));
-                }
-                Literal::Expr { expr, .. } | Literal::NotExpr { expr, .. } => self.expr(expr),
-                Literal::Every { domain, query, .. } => {
-                    self.expr(domain);
-                    self.query(query);
-                }
-            }
-            for replaced in &statement.with_mods {
-                self.expr(&replaced.r#as);
-            }
+    /// Whether this dot is that of a number such as `1.`.
+    fn ends_number(&self, dot: usize) -> bool {
+        self.before(dot).starts_with(|first: char| first.is_ascii_digit())
+    }
+
+    fn continues(&self, at: usize) -> bool {
+        let Some(before) = at.checked_sub(1) else { return false };
+        match self.tokens[before].kind {
+            // In v0, some keywords are ordinary names and can end a statement.
+            Kind::Word if self.file.text[..self.tokens[at].start].ends_with('\n') => false,
+            Kind::Word => CONTINUING.contains(&self.text(before)) && self.is_root(before),
+            Kind::Sign => !matches!(self.text(before), ")" | "]" | "}" | ";" | "."),
+            Kind::Text => false,
         }
     }
 
-    fn expr(&mut self, expr: &Expr) {
-        match expr {
-            Expr::String { .. }
-            | Expr::RawString { .. }
-            | Expr::Number { .. }
-            | Expr::Bool { .. }
-            | Expr::Null { .. }
-            | Expr::Var { .. } => {}
-            Expr::Array { items, .. } | Expr::Set { items, .. } => {
-                items.iter().for_each(|item| self.expr(item));
-            }
-            Expr::Object { fields, .. } => {
-                for (_, key, value) in fields {
-                    self.expr(key);
-                    self.expr(value);
-                }
-            }
-            Expr::ArrayCompr { term, query, .. } | Expr::SetCompr { term, query, .. } => {
-                self.expr(term);
-                self.query(query);
-            }
-            Expr::ObjectCompr { key, value, query, .. } => {
-                self.expr(key);
-                self.expr(value);
-                self.query(query);
-            }
-            Expr::Call { fcn, params, .. } => {
-                let span = fcn.span();
-                let name = dotted(fcn).unwrap_or_else(|| fcn.span().text().to_owned());
-                let place = format!("{}:{}", span.source.get_path(), span.line);
-                self.calls.push(Call { name, place });
-                params.iter().for_each(|param| self.expr(param));
-            }
-            Expr::UnaryExpr { expr, .. } => self.expr(expr),
-            Expr::RefDot { refr, .. } => {
-                self.input_path(expr);
-                self.inside(refr);
-            }
-            Expr::RefBrack { refr, index, .. } => {
-                self.input_path(expr);
-                self.inside(refr);
-                self.expr(index);
-            }
-            Expr::BinExpr { lhs, rhs, .. }
-            | Expr::BoolExpr { lhs, rhs, .. }
-            | Expr::ArithExpr { lhs, rhs, .. }
-            | Expr::AssignExpr { lhs, rhs, .. } => {
-                self.expr(lhs);
-                self.expr(rhs);
-            }
-            Expr::Membership { key, value, collection, .. } => {
-                key.iter().chain([value, collection]).for_each(|expr| self.expr(expr));
-            }
-        }
-    }
-
-    /// The beginning of a longer reference: only what is in its brackets is new.
-    fn inside(&mut self, refr: &Expr) {
-        match refr {
-            Expr::RefDot { refr, .. } => self.inside(refr),
-            Expr::RefBrack { refr, index, .. } => {
-                self.inside(refr);
-                self.expr(index);
-            }
-            _ => self.expr(refr),
-        }
-    }
-
-    fn input_path(&mut self, expr: &Expr) {
-        let Some(mut parts) = parts(expr) else { return };
-        if parts[0].as_deref() == Some("input") {
-            parts.remove(0);
-            self.input_paths.push(parts);
-        }
+    fn read_input_paths(&self) -> Vec<Path> {
+        let is_alias = |at: &usize| self.before(*at) == "import" && self.text(at + 1) == "as";
+        let aliases = self.roots("input").filter(is_alias).map(|at| self.text(at + 2));
+        let names: BTreeSet<&str> = aliases.chain(["input"]).collect();
+        let uses =
+            (self.body..self.tokens.len()).filter(|at| names.contains(self.text(*at)) && self.is_root(*at));
+        uses.filter(|at| !matches!(self.before(*at), "with" | "as") && !is_alias(at))
+            .map(|at| self.path(at).0)
+            .collect()
     }
 }
