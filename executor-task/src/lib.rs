@@ -61,11 +61,8 @@ use std::process::ExitCode;
 
 use tracing_subscriber::{EnvFilter, Layer as _};
 
-/// Everything the program does. It runs itself again as git's password helper, as the keeper of its programs, and
-/// as the worker that evaluates policies.
+/// Everything the program does. It runs itself again as git's password helper and as the keeper of its programs.
 pub fn main() -> ExitCode {
-    // Nothing may come before it: a worker has no environment, and must not get what an executor has.
-    plumbline_policy::worker_main_if_asked();
     let args: Vec<_> = std::env::args_os().skip(1).collect();
     if args.first().is_some_and(|mode| mode == keeper::MODE) {
         return keeper::keep(&args[1..]);

@@ -3,12 +3,19 @@
 # README.md beside this file says how, and what was tried.
 
 ARG RUST_IMAGE=rust:1.95.0-slim-bookworm
+ARG GO_IMAGE=golang:1.25.8-bookworm
 ARG BASE_IMAGE=debian:12.12-slim
 
 FROM ${RUST_IMAGE} AS supervisor
 WORKDIR /source
 COPY . .
 RUN cargo build --locked --profile dist -p plumbline-executor --bin executor-task
+
+# Go verifies the source against its checksum database.
+FROM ${GO_IMAGE} AS conftest
+ARG CONFTEST_VERSION=0.68.0
+ARG GOPROXY
+RUN CGO_ENABLED=0 go install -trimpath -ldflags="-s -w" "github.com/open-policy-agent/conftest@v${CONFTEST_VERSION}"
 
 # Programs of others: each is held against its checksum.
 FROM ${BASE_IMAGE} AS fetching
@@ -65,6 +72,7 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/* \
     && install -d -m 0711 /work
 COPY --from=supervisor /source/target/dist/executor-task /usr/local/bin/
+COPY --from=conftest /go/bin/conftest /usr/local/bin/
 ENV TMPDIR=/work
 VOLUME /work
 WORKDIR /work

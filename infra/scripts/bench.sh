@@ -15,7 +15,7 @@ elif [ "$*" = scan ]; then
 else
   binaries=(--bins)
   command -v pgbench >/dev/null || die "pgbench is missing: install Postgres's client programs (postgresql-contrib)"
-  use_tool terraform checkov
+  use_tool terraform checkov conftest
   use_helm
   # An established queue, to be measured beside ours.
   if graphile=$(tool graphile-worker); then

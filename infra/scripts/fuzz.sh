@@ -6,6 +6,7 @@ set -euo pipefail
 . "$(dirname "$0")/lib.sh"
 schemathesis=$(tool schemathesis)
 use_postgres
+use_tool conftest
 
 scratch=$(mktemp -d "${TMPDIR:-/tmp}/plumbline-fuzz-XXXXXX")
 chmod 711 "$scratch"

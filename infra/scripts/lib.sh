@@ -82,7 +82,7 @@ use_postgres() {
 # Installs every tool that the tests need and tells the tests where it is. Exits if a tool is unavailable.
 use_test_tools() {
   use_postgres
-  use_tool terraform kubectl git-lfs ssh-keygen
+  use_tool terraform kubectl conftest git-lfs ssh-keygen
   export_tool PLUMBLINE_TEST_ARCHIVE_PROVIDER archive-provider
   export_tool PLUMBLINE_TEST_AZURITE azurite
   export_tool PLUMBLINE_TEST_CHECKOV checkov

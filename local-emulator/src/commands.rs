@@ -44,7 +44,7 @@ enum Verb {
     Status(Directory),
     /// Stop a running emulator and wait for it to exit.
     Stop(Directory),
-    /// Manage external tools: terraform, helm, kubectl, checkov and postgres.
+    /// Manage external tools: terraform, helm, kubectl, conftest, checkov and postgres.
     #[command(subcommand)]
     Tools(Tools),
     /// Run a command with a temporary Postgres server, whose URL is set in PLUMBLINE_TEST_DATABASE_URL.
@@ -108,7 +108,7 @@ struct Up {
     /// Directory for installed tools.
     #[arg(long, default_value_os_t = plumbline_tools::default_cache())]
     cache: PathBuf,
-    /// Install terraform, helm, kubectl and Checkov if they are missing. With `off`, runs use PATH.
+    /// Install terraform, helm, kubectl, conftest and Checkov if they are missing. With `off`, runs use PATH.
     #[arg(long, value_enum, env = "PLUMBLINE_INSTALL_TOOLS", default_value = "on")]
     install_tools: Switch,
     /// Serve an example repository and chart, and register them as workspace `example` and service `web`.
@@ -285,7 +285,7 @@ async fn ensure_tools(up: &Up) -> anyhow::Result<Vec<PathBuf>> {
         );
     }
     let mut paths = Vec::new();
-    for name in [if use_tofu { "tofu" } else { "terraform" }, "helm", "kubectl", "checkov"] {
+    for name in [if use_tofu { "tofu" } else { "terraform" }, "helm", "kubectl", "conftest", "checkov"] {
         let found = Tool::named(name, None)?.ensure(&up.cache.join(name)).await;
         paths.extend(found.inspect_err(|error| tracing::warn!("{error:#}")));
     }

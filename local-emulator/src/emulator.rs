@@ -238,7 +238,7 @@ async fn assemble(
         Some(hosted) => (hosted.functions(), hosted.work()),
         None => (
             Functions::in_process(&deps, &roles)?,
-            Arc::new(InProcess::new(&deps, &roles, launcher.clone())?),
+            Arc::new(InProcess::new(options, &deps, &roles, launcher.clone())?),
         ),
     };
     let kubernetes =

@@ -84,7 +84,14 @@ pub(crate) struct InProcess {
 }
 
 impl InProcess {
-    pub(crate) fn new(deps: &Deps, roles: &Roles, launcher: LocalLauncher) -> anyhow::Result<Self> {
+    pub(crate) fn new(
+        options: &Options,
+        deps: &Deps,
+        roles: &Roles,
+        launcher: LocalLauncher,
+    ) -> anyhow::Result<Self> {
+        // `outbound` runs in this process, whose environment does not name the tools that it has just installed.
+        plumbline_policy::Engine::also_search(&options.tool_dirs);
         Ok(Self {
             worker: roles.deps(deps, Function::Worker)?,
             reconciler: roles.deps(deps, Function::Reconciler)?,

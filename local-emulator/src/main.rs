@@ -7,14 +7,8 @@ use std::process::ExitCode;
 
 use clap::Parser as _;
 
-fn main() -> ExitCode {
-    // `outbound` runs in this process.
-    plumbline_policy::worker_main_if_asked();
-    run()
-}
-
 #[tokio::main]
-async fn run() -> ExitCode {
+async fn main() -> ExitCode {
     match commands::run(commands::Arguments::parse()).await {
         Ok(code) => ExitCode::from(code),
         Err(error) => {

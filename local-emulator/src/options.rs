@@ -43,7 +43,7 @@ pub struct Options {
     pub directory: PathBuf,
     /// Where downloaded programs are kept.
     pub cache: PathBuf,
-    /// Directories in which executors look for tools after `PLUMBLINE_TOOL_DIRS` and before `PATH`.
+    /// Directories in which executors and `outbound` look for tools after `PLUMBLINE_TOOL_DIRS` and before `PATH`.
     pub tool_dirs: Vec<PathBuf>,
     /// Port of the gateway: users and executors.
     pub port: u16,

@@ -3,16 +3,6 @@
 #![expect(unreachable_pub, reason = "a test binary has no outside; `pub` says what other tests may use")]
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-/// Policies are evaluated by this program, started again. A test has no `main` of its own: the loader calls this before.
-#[used]
-#[unsafe(link_section = ".init_array")]
-static POLICY_WORKER: extern "C" fn() = {
-    extern "C" fn begin() {
-        plumbline_policy::worker_main_if_asked();
-    }
-    begin
-};
-
 mod again;
 mod certificates;
 mod fake_cluster;

@@ -49,7 +49,7 @@ pub async fn run(global: &GlobalArgs, args: &DoctorArgs) -> anyhow::Result<Outco
         Err(error) => vec![Check::new("server", Err(error), "failed", START)],
     };
     let find = async |name: &str| Tool::named(name, None)?.find(&args.cache.join(name)).await;
-    for name in ["terraform", "helm", "kubectl", "checkov", "postgres"] {
+    for name in ["terraform", "helm", "kubectl", "conftest", "checkov", "postgres"] {
         let found = match find(name).await {
             Ok(None) if name == "terraform" => find("tofu").await,
             found => found,

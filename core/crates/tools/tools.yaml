@@ -47,6 +47,14 @@ kubectl:
       package: kubernetes-client=1.34.3=h6950dcc_0
       sha256: { amd64: 1d64241b9bc5bd6513094543b98e19ce80918b9df392cee6e001aebaafadcc8e }
 
+conftest:
+  # The conda build prints "dev" as its own version, so OPA's version is compared instead.
+  accept: ">=0.68"
+  sources:
+    - from: conda
+      package: conftest=0.68.0=hfc2019e_0
+      sha256: { amd64: 7b7abc271ffa941f0ee858a5c332611a7b1e97d48985f2bd813aa64445d4b53e }
+
 checkov:
   accept: "*"
   shared: true

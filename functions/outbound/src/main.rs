@@ -4,14 +4,9 @@ use lambda_runtime::{Error, LambdaEvent, service_fn};
 use plumbline_outbound::{TaskAnswer, TaskReference, invoke};
 use plumbline_runtime::Function;
 
-fn main() -> Result<(), Error> {
-    plumbline_policy::worker_main_if_asked();
-    serve()
-}
-
 // A function has one request at a time: a second thread would only be woken for nothing.
 #[tokio::main(flavor = "current_thread")]
-async fn serve() -> Result<(), Error> {
+async fn main() -> Result<(), Error> {
     plumbline_runtime::init_logs(env!("CARGO_PKG_NAME"));
     let deps = plumbline_runtime::deps_from_environment(Function::Outbound)
         .await

@@ -26,6 +26,7 @@ fn images_have_the_versions_that_the_rest_of_the_tree_names() {
             "the tool tables have another {name}"
         );
     }
+    assert!(tables.contains(&format!("conftest={}=", image("CONFTEST_VERSION"))));
     let quoted = |name: &str| value(&manifest, &format!("{name} ")).trim().trim_matches('"');
     assert_eq!(image("VERSION"), quoted("version"));
     assert!(image("RUST_IMAGE").contains(&format!("rust:{}.", quoted("rust-version"))));

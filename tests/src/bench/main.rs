@@ -49,14 +49,8 @@ const GROUPS: [&str; 14] = [
 ];
 const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/benchmarks.md");
 
-fn main() -> anyhow::Result<ExitCode> {
-    // Policies are evaluated by this program, started again.
-    plumbline_policy::worker_main_if_asked();
-    measure_all()
-}
-
 #[tokio::main]
-async fn measure_all() -> anyhow::Result<ExitCode> {
+async fn main() -> anyhow::Result<ExitCode> {
     // Cargo adds `--bench`.
     let wanted: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
     let mut report = Report::default();
