@@ -7,8 +7,8 @@ use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::plans::EffectBuilder;
 use plumbline_core::formats::protocol::{PlanDone, RunCommand};
 use plumbline_core::formats::releases::{
-    ChartSource, History, LiveRelease, Manifest, ReleaseName, ReleasePlan, ReleaseSettings, WantedRelease,
-    plan_uninstall, plan_upgrade, unmasked_document,
+    ChartSource, Conflicts, History, LiveRelease, Manifest, ReleaseName, ReleasePlan, ReleaseSettings,
+    WantedRelease, plan_uninstall, plan_upgrade, unmasked_document,
 };
 use plumbline_core::formats::yaml::{self, Dialect};
 use reqwest::Method;

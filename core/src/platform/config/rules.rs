@@ -45,7 +45,7 @@ pub(super) fn read(setting: &Setting, given: &Json, nearby: Nearby) -> Result<Gi
         Kind::Secret(shape) => {
             let text = normalize(text_of(given)?);
             let is_password = setting.name == SMTP_PASSWORD.name;
-            let secret = secret(shape, if is_password { &*text } else { trim_token(&text) }, nearby)?;
+            let secret = secret(shape, if is_password { &text } else { trim_token(&text) }, nearby)?;
             Ok(Given::Secret(SecretText::new(secret.to_owned())))
         }
     }
