@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 
 /// The most findings, and the most warnings, in a task's result, whose size is limited.
 const ENTRIES_MAX: usize = 200;
+const MESSAGE_CHARS_MAX: usize = 2_000;
 
 /// Shorter than the time that this function has, and room for it beside the worker.
 fn limits() -> Limits {
@@ -84,9 +85,11 @@ fn test_result(report: &Report, input: &TestInput) -> Value {
 
 fn scrubbed(finding: &Finding, input: &TestInput) -> Value {
     let mut shown = json!(finding);
-    for field in ["message", "guideline", "metadata"] {
+    for field in ["guideline", "metadata"] {
         input.sensitive.scrub_json(&mut shown[field]);
     }
+    let message = input.sensitive.scrub(&finding.message);
+    shown["message"] = json!(String::from_iter(message.chars().take(MESSAGE_CHARS_MAX)));
     shown["resource"] = json!(finding.resource.as_deref().map(|resource| input.scrub_resource(resource)));
     shown
 }

@@ -87,7 +87,7 @@ async fn policies_see_sensitive_attributes_provider_settings_and_the_data_of_the
 /// `password` is so long that a finding is cut inside it. `name` equals the resource's name and the policy's name.
 const SENSITIVE: &str = r#"
 resource "terraform_data" "database" {
-  input = { password = sensitive(join("-", [for n in range(100) : "hunter${n}"])), name = sensitive("database") }
+  input = { password = sensitive(join("-", [for n in range(600) : "hunter${n}"])), name = sensitive("database") }
 }
 "#;
 const PRINTS: &str = r#"package main

@@ -8,7 +8,6 @@ use crate::program::{Rule, Unit, judges};
 
 /// Findings of one package. Exceeding it is an error, because those left out could be the ones that block.
 const FINDINGS_MAX: usize = 10_000;
-const MESSAGE_CHARS_MAX: usize = 2000;
 
 /// The findings of a unit. `manifests` has the address of each manifest.
 pub(crate) fn of_unit(
@@ -103,7 +102,8 @@ fn finding(unit: &Unit<'_>, rule: &Rule<'_>, said: &Value) -> Result<Finding, &'
         package: unit.package.join("."),
         rule: rule.name.to_owned(),
         severity: rule.severity,
-        message: message.chars().take(MESSAGE_CHARS_MAX).collect(),
+        // Never shortened here: the caller could not recognize a secret that is cut in half.
+        message,
         resource,
         guideline,
         metadata,

@@ -11,6 +11,8 @@ pub const FINDINGS_MAX: usize = 2_000;
 pub(super) const REASON_CHARS_MAX: usize = 300;
 /// Longest text of a finding, in characters. Together the findings of a gate stay within what one answer has room for.
 pub(super) const TEXT_CHARS_MAX: usize = 500;
+/// Longest message of a gate that has few enough findings to leave room for it.
+const MESSAGE_CHARS_MAX: usize = 4_000;
 
 /// What a gate says after it has looked, or why it could not.
 pub fn conclude(gate: GateKind, mode: GateMode, looked: Result<Vec<Finding>, String>) -> GateReport {
@@ -35,7 +37,13 @@ pub fn conclude(gate: GateKind, mode: GateMode, looked: Result<Vec<Finding>, Str
     });
     let left_out = findings.len().saturating_sub(FINDINGS_MAX);
     findings.truncate(FINDINGS_MAX);
-    findings.iter_mut().for_each(shorten);
+    let message_max = (FINDINGS_MAX * TEXT_CHARS_MAX / findings.len().max(1)).min(MESSAGE_CHARS_MAX);
+    for Finding { rule, severity: _, message, resource, place, guideline, waived: _ } in &mut findings {
+        shorten(message, message_max);
+        for text in [rule].into_iter().chain(resource).chain(place).chain(guideline) {
+            shorten(text, TEXT_CHARS_MAX);
+        }
+    }
     GateReport {
         result: GateResult { gate, mode, verdict, counts, reason },
         findings,
@@ -43,16 +51,10 @@ pub fn conclude(gate: GateKind, mode: GateMode, looked: Result<Vec<Finding>, Str
     }
 }
 
-fn shorten(finding: &mut Finding) {
-    let Finding { rule, severity: _, message, resource, place, guideline, waived: _ } = finding;
-    for text in [Some(rule), Some(message), resource.as_mut(), place.as_mut(), guideline.as_mut()]
-        .into_iter()
-        .flatten()
-    {
-        if let Some((end, _)) = text.char_indices().nth(TEXT_CHARS_MAX) {
-            text.truncate(end);
-            text.push('…');
-        }
+fn shorten(text: &mut String, chars_max: usize) {
+    if let Some((end, _)) = text.char_indices().nth(chars_max) {
+        text.truncate(end);
+        text.push('…');
     }
 }
 
