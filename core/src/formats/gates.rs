@@ -100,7 +100,7 @@ impl GateModes {
 pub struct Waived {
     /// Justification given for the waiver.
     pub reason: String,
-    /// Waiver ID; absent if the finding is suppressed by a comment in the code or by the baseline.
+    /// Waiver ID; absent if a comment in the code, the baseline or the deletion of the resource waives the finding.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiver_id: Option<GateWaiverId>,
 }

@@ -8,7 +8,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use plumbline_core::delivery::gates::{GateKind, GateMode, GateReport, Verdict};
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::protocol::{StepStatus, Variable, Waiver};
+use plumbline_core::formats::protocol::{AcceptedFindings, StepStatus, Variable, Waiver};
 use serde_json::json;
 use uuid::Uuid;
 
@@ -108,7 +108,7 @@ async fn checkov_sees_stored_variables_with_terraforms_precedence_and_no_secret(
 }
 
 #[tokio::test]
-async fn a_complete_scan_is_reused_until_its_input_changes_and_waivers_still_apply() {
+async fn a_complete_scan_is_reused_until_its_input_changes_and_waivers_and_the_baseline_still_apply() {
     let mut world = World::with(&[("main.tf", COUNTED)]);
     let scanner = FakeScanner::install(&mut world);
     world.bundle.gates.scan_results = Some(Vec::new());
@@ -130,6 +130,12 @@ async fn a_complete_scan_is_reused_until_its_input_changes_and_waivers_still_app
     assert!(reused.fake.log_of(names::SCAN).contains("Reusing an earlier Checkov result"));
 
     world.bundle.gates.waivers.clear();
+    let findings = vec![("CKV_1".into(), "terraform_data.one".into())];
+    world.bundle.gates.baseline = vec![AcceptedFindings { reason: "legacy".into(), findings }];
+    let waived = scan_of(&world.run().await).0.findings.remove(0).waived;
+    assert_eq!((scanner.calls(), waived.expect("in the baseline").reason.as_str()), (1, "baseline: legacy"));
+
+    world.bundle.gates.baseline.clear();
     world.bundle.variables = vec![variable("n", "1")];
     scanner.write("errors", "[ERROR] out of memory\n");
     let incomplete = world.run().await;

@@ -96,6 +96,15 @@ fn the_heaviest_findings_are_kept_and_all_are_counted() {
 }
 
 #[test]
+fn a_long_message_is_kept_as_far_as_the_number_of_findings_leaves_room() {
+    let long = Finding { message: "é".repeat(5_000), ..finding("a", Severity::Block) };
+    for (count, kept) in [(1, 4_000), (1_000, 1_000), (FINDINGS_MAX + 1, 500)] {
+        let report = conclude(GateKind::Policy, GateMode::Enforce, Ok(vec![long.clone(); count]));
+        assert_eq!(report.findings[0].message, "é".repeat(kept) + "…", "{count}");
+    }
+}
+
+#[test]
 fn waived_findings_are_shown_and_do_not_count() {
     let waiver = |gate, rule: &str, resource: Option<&str>| Waiver {
         id: GateWaiverId(uuid::Uuid::from_u128(7)),

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use super::sources::local_sources;
 use super::tree::{Entry, escape};
 use crate::formats::releases::HelmBlock;
+use crate::formats::text_files;
 use crate::formats::yaml::{self, Dialect};
 
 /// Largest file that is read from a repository, in bytes.
@@ -95,7 +96,7 @@ fn parse(format: Format, bytes: &[u8]) -> Option<Parsed> {
             settings.helm.map_or(Parsed::Nothing, Parsed::Release)
         }
         Format::Version => {
-            let text = String::from_utf8_lossy(text);
+            let text = text_files::decode(text).ok()?;
             let has_version =
                 text.lines().map(str::trim).any(|line| !line.is_empty() && !line.starts_with('#'));
             if has_version { Parsed::Version } else { Parsed::Nothing }
