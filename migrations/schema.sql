@@ -471,6 +471,21 @@ CREATE TABLE forge_identities (
     CONSTRAINT forge_identities_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
 );
 
+CREATE TABLE gate_baseline_entries (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    rule text NOT NULL,
+    resource text NOT NULL,
+    reason text NOT NULL,
+    run_id uuid NOT NULL,
+    created_by uuid,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT gate_baseline_entries_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT gate_baseline_entries_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT gate_baseline_entries_pkey PRIMARY KEY (id)
+);
+
 CREATE TABLE gate_waivers (
     id uuid NOT NULL,
     business_unit_id uuid NOT NULL,
@@ -1153,6 +1168,18 @@ CREATE TABLE runs (
     CONSTRAINT runs_workspace FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE
 );
 
+CREATE TABLE scan_results (
+    business_unit_id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    origin text NOT NULL,
+    input_sha256 bytea NOT NULL,
+    findings jsonb NOT NULL,
+    scanned_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT scan_results_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT scan_results_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT scan_results_pkey PRIMARY KEY (workspace_id, origin)
+);
+
 CREATE TABLE schedules (
     id uuid NOT NULL,
     business_unit_id uuid NOT NULL,
@@ -1710,6 +1737,8 @@ CREATE INDEX finished_tasks_subject ON public.finished_tasks USING btree (subjec
 CREATE INDEX finished_tasks_unit ON public.finished_tasks USING btree (business_unit_id, id);
 
 CREATE INDEX finished_tasks_with_login ON public.finished_tasks USING btree (finished_at) WHERE ((payload ->> 'login_sealed'::text) IS NOT NULL);
+
+CREATE INDEX gate_baseline_entries_of_workspace ON public.gate_baseline_entries USING btree (workspace_id, id);
 
 CREATE INDEX gate_waivers_in_force ON public.gate_waivers USING btree (business_unit_id, expires_at);
 
