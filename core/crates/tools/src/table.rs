@@ -51,9 +51,9 @@ pub(crate) struct Source {
 impl Tool {
     /// Looks a tool up in the `extra` table file, then in the built-in table.
     pub fn named(name: &str, extra: Option<&Path>) -> anyhow::Result<Self> {
-        let mut table: BTreeMap<String, Self> = serde_saphyr::from_str(include_str!("../tools.yaml"))?;
+        let mut table: BTreeMap<String, Self> = yaml_serde::from_str(include_str!("../tools.yaml"))?;
         if let Some(path) = extra {
-            let read = || anyhow::Ok(serde_saphyr::from_str(&std::fs::read_to_string(path)?)?);
+            let read = || anyhow::Ok(yaml_serde::from_str(&std::fs::read_to_string(path)?)?);
             table.append(&mut read().with_context(|| format!("cannot read {}", path.display()))?);
         }
         let tool = table.remove(name).with_context(|| {

@@ -5,6 +5,7 @@
 //! values, which may be secrets.
 
 mod error;
+mod events;
 mod helm;
 mod node;
 mod reader;

@@ -42,6 +42,9 @@ fn layouts_that_helm_accepts_against_the_specification_are_accepted() {
         ("a: \"x\ny\"\n", json!("x y")),
         ("a:\n  b: [\n1,\n]\n", json!({ "b": [1] })),
         ("a:\t1\n", json!(1)),
+        ("a: [apply, -f, -]\n", json!(["apply", "-f", "-"])),
+        ("a:\n  b:\n  |-\n    text\n", json!({ "b": "text" })),
+        ("a:\n  b: 1 # comment\u{2028}  hidden: true\n", json!({ "b": 1, "hidden": true })),
         ("a: |\n  text", json!("text")),
         ("# é\na: ['é'#one\n]#two\n", json!(["é"])),
     ] {
@@ -90,6 +93,7 @@ fn errors_give_the_line_and_never_a_value() {
         "!!binary hunter2",
         "[hunter2]",
         "777777",
+        "hunter2\u{1}",
     ] {
         let error = from_slice::<BTreeMap<String, u8>>(format!("a: {text}").as_bytes(), Dialect::Strict);
         let error = error.unwrap_err().to_string();
