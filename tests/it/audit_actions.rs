@@ -230,6 +230,7 @@ fn of_a_run(action: Action) -> bool {
     matches!(
         action,
         Action::WorkspacePromote
+            | Action::GateBaselineAccept
             | Action::WorkspaceBlock
             | Action::WorkspaceUnblock
             | Action::GitCredentialUse

@@ -174,7 +174,8 @@ async fn every_version_stays_and_can_be_restored_after_the_policy_was_deleted_to
     assert_eq!(status, StatusCode::CREATED, "{restored}");
     assert_eq!((&restored["version"], &restored["restored_from"]), (&json!(3), &json!(1)));
     assert_eq!((&restored["rego"], &restored["severity"]), (&json!(DENIES), &json!("block")));
-    assert_eq!(world.in_use().await, [("tags".into(), 3, "block")], "its text has passed before");
+    assert_eq!(restored["check"]["status"], "passed", "its text has passed before");
+    assert_eq!(world.in_use().await, [("other".into(), 2, "block"), ("tags".into(), 3, "block")]);
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! Approval rules as plain data.
 
 use chrono::{DateTime, Utc};
-use serde::de::IntoDeserializer as _;
+use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::formats::ids::{ApprovalRuleId, UserId, WorkspaceId};
@@ -62,8 +62,9 @@ pub struct Window {
 }
 
 fn days_in_any_case<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Weekday>, D::Error> {
-    let day = |word: String| -> Result<Weekday, D::Error> {
-        Weekday::deserialize(word.to_lowercase().into_deserializer())
+    let day = |word: String| {
+        let unknown = || D::Error::custom("a day must be mon, tue, wed, thu, fri, sat or sun");
+        Weekday::parse(&word.to_lowercase()).ok_or_else(unknown)
     };
     Vec::<String>::deserialize(deserializer)?.into_iter().map(day).collect()
 }

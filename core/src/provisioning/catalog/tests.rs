@@ -35,7 +35,7 @@ fn a_good_file_is_read_and_what_is_wrong_is_named_with_its_place() {
         ("{release}-auth", "{unit}-auth", "services.postgres.outputs.password.secret"),
         ("postgres:\n", "Post_gres:\n", "services.Post_gres"),
         ("sizes:", "sises:", "`sises`; the nearest known key is `sizes`"),
-        ("days: [sat]", "days: [someday]", "services.postgres.maintenance_window.days[0]"),
+        ("days: [sat]", "days: [someday]", "services.postgres.maintenance_window.days: a day must be mon,"),
         ("c: 2", "c: 2, c: 3", "duplicate key `c`"),
     ] {
         let error = parse(&GOOD.replacen(was, is, 1)).expect_err(place);

@@ -11,6 +11,7 @@ use crate::delivery::runs::{Run, RunError, store};
 use crate::formats::ids::{RunId, WorkspaceId};
 use crate::formats::text::is_line;
 use crate::platform::access::{Ctx, Permission};
+use crate::platform::business_units;
 use crate::platform::db::Query;
 use crate::targets::workspaces;
 
@@ -81,7 +82,10 @@ async fn choose_run(
 ) -> Result<Run, RunError> {
     let conn = deps.db.conn().await?;
     let workspace = workspaces::service::find(&conn, ctx.scope, workspace_id).await?;
-    let branch = workspace.ok_or(RunError::NotFound("workspace"))?.repo_ref;
+    let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
+    // Before the findings are read, because that is audited.
+    business_units::service::require_in_use::<RunError>(&conn, ctx, workspace.business_unit_id).await?;
+    let branch = workspace.repo_ref;
     let id: RunId = if let Some(id) = named {
         id
     } else {
