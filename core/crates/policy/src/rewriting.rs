@@ -7,6 +7,7 @@
 use std::ops::Range;
 
 use crate::syntax::Module;
+use crate::tokens::Kind;
 
 /// A range of bytes and its replacement.
 pub(crate) type Edit = (Range<usize>, String);
@@ -47,18 +48,28 @@ pub(crate) fn import_keywords(module: &Module<'_>) -> Vec<Edit> {
         return both.into_iter().collect();
     }
     let is_keyword = |word: &&str| {
-        let mut uses = module.roots(word).peekable();
-        if *word == "contains" {
-            return uses.any(|at| module.attached(at) != "(");
-        }
-        // In v0 these are ordinary names.
-        uses.peek().is_some()
-            && !uses.any(|at| matches!(module.text(at + 1), ":" | "=" | "," | ")" | "]" | "."))
+        let is_builtin = |at: &usize| *word == "contains" && module.attached(*at) == "(";
+        let mut uses = module.roots(word).filter(|at| !is_builtin(at)).peekable();
+        uses.peek().is_some() && !uses.any(|at| is_name(module, at))
     };
     let keywords = ["contains", "every", "if", "in"].into_iter().filter(is_keyword);
     let text: String = keywords.map(|word| format!(" import future.keywords.{word}")).collect();
     let end = module.body.checked_sub(1).map(|last| module.tokens[last].end());
     end.map(|end| (end..end, text)).into_iter().collect()
+}
+
+/// Whether a word that is a keyword in v1 stands where only a name can, as v0 allows.
+fn is_name(module: &Module<'_>, at: usize) -> bool {
+    if module.text(at) == "every" {
+        return !matches!(module.text(at + 2), "in" | ",") || module.tokens[at + 1].kind != Kind::Word;
+    }
+    // The other keywords follow a complete term.
+    let Some(before) = at.checked_sub(1).map(|at| module.tokens[at]) else { return true };
+    let starts_line = module.file.text[before.end()..module.tokens[at].start].contains('\n');
+    before.kind == Kind::Sign && !matches!(before.text, ")" | "]" | "}" | ".")
+        || matches!(before.text, "not" | "some" | "default")
+        || starts_line && matches!(module.attached(at), "(" | "[")
+        || matches!(module.text(at + 1), ":" | "=" | "," | ")" | "]" | ".")
 }
 
 /// Whether the definition that starts at this token adds to a set: `deny contains x` or `deny[x] {`.

@@ -62,15 +62,18 @@ pub(super) fn load(clone: &Path, directory: &Path) -> Result<Loaded, String> {
             defined.extend(wanted);
         }
     }
-    for read in references.read.iter().filter(|read| !defined.contains(read)) {
-        // Conftest itself defines `data.conftest`.
-        let is_builtin = read.first().is_some_and(|key| key == "conftest");
-        if !is_builtin && !references.packages.iter().any(|package| overlap(package, read)) {
-            let path = read.join(".");
-            loaded
-                .notes
-                .push(format!("Warning: no package or data file of the repository defines data.{path}"));
-        }
+    let known = || references.packages.iter().chain(defined.iter().copied());
+    // One warning covers everything below an undefined path, such as the mock inputs of unit tests.
+    let undefined =
+        references.read.iter().filter(|read| !known().any(|path| overlap(path, read))).filter_map(|read| {
+            (1..=read.len())
+                .map(|end| &read[..end])
+                .find(|start| !known().any(|path| path.starts_with(start)))
+        });
+    // Conftest itself defines `data.conftest`.
+    for path in undefined.filter(|path| path[0] != "conftest").collect::<BTreeSet<_>>() {
+        let path = path.join(".");
+        loaded.notes.push(format!("Warning: no package or data file of the repository defines data.{path}"));
     }
     Ok(loaded)
 }

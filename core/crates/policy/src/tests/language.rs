@@ -3,6 +3,21 @@
 use super::*;
 
 #[test]
+fn keywords_of_v1_are_ordinary_names_in_v0() {
+    let rows = [
+        "every(list, x) { list[0] == x }\ndeny[\"a\"] { every([1], 1) }",
+        "every { input.bad }\ndeny[\"a\"] { every }",
+        "in(x, list) { list[_] == x }\ndeny[\"a\"] { not in(2, [1]) }",
+        "if(a, b) = b { a }\ndeny[msg] { msg := if(true, \"a\") }",
+        "deny[contains] { contains := \"a\" }",
+        "deny contains \"a\" if {\nevery i, x in [1] { x in {1}; i == 0 }\nall := contains(\"ab\", \"a\")\n}",
+    ];
+    let policies = rows.map(|rego| policy(rego, &format!("package main\n{rego}")));
+    let found = evaluate(&json!({"bad": true}), &policies);
+    assert_eq!((messages(&found), &found.errors), (vec!["a"; rows.len()], &Vec::new()));
+}
+
+#[test]
 fn rules_are_found_in_every_package_and_both_versions() {
     let policies = [
         policy("new", "package a[\"b-c\"]\ndeny contains msg if { some msg in [\"new\"] }"),

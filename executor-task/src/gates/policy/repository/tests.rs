@@ -6,7 +6,7 @@ use super::*;
 
 const RULES: &str = "package main
 import data.lib.k8s
-deny[x] { k8s.is_pod; x := [data.banned, data.teams.web.owner, data.absent] }
+deny[x] { k8s.is_pod; x := [data.banned, data.teams.web.owner, data.absent.one, data.absent.two] }
 ";
 
 /// A clone whose policy directory is `policy`.
