@@ -284,7 +284,8 @@ async fn test(app: &App, args: &TestArgs) -> anyhow::Result<Outcome> {
     for finding in tested.findings {
         table.row([finding.severity, finding.policy, finding.resource.unwrap_or_default(), finding.message]);
     }
-    table.shrinking("MESSAGE").print(&app.screen, "No findings.", None)?;
+    let empty = if tested.errors.is_empty() { "No findings." } else { "The result is incomplete." };
+    table.shrinking("MESSAGE").print(&app.screen, empty, None)?;
     if left_out > 0 {
         app.screen.print(&format!("And {left_out} more."))?;
     }

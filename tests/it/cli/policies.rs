@@ -39,6 +39,20 @@ async fn a_test_reads_windows_files_and_prints_errors_findings_and_warnings() {
 }
 
 #[tokio::test]
+async fn a_test_that_could_not_evaluate_a_policy_does_not_say_that_it_found_nothing() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let result = json!({ "ok": false, "errors": [{ "policy": "broken", "reason": "unexpected eof token" }] });
+    let task = json!({ "id": ID, "kind": "policy_test", "status": "done", "result": result });
+    server.on("POST", "/policies/test", [Reply::status(202, &json!({ "task_id": ID }))]);
+    server.on("GET", &format!("/tasks/{ID}"), [Reply::json(&task)]);
+
+    let ran = plumb.run(&["policy", "test", "--run", ID]).await;
+
+    assert_eq!((ran.code, ran.stderr.trim()), (1, "The result is incomplete."), "{ran:?}");
+}
+
+#[tokio::test]
 async fn save_stops_waiting_when_the_server_reports_why_validation_cannot_run() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;
