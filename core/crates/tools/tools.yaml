@@ -1,5 +1,5 @@
 # The tools that Plumbline runs. src/table.rs describes the fields; infra/tools.yaml lists the tools for tests and CI.
-# Download checksums are those of infra/images/SHA256SUMS.
+# The images' downloads have the same checksums in infra/images/SHA256SUMS.
 
 terraform:
   accept: ">=1.10"
@@ -51,6 +51,15 @@ conftest:
   # The conda build prints "dev" as its own version, so OPA's version is compared instead.
   accept: ">=0.68"
   sources:
+    # Two sources, because the vendor calls amd64 x86_64.
+    - from: download
+      version: 0.68.2
+      package: https://github.com/open-policy-agent/conftest/releases/download/v{version}/conftest_{version}_Linux_x86_64.tar.gz
+      sha256: { amd64: e8144c6d6d2ae0260b869caa60c7c262a1f95ac63ec1e5d2fb19be452d606347 }
+    - from: download
+      version: 0.68.2
+      package: https://github.com/open-policy-agent/conftest/releases/download/v{version}/conftest_{version}_Linux_arm64.tar.gz
+      sha256: { arm64: 4005441089655ded475384cb87d57762ae08ebef78305bada49c70530d2f4184 }
     - from: conda
       package: conftest=0.68.0=hfc2019e_0
       sha256: { amd64: 7b7abc271ffa941f0ee858a5c332611a7b1e97d48985f2bd813aa64445d4b53e }
