@@ -74,6 +74,7 @@ migrations! {
     1099 "missing_executors";
     1100 "container_launchers";
     1101 "operations";
+    1102 "run_lists";
 }
 
 const CREATE_TABLE: &str = "
