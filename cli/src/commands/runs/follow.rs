@@ -122,7 +122,7 @@ impl<'a> Follow<'a> {
     fn report_waiting(&mut self, run: &Run) {
         if run.waiting != self.waiting {
             if let Some(waiting) = &run.waiting {
-                self.progress.line(&view::waiting(waiting));
+                self.progress.line(&format!("waiting: {}", view::waiting(waiting)));
             }
             self.waiting.clone_from(&run.waiting);
         }

@@ -181,13 +181,14 @@ pub(super) fn cancelled(run: &Run) -> String {
     }
 }
 
+/// Why a run waits, and how many runs are ahead of it.
 pub(super) fn waiting(waiting: &Waiting) -> String {
     let before = match waiting.position {
         ..=0 => String::new(),
         1 => " (1 run ahead)".into(),
         count => format!(" ({count} runs ahead)"),
     };
-    format!("waiting: {}{before}", waiting.reason)
+    format!("{}{before}", waiting.reason)
 }
 
 pub(super) fn step_began(step: &Step) -> String {
