@@ -10,7 +10,7 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Component, Path, PathBuf};
 
 use plumbline_core::formats::protocol::{Merge, Source};
-use plumbline_core::formats::repositories::is_commit_id;
+use plumbline_core::formats::repositories::{commit_subject, is_commit_id};
 use plumbline_core::targets::git_credentials::ssh;
 
 use crate::askpass;
@@ -60,6 +60,13 @@ pub(crate) async fn read(session: &Session, log: &Log, args: &[&str]) -> Result<
     let (into, checkout) = (&session.layout.repo, Checkout::Branch);
     let git = Git { session, log, remote: &remote, into, checkout, answers: None, key: None };
     git.output_bytes(args).await
+}
+
+/// The subject of a commit in the workspace's clone. It is only displayed, so a failure does not fail the run. Like
+/// [`read`], it must precede any repository code.
+pub(crate) async fn subject(session: &Session, log: &Log, commit: &str) -> Option<String> {
+    let output = read(session, log, &["log", "--max-count=1", "--format=%s", commit, "--"]).await.ok()?;
+    commit_subject(&String::from_utf8_lossy(&session.secrets.redact(&output)))
 }
 
 /// Clones another repository into an empty directory and returns the commit. Its branch may be a tag.

@@ -21,7 +21,7 @@ use crate::session::Session;
 use crate::terraform::{self, LOCK_FILE, Terraform};
 use crate::tools::{self, Wish};
 use crate::uploads::upload;
-use crate::{archive, checkout_path, effect, modules, outside_files, prior_state};
+use crate::{archive, checkout_path, effect, git, modules, outside_files, prior_state};
 
 /// `-detailed-exitcode`: nothing to do, or something.
 const PLANNED: [Option<i32>; 2] = [Some(0), Some(2)];
@@ -42,6 +42,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
             let (cloned, asked) =
                 tokio::join!(terraform::clone(session, log), tools::ask_versions(session, log));
             let (directory, commit) = asked.and(cloned)?;
+            report.commit_subject = git::subject(session, log, &commit).await;
             report.commit = Some(commit);
             Ok((occupied, directory, effect::begin(session, log).await?))
         })

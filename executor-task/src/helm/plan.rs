@@ -27,7 +27,7 @@ use crate::hooks::{self, Point};
 use crate::logs::Log;
 use crate::plan::{RAW_JSON, RAW_TEXT, REDACTED_JSON, publish};
 use crate::session::Session;
-use crate::{effect, terraform};
+use crate::{effect, git, terraform};
 
 const CHART_FILE_BYTES_MAX: u64 = 1 << 20;
 /// Where a chart names what it depends on; the second by charts of Helm 2.
@@ -40,6 +40,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     let (directory, mut effect) = session
         .step(names::CLONE, async |log, report| {
             let (directory, commit) = terraform::clone(session, log).await?;
+            report.commit_subject = git::subject(session, log, &commit).await;
             report.commit = Some(commit);
             Ok((directory, effect::begin(session, log).await?))
         })

@@ -126,7 +126,9 @@ impl<'a> Reader<'a> {
             }
             return;
         }
-        for part in items(&schema["allOf"]) {
+        // A request that fitted one `anyOf` alternative stays valid when others are added.
+        let alternatives = items(&schema["anyOf"]).iter().filter(|_| side == Side::Request);
+        for part in items(&schema["allOf"]).iter().chain(alternatives) {
             self.schema(subject, self.resolve(part).map_or(part, |(_, target)| target), side);
         }
         let variants = items(&schema["oneOf"]);

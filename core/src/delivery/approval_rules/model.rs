@@ -122,6 +122,7 @@ fn one() -> i16 {
 
 /// A user's approval of a plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = VoteRecord)]
 pub struct Vote {
     /// ID of the approver.
     pub user_id: UserId,

@@ -135,9 +135,26 @@ pub(crate) async fn vote_in_advance(
     who: UserId,
     comment: Option<&str>,
 ) -> Result<Result<Vec<RuleState>, String>, DbError> {
-    let mut about = rules_about(tx, approved).await?;
-    about.rules.iter_mut().for_each(|(rule, _)| rule.asked.window = None);
+    let about = rules_about(tx, approved).await?.without_windows();
     vote_under(tx, approved, &about, Some(who), comment).await
+}
+
+/// Why a [`vote`] or [`vote_in_advance`] would be refused or have no effect. Only reads.
+pub(crate) async fn find_objection(
+    query: &impl Query,
+    approved: &Approved<'_>,
+    who: Option<UserId>,
+    is_in_advance: bool,
+) -> Result<Option<String>, DbError> {
+    let about = rules_about(query, approved).await?;
+    let about = if is_in_advance { about.without_windows() } else { about };
+    let votes = store::votes(query, approved.run_id, approved.digest).await?;
+    // A repeated vote does start the apply if the rule that needed more votes has been deleted since.
+    let starts_apply = !is_in_advance && about.states(&votes).iter().all(|state| state.missing.is_none());
+    if !starts_apply && votes.iter().any(|vote| Some(vote.user_id) == who) {
+        return Ok(Some("you have already approved this plan".into()));
+    }
+    Ok(about.turned_away(who))
 }
 
 /// Who has approved, and where the run stands with each rule about it.
@@ -168,6 +185,16 @@ struct About {
 }
 
 impl About {
+    fn without_windows(mut self) -> Self {
+        self.rules.iter_mut().for_each(|(rule, _)| rule.asked.window = None);
+        self
+    }
+
+    fn turned_away(&self, who: Option<UserId>) -> Option<String> {
+        let author = who.filter(|_| self.authors.contains(&who));
+        self.rules.iter().find_map(|(rule, now)| rules::turned_away(rule, who, author, *now))
+    }
+
     fn states(&self, votes: &[Vote]) -> Vec<RuleState> {
         self.rules.iter().map(|(rule, _)| rules::standing_with(rule, votes, &self.authors)).collect()
     }
@@ -190,9 +217,7 @@ async fn vote_under(
     who: Option<UserId>,
     comment: Option<&str>,
 ) -> Result<Result<Vec<RuleState>, String>, DbError> {
-    let author = who.filter(|_| about.authors.contains(&who));
-    if let Some(why) = about.rules.iter().find_map(|(rule, now)| rules::turned_away(rule, who, author, *now))
-    {
+    if let Some(why) = about.turned_away(who) {
         return Ok(Err(why));
     }
     if let Some(user) = who {

@@ -10,7 +10,6 @@ use super::tracked::{self, Tracked};
 use crate::Deps;
 use crate::delivery::runs::batches::{Batch, DEPENDENCY, GitRun};
 use crate::delivery::runs::{self, Run, RunStatus};
-use crate::formats::fields::InvalidField;
 use crate::formats::ids::{BusinessUnitId, RunId, TaskId, WorkspaceId};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{Action, Entry};
@@ -23,7 +22,6 @@ const HELD: &str = "
     WHERE waiting AND hold_reason IS NOT NULL AND ($1::uuid IS NULL OR business_unit_id = $1) ORDER BY business_unit_id";
 const DEPENDENTS: &str =
     "SELECT id FROM workspaces WHERE business_unit_id = $1 AND depends_on <> '{}' AND $2 = ANY (depends_on)";
-const IS_HELD: &str = "SELECT 1 FROM runs WHERE id = $1 AND waiting AND hold_reason IS NOT NULL";
 
 /// The hold with which a new apply run is created.
 pub(crate) fn initial_hold(workspace: &Tracked) -> Option<&'static str> {
@@ -103,9 +101,7 @@ pub async fn release(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, Repositor
     let tx = conn.begin().await?;
     business_units::service::require_in_use::<RepositoryError>(&tx, ctx, run.business_unit_id).await?;
     tracked::lock(&tx, [run.workspace_id]).await?;
-    if tx.query_opt(IS_HELD, &[&id]).await?.is_none() {
-        return Err(InvalidField::new("id", "the run is not waiting for an upstream workspace").into());
-    }
+    runs::service::check_releasable(&tx, id).await?;
     let mut batch = Batch::new(deps.ids, run.business_unit_id);
     batch.set_holds(&tx, vec![(id, None)]).await?;
     batch.record(Entry {

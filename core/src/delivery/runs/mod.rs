@@ -8,6 +8,7 @@
 mod model;
 pub mod pipeline;
 mod rules;
+mod view;
 
 #[cfg(feature = "store")]
 mod error;
@@ -26,15 +27,16 @@ pub use crate::targets::variables::RunVariable;
 #[cfg(feature = "store")]
 pub use error::RunError;
 pub use model::{
-    ArtifactName, ArtifactView, BreakGlass, CarryOver, EndReason, LogPage, NewRun, Run, RunFilter, Step,
-    StepPhase, Waiting,
+    ArtifactName, ArtifactView, BreakGlass, CarryOver, EndReason, LogPage, NewRun, Run, RunFilter, RunSearch,
+    Step, StepPhase, Waiting,
 };
 pub use pipeline::steps_of;
 pub use rules::{ApprovalFacts, approval_digest, has_changes};
 #[cfg(feature = "store")]
 pub use service::{
-    approvals, artifacts, baselines, chart_logins, comments, downloads, gates, locks, logs, plans, reports,
-    retention, scan_results, scheduled, steps, sweeps, touched, variables,
+    approvals, artifacts, baselines, chart_logins, comments, costs, downloads, gates, locks, logs, plans,
+    reports, retention, scan_results, scheduled, steps, sweeps, touched, variables, views,
 };
 #[cfg(feature = "store")]
 pub(crate) use service::{batches, carry_over, followers, ordered};
+pub use view::{CostChange, RunAction, RunActions, RunPullRequest, RunView};

@@ -133,10 +133,14 @@ pub struct Waiting {
     pub position: i64,
     /// Description of what the run is waiting for.
     pub reason: String,
+    /// The run that `reason` refers to: the workspace's active run, or the one that blocked the workspace.
+    #[serde(default)]
+    pub blocking_run_id: Option<RunId>,
 }
 
-/// A Terraform or Helm run in a workspace.
+/// The fields that a run itself stores.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = RunRecord)]
 pub struct Run {
     /// Run ID.
     pub id: RunId,
@@ -259,6 +263,19 @@ pub struct RunFilter {
     pub status: Option<RunStatus>,
     /// Of one command.
     pub command: Option<RunCommand>,
+}
+
+/// A [`RunFilter`] with further conditions. A run must meet all of them.
+#[derive(Clone, Debug, Default)]
+pub struct RunSearch {
+    /// Workspace, status and command.
+    pub filter: RunFilter,
+    /// In one of these statuses; empty for any.
+    pub statuses: Vec<RunStatus>,
+    /// With this [`Run::trigger_source`].
+    pub trigger: Option<String>,
+    /// Started by this user.
+    pub triggered_by: Option<UserId>,
 }
 
 /// The run phase that a step belongs to.

@@ -34,6 +34,11 @@ impl Decimal {
         Self::rounded(self.0.checked_mul(factor.0)?)
     }
 
+    /// The nearest float, for display only.
+    pub fn to_f64(self) -> f64 {
+        self.to_string().parse().expect("a decimal is written as digits and a point")
+    }
+
     fn rounded(number: Number) -> Option<Self> {
         let number = number.round_dp_with_strategy(PLACES as u32, RoundingStrategy::MidpointAwayFromZero);
         (number.abs() <= MAX.0).then_some(Self(number))

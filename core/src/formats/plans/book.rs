@@ -206,7 +206,11 @@ impl PlanIndex {
 impl PageRange {
     /// Reads the page from the bytes of its range.
     pub fn read(&self, bytes: &[u8]) -> Result<Vec<PlanChange>, BookUnreadable> {
-        let lines = bytes.split(|byte| *byte == b'\n').skip(self.skip).take(self.take);
-        Ok(lines.map(serde_json::from_slice).collect::<Result<_, _>>()?)
+        Ok(self.lines(bytes).map(serde_json::from_slice).collect::<Result<_, _>>()?)
+    }
+
+    /// The JSON of each change of the page, from the bytes of its range.
+    pub(crate) fn lines<'a>(&self, bytes: &'a [u8]) -> impl Iterator<Item = &'a [u8]> + use<'a> {
+        bytes.split(|byte| *byte == b'\n').skip(self.skip).take(self.take)
     }
 }

@@ -77,6 +77,9 @@ pub struct StepReport {
     /// Facts learned by the step that pin the run: the clone reports `commit`, the tool step `tool` and its version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<String>,
+    /// The first line of the message of `commit`. Older executors omit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commit_subject: Option<String>,
     /// The tool that will plan: `terraform` or `tofu`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tool: Option<String>,

@@ -316,6 +316,7 @@ pub const RULES: &[Rule] = &[
     get   ("/runs/{id}/comments",                                     May(Read),                      Run),
     post  ("/runs/{id}/comments",                                     May(CommentRuns),               Run),
     delete("/runs/{id}/comments/{comment_id}",                        May(CommentRuns),               Run),
+    get   ("/runs/{id}/costs",                                        May(Read),                      Run),
     get   ("/runs/{id}/findings",                                     May(ReadLogs),                  Run),
     get   ("/runs/{id}/logs",                                         May(ReadLogs),                  Run),
     get   ("/runs/{id}/plan",                                         May(Read),                      Run),

@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::delivery::approval_rules::{self, ApprovalRule, NewApprovalRule};
-use plumbline_core::delivery::runs::approvals::{self, Approvals};
+use plumbline_core::delivery::runs::views::{self, ApprovalsView};
 use plumbline_core::formats::ids::{ApprovalRuleId, RunId};
 use plumbline_core::platform::page::Page;
 use utoipa_axum::router::OpenApiRouter;
@@ -65,11 +65,11 @@ async fn delete_approval_rule(
 
 /// Get a run's approvals. Shows who approved the plan and which approval rules are not yet satisfied.
 #[utoipa::path(get, path = "/runs/{id}/approvals", tag = "approvals", params(("id" = Uuid, Path)),
-    responses((status = 200, body = Approvals)))]
+    responses((status = 200, body = ApprovalsView)))]
 async fn get_run_approvals(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
-) -> Result<Json<Approvals>, Problem> {
-    Ok(Json(approvals::standing(&deps, &ctx, id).await?))
+) -> Result<Json<ApprovalsView>, Problem> {
+    Ok(Json(views::standing(&deps, &ctx, id).await?))
 }

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
-use plumbline_core::delivery::runs::Run;
+use plumbline_core::delivery::runs::RunView;
 use plumbline_core::delivery::runs::approvals::{self, Approval};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::ids::RunId;
@@ -39,17 +39,17 @@ struct Approve {
 /// approve. If approval rules require more, the run keeps waiting; see `GET /runs/{id}/approvals`.
 #[utoipa::path(post, path = "/approvals/{run_id}/approve", tag = "approvals", params(("run_id" = Uuid, Path)),
     request_body = Approve, responses(
-        (status = 200, body = Run, description = "The run, either applying or awaiting more approvals."),
+        (status = 200, body = RunView, description = "The run, either applying or awaiting more approvals."),
         (status = 409, description = "The run is not awaiting approval, the plan is stale, expired or has changed, a gate failed, or the approval does not count.")))]
 async fn approve_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(run_id): Path<RunId>,
     Body(request): Body<Approve>,
-) -> Result<Json<Run>, Problem> {
+) -> Result<Json<RunView>, Problem> {
     let Approve { comment, digest: seen, break_glass } = request;
     let run = approvals::approve(&deps, &ctx, run_id, &Approval { comment, seen, break_glass }).await?;
-    Ok(Json(run))
+    super::runs::view(&deps, run).await
 }
 
 /// Request to reject a run.
@@ -64,13 +64,13 @@ struct Reject {
 /// Reject a run's plan and cancel the run.
 #[utoipa::path(post, path = "/approvals/{run_id}/reject", tag = "approvals", params(("run_id" = Uuid, Path)),
     request_body = Reject, responses(
-        (status = 200, body = Run, description = "The cancelled run."),
+        (status = 200, body = RunView, description = "The cancelled run."),
         (status = 409, description = "The run is not awaiting approval.")))]
 async fn reject_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(run_id): Path<RunId>,
     Body(request): Body<Reject>,
-) -> Result<Json<Run>, Problem> {
-    Ok(Json(approvals::reject(&deps, &ctx, run_id, request.comment.as_deref()).await?))
+) -> Result<Json<RunView>, Problem> {
+    super::runs::view(&deps, approvals::reject(&deps, &ctx, run_id, request.comment.as_deref()).await?).await
 }

@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::delivery::drift::{DriftReport, DriftSummary, FleetDriftScan, service};
-use plumbline_core::delivery::runs::Run;
+use plumbline_core::delivery::runs::{RunView, views};
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::page::PageRequest;
 use plumbline_core::targets::workspaces::DriftStatus;
@@ -79,7 +79,7 @@ async fn get_drift_report(
 /// Check one workspace for drift. Its report is updated when the run ends.
 #[utoipa::path(post, path = "/drift/{id}/scan", tag = "drift",
     params(("id" = Uuid, Path, description = "Workspace ID."), ("Idempotency-Key" = Option<String>, Header)),
-    responses((status = 202, body = Run, description = "The drift check is queued.")))]
+    responses((status = 202, body = RunView, description = "The drift check is queued.")))]
 async fn start_drift_scan(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
@@ -88,7 +88,7 @@ async fn start_drift_scan(
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, ()| {
         let run = service::check(tx, &deps, &ctx, id).await?;
-        Ok(Created::later(format!("/api/v1/runs/{}", run.id), run))
+        Ok(Created::later(format!("/api/v1/runs/{}", run.id), views::of(tx, run).await?))
     })
     .await
 }

@@ -33,6 +33,7 @@ mod rekeys;
 mod repositories;
 mod resources;
 mod run_comments;
+mod run_statuses;
 mod runs;
 mod schedules;
 mod sessions;

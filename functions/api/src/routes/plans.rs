@@ -6,9 +6,9 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::downloads;
-use plumbline_core::delivery::runs::plans::{self, ChangeFilter, PlanChanges, PlanView};
+use plumbline_core::delivery::runs::plans::{self, ChangeFilter, ChangeSearch, PlanChanges, PlanView};
 use plumbline_core::formats::ids::RunId;
-use plumbline_core::formats::plans::{PlanAction, PlanGraph, RiskClass};
+use plumbline_core::formats::plans::{ChangeKind, PlanAction, PlanGraph, RiskClass};
 use plumbline_core::formats::protocol::ArtifactKind;
 use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
@@ -49,7 +49,11 @@ struct ListChanges {
     action: Option<PlanAction>,
     /// Filter by resource address.
     address: Option<String>,
-    /// Maximum number of changes per page, up to 50.
+    /// Filter by type of plan entry.
+    kind: Option<ChangeKind>,
+    /// Filter by a part of the address, in any letter case.
+    q: Option<String>,
+    /// Maximum number of changes per page, up to 500. Defaults to 50.
     limit: Option<usize>,
     /// The `next_cursor` value from the previous page.
     cursor: Option<usize>,
@@ -65,7 +69,8 @@ async fn list_plan_changes(
     Query(query): Query<ListChanges>,
 ) -> Result<Json<PlanChanges>, Problem> {
     let filter = ChangeFilter { risk: query.risk, action: query.action, address: query.address };
-    Ok(Json(plans::changes(&deps, &ctx, id, &filter, (query.cursor, query.limit)).await?))
+    let search = ChangeSearch { filter, kind: query.kind, text: query.q };
+    Ok(Json(plans::search(&deps, &ctx, id, &search, (query.cursor, query.limit)).await?))
 }
 
 /// Get a plan's resource dependency graph.

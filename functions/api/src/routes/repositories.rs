@@ -9,7 +9,7 @@ use plumbline_core::delivery::repositories::{
     self, ConnectRepository, ConnectedRepository, Delivery, Repository, RepositoryChange, WorkspaceGit,
     WorkspaceGitChange,
 };
-use plumbline_core::delivery::runs::Run;
+use plumbline_core::delivery::runs::RunView;
 use plumbline_core::formats::ids::{RepositoryId, RunId, WorkspaceId};
 use plumbline_core::platform::page::{Page, PageRequest};
 use serde::Deserialize;
@@ -152,15 +152,15 @@ async fn update_workspace_git(
 
 /// Release a run that is waiting for an upstream workspace. It starts although that workspace has not applied its change.
 #[utoipa::path(post, path = "/runs/{id}/release", tag = "runs", params(("id" = Uuid, Path)), responses(
-    (status = 200, body = Run, description = "The updated run."),
+    (status = 200, body = RunView, description = "The updated run."),
     (status = 422, description = "The run is not waiting for an upstream workspace."),
 ))]
 async fn release_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
-) -> Result<Json<Run>, Problem> {
-    Ok(Json(repositories::dependencies::release(&deps, &ctx, id).await?))
+) -> Result<Json<RunView>, Problem> {
+    super::runs::view(&deps, repositories::dependencies::release(&deps, &ctx, id).await?).await
 }
 
 // `If-None-Match` is ignored, because a sync changes `synced_at` and `last_error` without a new version.

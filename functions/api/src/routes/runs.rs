@@ -5,20 +5,23 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
+use plumbline_core::delivery::runs::costs::{self, RunCosts};
 use plumbline_core::delivery::runs::downloads::Download;
 use plumbline_core::delivery::runs::touched::{self, UnrecordedResources};
 use plumbline_core::delivery::runs::{
-    self, ArtifactName, ArtifactView, LogPage, NewRun, Run, RunError, RunFilter, RunOptions, RunStatus,
-    RunVariable, Step,
+    self, ArtifactName, ArtifactView, LogPage, NewRun, Run, RunError, RunFilter, RunOptions, RunSearch,
+    RunVariable, RunView, Step,
 };
-use plumbline_core::formats::ids::{RunId, WorkspaceId};
+use plumbline_core::formats::ids::{RunId, UserId, WorkspaceId};
 use plumbline_core::formats::protocol::RunCommand;
+use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::page::{Page, PageRequest};
 use serde::{Deserialize, Serialize};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 use uuid::Uuid;
 
+use super::run_statuses::RunStatuses;
 use crate::body::{Body, Path, Query};
 use crate::caller::Caller;
 use crate::idempotency::{Created, Once};
@@ -33,10 +36,22 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
         .routes(routes!(promote_run))
         .routes(routes!(repeat_run))
         .routes(routes!(list_run_steps))
+        .routes(routes!(get_run_costs))
         .routes(routes!(get_run_log))
         .routes(routes!(list_run_artifacts))
         .routes(routes!(download_run_artifact))
         .routes(routes!(list_unrecorded_resources))
+}
+
+/// Adds names and totals to runs that the caller has read, with one query. Takes a connection, so hold none.
+pub(crate) async fn views(deps: &Deps, ctx: &Ctx, found: Vec<Run>) -> Result<Vec<RunView>, Problem> {
+    Ok(runs::views::of_all(deps, ctx, found).await?)
+}
+
+/// [`views`] for the response about one run.
+pub(super) async fn view(deps: &Deps, run: Run) -> Result<Json<RunView>, Problem> {
+    let conn = deps.db.conn().await?;
+    Ok(Json(runs::views::of(&conn, run).await?))
 }
 
 /// Request to create a run.
@@ -76,7 +91,7 @@ struct CreateRun {
 /// Create a run. A run that can change the workspace waits while another run holds the workspace.
 #[utoipa::path(post, path = "/runs", tag = "runs", request_body = CreateRun,
     params(("Idempotency-Key" = Option<String>, Header)),
-    responses((status = 201, body = Run, description = "The run is queued or waiting.")))]
+    responses((status = 201, body = RunView, description = "The run is queued or waiting.")))]
 async fn create_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
@@ -96,7 +111,7 @@ async fn create_run(
             options: request.options,
         };
         let run = runs::service::trigger(tx, &deps, &ctx, &new).await?;
-        Ok(Created::at(format!("/api/v1/runs/{}", run.id), run))
+        Ok(Created::at(format!("/api/v1/runs/{}", run.id), runs::views::of(tx, run).await?))
     })
     .await
 }
@@ -108,8 +123,13 @@ async fn create_run(
 struct ListRuns {
     /// Filter by workspace.
     workspace_id: Option<WorkspaceId>,
-    /// Filter by status.
-    status: Option<RunStatus>,
+    /// Filter by status. Separate several statuses with commas.
+    #[param(inline)]
+    status: Option<RunStatuses>,
+    /// Filter by `trigger_source`.
+    trigger: Option<String>,
+    /// Filter by the user who started the run.
+    triggered_by: Option<UserId>,
     /// Filter by command.
     command: Option<RunCommand>,
     /// Maximum number of items per page.
@@ -120,26 +140,32 @@ struct ListRuns {
 
 /// List runs, newest first.
 #[utoipa::path(get, path = "/runs", tag = "runs", params(ListRuns),
-    responses((status = 200, body = Page<Run>)))]
+    responses((status = 200, body = Page<RunView>)))]
 async fn list_runs(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListRuns>,
-) -> Result<Json<Page<Run>>, Problem> {
-    let filter = RunFilter { workspace_id: query.workspace_id, status: query.status, command: query.command };
+) -> Result<Json<Page<RunView>>, Problem> {
+    let search = RunSearch {
+        filter: RunFilter { workspace_id: query.workspace_id, status: None, command: query.command },
+        statuses: query.status.unwrap_or_default().0,
+        trigger: query.trigger,
+        triggered_by: query.triggered_by,
+    };
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(runs::service::list(&deps, &ctx, &filter, page).await?))
+    let Page { items, next_cursor } = runs::service::search(&deps, &ctx, &search, page).await?;
+    Ok(Json(Page { items: views(&deps, &ctx, items).await?, next_cursor }))
 }
 
 /// Get a run.
 #[utoipa::path(get, path = "/runs/{id}", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 200, body = Run)))]
+    responses((status = 200, body = RunView)))]
 async fn get_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
-) -> Result<Json<Run>, Problem> {
-    Ok(Json(runs::service::get(&deps, &ctx, id).await?))
+) -> Result<Json<RunView>, Problem> {
+    Ok(Json(runs::views::get(&deps, &ctx, id).await?))
 }
 
 /// Request to cancel a run.
@@ -154,15 +180,15 @@ struct CancelRun {
 /// Cancel a run. Takes effect immediately before the apply starts; a running apply is interrupted and fails.
 #[utoipa::path(post, path = "/runs/{id}/cancel", tag = "runs", params(("id" = Uuid, Path)),
     request_body = CancelRun, responses(
-        (status = 200, body = Run, description = "The updated run."),
+        (status = 200, body = RunView, description = "The updated run."),
         (status = 409, description = "The run has already finished.")))]
 async fn cancel_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
     Body(request): Body<CancelRun>,
-) -> Result<Json<Run>, Problem> {
-    Ok(Json(runs::service::cancel(&deps, &ctx, id, request.reason.as_deref()).await?))
+) -> Result<Json<RunView>, Problem> {
+    view(&deps, runs::service::cancel(&deps, &ctx, id, request.reason.as_deref()).await?).await
 }
 
 /// An empty object.
@@ -173,7 +199,7 @@ struct PromoteRun {}
 /// Promote a finished plan-only run to a run that can be applied.
 #[utoipa::path(post, path = "/runs/{id}/promote", tag = "runs", request_body = PromoteRun,
     params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
-    responses((status = 201, body = Run, description = "The new run, which creates a new plan.")))]
+    responses((status = 201, body = RunView, description = "The new run, which creates a new plan.")))]
 async fn promote_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
@@ -182,7 +208,7 @@ async fn promote_run(
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, PromoteRun {}| {
         let run = runs::service::promote(tx, &deps, &ctx, id).await?;
-        Ok(Created::at(format!("/api/v1/runs/{}", run.id), run))
+        Ok(Created::at(format!("/api/v1/runs/{}", run.id), runs::views::of(tx, run).await?))
     })
     .await
 }
@@ -200,7 +226,7 @@ struct RepeatRun {
 #[utoipa::path(post, path = "/runs/{id}/repeat", tag = "runs", request_body = RepeatRun,
     params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = Run, description = "The new run."),
+        (status = 201, body = RunView, description = "The new run."),
         (status = 409, description = "The run has not finished, or its variables have been purged.")))]
 async fn repeat_run(
     State(deps): State<Deps>,
@@ -210,7 +236,7 @@ async fn repeat_run(
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, request| {
         let run = runs::service::repeat(tx, &deps, &ctx, id, request.at_same_commit).await?;
-        Ok(Created::at(format!("/api/v1/runs/{}", run.id), run))
+        Ok(Created::at(format!("/api/v1/runs/{}", run.id), runs::views::of(tx, run).await?))
     })
     .await
 }
@@ -231,6 +257,18 @@ async fn list_run_steps(
     Path(id): Path<RunId>,
 ) -> Result<Json<Items<Step>>, Problem> {
     Ok(Json(Items { items: runs::service::steps(&deps, &ctx, id).await? }))
+}
+
+/// Get a run's cost estimate. Resources are omitted unless the caller can read logs.
+#[utoipa::path(get, path = "/runs/{id}/costs", tag = "runs", params(("id" = Uuid, Path)), responses(
+    (status = 200, body = RunCosts),
+    (status = 404, description = "The run does not exist, or has no cost estimate.")))]
+async fn get_run_costs(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<RunId>,
+) -> Result<Json<RunCosts>, Problem> {
+    Ok(Json(costs::get(&deps, &ctx, id).await?))
 }
 
 /// Which part of which log.

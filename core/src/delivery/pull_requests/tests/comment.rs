@@ -89,7 +89,10 @@ fn filled_with(text: &str) -> Report {
             gates: vec![gate(Verdict::Broken, text)],
             ..ended(RunStatus::Failed, EndReason::GateClosed, text)
         },
-        Run { waiting: Some(Waiting { position: 1, reason: owned() }), ..run(RunStatus::Pending) },
+        Run {
+            waiting: Some(Waiting { position: 1, reason: owned(), blocking_run_id: None }),
+            ..run(RunStatus::Pending)
+        },
         compared(RunStatus::AwaitingApproval, &[text], Some(text)),
         empty_plan(),
     ];

@@ -70,35 +70,18 @@ pub(crate) async fn approve_in(
     let workspace = workspaces::service::lock(tx, ctx.scope, peek.run.workspace_id).await?;
     // Two approvals at once: the second waits above and then finds the run applying.
     let mut run = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    business_units::service::require_in_use::<RunError>(tx, ctx, run.run.business_unit_id).await?;
-    let is_in_advance = is_pull_request_plan(tx, &run.run).await?;
-    if !is_in_advance && !run.run.status.may_become(RunStatus::Applying) {
-        return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Applying });
-    }
     let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
-    if let Some(locked) = workspace.locked.clone().filter(|_| !is_in_advance) {
-        return Err(RunError::WorkspaceLocked(locked));
-    }
-    if run.plan_expired {
-        return Err(RunError::PlanExpired);
-    }
-    let actual = run.run.approval_digest.ok_or(RunError::NotFound("plan"))?;
-    if approval.seen.is_some_and(|seen| seen != actual) {
-        return Err(RunError::DigestMismatch { actual });
-    }
-    check_not_stale(tx, &run).await?;
+    let plan = check_approvable(tx, ctx, &run, &workspace, approval.seen).await?;
     if let Some(reason) = &approval.break_glass {
-        if is_in_advance {
-            let reason =
-                "does not carry over from a pull request; use it on the run that applies the change".into();
-            return Err(RunError::Invalid { field: "break_glass".into(), reason });
-        }
+        plan.check_overridable()?;
         store::break_glass(tx, id, ctx.actor.user_id(), reason).await?;
         run = store::find(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
     }
     gates::check_now(tx, deps, &run).await?;
     comments::keep(tx, deps.ids, ctx, &run, Decision::Approved, comment).await?;
-    if run.run.break_glass.is_none() && !is_enough(tx, deps, ctx, &run, &workspace, actual, comment).await? {
+    if run.run.break_glass.is_none()
+        && !is_enough(tx, deps, ctx, &run, &workspace, plan.digest, comment).await?
+    {
         return Ok(());
     }
     ending::enqueue(tx, deps.ids, TaskKind::RunApply, run.run.business_unit_id, id, ctx.traceparent.clone())
@@ -110,11 +93,64 @@ pub(crate) async fn approve_in(
     approve_as(tx, deps.ids, &run, ctx.actor.clone(), comment, Action::RunApprove).await
 }
 
+/// A plan that can be approved, unless a gate or an approval rule objects.
+pub(super) struct Approvable {
+    pub(super) digest: Sha256Digest,
+    /// Whether it is a pull request's plan, whose approval is carried over to a later run.
+    pub(super) is_in_advance: bool,
+}
+
+impl Approvable {
+    /// Refuses break-glass where it would have no effect.
+    pub(super) fn check_overridable(&self) -> Result<(), RunError> {
+        if self.is_in_advance {
+            let reason =
+                "does not carry over from a pull request; use it on the run that applies the change".into();
+            return Err(RunError::Invalid { field: "break_glass".into(), reason });
+        }
+        Ok(())
+    }
+}
+
+/// The checks of an approval that break-glass does not override. Only reads.
+pub(super) async fn check_approvable(
+    query: &impl Query,
+    ctx: &Ctx,
+    run: &StoredRun,
+    workspace: &Workspace,
+    seen: Option<Sha256Digest>,
+) -> Result<Approvable, RunError> {
+    business_units::service::require_in_use::<RunError>(query, ctx, run.run.business_unit_id).await?;
+    let is_in_advance = is_pull_request_plan(query, &run.run).await?;
+    if !is_in_advance && !run.run.status.may_become(RunStatus::Applying) {
+        return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Applying });
+    }
+    if let Some(locked) = workspace.locked.clone().filter(|_| !is_in_advance) {
+        return Err(RunError::WorkspaceLocked(locked));
+    }
+    if run.plan_expired {
+        return Err(RunError::PlanExpired);
+    }
+    let actual = run.run.approval_digest.ok_or(RunError::NotFound("plan"))?;
+    if seen.is_some_and(|seen| seen != actual) {
+        return Err(RunError::DigestMismatch { actual });
+    }
+    check_not_stale(query, run).await?;
+    Ok(Approvable { digest: actual, is_in_advance })
+}
+
+pub(super) async fn check_rejectable(query: &impl Query, run: &Run) -> Result<(), RunError> {
+    if run.status != RunStatus::AwaitingApproval && !is_pull_request_plan(query, run).await? {
+        return Err(RunError::IllegalMove { from: run.status, to: RunStatus::Cancelled });
+    }
+    Ok(())
+}
+
 /// Whether the run is the latest plan of an open pull request, which can be approved in advance or rejected.
-async fn is_pull_request_plan(tx: &Tx<'_>, run: &Run) -> Result<bool, RunError> {
+pub(super) async fn is_pull_request_plan(query: &impl Query, run: &Run) -> Result<bool, RunError> {
     Ok(run.status == RunStatus::Planned
         && run.pull_request_id.is_some()
-        && store::git::is_current_plan(tx, run.workspace_id, run.id).await?)
+        && store::git::is_current_plan(query, run.workspace_id, run.id).await?)
 }
 
 /// Keeps the approval for the rules about this plan. Returns whether the run can be applied now.
@@ -157,6 +193,7 @@ pub(super) fn approved<'a>(run: &Run, workspace: &'a Workspace, digest: Sha256Di
 
 /// Approval status of a plan.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = ApprovalsRecord)]
 pub struct Approvals {
     /// Approvals given so far.
     pub approvals: Vec<Vote>,
@@ -210,9 +247,7 @@ pub async fn reject(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) ->
     let peek = store::find(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
     workspaces::service::lock(&tx, ctx.scope, peek.run.workspace_id).await?;
     let run = store::lock(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    if run.run.status != RunStatus::AwaitingApproval && !is_pull_request_plan(&tx, &run.run).await? {
-        return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Cancelled });
-    }
+    check_rejectable(&tx, &run.run).await?;
     comments::keep(&tx, deps.ids, ctx, &run, Decision::Rejected, comment).await?;
     let ending = Ending {
         to: RunStatus::Cancelled,

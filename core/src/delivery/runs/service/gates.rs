@@ -11,7 +11,7 @@ use crate::Deps;
 use crate::delivery::gates::service::Facts;
 use crate::delivery::gates::{self, GateKind, GateMode, GateModes, GateReport, GateResult, Refused, Verdict};
 use crate::delivery::runs::store::{self, StoredRun};
-use crate::delivery::runs::{EndReason, RunError, RunStatus};
+use crate::delivery::runs::{EndReason, Run, RunError, RunStatus};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::RunId;
 use crate::formats::protocol::{ArtifactKind, GateSettings, PlanBlocked, RunCommand, RunPhase};
@@ -163,9 +163,18 @@ pub async fn findings(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<GateRepor
 
 /// Refuses a plan that would not pass the gates as they are set now: one may have been closed since it was made.
 pub(super) async fn check_now(query: &impl Query, deps: &Deps, run: &StoredRun) -> Result<(), RunError> {
-    let now = gates::service::modes(query, run.run.business_unit_id, &deps.limits).await?;
-    match gates::refused_now(applicable(now, run.run.command), &run.run.gates, run.run.break_glass.is_some())
-    {
+    check_now_with(query, deps, &run.run, run.run.break_glass.is_some()).await
+}
+
+/// [`check_now`] as it would be with or without an emergency override.
+pub(super) async fn check_now_with(
+    query: &impl Query,
+    deps: &Deps,
+    run: &Run,
+    break_glass: bool,
+) -> Result<(), RunError> {
+    let now = gates::service::modes(query, run.business_unit_id, &deps.limits).await?;
+    match gates::refused_now(applicable(now, run.command), &run.gates, break_glass) {
         Some(refused) => Err(RunError::GateClosed(refused)),
         None => Ok(()),
     }

@@ -1,12 +1,15 @@
 //! Use cases of people: trigger, look, cancel, promote.
 
+mod actions;
 pub mod approvals;
 pub mod artifacts;
 pub mod baselines;
 pub(crate) mod batches;
 pub(crate) mod carry_over;
 pub mod chart_logins;
+mod checks;
 pub mod comments;
+pub mod costs;
 pub mod downloads;
 mod drift;
 pub(super) mod effects;
@@ -27,15 +30,17 @@ pub mod steps;
 pub mod sweeps;
 pub mod touched;
 pub mod variables;
+pub mod views;
 
 use std::time::Duration;
 
 use serde_json::{Value, json};
 
+pub(crate) use self::checks::check_releasable;
 use self::ending::Ending;
 use super::store::insertion::{self, InsertRun};
-use super::store::{self, StoredRun, waiting};
-use super::{EndReason, NewRun, Run, RunError, RunFilter, RunStatus, Step, Waiting, rules};
+use super::store::{self, StoredRun};
+use super::{EndReason, NewRun, Run, RunError, RunFilter, RunSearch, RunStatus, Step, Waiting, rules};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, RunId, UserId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
@@ -78,9 +83,7 @@ pub async fn trigger_proven(
 pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, RunError> {
     ctx.require(Permission::ApplyRuns)?;
     let from = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    if from.run.command != RunCommand::Plan || from.run.status != RunStatus::Planned {
-        return Err(RunError::IllegalMove { from: from.run.status, to: RunStatus::AwaitingApproval });
-    }
+    checks::check_promotable(&from.run)?;
     let new = NewRun {
         command: RunCommand::Apply,
         auto_approve_if_no_changes: false,
@@ -102,11 +105,7 @@ pub async fn repeat(
     at_same_commit: bool,
 ) -> Result<Run, RunError> {
     let from = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    ctx.require(permission_for(from.run.command))?;
-    let has_ended = from.run.status.is_terminal() || from.run.status == RunStatus::Planned;
-    if !has_ended {
-        return Err(RunError::IllegalMove { from: from.run.status, to: RunStatus::Pending });
-    }
+    checks::check_repeatable(ctx, &from.run)?;
     let new = as_asked(tx, deps, &from).await?;
     let commit = from.run.commit_sha.as_deref().filter(|_| at_same_commit);
     if at_same_commit && commit.is_none() {
@@ -118,16 +117,7 @@ pub async fn repeat(
 
 /// What a person would send to get the same run again.
 async fn as_asked(tx: &Tx<'_>, deps: &Deps, from: &StoredRun) -> Result<NewRun, RunError> {
-    // Only a comment or the merge may run the code of a pull request again: they check who asks, and for which commit.
-    if from.run.pull_request_id.is_some() {
-        let reason =
-            "belongs to a pull request; comment `plumb plan` or `plumb apply` there, or merge it".into();
-        return Err(RunError::Invalid { field: "run".into(), reason });
-    }
-    // It would be another run without the values that it was given.
-    if variables::removed_at(tx, from.run.id).await?.is_some() {
-        return Err(RunError::PlanExpired);
-    }
+    checks::check_reusable(tx, &from.run).await?;
     Ok(NewRun {
         workspace_id: from.run.workspace_id,
         command: from.run.command,
@@ -199,17 +189,7 @@ async fn create_in(
     origin: &Origin<'_>,
 ) -> Result<Run, RunError> {
     let mutates = new.command.mutates();
-    if let Some(blocked) = workspace.blocked.as_ref().filter(|_| mutates) {
-        return Err(RunError::WorkspaceBlocked { reason: blocked.reason.clone() });
-    }
-    let waiting =
-        mutates && (!workspace.takes_next_run() || store::git::is_workspace_held(tx, workspace.id).await?);
-    if waiting {
-        let already = waiting::count_waiting(tx, workspace.id).await?;
-        if already >= deps.limits.waiting_runs_max {
-            return Err(RunError::TooManyWaiting { waiting: already });
-        }
-    }
+    let waiting = checks::admit(tx, deps, workspace, new.command).await?;
     let unit = workspace.business_unit_id;
     crate::targets::variables::effective::measure(tx, unit, workspace.id, &new.variables).await?;
     let id = asker.run_id;
@@ -304,13 +284,18 @@ pub fn permission_for(command: RunCommand) -> Permission {
 pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
-    let found = store::find(&conn, ctx.scope.unit(), id).await?;
-    let mut run = found.ok_or(RunError::NotFound("run"))?.run;
+    Ok(get_with_hold(&conn, ctx, id).await?.run)
+}
+
+/// Reads a run, and shows a pause or a freeze that holds it as the reason it waits.
+async fn get_with_hold(query: &impl Query, ctx: &Ctx, id: RunId) -> Result<StoredRun, RunError> {
+    let mut stored = store::find(query, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    let run = &mut stored.run;
     if run.waiting.is_none() && run.completed_at.is_none() && run.status != RunStatus::AwaitingApproval {
-        let held = tasks::holds::find_reason(&conn, id.0).await?;
-        run.waiting = held.map(|reason| Waiting { position: 0, reason });
+        let held = tasks::holds::find_reason(query, id.0).await?;
+        run.waiting = held.map(|reason| Waiting { position: 0, reason, blocking_run_id: None });
     }
-    Ok(run)
+    Ok(stored)
 }
 
 /// Those of the runs that exist, in no order.
@@ -360,9 +345,36 @@ pub async fn list(
     filter: &RunFilter,
     page: PageRequest,
 ) -> Result<Page<Run>, RunError> {
+    search(deps, ctx, &RunSearch { filter: filter.clone(), ..RunSearch::default() }, page).await
+}
+
+/// Every value of [`Run::trigger_source`].
+const TRIGGERS: [&str; 9] = [
+    "user",
+    "promotion",
+    "repetition",
+    "schedule",
+    ordered::SOURCE,
+    batches::PUSH,
+    batches::PULL_REQUEST,
+    batches::DEPENDENCY,
+    scheduled::DRIFT_SOURCE,
+];
+
+/// [`list`] with more filters.
+pub async fn search(
+    deps: &Deps,
+    ctx: &Ctx,
+    wanted: &RunSearch,
+    page: PageRequest,
+) -> Result<Page<Run>, RunError> {
     ctx.require(Permission::Read)?;
+    if wanted.trigger.as_deref().is_some_and(|trigger| !TRIGGERS.contains(&trigger)) {
+        let reason = format!("must be one of {}", TRIGGERS.join(", "));
+        return Err(RunError::Invalid { field: "trigger".into(), reason });
+    }
     let conn = deps.db.conn().await?;
-    let rows = store::list(&conn, ctx.scope.unit(), ctx.workspaces_param(), filter, page).await?;
+    let rows = store::list(&conn, ctx.scope.unit(), ctx.workspaces_param(), wanted, page).await?;
     Ok(Page::from_rows(rows, page.limit, |run| run.id.0))
 }
 
@@ -401,9 +413,7 @@ pub(crate) async fn cancel_by(
     ctx.require(permission_for(peek.run.command))?;
     workspaces::service::lock(tx, ctx.scope, peek.run.workspace_id).await?;
     let run = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
-    if run.run.completed_at.is_some() {
-        return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Cancelled });
-    }
+    checks::check_cancellable(ctx, &run.run)?;
     cancel_in(tx, deps, &run, ctx.actor.clone(), EndReason::Cancelled, reason).await
 }
 

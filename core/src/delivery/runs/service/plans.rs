@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use bytes::Bytes;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -11,19 +12,21 @@ use crate::Deps;
 use crate::delivery::runs::{Run, RunError, store};
 use crate::formats::ids::RunId;
 use crate::formats::plans::{
-    BookUnreadable, INDEX_BYTES_MAX, PlanAction, PlanChange, PlanGraph, PlanIndex, PlanRisk, PlanSummary,
-    RiskClass, RiskCount,
+    BookUnreadable, ChangeKind, INDEX_BYTES_MAX, PlanAction, PlanChange, PlanGraph, PlanIndex, PlanRisk,
+    PlanSummary, RiskClass, RiskCount,
 };
 use crate::formats::protocol::ArtifactKind;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::DbError;
 
-/// Changes in one answer. One has 48 KiB of attributes at most, and an answer of a function has room for six megabytes.
-const CHANGES_MAX: usize = 50;
+/// Changes on a page, by default and at most.
+const PAGE_CHANGES: usize = 50;
+const PAGE_CHANGES_MAX: usize = 500;
+/// A Lambda response holds 6 MB, and escaping can double the size of a JSON body.
+const PAGE_BYTES_MAX: usize = 2_500_000;
 
-/// Changes that are read at a time to find some of them, and how often that is done for one answer.
-const SEARCHED: usize = 250;
-const SEARCHES_MAX: usize = 8;
+/// Changes that a search holds in memory at a time. Each has at most 48 KiB of attributes.
+const SEARCHED: usize = 1_000;
 
 /// Summary of a run's plan.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
@@ -52,26 +55,57 @@ pub struct ChangeFilter {
     pub address: Option<String>,
 }
 
-impl ChangeFilter {
-    /// Whether changes must be read to know which ones are wanted: those of one class stand together.
-    fn searches(&self) -> bool {
-        self.action.is_some() || self.address.is_some()
+/// A [`ChangeFilter`] with further conditions. A change must meet all of them.
+#[derive(Clone, Debug, Default)]
+pub struct ChangeSearch {
+    /// Risk, action and exact address.
+    pub filter: ChangeFilter,
+    /// Those of this kind.
+    pub kind: Option<ChangeKind>,
+    /// Those whose address contains this text, in any letter case.
+    pub text: Option<String>,
+}
+
+impl ChangeSearch {
+    /// Whether every change must be read to count the matches. The index locates and counts those of one risk class.
+    fn scans(&self) -> bool {
+        self.filter.action.is_some()
+            || self.filter.address.is_some()
+            || self.kind.is_some()
+            || self.text.is_some()
     }
 
-    fn takes(&self, change: &PlanChange) -> bool {
-        self.action.is_none_or(|action| change.action == action)
-            && self.address.as_ref().is_none_or(|address| change.address == *address)
+    fn takes(&self, change: &Heading) -> bool {
+        self.filter.action.is_none_or(|action| change.action == action)
+            && self.filter.address.as_ref().is_none_or(|address| change.address == *address)
+            && self.kind.is_none_or(|kind| change.kind == kind)
+            && self
+                .text
+                .as_ref()
+                .is_none_or(|text| change.address.to_lowercase().contains(&text.to_lowercase()))
     }
+}
+
+/// The part of a [`PlanChange`] that a search needs. Skipping the attributes makes it cheap to parse.
+#[derive(Deserialize)]
+struct Heading {
+    address: String,
+    kind: ChangeKind,
+    action: PlanAction,
 }
 
 /// A page of a plan's changes.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct PlanChanges {
-    /// The changes, highest risk first. A page can be short or empty even if more pages follow.
+    /// The changes, highest risk first. A page of large changes can be short even if more pages follow.
     pub items: Vec<PlanChange>,
     /// Pass as `cursor` to get the next page. Omitted on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_cursor: Option<String>,
+    /// Number of changes that match the filters, on all pages.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub total: usize,
 }
 
 /// The plan of a run.
@@ -92,36 +126,29 @@ pub async fn changes(
     ctx: &Ctx,
     id: RunId,
     filter: &ChangeFilter,
-    (mut cursor, limit): (Option<usize>, Option<usize>),
+    page: (Option<usize>, Option<usize>),
+) -> Result<PlanChanges, RunError> {
+    search(deps, ctx, id, &ChangeSearch { filter: filter.clone(), ..ChangeSearch::default() }, page).await
+}
+
+/// [`changes`] with more filters.
+pub async fn search(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+    wanted: &ChangeSearch,
+    (cursor, limit): (Option<usize>, Option<usize>),
 ) -> Result<PlanChanges, RunError> {
     let (run, views) = find(deps, ctx, id).await?;
-    let limit = limit.unwrap_or(CHANGES_MAX).clamp(1, CHANGES_MAX);
-    let (at_a_time, times) = if filter.searches() { (SEARCHED, SEARCHES_MAX) } else { (limit, 1) };
-    let mut items = Vec::new();
-    for _ in 0..times {
-        let page = views.index.page(filter.risk, cursor, at_a_time);
-        let changes = page.read(&views.read(deps, &page.range).await?).map_err(unreadable)?;
-        cursor = page.next_cursor;
-        for (at, change) in (page.from..).zip(changes) {
-            if items.len() == limit {
-                cursor = Some(at);
-                break;
-            }
-            if filter.takes(&change) {
-                items.push(change);
-            }
-        }
-        if cursor.is_none() || items.len() == limit {
-            break;
-        }
-    }
+    let limit = limit.unwrap_or(PAGE_CHANGES).clamp(1, PAGE_CHANGES_MAX);
+    let mut found = views.search(deps, wanted, cursor.unwrap_or(0), limit).await?;
     if ctx.require(Permission::ReadLogs).is_ok() {
         let what = json!({ "artifact": ArtifactKind::PlanViews });
         reading::record(&deps.db.conn().await?, &run, ctx, what).await?;
     } else {
-        items.iter_mut().for_each(PlanChange::leave_out_values);
+        found.items.iter_mut().for_each(PlanChange::leave_out_values);
     }
-    Ok(PlanChanges { items, next_cursor: cursor.map(|at| at.to_string()) })
+    Ok(found)
 }
 
 /// The first changes of a plan, highest risk first, and how many more there are. None if the plan has no views.
@@ -129,10 +156,9 @@ pub(crate) async fn first_changes(deps: &Deps, id: RunId) -> Result<(Vec<PlanCha
     let found = artifacts::find(&deps.db.conn().await?, id, ArtifactKind::PlanViews).await?;
     let Some(found) = found else { return Ok((Vec::new(), 0)) };
     let views = Views::open(deps, found.key).await?;
-    let page = views.index.page(None, None, CHANGES_MAX);
+    let page = views.index.page(None, None, PAGE_CHANGES);
     let changes = page.read(&views.read(deps, &page.range).await?).map_err(unreadable)?;
-    let total: usize = views.index.counts.iter().map(|count| count.changes).sum();
-    let left_out = total.saturating_sub(changes.len());
+    let left_out = views.count(None).saturating_sub(changes.len());
     Ok((changes, left_out))
 }
 
@@ -156,6 +182,49 @@ impl Views {
         Ok(Self { key, index: PlanIndex::read(&start).map_err(unreadable)?, start })
     }
 
+    fn count(&self, risk: Option<RiskClass>) -> usize {
+        let counts = self.index.counts.iter().filter(|count| risk.is_none_or(|risk| count.risk == risk));
+        counts.map(|count| count.changes).sum()
+    }
+
+    async fn search(
+        &self,
+        deps: &Deps,
+        wanted: &ChangeSearch,
+        cursor: usize,
+        limit: usize,
+    ) -> Result<PlanChanges, RunError> {
+        let (risk, scans) = (wanted.filter.risk, wanted.scans());
+        // The one change beyond the limit is where the next page starts.
+        let (mut from, at_a_time) = if scans { (0, SEARCHED) } else { (cursor, limit + 1) };
+        let (mut items, mut next, mut matches, mut page_bytes) = (Vec::<PlanChange>::new(), None, 0, 0);
+        loop {
+            let part = self.index.page(risk, Some(from), at_a_time);
+            let bytes = self.read(deps, &part.range).await?;
+            for (at, line) in (part.from..).zip(part.lines(&bytes)) {
+                if scans && !wanted.takes(&parse::<Heading>(line)?) {
+                    continue;
+                }
+                matches += 1;
+                if at < cursor || next.is_some() {
+                    continue;
+                }
+                page_bytes += line.len();
+                if items.len() == limit || (page_bytes > PAGE_BYTES_MAX && !items.is_empty()) {
+                    next = Some(at);
+                } else {
+                    items.push(parse(line)?);
+                }
+            }
+            match part.next_cursor {
+                Some(rest) if scans => from = rest,
+                _ => break,
+            }
+        }
+        let total = if scans { matches } else { self.count(risk) };
+        Ok(PlanChanges { items, next_cursor: next.map(|at| at.to_string()), total })
+    }
+
     async fn read(&self, deps: &Deps, range: &Range<u64>) -> Result<Bytes, RunError> {
         let known = usize::try_from(range.start).ok().zip(usize::try_from(range.end).ok());
         match known {
@@ -174,6 +243,10 @@ async fn find(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<(Run, Views), RunErro
     drop(conn);
     let views = views.filter(|_| run.plan_sha256.is_some()).ok_or(RunError::NotFound("plan"))?;
     Ok((run.run, Views::open(deps, views.key).await?))
+}
+
+fn parse<T: DeserializeOwned>(line: &[u8]) -> Result<T, RunError> {
+    serde_json::from_slice(line).map_err(|error| unreadable(error.into()))
 }
 
 /// An executor wrote it and its digest was checked: whoever reads it finds a fault of ours.

@@ -4,7 +4,7 @@ use super::reports::require_lease;
 use crate::Deps;
 use crate::delivery::runs::{RunError, pipeline, rules, store};
 use crate::formats::protocol::{StepReport, StepStatus};
-use crate::formats::repositories::is_commit_id;
+use crate::formats::repositories::{commit_subject, is_commit_id};
 use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::db::Query;
 use crate::targets::workspaces::{Tool, check_version};
@@ -78,7 +78,8 @@ async fn set_step(
 
 const PIN: &str = "
     UPDATE runs
-    SET commit_sha = coalesce(commit_sha, $2), tool_version = coalesce(tool_version, $3), tool = coalesce(tool, $4)
+    SET commit_sha = coalesce(commit_sha, $2), tool_version = coalesce(tool_version, $3), tool = coalesce(tool, $4),
+        commit_subject = coalesce(commit_subject, $5)
     WHERE id = $1 AND coalesce(commit_sha = $2, true) AND coalesce(tool_version = $3, true)
       AND coalesce(tool = $4, true)";
 
@@ -98,8 +99,9 @@ async fn pin(
     if report.tool_version.as_deref().is_some_and(|version| check_version(version).is_err()) {
         return Err(RunError::Step { position, reason: "the tool version must be an exact version" });
     }
+    let subject = report.commit.as_ref().and(report.commit_subject.as_deref()).and_then(commit_subject);
     let pinned = [&report.commit, &report.tool_version, &report.tool];
-    if query.execute(PIN, &[&caller.run_id, pinned[0], pinned[1], pinned[2]]).await? == 0 {
+    if query.execute(PIN, &[&caller.run_id, pinned[0], pinned[1], pinned[2], &subject]).await? == 0 {
         return Err(RunError::Step { position, reason: "the run is pinned to another commit or tool" });
     }
     Ok(())

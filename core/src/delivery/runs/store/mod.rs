@@ -6,20 +6,21 @@ pub(super) mod insertion;
 pub(super) mod ordered;
 pub(super) mod steps;
 pub(super) mod sweeps;
+pub(super) mod views;
 pub(super) mod waiting;
 
 use chrono::{DateTime, Utc};
 use serde_json::Value;
 
 use super::rules::{self, ApprovalFacts, Hold};
-use super::{BreakGlass, EndReason, PlanSummary, Run, RunFilter, RunStatus, Waiting, pipeline};
+use super::{BreakGlass, EndReason, PlanSummary, Run, RunSearch, RunStatus, Waiting, pipeline};
 use crate::delivery::gates::GateModes;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, RunId, StateVersionId, UserId, WorkspaceId};
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::{ApplyBegun, RunCommand};
 use crate::platform::access::TraceParent;
-use crate::platform::db::{DbError, Query, Row, word};
+use crate::platform::db::{DbError, Param, Query, Row, word};
 use crate::platform::page::PageRequest;
 use crate::targets::cloud_accounts::UsedCredential;
 
@@ -56,7 +57,7 @@ macro_rules! run_columns {
          CASE WHEN r.waiting THEN 1 + (SELECT count(*) FROM runs w WHERE w.workspace_id = r.workspace_id
              AND w.waiting AND w.id < r.id) END AS waiting_position,
          r.pull_request_id, r.base_sha, r.head_ref, r.effect_digest, r.carry_over, r.hold_reason,
-         held.blocked_reason, held.locked_who, held.locked_reason,
+         held.active_run_id, held.blocked_run_id, held.blocked_reason, held.locked_who, held.locked_reason,
          nullif(held.held_by_pull_request_id, r.pull_request_id) IS NOT NULL AS is_workspace_held"
     };
 }
@@ -104,6 +105,9 @@ const LIST: &str = concat!(
         AND ($4::text IS NULL OR r.command = $4)
         AND ($5::uuid IS NULL OR r.id < $5)
         AND ($6::uuid[] IS NULL OR r.workspace_id = ANY ($6))
+        AND ($8::text[] IS NULL OR r.status = ANY ($8))
+        AND ($9::text IS NULL OR r.trigger_source = $9)
+        AND ($10::uuid IS NULL OR r.triggered_by = $10)
       ORDER BY r.id DESC LIMIT $7"
 );
 
@@ -124,6 +128,16 @@ fn hold(row: &Row) -> Hold {
             None => Hold::Run,
         },
     }
+}
+
+fn waiting_at(row: &Row, position: i64) -> Waiting {
+    let hold = hold(row);
+    let blocking_run_id = match hold {
+        Hold::Blocked(_) => row.get("blocked_run_id"),
+        Hold::Run => row.get("active_run_id"),
+        Hold::Locked { .. } | Hold::Upstream(_) | Hold::PullRequest => None,
+    };
+    Waiting { position, reason: rules::waiting_reason(position, hold), blocking_run_id }
 }
 
 fn glass(row: &Row) -> Option<BreakGlass> {
@@ -157,8 +171,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         carry_over: row
             .get::<_, Option<Value>>("carry_over")
             .and_then(|result| serde_json::from_value(result).ok()),
-        waiting: waiting_position
-            .map(|position| Waiting { position, reason: rules::waiting_reason(position, hold(row)) }),
+        waiting: waiting_position.map(|position| waiting_at(row, position)),
         plan_summary: summary.and_then(|summary| serde_json::from_value::<PlanSummary>(summary).ok()),
         gates: serde_json::from_value(row.get("gate_results"))
             .map_err(|_| DbError::Row("runs.gate_results has an invalid format".into()))?,
@@ -284,17 +297,31 @@ pub(super) async fn list(
     query: &impl Query,
     unit: Option<BusinessUnitId>,
     only: Option<Vec<uuid::Uuid>>,
-    filter: &RunFilter,
+    search: &RunSearch,
     page: PageRequest,
 ) -> Result<Vec<Run>, DbError> {
-    let status = filter.status.map(RunStatus::as_str);
-    let command = filter.command.map(RunCommand::as_str);
-    let rows = query
-        .query(
-            LIST,
-            &[&unit, &filter.workspace_id, &status, &command, &page.cursor, &only, &(page.limit + 1)],
-        )
-        .await?;
+    let words: Vec<&str> = search.statuses.iter().map(|status| status.as_str()).collect();
+    let (status, statuses) = match (search.filter.status.map(RunStatus::as_str), words.len()) {
+        (status, 0) => (status, None),
+        // Only an equality lets Postgres read `runs_by_status` in order.
+        (None, 1) => (Some(words[0]), None),
+        (status, _) => (status, Some(words)),
+    };
+    let command = search.filter.command.map(RunCommand::as_str);
+    let limit = page.limit + 1;
+    let params: [&dyn Param; 10] = [
+        &unit,
+        &search.filter.workspace_id,
+        &status,
+        &command,
+        &page.cursor,
+        &only,
+        &limit,
+        &statuses,
+        &search.trigger,
+        &search.triggered_by,
+    ];
+    let rows = query.query(LIST, &params).await?;
     rows.iter().map(|row| stored_run(row).map(|stored| stored.run)).collect()
 }
 

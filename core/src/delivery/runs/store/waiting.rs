@@ -65,6 +65,13 @@ pub(crate) async fn wait_again(query: &impl Query, id: RunId) -> Result<(), DbEr
     Ok(())
 }
 
+const IS_HELD: &str = "SELECT 1 FROM runs WHERE id = $1 AND waiting AND hold_reason IS NOT NULL";
+
+/// Whether a run waits for an upstream workspace.
+pub(crate) async fn is_held(query: &impl Query, id: RunId) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_HELD, &[&id]).await?.is_some())
+}
+
 const COUNT_WAITING: &str = "SELECT count(*) FROM runs WHERE workspace_id = $1 AND waiting";
 
 pub(crate) async fn count_waiting(query: &impl Query, workspace: WorkspaceId) -> Result<i64, DbError> {

@@ -1,0 +1,69 @@
+//! SQL for the names and totals that are shown with a run. Only the API's role may read all of these tables.
+
+use std::collections::HashMap;
+
+use crate::delivery::runs::{CostChange, Run, RunPullRequest, RunView, pipeline};
+use crate::formats::costs::Decimal;
+use crate::formats::ids::{PullRequestId, RunId, UserId};
+use crate::platform::db::{DbError, Query, Row, word};
+use crate::targets::workspaces::WorkspaceKind;
+
+const VIEWS: &str = "
+    SELECT r.id, r.commit_subject, w.name, w.environment, w.kind,
+        coalesce(nullif(t.display_name, ''), t.email) AS triggered_by_name,
+        coalesce(nullif(a.display_name, ''), a.email) AS approved_by_name,
+        p.id AS pull_request_id, p.number, p.title, nullif(p.url, '') AS url,
+        cost.summary ->> 'delta' AS cost_delta, cost.summary ->> 'currency' AS cost_currency
+    FROM runs r JOIN workspaces w ON w.id = r.workspace_id
+    LEFT JOIN users t ON t.id = r.triggered_by
+    LEFT JOIN users a ON a.id = r.approved_by
+    LEFT JOIN pull_requests p ON p.id = r.pull_request_id
+    LEFT JOIN run_steps cost ON cost.run_id = r.id AND cost.name = $2
+    WHERE r.id = ANY ($1)";
+
+/// Keeps the order of `runs`, and omits those that no longer exist.
+pub(crate) async fn views(query: &impl Query, runs: Vec<Run>) -> Result<Vec<RunView>, DbError> {
+    let ids: Vec<RunId> = runs.iter().map(|run| run.id).collect();
+    let rows = query.query(VIEWS, &[&ids, &pipeline::names::COST]).await?;
+    let rows: HashMap<RunId, Row> = rows.into_iter().map(|row| (row.get("id"), row)).collect();
+    runs.into_iter().filter_map(|run| rows.get(&run.id).map(|row| view(run, row))).collect()
+}
+
+fn view(run: Run, row: &Row) -> Result<RunView, DbError> {
+    let pull_request: Option<PullRequestId> = row.get("pull_request_id");
+    Ok(RunView {
+        run,
+        workspace_name: row.get("name"),
+        workspace_environment: row.get("environment"),
+        workspace_kind: word(row, "kind", WorkspaceKind::parse)?,
+        triggered_by_name: row.get("triggered_by_name"),
+        approved_by_name: row.get("approved_by_name"),
+        commit_subject: row.get("commit_subject"),
+        cost_change: cost_change(row),
+        pull_request: pull_request.map(|id| RunPullRequest {
+            id,
+            number: row.get("number"),
+            title: row.get("title"),
+            url: row.get("url"),
+        }),
+        is_stale: None,
+        actions: None,
+    })
+}
+
+/// A step's summary is free-form, so one without these fields means that there is no estimate.
+fn cost_change(row: &Row) -> Option<CostChange> {
+    let delta: Decimal = row.get::<_, Option<&str>>("cost_delta")?.parse().ok()?;
+    Some(CostChange { monthly: delta.to_f64(), currency: row.get::<_, Option<String>>("cost_currency")? })
+}
+
+const USER_NAMES: &str =
+    "SELECT id, coalesce(nullif(display_name, ''), email) FROM users WHERE id = ANY ($1)";
+
+/// Omits users who were deleted.
+pub(crate) async fn user_names(
+    query: &impl Query,
+    ids: Vec<UserId>,
+) -> Result<HashMap<UserId, String>, DbError> {
+    Ok(query.query(USER_NAMES, &[&ids]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
