@@ -1,11 +1,14 @@
 //! Runs from trigger to end, with an executor played by the test: lifecycle, approval, cancellation, fencing.
 
+mod actions;
 mod approvals;
 mod artifacts;
 mod attempts;
+mod costs;
 mod decisions;
 mod empty_plans;
 mod identity;
+mod lists;
 mod plans;
 mod repeats;
 mod requests;
@@ -58,6 +61,7 @@ async fn a_second_run_waits_with_its_position_and_starts_when_the_first_ends() {
     let third = world.trigger("destroy").await;
     assert_eq!(world.run(&second).await["waiting"]["position"], 1);
     assert_eq!(world.run(&third).await["waiting"]["position"], 2);
+    assert_eq!(world.run(&third).await["waiting"]["blocking_run_id"], first);
     assert!(FakeExecutor::try_start(&world.plane).await.is_none(), "a waiting run has no task");
 
     let plan = world.trigger("plan").await;

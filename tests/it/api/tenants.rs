@@ -76,6 +76,7 @@ impl Foreign {
         assert_eq!(status, StatusCode::CREATED, "{run}");
         let executor = FakeExecutor::start(&backend.plane).await;
         executor.log(1, 0, b"cloned").await;
+        executor.estimate_costs().await;
         assert_eq!(executor.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);
         let version = backend.versions().await[0]["id"].clone();
         let token = backend.token.as_str();

@@ -252,3 +252,17 @@ async fn a_waiting_run_says_for_what_it_waits() {
     let said = "waiting: another run is active in the workspace (2 runs ahead)";
     assert_eq!(ran.stderr.matches(said).count(), 1, "{ran:?}");
 }
+
+#[tokio::test]
+async fn show_labels_the_reason_for_waiting_once() {
+    let server = server_with("apply", &[]).await;
+    let plumb = Plumb::signed_in(&server).await;
+    let mut waits = run("apply", "pending");
+    waits["waiting"] = json!({ "position": 1, "reason": "another run is active in the workspace" });
+    server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&waits)]);
+
+    let ran = plumb.run(&["run", "show", RUN]).await;
+
+    let line = ran.stdout.lines().find(|line| line.contains("another run is active")).unwrap();
+    assert_eq!(line.matches("waiting").count(), 1, "{ran:?}");
+}

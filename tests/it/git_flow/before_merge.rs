@@ -43,6 +43,10 @@ async fn a_reviewed_pull_request_is_applied_and_holds_its_workspace_until_the_me
     flow.command(BOB, number, "apply").await;
     assert_eq!(flow.status(&head, "apply").await, Some(Success));
     assert_eq!(flow.holder("net").await, flow.list("pull-requests").await[0]["id"]);
+    let (run, pull_request) = (flow.latest("net").await, flow.list("pull-requests").await.remove(0));
+    for field in ["id", "number", "title", "url"] {
+        assert_eq!(run["pull_request"][field], pull_request[field], "{field}: {run}");
+    }
 
     let own = flow.trigger("net", "apply").await;
     flow.trigger("net", "plan").await;

@@ -56,6 +56,7 @@ async fn after_an_upstream_failure_a_run_waits_until_it_is_released() {
     let held = flow.latest("db").await;
     assert_says(&held["waiting"], "net did not apply");
 
+    assert_eq!(flow.get(&run_path(&held)).await["actions"]["release"]["allowed"], true);
     let release = format!("{}/release", run_path(&held));
     flow.ok("POST", &release, json!({})).await;
     flow.settle().await;

@@ -284,6 +284,7 @@ rows! {
     "GET /api/v1/runs/{id}/comments"                                   nothing RUNS;
     "POST /api/v1/runs/{id}/comments"                                  unit RunComment;
     "DELETE /api/v1/runs/{id}/comments/{comment_id}"                   unit RunCommentDelete;
+    "GET /api/v1/runs/{id}/costs"                                      unit RunRead;
     "GET /api/v1/runs/{id}/findings"                                   unit RunRead;
     "GET /api/v1/runs/{id}/logs"                                       unit RunRead;
     "GET /api/v1/runs/{id}/plan"                                       nothing RUNS;

@@ -5,8 +5,12 @@ use super::*;
 /// Of each kind: created, changed, and a database destroyed.
 const EACH: usize = 70;
 
-/// More changes than one answer or one search has.
+/// More changes than a page of the default size has.
 fn long_plan() -> String {
+    plan_of(3 * EACH)
+}
+
+fn plan_of(changes: usize) -> String {
     let resource = |at: usize| {
         let (action, kind) =
             [("create", "terraform_data"), ("update", "terraform_data"), ("delete", "aws_db_instance")]
@@ -16,7 +20,7 @@ fn long_plan() -> String {
                 "change": { "actions": [action], "before": side(action != "create", 1),
                             "after": side(action != "delete", 2), "before_sensitive": {}, "after_sensitive": {} } })
     };
-    let resources: Vec<Value> = (0..3 * EACH).map(resource).collect();
+    let resources: Vec<Value> = (0..changes).map(resource).collect();
     json!({ "format_version": "1.2", "terraform_version": "1.11.4", "resource_changes": resources })
         .to_string()
 }
@@ -67,7 +71,7 @@ async fn a_plan_is_numbers_first_and_its_changes_come_by_the_page_the_most_dange
 }
 
 #[tokio::test]
-async fn changes_are_found_by_class_action_and_address() {
+async fn changes_are_found_and_counted_by_each_filter() {
     let world = World::new().await;
     let path = planned(&world).await;
     for (query, expected) in [
@@ -77,11 +81,34 @@ async fn changes_are_found_by_class_action_and_address() {
         ("risk=additive&action=update", 0),
         ("address=terraform_data.r209", 0),
         ("address=terraform_data.r207", 1),
+        ("kind=resource", 3 * EACH),
+        ("kind=output", 0),
+        ("q=DB_Instance", EACH),
+        ("q=.r20&action=create&limit=2", 3),
     ] {
         assert_eq!(all_changes(&world, &path, query).await.len(), expected, "{query}");
+        assert_eq!(world.get(&format!("{path}/changes?{query}")).await.1["total"], expected, "{query}");
     }
     let (status, _) = world.get(&format!("{path}/changes?action=levitate")).await;
     assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY);
+}
+
+#[tokio::test]
+async fn a_plan_of_five_thousand_changes_is_paged_and_searched_to_its_end() {
+    let world = World::new().await;
+    let id = world.trigger("plan").await;
+    let executor = FakeExecutor::start(&world.plane).await;
+    assert_eq!(executor.plan(&plan_of(5_000)).await.0, StatusCode::NO_CONTENT);
+    let path = format!("runs/{id}/plan");
+
+    let (_, page) = world.get(&format!("{path}/changes?limit=500")).await;
+    assert_eq!((page["items"].as_array().unwrap().len(), &page["total"]), (500, &json!(5_000)));
+    // Creations come last, so the first page is full only if the search reads the whole plan.
+    let (_, page) = world.get(&format!("{path}/changes?action=create&limit=500")).await;
+    assert_eq!((page["items"].as_array().unwrap().len(), &page["total"]), (500, &json!(1_667)));
+    let created = all_changes(&world, &path, "action=create&limit=500").await;
+    assert_eq!(created, all_changes(&world, &path, "risk=additive&limit=500").await);
+    assert_eq!(created.len(), 1_667);
 }
 
 #[tokio::test]

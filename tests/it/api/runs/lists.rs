@@ -1,0 +1,90 @@
+//! Lists of runs: the names that they show, and their filters.
+
+use super::*;
+
+async fn listed(world: &World, query: &str) -> Vec<String> {
+    let (status, page) = world.get(&format!("runs?{query}")).await;
+    assert_eq!(status, StatusCode::OK, "{query}: {page}");
+    page["items"].as_array().unwrap().iter().map(|run| run["id"].as_str().unwrap().to_owned()).collect()
+}
+
+#[tokio::test]
+async fn every_response_names_the_workspace_and_the_users() {
+    let world = World::new().await;
+    let (_, me) = world.get("me").await;
+    let (_, created) =
+        world.post("runs", json!({ "workspace_id": world.workspace, "command": "apply" })).await;
+    let id = created["id"].as_str().unwrap();
+    FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await;
+    let (_, approved) = world.post(&format!("approvals/{id}/approve"), json!({})).await;
+    let (_, page) = world.get("runs").await;
+
+    for run in [&created, &approved, &page["items"][0], &world.run(id).await] {
+        let workspace =
+            ["workspace_name", "workspace_environment", "workspace_kind"].map(|field| &run[field]);
+        assert_eq!(json!(workspace), json!(["net", "dev", "terraform"]), "{run}");
+        assert_eq!(run["triggered_by_name"], me["email"], "{run}");
+    }
+    assert_eq!((&created["approved_by_name"], &approved["approved_by_name"]), (&Value::Null, &me["email"]));
+    assert!(page["items"][0].get("actions").is_none(), "{page}");
+
+    let conn = world.plane.db().conn().await.unwrap();
+    conn.execute("UPDATE users SET display_name = 'Example Admin'", &[]).await.unwrap();
+    assert_eq!(world.run(id).await["triggered_by_name"], "Example Admin");
+    let (_, standing) = world.get(&format!("runs/{id}/approvals")).await;
+    assert_eq!(standing["approvals"][0]["user_name"], "Example Admin", "{standing}");
+}
+
+#[tokio::test]
+async fn runs_and_approvals_of_a_deleted_user_are_still_listed() {
+    let world = World::new().await;
+    let id = world.planned().await;
+    world.post(&format!("approvals/{id}/approve"), json!({})).await;
+    let gone = uuid::Uuid::now_v7();
+    let conn = world.plane.db().conn().await.unwrap();
+    conn.execute("UPDATE runs SET triggered_by = $1, approved_by = $1", &[&gone]).await.unwrap();
+    conn.execute("UPDATE run_approvals SET user_id = $1", &[&gone]).await.unwrap();
+
+    let (_, page) = world.get("runs").await;
+    let run = &page["items"][0];
+    assert_eq!(
+        json!([run["id"], run["triggered_by_name"], run["approved_by_name"]]),
+        json!([id, null, null])
+    );
+    let (_, standing) = world.get(&format!("runs/{id}/approvals")).await;
+    assert_eq!(standing["approvals"][0]["user_name"], "Deleted user", "{standing}");
+}
+
+#[tokio::test]
+async fn a_commit_subject_is_optional_and_stored_as_one_short_line() {
+    let world = World::new().await;
+    let without = world.planned().await;
+    let with = world.trigger("plan").await;
+    let subject = format!("Add\0\u{1b} {}\nBody", "a".repeat(300));
+    let report = json!({ "status": "succeeded", "commit": "c".repeat(40), "commit_subject": subject });
+    assert_eq!(FakeExecutor::start(&world.plane).await.step(1, report).await.0, StatusCode::NO_CONTENT);
+
+    assert_eq!(world.run(&without).await["commit_subject"], Value::Null);
+    assert_eq!(world.run(&with).await["commit_subject"], format!("Add {}", "a".repeat(196)));
+}
+
+#[tokio::test]
+async fn runs_are_filtered_by_statuses_trigger_and_user() {
+    let world = World::new().await;
+    let awaiting = world.planned().await;
+    let cancelled = world.trigger("plan").await;
+    world.post(&format!("runs/{cancelled}/cancel"), json!({})).await;
+    let operator = world.plane.user(Role::Operator).await;
+    let (_, run) =
+        post(&world.plane, &operator, &format!("/api/v1/runs/{cancelled}/repeat"), json!({})).await;
+    let (repeated, user) = (run["id"].as_str().unwrap(), run["triggered_by"].as_str().unwrap());
+
+    assert_eq!(listed(&world, "status=cancelled").await, [cancelled.as_str()]);
+    assert_eq!(listed(&world, "status=awaiting_approval,pending").await, [repeated, awaiting.as_str()]);
+    assert_eq!(listed(&world, "trigger=repetition").await, [repeated]);
+    assert_eq!(listed(&world, &format!("triggered_by={user}")).await, [repeated]);
+    assert_eq!(listed(&world, "status=awaiting_approval%2Cpending&trigger=user").await, [awaiting.as_str()]);
+    for query in ["status=pending,done", "status=pending,", "status=", "trigger=cron", "triggered_by=me"] {
+        assert_eq!(world.get(&format!("runs?{query}")).await.0, StatusCode::UNPROCESSABLE_ENTITY, "{query}");
+    }
+}
