@@ -10,6 +10,7 @@ pub mod idempotency;
 pub mod layers;
 pub mod openapi;
 pub mod problem;
+mod refresh_cookie;
 pub mod routes;
 pub mod stages;
 

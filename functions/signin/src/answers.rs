@@ -62,7 +62,7 @@ pub(crate) fn redirect(to: &str) -> Response {
 }
 
 /// Nobody keeps it, and nobody learns where somebody came from.
-pub(crate) fn private(mut response: Response) -> Response {
+fn private(mut response: Response) -> Response {
     let headers = response.headers_mut();
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("no-referrer"));

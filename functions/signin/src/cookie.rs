@@ -6,6 +6,7 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use chrono::{DateTime, Utc};
+use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::identity::oidc_logins::{COOKIE_AGE, Cli};
 use plumbline_core::platform::secrets::{Domain, Keyring, KeyringError};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
@@ -32,6 +33,8 @@ pub(crate) struct Begun {
     pub at: DateTime<Utc>,
     /// The command line's port and nonce, if one asked.
     pub cli: Option<(u16, String)>,
+    /// SHA-256 of the secret that the console keeps, if the console asked.
+    pub challenge: Option<Sha256Digest>,
 }
 
 impl Begun {
@@ -108,6 +111,7 @@ mod tests {
             issuer: text("https://id.example.com"),
             at: DateTime::UNIX_EPOCH,
             cli: None,
+            challenge: None,
         }
     }
 

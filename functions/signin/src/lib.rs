@@ -8,7 +8,6 @@
 mod answers;
 mod claims;
 mod cookie;
-mod page;
 mod provider;
 mod routes;
 mod web;
@@ -23,7 +22,7 @@ use plumbline_core::identity::oidc_logins::settings::CALLBACK;
 use provider::Providers;
 
 const LOGIN: &str = "/api/v1/auth/oidc/login";
-/// Where a browser ends: the code or the reason stands in the fragment, which no server sees.
+/// The console page that ends a sign-in. The code or the error is in the fragment, which no server sees.
 const FINISH: &str = "/auth/oidc-finish";
 
 /// What the routes share.
@@ -35,15 +34,12 @@ struct Signin {
 
 /// Whether this function answers the path.
 pub fn serves(path: &str) -> bool {
-    [LOGIN, CALLBACK, FINISH].contains(&path)
+    [LOGIN, CALLBACK].contains(&path)
 }
 
 /// Every route of this function.
 pub fn router(deps: Deps) -> Router {
     let signin = Signin { deps, providers: Arc::default() };
-    let router = Router::new()
-        .route(LOGIN, get(routes::login))
-        .route(CALLBACK, get(routes::callback))
-        .route(FINISH, get(page::finish));
+    let router = Router::new().route(LOGIN, get(routes::login)).route(CALLBACK, get(routes::callback));
     plumbline_api::layers::wrap(router.with_state(signin))
 }

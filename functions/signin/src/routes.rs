@@ -1,11 +1,12 @@
 //! Leaving for the provider, and coming back.
 
 use axum::extract::{RawQuery, State};
-use axum::http::{HeaderMap, header};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::Response;
 use chrono::{DateTime, Utc};
 use plumbline_api::caller::Client;
 use plumbline_api::problem::Problem;
+use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::identity::oidc_logins::settings::{self, Provider};
 use plumbline_core::identity::oidc_logins::{
     COOKIE_AGE, Cli, CliError, OidcError, Refusal, is_over, service,
@@ -24,13 +25,22 @@ pub(crate) async fn login(
     headers: HeaderMap,
 ) -> Response {
     let asker = Asker::new(&signin.deps.public_url, &headers);
-    match depart(&signin, &Parameters::read(query)).await {
+    let parameters = Parameters::read(query);
+    let challenge = match parameters.challenge() {
+        Ok(challenge) => challenge,
+        Err(problem) => return asker.refuse(problem),
+    };
+    match depart(&signin, &parameters, challenge).await {
         Ok(response) => response,
         Err(error) => asker.refuse(error.into()),
     }
 }
 
-async fn depart(signin: &Signin, parameters: &Parameters) -> Result<Response, OidcError> {
+async fn depart(
+    signin: &Signin,
+    parameters: &Parameters,
+    challenge: Option<Sha256Digest>,
+) -> Result<Response, OidcError> {
     let deps = &signin.deps;
     let (provider, now) = settings::find(&deps.db.conn().await?, deps).await?.require()?;
     let cli = parameters.cli()?;
@@ -43,6 +53,7 @@ async fn depart(signin: &Signin, parameters: &Parameters) -> Result<Response, Oi
         issuer: provider.issuer,
         at: now,
         cli: cli.map(|cli| (cli.port, cli.nonce())),
+        challenge,
     };
     let mut response = redirect(departure.url.as_str());
     let cookie = cookie::set(&deps.keys, &begun, is_https(signin))?;
@@ -90,8 +101,9 @@ async fn arrive(
     };
     let (outcome, who) = match identified {
         Ok((begun, who)) => {
-            let cli = begun.cli();
-            let admitted = service::admit(deps, &provider, &begun.state, cli.as_ref(), &who, attempt).await;
+            let challenge = begun.cli().map(|cli| cli.challenge).or(begun.challenge);
+            let admitted =
+                service::admit_with_challenge(deps, &provider, &begun.state, challenge, &who, attempt).await;
             (admitted, Some(who))
         }
         Err(error) => (Err(error), None),
@@ -166,6 +178,22 @@ impl Parameters {
             return Err(CliError::Half);
         }
         Cli::parse(port, nonce)
+    }
+
+    /// The digest that binds the code to the browser.
+    fn challenge(&self) -> Result<Option<Sha256Digest>, Problem> {
+        if !self.has("challenge") {
+            return Ok(None);
+        }
+        let text = self.once("challenge").filter(|_| !self.has("cli_port") && !self.has("cli_nonce"));
+        text.and_then(|text| text.parse().ok()).map(Some).ok_or_else(|| {
+            Problem::new(
+                StatusCode::BAD_REQUEST,
+                "oidc-challenge-invalid",
+                "Invalid sign-in challenge",
+                "Send challenge once, as a SHA-256 digest of 64 hex digits, without cli_port and cli_nonce.",
+            )
+        })
     }
 }
 

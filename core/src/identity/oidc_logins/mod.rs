@@ -3,7 +3,7 @@
 //! The function `signin` speaks with the provider; what its answer means is decided here. Invariants: a person is found
 //! by issuer and subject, and by a *verified* e-mail only while nobody is known by those; a return from the provider is
 //! good once, and so is the code that follows from it; the code is kept as a digest, lives a minute, and one that was
-//! made for a command line is worth nothing without that program's secret. What groups give is decided anew at every
+//! bound to a CLI or a browser is worth nothing without its secret. What groups give is decided anew at every
 //! sign-in, and what a person gave is left alone.
 
 mod claims;

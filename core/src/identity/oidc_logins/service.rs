@@ -43,6 +43,18 @@ pub async fn admit(
     who: &Identity,
     attempt: Attempt,
 ) -> Result<String, OidcError> {
+    admit_with_challenge(deps, provider, state, cli.map(|cli| cli.challenge), who, attempt).await
+}
+
+/// Like [`admit`], for any client. `challenge` is the SHA-256 digest of the secret that must accompany the code.
+pub async fn admit_with_challenge(
+    deps: &Deps,
+    provider: &Provider,
+    state: &str,
+    challenge: Option<Sha256Digest>,
+    who: &Identity,
+    attempt: Attempt,
+) -> Result<String, OidcError> {
     // Treating omitted groups as no groups would revoke every mapped role.
     if who.groups_omitted && provider.mapping != RoleMapping::default() {
         return Err(Refusal::Answer("groups_omitted").into());
@@ -62,7 +74,7 @@ pub async fn admit(
                     user: id,
                     generation,
                     code: digest(&code),
-                    challenge: cli.map(|cli| cli.challenge),
+                    challenge,
                     age: CODE_AGE,
                 };
                 if !store::set_code(tx, &new).await? {

@@ -47,7 +47,7 @@ pub struct Claims {
 pub struct TokenPair {
     /// Access token. Send it in the `Authorization: Bearer` header.
     pub access_token: String,
-    /// Single-use token for obtaining the next token pair.
+    /// Single-use token for obtaining the next token pair. Empty if it was set as a cookie.
     pub refresh_token: String,
     /// Always `bearer`.
     pub token_type: &'static str,

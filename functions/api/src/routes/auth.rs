@@ -3,19 +3,22 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse as _, Response};
 use plumbline_core::Deps;
 use plumbline_core::identity::oidc_logins;
 use plumbline_core::identity::oidc_logins::settings::Mode;
 use plumbline_core::identity::oidc_logins::trade::CodeTrade;
-use plumbline_core::identity::sessions::{self, TokenPair};
+use plumbline_core::identity::sessions::{self, SessionError, TokenPair};
 use plumbline_core::identity::users::{self, Me, Password};
+use plumbline_core::platform::secrets::SecretText;
 use serde::{Deserialize, Serialize};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::body::Body;
+use crate::body::{Body, invalid_field};
 use crate::caller::{Caller, Client, Own, bearer};
 use crate::problem::Problem;
+use crate::refresh_cookie::{SameOrigin, deliver};
 
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
@@ -39,14 +42,38 @@ struct Credentials {
     /// The password.
     #[schema(format = Password)]
     password: String,
+    /// Set the refresh token as an HttpOnly cookie and leave `refresh_token` empty in the response. For browsers.
+    cookie: Option<bool>,
 }
 
 /// A refresh token.
 #[derive(Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RefreshRequest {
-    /// The most recent refresh token. It can be used only once.
-    refresh_token: String,
+    /// The most recent refresh token. It can be used only once. With `cookie`, omit it to use the cookie's token.
+    refresh_token: Option<String>,
+    /// Set the refresh token as an HttpOnly cookie and leave `refresh_token` empty in the response. For browsers.
+    cookie: Option<bool>,
+}
+
+/// Request to exchange a single-use sign-in code for tokens.
+#[derive(Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = CodeTrade)]
+struct CodeExchange {
+    /// The sign-in code that was delivered to the browser or the CLI.
+    #[schema(format = Password, value_type = String)]
+    code: SecretText,
+    /// The secret whose SHA-256 digest the CLI sent as `cli_nonce`. Browsers omit it.
+    #[serde(default)]
+    #[schema(format = Password, value_type = Option<String>)]
+    cli_secret: Option<SecretText>,
+    /// The secret whose SHA-256 digest the browser sent as `challenge`. Required with `cookie`.
+    #[serde(default)]
+    #[schema(format = Password, value_type = Option<String>)]
+    browser_secret: Option<SecretText>,
+    /// Set the refresh token as an HttpOnly cookie and leave `refresh_token` empty in the response. For browsers.
+    cookie: Option<bool>,
 }
 
 /// Request to accept an invitation and set a password.
@@ -89,33 +116,63 @@ struct AuthConfig {
 #[utoipa::path(post, path = "/auth/token", tag = "auth", security(()), request_body = Credentials, responses(
     (status = 200, body = TokenPair),
     (status = 401, description = "The email address or password is incorrect."),
+    (status = 403, description = "Password sign-in is disabled, or `cookie` was requested from another origin."),
     (status = 429, description = "Too many attempts; see Retry-After."),
 ))]
 async fn sign_in(
     State(deps): State<Deps>,
     Client(origin): Client,
+    same_origin: SameOrigin,
     Body(given): Body<Credentials>,
-) -> Result<Json<TokenPair>, Problem> {
-    Ok(Json(sessions::service::login(&deps, &given.email, &given.password, &origin).await?))
+) -> Result<Response, Problem> {
+    let cookie = same_origin.cookie_if(given.cookie)?;
+    let pair = sessions::service::login(&deps, &given.email, &given.password, &origin).await?;
+    Ok(deliver(pair, cookie.as_ref()))
 }
 
 /// Exchange a refresh token for a new token pair. Each refresh token can be used only once.
 #[utoipa::path(post, path = "/auth/refresh", tag = "auth", security(()), request_body = RefreshRequest, responses(
     (status = 200, body = TokenPair),
-    (status = 401, description = "The token is invalid or already used, or its session has ended."),
+    (status = 401, description = "The token is missing, invalid or already used, or its session has ended."),
+    (status = 403, description = "`cookie` was requested from another origin."),
 ))]
 async fn refresh_tokens(
     State(deps): State<Deps>,
+    same_origin: SameOrigin,
     Body(given): Body<RefreshRequest>,
-) -> Result<Json<TokenPair>, Problem> {
-    Ok(Json(sessions::service::refresh(&deps, &given.refresh_token).await?))
+) -> Result<Response, Problem> {
+    let cookie = same_origin.cookie_if(given.cookie)?;
+    if let Some(token) = &given.refresh_token {
+        return Ok(deliver(sessions::service::refresh(&deps, token).await?, cookie.as_ref()));
+    }
+    let cookie =
+        cookie.ok_or_else(|| invalid_field("refresh_token", "is required unless `cookie` is true"))?;
+    let token =
+        cookie.token.as_deref().ok_or(SessionError::Unauthenticated("there is no session; sign in"))?;
+    match sessions::service::refresh(&deps, token).await {
+        Ok(pair) => Ok(deliver(pair, Some(&cookie))),
+        Err(error @ (SessionError::Unauthenticated(_) | SessionError::RefreshReused)) => {
+            Ok(cookie.clear(Problem::from(error)))
+        }
+        // The session outlives an outage, and after a race the cookie holds the token of the request that won.
+        Err(error) => Err(error.into()),
+    }
 }
 
-/// Sign out. Ends the current session and revokes its tokens.
+/// Sign out. Ends the current session, revokes its tokens and clears the refresh cookie.
 #[utoipa::path(post, path = "/auth/logout", tag = "auth", responses((status = 204)))]
-async fn sign_out(State(deps): State<Deps>, headers: HeaderMap) -> Result<StatusCode, Problem> {
-    sessions::service::logout(&deps, bearer(&headers)?).await?;
-    Ok(StatusCode::NO_CONTENT)
+async fn sign_out(
+    State(deps): State<Deps>,
+    SameOrigin(cookie): SameOrigin,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    let ended = sessions::service::logout(&deps, bearer(&headers)?).await;
+    let outcome = ended.map(|()| StatusCode::NO_CONTENT).map_err(Problem::from);
+    // Also after a failure: the next page load must not sign the user in again.
+    Ok(match cookie.filter(|cookie| cookie.token.is_some()) {
+        Some(cookie) => cookie.clear(outcome),
+        None => outcome.into_response(),
+    })
 }
 
 /// End all of the caller's sessions and revoke their tokens. Allowed while a password change is required.
@@ -155,17 +212,32 @@ async fn get_auth_config(State(deps): State<Deps>) -> Result<Json<AuthConfig>, P
 
 /// Exchange an OIDC sign-in code for tokens. A code is valid for one minute and can be used only once; reusing it ends
 /// the session that it created.
-#[utoipa::path(post, path = "/auth/oidc/token", tag = "auth", security(()), request_body = CodeTrade, responses(
+#[utoipa::path(post, path = "/auth/oidc/token", tag = "auth", security(()), request_body = CodeExchange, responses(
     (status = 200, body = TokenPair),
     (status = 401, description = "The code is already used, has expired, or was issued to another client."),
+    (status = 403, description = "`cookie` was requested from another origin."),
     (status = 429, description = "Too many attempts; see Retry-After."),
 ))]
 async fn exchange_oidc_code(
     State(deps): State<Deps>,
     Client(origin): Client,
-    Body(given): Body<CodeTrade>,
-) -> Result<Json<TokenPair>, Problem> {
-    Ok(Json(oidc_logins::trade::trade(&deps, &given, &origin).await?))
+    same_origin: SameOrigin,
+    Body(given): Body<CodeExchange>,
+) -> Result<Response, Problem> {
+    let cookie = same_origin.cookie_if(given.cookie)?;
+    let secret = match (given.browser_secret, given.cli_secret) {
+        (Some(_), Some(_)) => {
+            return Err(invalid_field("browser_secret", "cannot be combined with `cli_secret`"));
+        }
+        // Otherwise a link with an unbound code would sign the browser in to the account of the link's author.
+        (None, _) if cookie.is_some() => {
+            return Err(invalid_field("browser_secret", "is required with `cookie`"));
+        }
+        (browser, cli) => browser.or(cli),
+    };
+    // A browser's challenge is stored and verified like the CLI's.
+    let trade = CodeTrade { code: given.code, cli_secret: secret };
+    Ok(deliver(oidc_logins::trade::trade(&deps, &trade, &origin).await?, cookie.as_ref()))
 }
 
 /// Get the current user. Allowed while a password change is required.
