@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 
+use plumbline_core::formats::links;
 use url::{Host, Url};
 
 /// Scheme, host, port and an optional path below which the API lives; no trailing slash.
@@ -12,6 +13,16 @@ impl Server {
     /// The full address of an API path such as `/api/v1/me`.
     pub fn url(&self, path: &str) -> Result<Url, url::ParseError> {
         Url::parse(&format!("{self}{path}"))
+    }
+
+    /// A run's page in the console.
+    pub fn run_link(&self, id: &str) -> String {
+        links::run(self.0.as_str(), id)
+    }
+
+    /// A workspace's page in the console.
+    pub fn workspace_link(&self, id: &str) -> String {
+        links::workspace(self.0.as_str(), id)
     }
 
     /// Whether the server is on this machine.

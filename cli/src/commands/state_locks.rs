@@ -39,7 +39,7 @@ pub async fn run(app: &App, command: LockCommand) -> anyhow::Result<Outcome> {
         LockCommand::Show { workspace } => {
             let id = workspaces::find_id(app, &workspace).await?;
             let lock = app.client.call(routes::GET_STATE_LOCK, [&id]).send().await?;
-            app.show(&lock, |screen, lock: StateLock| screen.print(&describe(&lock)))
+            app.show(&lock, |screen, lock: StateLock| screen.print(&describe(app, &lock)))
         }
         LockCommand::Release { workspace, force } => release(app, &workspace, force, "--force").await,
     }
@@ -50,7 +50,7 @@ pub(super) async fn release(app: &App, workspace: &str, force: bool, flag: &str)
     let id = workspaces::find_id(app, workspace).await?;
     if !force {
         let lock: StateLock = app.client.call(routes::GET_STATE_LOCK, [&id]).send().await?.read()?;
-        app.screen.note(&describe(&lock));
+        app.screen.note(&describe(app, &lock));
         if !lock.held {
             return Ok(Outcome::Done);
         }
@@ -63,7 +63,7 @@ pub(super) async fn release(app: &App, workspace: &str, force: bool, flag: &str)
     app.say("Released the lock.")
 }
 
-fn describe(lock: &StateLock) -> String {
+fn describe(app: &App, lock: &StateLock) -> String {
     [Some(describe_holder(lock)), describe_workspace_lock(lock), describe_waiters(lock)]
         .into_iter()
         .flatten()
@@ -103,7 +103,7 @@ fn describe_holder(lock: &StateLock) -> String {
         ("by", info("Who").or(unreadable)),
         ("operation", info("Operation")),
         ("info", info("Info")),
-        ("run", lock.run_url.clone().or_else(|| lock.run_id.clone())),
+        ("run", lock.run_id.as_deref().map(|id| app.server().run_link(id))),
         ("lock id", lock.lock_id.clone()),
     ])
 }

@@ -56,7 +56,7 @@ Example:
     },
     /// Invite a new user, or issue a new invitation to an existing user.
     #[command(
-        after_help = "Prints a one-time token. Anyone with the token can set the password, so share it only with that user.
+        after_help = "Prints a one-time link and its token. Anyone with either can set the password, so share them only with that user.
 
 Example:
   plumb user invite ada@example.com --member payments=operator"
@@ -273,9 +273,14 @@ async fn invite(app: &App, text: &str, new: &NewUserArgs) -> anyhow::Result<Outc
     };
     let invite = app.client.call(routes::INVITE_USER, [&id]).send().await?;
     app.show(&invite, |screen, invite: Invite| {
-        screen.print(&format!("Invited {text}. The token is shown only once:\n{}", invite.token))?;
+        let link = invite.url.map_or_else(|| " ".to_owned(), |url| format!("\nLink: {url}\n"));
+        // Scripts read the token from the last line.
+        screen.print(&format!("Invited {text}.{link}The token is shown only once:\n{}", invite.token))?;
         let until = ago(invite.expires_at, Utc::now());
-        screen.note(&format!("Expires {until}. To accept: plumb accept-invite --server {}", app.server()));
+        screen.note(&format!(
+            "Expires {until}. To accept, open the link or run: plumb accept-invite --server {}",
+            app.server()
+        ));
         Ok(())
     })
 }

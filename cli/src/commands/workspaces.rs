@@ -244,9 +244,7 @@ pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome
         WorkspaceCommand::List(args) => list(app, args).await,
         WorkspaceCommand::Show { workspace } => {
             let document = get(app, &workspace).await?;
-            app.show(&document, |screen, workspace: Workspace| {
-                screen.print(&view::describe(screen, &workspace))
-            })
+            app.show(&document, |screen, workspace: Workspace| screen.print(&view::describe(app, &workspace)))
         }
         WorkspaceCommand::Create { name, fields } => create(app, name, &fields).await,
         WorkspaceCommand::Discover(args) => import::discover(app, &args).await,
@@ -315,7 +313,7 @@ async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) ->
     let current: Workspace = document.read()?;
     let call = app.client.call(routes::UPDATE_WORKSPACE, [&current.id]).if_match(&document);
     let updated = call.body(body).send().await?;
-    app.show(&updated, |screen, workspace: Workspace| screen.print(&view::describe(screen, &workspace)))
+    app.show(&updated, |screen, workspace: Workspace| screen.print(&view::describe(app, &workspace)))
 }
 
 async fn delete(app: &App, text: &str, force: bool, yes: bool) -> anyhow::Result<Outcome> {

@@ -12,6 +12,7 @@ pub mod gates;
 pub mod git_secrets;
 pub mod ids;
 pub mod inputs;
+pub mod links;
 pub mod notifications;
 pub mod plans;
 pub mod protocol;

@@ -48,6 +48,7 @@ pub struct User {
 #[derive(Clone, Deserialize)]
 pub struct Invite {
     pub token: String,
+    pub url: Option<String>,
     pub expires_at: Option<DateTime<Utc>>,
 }
 

@@ -112,11 +112,12 @@ pub(in crate::commands) async fn started(
         return app.show(document, |screen, run: Run| {
             screen.print(&format!("Started run {} ({}).", run.id, run.command))?;
             screen.note(&format!("Follow it: plumb run logs {} --follow", run.id));
+            screen.note(&format!("View it:   {}", app.server().run_link(&run.id)));
             Ok(())
         });
     }
     let run: Run = document.read()?;
-    app.screen.note(&format!("Run {} ({})", run.id, run.command));
+    app.screen.note(&format!("Run {} ({})\n{}", run.id, run.command, app.server().run_link(&run.id)));
     finish(app, Follow::from_beginning(app, &run.id, Logs::beside(&app.screen))).await
 }
 

@@ -75,7 +75,8 @@ pub(super) fn unrecorded(screen: &Screen, found: Unrecorded) -> anyhow::Result<(
     Ok(())
 }
 
-pub(super) fn describe(screen: &Screen, run: &Run) -> String {
+pub(super) fn describe(app: &App, run: &Run) -> String {
+    let screen = &app.screen;
     let now = Utc::now();
     let at = |at| Some(ago(Some(at), now));
     let tool =
@@ -103,6 +104,7 @@ pub(super) fn describe(screen: &Screen, run: &Run) -> String {
         ("started", run.started_at.and_then(at)),
         ("ended", run.completed_at.and_then(at)),
         ("plan expires", run.plan_expires_at.filter(|_| run.status == "awaiting_approval").and_then(at)),
+        ("url", Some(app.server().run_link(&run.id))),
     ])
 }
 
@@ -139,8 +141,9 @@ pub(in crate::commands) async fn ending(app: &App, run: &Run) -> anyhow::Result<
     }
     Ok(match run.status.as_str() {
         "awaiting_approval" => format!(
-            "{}\n\nRun {id} is awaiting approval.\nApprove it: plumb approve {id}\nReject it:  plumb reject {id}",
-            plan(app, run).await?
+            "{}\n\nRun {id} is awaiting approval.\nReview it:  {}\nApprove it: plumb approve {id}\nReject it:  plumb reject {id}",
+            plan(app, run).await?,
+            app.server().run_link(id)
         ),
         "planned" if run.command == "drift" => plan(app, run).await?,
         "planned" if run.is_pull_request_plan() => {

@@ -4,6 +4,7 @@ use chrono::{DateTime, Utc};
 
 use crate::api::Page;
 use crate::api::views::Workspace;
+use crate::app::App;
 use crate::output::{Screen, Table, Tone, ago, facts};
 
 pub(super) fn table(screen: &Screen, page: Page<Workspace>) -> anyhow::Result<()> {
@@ -44,7 +45,8 @@ fn drift(workspace: &Workspace, status: &str, now: DateTime<Utc>) -> String {
     format!("{status}{}{doubt}", seen.unwrap_or_default())
 }
 
-pub(super) fn describe(screen: &Screen, workspace: &Workspace) -> String {
+pub(super) fn describe(app: &App, workspace: &Workspace) -> String {
+    let screen = &app.screen;
     let now = Utc::now();
     let tool = workspace
         .tool
@@ -81,5 +83,6 @@ pub(super) fn describe(screen: &Screen, workspace: &Workspace) -> String {
         ("blocked", blocked),
         ("locked", locked),
         ("updated", Some(ago(workspace.updated_at, now))),
+        ("url", Some(app.server().workspace_link(&workspace.id))),
     ])
 }

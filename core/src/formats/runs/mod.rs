@@ -6,7 +6,7 @@ mod options;
 pub use lifecycle::RunStatus;
 pub use options::RunOptions;
 
-/// The link to a run in comments, notifications and lock messages.
+/// A run's URL in the API. Messages for users link to [`super::links::run`] instead.
 pub fn run_url(public_url: &str, run: super::ids::RunId) -> String {
     format!("{}/api/v1/runs/{run}", public_url.trim_end_matches('/'))
 }

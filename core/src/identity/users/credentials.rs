@@ -15,6 +15,7 @@ use super::{Password, UserError, invites_store, passwords, store};
 use crate::Deps;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::UserId;
+use crate::formats::links;
 use crate::identity::sessions::{self, Bearer, Origin, throttle};
 use crate::platform::access::{Actor, Ctx};
 use crate::platform::audit::{self, Action};
@@ -125,7 +126,7 @@ pub async fn invite(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<Invite, UserEr
             let details = json!({ "email": reached.user.email, "expires_at": expires_at });
             let entry = entry(ctx.actor.clone(), Action::UserInvite, id, details);
             audit::service::record(tx, &entry).await?;
-            Ok(Invite { user_id: id, token, expires_at })
+            Ok(Invite { user_id: id, url: links::invitation(&deps.public_url, &token), token, expires_at })
         })
         .await
 }

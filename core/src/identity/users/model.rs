@@ -147,6 +147,8 @@ pub struct Invite {
     pub user_id: UserId,
     /// Invitation token. Share it only with the invited user: anyone who has it can set the password.
     pub token: String,
+    /// Link to the console page that accepts the invitation. It contains the token.
+    pub url: String,
     /// Time at which the invitation expires.
     pub expires_at: DateTime<Utc>,
 }

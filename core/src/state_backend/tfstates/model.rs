@@ -151,7 +151,7 @@ pub struct LockView {
     pub who: Option<String>,
     /// The `Operation` field of the holder's lock info.
     pub operation: Option<String>,
-    /// URL of the run that holds the lock.
+    /// API URL of the run that holds the lock.
     pub run_url: Option<String>,
     /// Manual workspace lock, if any. It blocks runs and other users from changing the workspace.
     pub workspace_lock: Option<Locked>,

@@ -11,9 +11,9 @@ pub mod webhook;
 
 use super::{DriftFacts, DriftedResource, Event, Notice};
 use crate::delivery::runs::EndReason;
+use crate::formats::links;
 use crate::formats::plans::DriftType;
 use crate::formats::protocol::RunCommand;
-use crate::formats::runs::run_url;
 use crate::formats::text::is_displayable;
 
 /// Longest line about a drifted resource, in characters.
@@ -69,7 +69,7 @@ impl Message {
             facts: facts.into_iter().filter_map(|(name, value)| Some((name, displayable(&value?)))).collect(),
             note: drift.map(|drift| displayable(&remedy(drift, &workspace.name))).or(skipped),
             quote: quote.as_deref().map(displayable).filter(|quote| !quote.trim().is_empty()),
-            link: (label, run_url(public_url, run.id)),
+            link: (label, links::run(public_url, run.id)),
         }
     }
 
@@ -81,7 +81,7 @@ impl Message {
             facts: vec![("Business unit", business_unit.to_owned())],
             note: Some("This channel is configured correctly. No action is required.".to_owned()),
             quote: None,
-            link: ("Open Plumbline", public_url.to_owned()),
+            link: ("Open Plumbline", links::home(public_url)),
         }
     }
 }

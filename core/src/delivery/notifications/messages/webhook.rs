@@ -6,6 +6,7 @@ use sha2::Sha256;
 use uuid::Uuid;
 
 use crate::delivery::notifications::Notice;
+use crate::formats::links;
 use crate::formats::runs::run_url;
 
 /// Rises when a field changes its meaning or goes away; new ones may come at any time.
@@ -18,6 +19,7 @@ pub fn render(notice: &Notice, triggered_by: Option<&str>, public_url: &str) -> 
     body["run"]["triggered_by"] =
         json!(notice.run.triggered_by.map(|id| json!({ "id": id, "name": triggered_by })));
     body["run"]["url"] = json!(run_url(public_url, notice.run.id));
+    body["run"]["html_url"] = json!(links::run(public_url, notice.run.id));
     body
 }
 

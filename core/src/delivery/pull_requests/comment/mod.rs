@@ -17,6 +17,7 @@ use markdown::{code, counted, prose};
 
 use super::model::Report;
 use crate::formats::forges::PullRequestStatus;
+use crate::formats::links;
 
 /// GitHub rejects a comment of more than 65,536 characters.
 const COMMENT_BYTES_MAX: usize = 60_000;
@@ -64,7 +65,7 @@ pub(super) fn render(report: &Report) -> String {
 
 /// Where a link to the pull request in Plumbline leads.
 pub(super) fn pull_request_url(report: &Report) -> String {
-    format!("{}/api/v1/pull-requests/{}", report.public_url.trim_end_matches('/'), report.pull.id)
+    links::pull_request(&report.public_url, report.pull.id)
 }
 
 /// The marker, the headline, the totals and the notice.

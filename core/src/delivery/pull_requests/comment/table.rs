@@ -7,8 +7,8 @@ use super::markdown::{code, counted, prose};
 use super::notes;
 use crate::delivery::pull_requests::model::{Detail, Report};
 use crate::formats::gates::{GateResult, Verdict};
+use crate::formats::links;
 use crate::formats::plans::{PlanSummary, RiskClass};
-use crate::formats::runs::run_url;
 
 const COLUMNS: [&str; 8] =
     ["Workspace", "Status", "Changes", "Risk", "Gates", "Monthly cost", "Approvals", "Run"];
@@ -98,7 +98,7 @@ fn cells(report: &Report, entry: &Entry<'_>) -> [String; 8] {
         gates(&run.gates),
         estimate.and_then(cost).unwrap_or_default(),
         approvals(entry, run.carry_over.as_ref().is_some_and(|carry_over| carry_over.is_approved)),
-        format!("[view]({})", run_url(&report.public_url, run.id)),
+        format!("[view]({})", links::run(&report.public_url, run.id)),
     ]
 }
 

@@ -7,6 +7,7 @@ use serde_json::json;
 use super::{StateActor, find_row, lock_row};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
+use crate::formats::links;
 use crate::formats::runs::run_url;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, Draft};
@@ -67,7 +68,7 @@ pub async fn lock(
 /// What whoever meets the lock is shown: a person's words as they sent them, of a run which one it is and where.
 fn told<'a>(deps: &Deps, actor: &StateActor<'_>, info: &'a LockInfo) -> Cow<'a, LockInfo> {
     let StateActor::Executor { run_id, .. } = actor else { return Cow::Borrowed(info) };
-    let url = run_url(&deps.public_url, *run_id);
+    let url = links::run(&deps.public_url, *run_id);
     Cow::Owned(
         info.told_by_us(&format!("Plumbline, run {run_id}"), &format!("plumb run show {run_id}, {url}")),
     )
