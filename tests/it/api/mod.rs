@@ -33,6 +33,7 @@ mod presence;
 mod private_networks;
 mod promotions;
 mod rate_limits;
+mod refresh_cookies;
 mod rekeys;
 mod repeated;
 mod repositories;

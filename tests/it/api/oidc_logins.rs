@@ -1,5 +1,6 @@
 //! Signing in through the identity provider: the whole way of a browser, with a real provider of ours on loopback.
 
+mod challenges;
 mod codes;
 mod cookies;
 mod mapping;

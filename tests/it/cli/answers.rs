@@ -40,7 +40,7 @@ type Row = (&'static str, &'static str, Scripts, &'static str);
 
 const WEB: &str = "workspace web\nid W\nkind terraform\nenvironment prod\nregion eu-west-1\naccount global\n\
     repository https://git.example.com/infra.git at main\ndirectory stacks/web\ntags team=web\n\
-    state writes runs_only\nupdated -";
+    state writes runs_only\nupdated -\nurl SERVER/workspaces/W";
 const PLAN: &str = "Plan: 2 to add, 1 to change, 0 to destroy.\n+ terraform_data.web (iam widening)";
 
 fn rows() -> Vec<Row> {
@@ -181,7 +181,7 @@ fn runs() -> Vec<Row> {
             "run show R",
             "GET /runs/R",
             Get("GET /runs/R"),
-            "run R\nworkspace W\ncommand apply\nstatus awaiting_approval\nbranch main\nmessage more\n\n\
+            "run R\nworkspace W\ncommand apply\nstatus awaiting_approval\nbranch main\nmessage more\nurl SERVER/runs/R\n\n\
              Plan: 2 to add, 1 to change, 0 to destroy.\n+ terraform_data.web (iam widening)",
         ),
         (

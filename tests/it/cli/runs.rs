@@ -52,6 +52,8 @@ async fn an_apply_that_waits_for_approval_shows_the_plan_and_exits_with_3() {
     assert!(ran.stdout.contains("  -/+ terraform_data.old\n"), "{ran:?}");
     assert!(!ran.stdout.contains("data.aws_ami.read"), "{ran:?}");
     assert!(ran.stdout.contains(&format!("plumb approve {RUN}")), "{ran:?}");
+    let link = format!("{}/runs/{RUN}\n", server.url());
+    assert!(ran.stderr.contains(&link) && ran.stdout.contains(&link), "{ran:?}");
 }
 
 #[tokio::test]

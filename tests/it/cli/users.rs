@@ -66,13 +66,16 @@ async fn an_invitation_makes_who_is_not_there_and_says_how_to_accept_it() {
     let plumb = Plumb::signed_in(&server).await;
     server.on("GET", "/users", [Reply::json(&json!({ "items": [] }))]);
     server.on("POST", "/users", [Reply::status(201, &user())]);
-    let invite = json!({ "user_id": ID, "token": "pli_1", "expires_at": "2099-01-01T00:00:00Z" });
+    let link = "https://plumbline.test/invite#token=pli_1";
+    let invite =
+        json!({ "user_id": ID, "token": "pli_1", "url": link, "expires_at": "2099-01-01T00:00:00Z" });
     server.on("POST", &format!("/users/{ID}/invite"), [Reply::json(&invite)]);
 
     let invited = plumb.run(&["user", "invite", "bob@example.com", "--name", "Bob", "--superadmin"]).await;
 
     assert_eq!(invited.code, 0, "{invited:?}");
     assert_eq!(invited.stdout.lines().last(), Some("pli_1"));
+    assert!(invited.stdout.contains(&format!("Link: {link}\n")), "{invited:?}");
     let next = format!("plumb accept-invite --server {}", server.url());
     assert!(invited.stderr.contains(&next), "{invited:?}");
     let made = &server.asked("POST", "/users")[0];

@@ -58,6 +58,20 @@ impl Browser {
         (answer.status().as_u16(), answer.json().await.expect("JSON"))
     }
 
+    /// Refreshes through the gateway and the Lambda adapter, and returns the new refresh cookie.
+    async fn refresh(&mut self, server: &str, cookie: Option<&str>, body: Value) -> String {
+        let mut request = self.http.post(format!("{server}/api/v1/auth/refresh")).header("origin", server);
+        if let Some(cookie) = cookie {
+            request = request.header("cookie", format!("other=1; {cookie}"));
+        }
+        let answer = request.json(&body).send().await.expect("an answer");
+        assert_eq!(answer.status(), 200);
+        let set = answer.headers()["set-cookie"].to_str().expect("text");
+        let cookie = set.split(';').next().expect("a pair");
+        self.secrets.push(cookie.split_once('=').expect("a pair").1.to_owned());
+        cookie.to_owned()
+    }
+
     fn remember(&mut self, tokens: &Value) {
         for name in ["access_token", "refresh_token"] {
             self.secrets.push(tokens[name].as_str().expect("a token").to_owned());
@@ -111,8 +125,10 @@ async fn a_browser_and_the_command_line_sign_in_and_no_log_of_any_function_holds
     let (status, tokens) = browser.trade(&server, json!({ "code": code })).await;
     assert_eq!(status, 200, "{tokens}");
     browser.remember(&tokens);
-    let page = browser.http.get(format!("{server}/auth/oidc-finish")).send().await.expect("an answer");
-    assert_eq!(page.status(), 200);
+    let cookie = browser
+        .refresh(&server, None, json!({ "refresh_token": tokens["refresh_token"], "cookie": true }))
+        .await;
+    browser.refresh(&server, Some(&cookie), json!({ "cookie": true })).await;
 
     // The command line, whose code somebody on the way copies.
     let plumb = Plumb::new(&server);

@@ -38,6 +38,10 @@ pub async fn people(stage: &Stage) {
     let secret = stage.plant("CodeTrade.cli_secret", "of no command line");
     let trade = json!({ "code": code, "cli_secret": secret });
     stage.refused(Method::POST, "auth/oidc/token", "", trade).await;
+    let secret = stage.plant("CodeTrade.browser_secret", "of no browser");
+    stage
+        .refused(Method::POST, "auth/oidc/token", "", json!({ "code": code, "browser_secret": secret }))
+        .await;
     let third = stage.plant("OneTimePassword.password", "set by an admin");
     stage.put(&format!("{ada}/password"), json!({ "password": third })).await;
     stage.session(email, &third).await;

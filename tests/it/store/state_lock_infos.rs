@@ -28,7 +28,7 @@ async fn whoever_meets_the_lock_of_a_run_is_told_which_run_holds_it_and_where_to
         "{holder}"
     );
     assert!(holder["Who"].as_str().unwrap().contains(&run_id.to_string()), "{holder}");
-    let url = format!("{}/api/v1/runs/{run_id}", backend.plane.deps.public_url);
+    let url = format!("{}/runs/{run_id}", backend.plane.deps.public_url);
     assert!(holder["Info"].as_str().unwrap().contains(&url), "{holder}");
     service::unlock(&deps, &apply, backend.workspace, &info).await.unwrap();
 }

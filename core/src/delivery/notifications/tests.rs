@@ -176,7 +176,7 @@ Failed step:  Terraform apply
 
 no <https://evil.example.com|answer>
 
-View run: https://plumbline.example.com/api/v1/runs/00000000-0000-0000-0000-000000000003
+View run: https://plumbline.example.com/runs/00000000-0000-0000-0000-000000000003
 ";
     assert_eq!(mail::text(&message), expected);
 }
@@ -205,7 +205,13 @@ fn user_text_is_plain_text_in_slack() {
     assert_eq!(body["mrkdwn"], false);
     let link = &body["blocks"][3]["elements"][0]["elements"][0];
     assert_eq!(link["type"], "link");
-    assert_eq!(link["url"], "https://plumbline.example.com/api/v1/runs/00000000-0000-0000-0000-000000000003");
+    assert_eq!(link["url"], "https://plumbline.example.com/runs/00000000-0000-0000-0000-000000000003");
+}
+
+#[test]
+fn a_test_message_links_to_the_console_home_page() {
+    let text = mail::text(&Message::test("default", URL));
+    assert!(text.ends_with("Open Plumbline: https://plumbline.example.com/\n"), "{text}");
 }
 
 #[test]

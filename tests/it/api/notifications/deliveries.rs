@@ -42,13 +42,14 @@ async fn each_channel_is_told_once_that_a_plan_waits_and_once_that_it_was_applie
         (&body["channel"], &body["text"]),
         (&json!("C0123"), &json!("⏸️ Plan ready, waiting for approval: net"))
     );
-    let link = format!("{}/api/v1/runs/{run}", world.plane.deps.public_url);
+    let link = format!("{}/runs/{run}", world.plane.deps.public_url);
     assert!(slack.body.contains(&link) && slack.body.contains("+1 ~0 -0"), "{}", slack.body);
     let card = at(&posted, "/teams/hunter2").json()["attachments"][0]["content"].clone();
     assert_eq!(card["actions"][0]["url"], link);
     let event = at(&posted, "/events").json();
     assert_eq!(event["event"], "awaiting_approval");
-    assert_eq!((&event["run"]["id"], &event["run"]["url"]), (&json!(run), &json!(link)));
+    assert_eq!((&event["run"]["id"], &event["run"]["html_url"]), (&json!(run), &json!(link)));
+    assert_eq!(event["run"]["url"], format!("{}/api/v1/runs/{run}", world.plane.deps.public_url));
     assert_eq!((&event["workspace"]["name"], &event["business_unit"]), (&json!("net"), &json!("default")));
     assert!(event["run"]["triggered_by"]["name"].as_str().unwrap().contains("@plumbline.test"), "{event}");
 

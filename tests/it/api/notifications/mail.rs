@@ -34,7 +34,7 @@ async fn mail_goes_encrypted_to_everybody_named_also_if_the_host_was_busy_first(
     assert!(mail.is_encrypted && mail.user.as_deref() == Some(USER), "{mail:?}");
     assert!(mail.from.starts_with("FROM:<plumbline@example.com>"), "{mail:?}");
     assert_eq!(mail.to, ["TO:<ada@example.com>", "TO:<grace@example.com>"]);
-    let link = format!("Review run: {}/api/v1/runs/{run}", office.world.plane.deps.public_url);
+    let link = format!("Review run: {}/runs/{run}", office.world.plane.deps.public_url);
     // Long lines are folded on their way.
     let text = mail.text.replace("=\r\n", "");
     for line in ["Subject: Plan ready, waiting for approval: net", "Auto-Submitted: auto-generated", &link] {

@@ -157,43 +157,9 @@ async fn whoever_cannot_follow_pages_gets_a_problem_document_and_nobody_keeps_an
     assert_eq!(response.headers()[header::CACHE_CONTROL], "no-store");
     let (status, _, body) = crate::plane::read(response).await;
     assert_eq!((status, slug(&body)), (StatusCode::UNAUTHORIZED, "oidc-start-again"));
-    for path in [LOGIN, "/auth/oidc-finish", CALLBACK] {
+    for path in [LOGIN, CALLBACK] {
         let sent = Browser::default().get(&world.plane, path).await;
         assert_eq!(sent.headers[header::CACHE_CONTROL], "no-store", "{path}");
         assert_eq!(sent.headers[header::REFERRER_POLICY], "no-referrer", "{path}");
     }
-}
-
-#[tokio::test]
-async fn the_page_at_the_end_runs_its_own_script_and_no_other() {
-    let plane = TestPlane::start().await;
-    let request = Request::get("/auth/oidc-finish").body(Body::empty()).unwrap();
-    let response = plane.send(request).await;
-    let policy = response.headers()[header::CONTENT_SECURITY_POLICY].to_str().unwrap().to_owned();
-    assert!(
-        policy.starts_with("default-src 'none'; script-src 'sha256-") && !policy.contains("unsafe"),
-        "{policy}"
-    );
-    let body = axum::body::to_bytes(response.into_body(), 1 << 20).await.unwrap();
-    let page = String::from_utf8(body.to_vec()).unwrap();
-    let script = page.split_once("<script>").unwrap().1.split_once("</script>").unwrap().0;
-    let digest = plumbline_core::formats::digest::Sha256Digest::of(script.as_bytes());
-    let hash = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, digest.0);
-    assert!(policy.contains(&format!("script-src 'sha256-{hash}'")), "{policy}");
-    // It says something about everything that it can be told.
-    for slug in [
-        "oidc-off",
-        "oidc-misconfigured",
-        "oidc-provider-away",
-        "oidc-start-again",
-        "oidc-refused",
-        "oidc-denied",
-        "oidc-email-unverified",
-        "oidc-account-linked",
-        "oidc-account-disabled",
-        "too-many-attempts",
-    ] {
-        assert!(script.contains(&format!("\"{slug}\":")), "{slug}");
-    }
-    assert!(!script.contains("localStorage") && !script.contains("innerHTML"));
 }

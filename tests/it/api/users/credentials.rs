@@ -196,6 +196,10 @@ async fn a_password_that_an_admin_sets_ends_every_session_and_must_be_changed() 
 async fn invite(people: &People, id: &str) -> Value {
     let (status, invite) = people.as_root("POST", &format!("users/{id}/invite"), None).await;
     assert_eq!(status, StatusCode::OK, "{invite}");
+    assert_eq!(
+        invite["url"],
+        format!("http://127.0.0.1:9/invite#token={}", invite["token"].as_str().unwrap())
+    );
     invite
 }
 

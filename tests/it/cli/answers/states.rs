@@ -72,7 +72,7 @@ pub(super) fn rows() -> Vec<Row> {
             "lock show W",
             "GET /workspaces/W/state-lock",
             Get("GET /workspaces/W/state-lock"),
-            "locked -\nby ada@laptop\noperation OperationTypeApply\nrun R\nlock id l1",
+            "locked -\nby ada@laptop\noperation OperationTypeApply\nrun SERVER/runs/R\nlock id l1",
         ),
         ("state rm-lock W --yes", "DELETE /workspaces/W/state-lock", Nothing, "Released the lock."),
         ("lock release W --force", "DELETE /workspaces/W/state-lock", Nothing, "Released the lock."),

@@ -131,7 +131,7 @@ fn a_typical_comment_lists_the_most_dangerous_workspace_first_and_ends_with_the_
         gates: vec![gate(Verdict::Warned, "")],
         ..run(RunStatus::Planned)
     };
-    let url = format!("https://plumbline.test/api/v1/runs/{}", plan.id);
+    let url = format!("https://plumbline.test/runs/{}", plan.id);
     let mut db = row("db", Some(plan));
     db.approvals = 1;
     db.missing_approvals = vec![("DBAs".to_owned(), "1 more approval required".to_owned())];

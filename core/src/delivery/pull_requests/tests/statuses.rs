@@ -21,6 +21,12 @@ fn superseded() -> Run {
 }
 
 #[test]
+fn a_status_links_to_the_pull_request_in_the_console() {
+    let report = open(vec![row("a", None)]);
+    assert_eq!(decide(&report)[0].url, format!("https://plumbline.test/pull-requests/{}", report.pull.id));
+}
+
+#[test]
 fn the_plan_status_is_pending_only_while_the_pull_request_is_open() {
     for (plan, while_open, afterwards) in [
         (None, Pending, Success),
