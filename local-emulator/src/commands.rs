@@ -320,7 +320,8 @@ fn greeting(facts: &Facts, new_password: Option<&str>, unscanned: Option<&str>, 
         "workspace import URL"
     };
     format!(
-        "\nPlumbline is ready.\n\n  API       {url}\n  user      {user}\n  password  {password}\n\n\
+        "\nPlumbline is ready.\n\n  console   {url}/\n  API       {url}\n  \
+         user      {user}\n  password  {password}\n\n\
          Next:\n  plumb login --server {url} --email {user} --password-stdin < {file}\n  \
          plumb {next}\n{scan}\nCtrl-C stops everything.\n",
         url = facts.url,

@@ -33,6 +33,8 @@ const SCHEDULE_EVENT: &str = include_str!("../../docs/examples/events/schedule.j
 /// Every function's processes, and what they ask of AWS.
 pub(crate) struct Hosted {
     hosts: BTreeMap<Function, Arc<dyn Invoke>>,
+    /// Not a `Function`: it has no database role, keys or variables.
+    console: Arc<dyn Invoke>,
     watch: Option<Watch>,
     platform: JoinHandle<()>,
 }
@@ -65,17 +67,16 @@ impl Hosted {
             if function == Function::Drift {
                 variables.extend(own_variables("PLUMBLINE_WATCHDOG_"));
             }
-            let host: Arc<dyn Invoke> = match &watch {
-                Some(watch) => Arc::new(watch.function(function, &variables)?),
-                None => Arc::new(own_host(options, function, variables)?),
-            };
-            hosts.insert(function, host);
+            let name = function.as_str();
+            hosts.insert(function, host(options, watch.as_ref(), name, variables, timeout(function))?);
         }
+        let console = host(options, watch.as_ref(), "console", Vec::new(), ANSWER_TIMEOUT)?;
         let platform = platform::serve(listener, waker, hosts[&Function::Outbound].clone());
-        Ok(Self { hosts, watch, platform })
+        Ok(Self { hosts, console, watch, platform })
     }
 
     pub(crate) fn routes(&self) -> Routes {
+        let console = front(self.console.clone());
         let front = |function| front(self.hosts[&function].clone());
         Routes {
             api: front(Function::Api),
@@ -83,6 +84,7 @@ impl Hosted {
             signin: front(Function::Signin),
             webhooks: front(Function::Webhooks),
             callback: front(Function::Callback),
+            console,
         }
     }
 
@@ -96,7 +98,7 @@ impl Hosted {
 
     pub(crate) async fn stop(self) {
         self.platform.abort();
-        for function in self.hosts.values() {
+        for function in self.hosts.values().chain([&self.console]) {
             function.stop().await;
         }
         if let Some(watch) = self.watch {
@@ -105,15 +107,19 @@ impl Hosted {
     }
 }
 
-fn own_host(
+fn host(
     options: &Options,
-    function: Function,
+    watch: Option<&Watch>,
+    name: &'static str,
     variables: Vec<(String, String)>,
-) -> anyhow::Result<FunctionHost> {
-    let name = function.as_str();
+    timeout: Duration,
+) -> anyhow::Result<Arc<dyn Invoke>> {
+    if let Some(watch) = watch {
+        return Ok(Arc::new(watch.function(name, &variables)?));
+    }
     let program = options.programs.join(["plumbline-", name].concat());
     ensure!(program.is_file(), "{} is missing; --lambda needs `make build`", program.display());
-    Ok(FunctionHost::new(name, program, variables, timeout(function)))
+    Ok(Arc::new(FunctionHost::new(name, program, variables, timeout)))
 }
 
 fn timeout(function: Function) -> Duration {

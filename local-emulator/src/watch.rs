@@ -11,7 +11,6 @@ use anyhow::{Context as _, bail, ensure};
 use async_trait::async_trait;
 use bytes::Bytes;
 use nix::sys::signal::Signal;
-use plumbline_runtime::Function;
 use tokio::net::TcpStream;
 use tokio::process::{Child, Command};
 
@@ -81,10 +80,9 @@ impl Watch {
     /// A function that gets these variables. It is built and started by its first invocation.
     pub(crate) fn function(
         &self,
-        function: Function,
+        name: &'static str,
         variables: &[(String, String)],
     ) -> anyhow::Result<Watched> {
-        let name = function.as_str();
         let lines =
             variables.iter().map(|(name, value)| format!("{name}='{}'\n", value.replace('\'', r"'\''")));
         write_private(

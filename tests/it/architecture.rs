@@ -155,8 +155,8 @@ fn every_test_that_a_document_names_exists() {
 #[test]
 fn every_function_sends_its_traces_before_lambda_freezes_it() {
     for (path, code) in shipped_sources("functions") {
-        // `migrate` records no spans.
-        if path.ends_with("main.rs") && !path.starts_with("functions/migrate") {
+        let records_spans = !path.starts_with("functions/migrate") && !path.starts_with("functions/console");
+        if path.ends_with("main.rs") && records_spans {
             assert!(code.contains("flush"), "{} does not flush its traces", path.display());
         }
     }

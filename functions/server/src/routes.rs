@@ -3,6 +3,7 @@
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::response::Response;
+use plumbline_console::Files;
 use plumbline_core::Deps;
 use plumbline_runtime::Function;
 use tower::ServiceExt as _;
@@ -20,6 +21,8 @@ pub struct Routes {
     pub webhooks: Router,
     /// The executor protocol.
     pub callback: Router,
+    /// The web console.
+    pub console: Router,
 }
 
 impl Routes {
@@ -31,6 +34,7 @@ impl Routes {
             signin: plumbline_signin::router(deps(Function::Signin)?),
             webhooks: plumbline_webhooks::router(deps(Function::Webhooks)?),
             callback: plumbline_callback::router(deps(Function::Callback)?),
+            console: plumbline_console::router(Files::of_build()),
         })
     }
 
@@ -48,6 +52,8 @@ impl Routes {
             &self.webhooks
         } else if path.starts_with("/executor/v1/") {
             &self.callback
+        } else if plumbline_console::serves(path) {
+            &self.console
         } else {
             &self.api
         }
