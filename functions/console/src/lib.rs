@@ -13,7 +13,8 @@ use axum::routing::get;
 
 pub use files::Files;
 
-/// First path segments of the other functions and the object stores. `infra/aws/gateway.tf` has the same list.
+/// First path segments of the other functions and the object stores.
+/// A new one needs a route in `infra/aws/gateway.tf`.
 const RESERVED: [&str; 6] = ["api", "executor", ".well-known", "metrics", "blobs", "objects"];
 const INDEX: &str = "index.html";
 /// The build writes the policy, because it contains the hashes of inline styles.
@@ -66,3 +67,6 @@ fn file_name(path: &str) -> Option<&str> {
         Some(INDEX)
     }
 }
+
+#[cfg(test)]
+mod tests;

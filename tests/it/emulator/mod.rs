@@ -3,6 +3,7 @@
 mod adoption;
 mod change;
 mod charts;
+mod console;
 mod estates;
 mod examples;
 mod first_steps;
