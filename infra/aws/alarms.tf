@@ -9,7 +9,7 @@ locals {
   # An alarm fires when the statistic is above (or below) its threshold in each of `periods` five-minute periods.
   alarms = merge(
     {
-      for name in setunion(local.services, local.launchers) : "${name}-errors" => merge(local.function_metrics[name], {
+      for name in setsubtract(keys(local.functions), ["migrate"]) : "${name}-errors" => merge(local.function_metrics[name], {
         description = "Invocations of ${name} are failing. Read its log."
         metric      = "Errors", statistic = "Sum", above = 0, periods = 2
       })

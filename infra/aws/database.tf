@@ -11,6 +11,7 @@ locals {
 
   connections_planned = sum([
     for name, concurrency in local.concurrency : concurrency * lookup(local.extra_environment[name], "PLUMBLINE_POOL_SIZE", 1)
+    if name != "console"
   ])
   # The rest is for RDS, for operators, and for the execution environments that a deployment has just replaced.
   connections_budget = floor(var.database_max_connections * 0.75)

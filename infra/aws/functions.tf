@@ -1,7 +1,7 @@
-# The ten functions. A deployment changes them in this order and stops at the first failure:
+# The eleven functions. A deployment changes them in this order and stops at the first failure:
 #   1. migrate, which is then invoked;
 #   2. the services, including callback;
-#   3. the launchers, so that no new executor calls a callback that is older than itself.
+#   3. the launchers, so that no new executor calls a callback that is older than itself, and the console, likewise for api.
 
 locals {
   functions = {
@@ -11,15 +11,16 @@ locals {
     signin     = { memory_mib = 256, timeout_seconds = 30 }
     webhooks   = { memory_mib = 256, timeout_seconds = 30 }
     callback   = { memory_mib = 1024, timeout_seconds = 30 }
+    console    = { memory_mib = 256, timeout_seconds = 10 }
     outbound   = { memory_mib = 2048, timeout_seconds = 870, storage_mib = 2048 }
     drift      = { memory_mib = 256, timeout_seconds = 120 }
     worker     = { memory_mib = 1024, timeout_seconds = 900 }
     reconciler = { memory_mib = 1024, timeout_seconds = 900 }
   }
   launchers   = toset(["worker", "reconciler"])
-  services    = setsubtract(keys(local.functions), setunion(local.launchers, ["migrate"]))
+  services    = setsubtract(keys(local.functions), setunion(local.launchers, ["migrate", "console"]))
   concurrency = merge(var.reserved_concurrency, { migrate = 1 })
-  deployed    = merge(module.service, module.launcher, { migrate = module.migrate })
+  deployed    = merge(module.service, module.launcher, { migrate = module.migrate, console = module.console })
 
   packages = {
     for name in keys(local.functions) : name => replace(var.package_path, "{function}", name)
@@ -92,6 +93,22 @@ module "launcher" {
   environment = merge(local.launcher_environment, local.environment[each.key])
   permissions = local.permissions[each.key]
   shared      = local.function_shared
+
+  depends_on = [module.service]
+}
+
+# It serves static files, so it has no secret, no database and no permission except to write its logs.
+module "console" {
+  source = "./modules/function"
+
+  name        = "${var.name}-console"
+  package     = local.packages.console
+  limits      = local.functions.console
+  concurrency = local.concurrency.console
+  environment = merge({ RESTART_TOKEN = var.restart_token }, local.extra_environment.console)
+  permissions = []
+  shared      = local.function_shared
+  in_vpc      = false
 
   depends_on = [module.service]
 }

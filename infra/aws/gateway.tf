@@ -2,11 +2,13 @@
 
 locals {
   routes = {
-    "$default"                       = "api"
+    "$default"                       = "console"
+    "ANY /api/{proxy+}"              = "api"
+    "ANY /.well-known/{proxy+}"      = "api"
+    "ANY /metrics"                   = "api"
     "ANY /api/v1/state/{proxy+}"     = "tfstate"
     "ANY /api/v1/auth/oidc/login"    = "signin"
     "ANY /api/v1/auth/oidc/callback" = "signin"
-    "ANY /auth/oidc-finish"          = "signin"
     "ANY /api/v1/webhooks/{proxy+}"  = "webhooks"
     "ANY /executor/v1/{proxy+}"      = "callback"
   }
@@ -29,12 +31,12 @@ resource "aws_apigatewayv2_integration" "this" {
   api_id                 = aws_apigatewayv2_api.this.id
   integration_type       = "AWS_PROXY"
   integration_method     = "POST"
-  integration_uri        = module.service[each.key].invoke_arn
+  integration_uri        = local.deployed[each.key].invoke_arn
   payload_format_version = "2.0"
 }
 
 resource "aws_apigatewayv2_route" "this" {
-  #checkov:skip=CKV_AWS_309:The functions authenticate their callers with sessions, API keys, webhook signatures and executor tokens.
+  #checkov:skip=CKV_AWS_309:The functions authenticate their callers with sessions, API keys, webhook signatures and executor tokens. The console's files are public.
   for_each = local.routes
 
   api_id    = aws_apigatewayv2_api.this.id
@@ -46,7 +48,7 @@ resource "aws_lambda_permission" "gateway" {
   for_each = local.http_functions
 
   statement_id  = "gateway"
-  function_name = module.service[each.key].name
+  function_name = local.deployed[each.key].name
   action        = "lambda:InvokeFunction"
   principal     = "apigateway.amazonaws.com"
   source_arn    = "${aws_apigatewayv2_api.this.execution_arn}/*"

@@ -20,7 +20,7 @@ resource "aws_secretsmanager_secret" "admin" {
 
 resource "aws_secretsmanager_secret" "function" {
   #checkov:skip=CKV2_AWS_57:Functions read their secret only at startup, so a rotation needs migrate and a restart.
-  for_each = setsubtract(keys(local.functions), ["migrate"])
+  for_each = setsubtract(keys(local.functions), ["migrate", "console"])
 
   name        = "${var.name}/functions/${each.key}"
   description = "Database login, derived keys and secret settings of ${each.key}"

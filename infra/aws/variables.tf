@@ -105,13 +105,14 @@ variable "restart_token" {
 }
 
 variable "reserved_concurrency" {
-  description = "Reserved concurrency of each function; migrate always has 1. Each unit can hold PLUMBLINE_POOL_SIZE (default 1) database connections, and the total must not exceed 75% of database_max_connections. The account's Lambda concurrency quota must exceed the sum by 100."
+  description = "Reserved concurrency of each function; migrate always has 1. Except for console, each unit can hold PLUMBLINE_POOL_SIZE (default 1) database connections, and the total must not exceed 75% of database_max_connections. The account's Lambda concurrency quota must exceed the sum by 100."
   type = object({
     api        = optional(number, 20)
     tfstate    = optional(number, 10)
     signin     = optional(number, 3)
     webhooks   = optional(number, 10)
     callback   = optional(number, 30)
+    console    = optional(number, 50)
     worker     = optional(number, 5)
     outbound   = optional(number, 25)
     reconciler = optional(number, 5)

@@ -66,6 +66,7 @@ def memory_gb(function: str) -> float:
 
 
 FUNCTIONS = find("functions.tf", r"(\w+) += { memory_mib")
+DATABASE_FUNCTIONS = [name for name in FUNCTIONS if name != "console"]
 
 
 @dataclass(frozen=True)
@@ -122,7 +123,7 @@ def costs(scenario: Scenario) -> list[tuple[str, str, float]]:
     bucket_gb = runs * (KEPT_MB * 12 + DELETED_MB * int(default("deleted_object_retention_days")) / DAYS) / 1000
     keys = len(find("keys.tf", 'resource "aws_kms_key"')) - 1 + int(default("issuer_key_count"))
     # One for each function but migrate, the root key, the admin's password, and the login that RDS manages.
-    secrets = len(FUNCTIONS) - 1 + 3
+    secrets = len(DATABASE_FUNCTIONS) - 1 + 3
     alarms = alarm_count()
     # A wake-up is sent, received and deleted.
     queue_requests = QUEUE_POLLS_PER_MINUTE * MINUTES + 3 * (wakes + polls)
@@ -167,7 +168,7 @@ def table(alignments: str, rows: Iterable[Sequence[object]]) -> str:
 
 
 def connection_table() -> str:
-    concurrency = {name: 1 if name == "migrate" else int(default("reserved_concurrency", name)) for name in FUNCTIONS}
+    concurrency = {name: 1 if name == "migrate" else int(default("reserved_concurrency", name)) for name in DATABASE_FUNCTIONS}
     maximum = int(default("database_max_connections"))
     share = float(find("database.tf", r"database_max_connections \* ([\d.]+)")[0])
     return table(

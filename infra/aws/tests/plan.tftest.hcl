@@ -43,6 +43,11 @@ run "defaults_share_one_nat_gateway_and_fit_the_connection_budget" {
     condition     = !contains(keys(local.packages), "outbound")
     error_message = "outbound must be a container image by default."
   }
+
+  assert {
+    condition     = !contains(keys(aws_secretsmanager_secret.function), "console") && !contains(flatten([for grant in local.grants : tolist(grant.to)]), "console")
+    error_message = "console must have no secret and no permission."
+  }
 }
 
 run "each_zone_can_have_a_nat_gateway" {

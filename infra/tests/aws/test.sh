@@ -6,7 +6,7 @@ set -euo pipefail
 # shellcheck source=infra/tests/docker.sh
 . infra/tests/docker.sh
 
-FUNCTIONS=(migrate api tfstate signin webhooks callback outbound drift worker reconciler)
+FUNCTIONS=(migrate api tfstate signin webhooks callback console outbound drift worker reconciler)
 EMAIL=admin@example.com
 root=$scratch/aws/example
 log=$scratch/ministack.log
@@ -154,7 +154,7 @@ test_secrets_stay_in_secrets_manager() {
 test_triggers_and_permissions() {
   step "Every function has run, and none was denied an action or failed"
   local name
-  curl -sS --fail -o /dev/null "$url/auth/oidc-finish"
+  curl -sS -o /dev/null "$url/api/v1/auth/oidc/login"
   # Only the queue invokes the worker, and only their schedules invoke the reconciler and drift.
   for name in "${FUNCTIONS[@]}"; do
     wait_for 420 "an invocation of $name" grep -q "^INVOKED plumbline-$name ok" "$log"

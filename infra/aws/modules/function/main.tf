@@ -1,4 +1,4 @@
-# One Lambda function in the VPC, with its own role and log group.
+# One Lambda function, with its own role and log group.
 
 locals {
   is_zip = var.package != null
@@ -10,6 +10,11 @@ locals {
     "ec2:DescribeNetworkInterfaces",
     "ec2:DescribeSubnets",
     "ec2:UnassignPrivateIpAddresses",
+  ]
+  # The Lambda service needs these actions on all resources. Only calls from the function's code have the condition key.
+  network_statements = [
+    { Effect = "Allow", Action = local.network_actions, Resource = "*" },
+    { Effect = "Deny", Action = local.network_actions, Resource = "*", Condition = { Null = { "lambda:SourceFunctionArn" = "false" } } },
   ]
 }
 
@@ -35,12 +40,8 @@ resource "aws_iam_role_policy" "this" {
   policy = jsonencode({
     Version = "2012-10-17"
     Statement = concat(
-      [
-        { Effect = "Allow", Action = ["logs:CreateLogStream", "logs:PutLogEvents"], Resource = "${aws_cloudwatch_log_group.this.arn}:*" },
-        # The Lambda service needs these actions on all resources. Only calls from the function's code have the condition key.
-        { Effect = "Allow", Action = local.network_actions, Resource = "*" },
-        { Effect = "Deny", Action = local.network_actions, Resource = "*", Condition = { Null = { "lambda:SourceFunctionArn" = "false" } } },
-      ],
+      [{ Effect = "Allow", Action = ["logs:CreateLogStream", "logs:PutLogEvents"], Resource = "${aws_cloudwatch_log_group.this.arn}:*" }],
+      [for statement in local.network_statements : statement if var.in_vpc],
       [
         for permission in var.permissions : merge(
           { Effect = "Allow", Action = permission.actions, Resource = permission.resources },
@@ -80,9 +81,13 @@ resource "aws_lambda_function" "this" {
     variables = var.environment
   }
 
-  vpc_config {
-    subnet_ids         = var.shared.subnet_ids
-    security_group_ids = [var.shared.security_group_id]
+  dynamic "vpc_config" {
+    for_each = var.in_vpc ? [var.shared] : []
+
+    content {
+      subnet_ids         = vpc_config.value.subnet_ids
+      security_group_ids = [vpc_config.value.security_group_id]
+    }
   }
 
   depends_on = [aws_iam_role_policy.this]

@@ -44,6 +44,12 @@ variable "permissions" {
   }))
 }
 
+variable "in_vpc" {
+  description = "Whether the function joins the VPC."
+  type        = bool
+  default     = true
+}
+
 variable "shared" {
   description = "Network and log settings that all functions have in common."
   type = object({
