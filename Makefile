@@ -1,7 +1,7 @@
 # Entry points for developers and CI. The scripts install the tools that they need; see infra/scripts/lib.sh.
 .DEFAULT_GOAL := help
 SHELL := /bin/bash
-.PHONY: demo up watch test test-all test-deploy ci deploy dist bench soak conformance clean help build fmt lint schema openapi
+.PHONY: demo up watch seed screenshot test test-all test-deploy ci deploy dist bench soak conformance clean help build fmt lint schema openapi
 
 demo: ## Apply a Terraform change and run a service from order to expiry
 	@infra/scripts/demo.sh
@@ -12,10 +12,16 @@ up: ## Start Plumbline with the examples; UP='--port 9000' passes options
 watch: ## Like 'make up', with the functions under 'cargo lambda watch'
 	@infra/scripts/watch.sh --examples $(UP)
 
+seed: ## Fill the running installation of 'make up' with example data
+	@infra/scripts/ui.sh seed
+
+screenshot: ## Take the screenshots of the web console for the documentation
+	@infra/scripts/ui.sh screenshot
+
 test: ## Run the tests with a private Postgres; TEST='queue::' filters by name
 	@infra/scripts/test.sh $(TEST)
 
-test-all: ## Also run the fault schedules, client matrices, scale and pooler tests
+test-all: ## Also run the fault schedules, client matrices, scale, pooler and browser tests
 	@infra/scripts/test.sh --all $(TEST)
 
 test-deploy: ## Test the deployments; ONLY='aws compose watch kubernetes' selects them

@@ -50,6 +50,19 @@ cargo-nextest:
       package: cargo-nextest=0.9.132=hb17b654_0
       sha256: { amd64: a77214b86490ccf69d3f3fe90cdd25fb537d9b55a717b9ba86cc1b7ade0e45a1 }
 
+# use_node in infra/scripts/lib.sh prefers a suitable Node.js on PATH.
+node:
+  sources:
+    - from: conda
+      package: nodejs=22.22.3=h273caaf_0
+      sha256: { amd64: 9516dbc3101c01d319286f4d8c51623b9ff7484614aafa66edcb35eccfef0b85 }
+
+# conda-forge has no Chromium. infra/scripts/ui.sh prefers a browser on PATH.
+chromium:
+  program: chromium-headless-shell
+  sources:
+    - { from: debian, package: chromium-headless-shell chromium-common fonts-dejavu-core, bin: usr/lib/chromium }
+
 helm3:
   program: helm
   accept: "3"

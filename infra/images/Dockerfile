@@ -1,6 +1,7 @@
 # The executor, server, outbound and minio images. Build from the repository root with BuildKit; see README.md in this directory.
 
 ARG RUST_IMAGE=rust:1.95.0-slim-bookworm
+ARG NODE_IMAGE=node:22.22.3-bookworm-slim
 ARG GO_IMAGE=golang:1.25.8-bookworm
 ARG BASE_IMAGE=debian:12.12-slim
 # Each defaults to a stage below. An image with the same layout replaces that stage, which is then not built.
@@ -9,9 +10,20 @@ ARG TOOLS_IMAGE=fetched-tools
 ARG RDS_CA_IMAGE=fetched-rds-ca
 ARG MINIO_BINARY_IMAGE=compiled-minio
 
+FROM ${NODE_IMAGE} AS console
+WORKDIR /source/ui
+COPY ui/package.json ui/package-lock.json ./
+ARG NPM_CONFIG_REGISTRY
+RUN npm ci --no-audit --no-fund
+COPY docs/openapi.json /source/docs/
+COPY ui ./
+RUN npm run build
+
 FROM ${RUST_IMAGE} AS compile
 WORKDIR /source
 COPY . .
+COPY --from=console /source/ui/dist ui/dist
+ENV PLUMBLINE_CONSOLE_DIR=ui/dist
 ARG PROFILE=dist
 # Cargo compares modification times, so without `touch` it could reuse the cached build of another checkout.
 RUN --mount=type=cache,target=/usr/local/cargo/registry \

@@ -17,10 +17,12 @@ fi
 use_postgres
 if [ "$*" = git ]; then
   # With --lambda, the emulator starts only if the executor and every function exist.
-  binaries=(--bin=executor-task --bin=plumbline-{emulator,api,tfstate,signin,webhooks,callback,worker,outbound,reconciler,drift})
+  binaries=(--bin=executor-task --bin=plumbline-{emulator,api,tfstate,signin,webhooks,callback,console,worker,outbound,reconciler,drift})
 elif [ "$*" = inventory ]; then
   binaries=(--bin=executor-task --bin=plumbline-{emulator,worker})
   use_tool terraform
+elif [ "$*" = console ]; then
+  binaries=("${PROGRAMS[@]/#/--bin=}")
 elif [ "$*" = scan ]; then
   binaries=(--bins)
   use_tool terraform checkov
@@ -38,14 +40,19 @@ else
 fi
 # The same packages in both commands: others would have other features, and everything would be built twice.
 packages=()
-for package in tests emulator executor api tfstate signin webhooks callback worker outbound reconciler drift migrate; do
+for package in tests emulator executor cli api tfstate signin webhooks callback console worker outbound reconciler drift migrate; do
   packages+=(-p "plumbline-$package")
 done
+embed_console
 cargo build --release "${binaries[@]}" --bench budgets "${packages[@]}"
-release=${CARGO_TARGET_DIR:-$ROOT/target}/release
+release=${BIN%/*}/release
 status=0
-"$release/plumbline-emulator" with-postgres --fsync on -- \
+[ "$*" = console ] || "$release/plumbline-emulator" with-postgres --fsync on -- \
   cargo bench -q "${packages[@]}" --bench budgets -- "$@" || status=$?
+
+if [ $# -eq 0 ] || [[ " $* " == *" console "* ]]; then
+  PLUMBLINE_BIN=$release infra/scripts/ui.sh bench || status=1
+fi
 
 if [ $# -eq 0 ] || [[ " $* " == *" lambda "* ]]; then
   section=$(bench_lambda) || status=1

@@ -19,7 +19,9 @@ from pathlib import Path
 BUDGET_MS = 60
 STARTS = 15
 TIMEOUT_SECONDS = 20
-FUNCTIONS = ["api", "tfstate", "signin", "webhooks", "callback", "worker", "outbound", "reconciler", "drift", "migrate"]
+FUNCTIONS = [
+    "api", "tfstate", "signin", "webhooks", "callback", "console", "worker", "outbound", "reconciler", "drift", "migrate",
+]  # fmt: skip
 KEY_DOMAINS = [
     "SESSIONS", "SIGNIN", "AUDIT", "CONFIG", "GIT", "VARIABLES", "INSTANCES", "EXECUTORS", "ISSUER",
     "AWS", "AZURE", "GCP", "KUBERNETES",

@@ -74,6 +74,7 @@ check "format" format
 check "build" cargo build --locked --workspace --bins --tests
 check "pure half of core compiles alone" cargo check -q --locked -p plumbline-core --no-default-features
 check "clippy" cargo clippy -q --locked --workspace --all-targets -- -D warnings
+check "console lint and types" infra/scripts/ui.sh check
 check "static checks" infra/scripts/static.sh
 check "one TLS stack" no_second_tls_stack
 check "licences and sources" deny

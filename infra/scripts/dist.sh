@@ -4,6 +4,7 @@ set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 profile=${PROFILE:-dist}
+embed_console
 build_programs --profile "$profile"
 built=${BIN%/*}/${profile/#dev/debug}
 output=${BIN%/*}/dist

@@ -72,6 +72,20 @@ use_tool() {
   done
 }
 
+# Vite needs Node.js 20.19 or 22.12 and newer. Checked without `tool`, which may have to compile the emulator first.
+use_node() {
+  local supported='^v(20\.(19|[2-9][0-9])|22\.(1[2-9]|[2-9][0-9])|2[3-9]|[3-9][0-9])\.'
+  if ! command -v npm >/dev/null || ! [[ $(node --version 2>/dev/null) =~ $supported ]]; then
+    use_tool node
+  fi
+}
+
+# Builds the web console, and makes later Cargo builds embed it. Otherwise, debug builds read ui/dist at run time.
+embed_console() {
+  "$ROOT/infra/scripts/ui.sh" build || die "cannot build the web console"
+  export PLUMBLINE_CONSOLE_DIR=$ROOT/ui/dist
+}
+
 use_helm() {
   use_tool helm kubectl
   export_tool PLUMBLINE_TEST_HELM helm
@@ -87,6 +101,7 @@ use_postgres() {
 
 # Installs every tool that the tests need and tells the tests where it is. Exits if a tool is unavailable.
 use_test_tools() {
+  use_node
   use_postgres
   use_tool terraform kubectl conftest git-lfs ssh-keygen
   export_tool PLUMBLINE_TEST_ARCHIVE_PROVIDER archive-provider

@@ -6,7 +6,7 @@ set -euo pipefail
 . "$(dirname "$0")/lib.sh"
 need_cargo
 
-functions=(api tfstate signin webhooks callback worker outbound reconciler drift migrate)
+functions=(api tfstate signin webhooks callback console worker outbound reconciler drift migrate)
 output=${BIN%/*}/lambda
 bundle=${RDS_CA_BUNDLE:-$output/rds-ca.pem}
 mkdir -p "$output"
@@ -23,6 +23,7 @@ grep -qs -- '-----BEGIN CERTIFICATE-----' "$bundle" ||
 # Its optimizations set panic=abort, and the functions must unwind to turn a panic into an error response.
 # glibc 2.34 is the version in the provided.al2023 runtime.
 cargo_lambda=$(tool cargo-lambda) || die "cargo-lambda is unavailable"
+embed_console
 PATH=${cargo_lambda%/*}:$PATH "$cargo_lambda" lambda build --locked --profile "${PROFILE:-dist}" --disable-optimizations \
   --target x86_64-unknown-linux-gnu.2.34 "${functions[@]/#/--package=plumbline-}" >&2
 

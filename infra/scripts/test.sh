@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds, installs the tools, and runs the tests against a private Postgres. The last line has the counts.
-# Usage: test.sh [--all | --extended] [FILTER...]. With a filter, the matching tests of both suites run.
+# Usage: test.sh [--all | --extended] [FILTER...]. With a filter, the matching Rust tests of both suites run.
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -14,12 +14,19 @@ case ${1:-} in
   --extended) selection=(--ignore-default-filter --filterset 'not default()' "${@:2}") ;;
   *) selection=(--ignore-default-filter "$@") ;;
 esac
+case $* in
+  '') console_suites=(unit) ;;
+  --all) console_suites=(unit browser) ;;
+  --extended) console_suites=(browser) ;;
+  *) console_suites=() ;;
+esac
 # These tests need a Docker engine or a cluster, so they run only when a filter names them.
 [[ $* == *deploy::* ]] || selection+=(-- --skip deploy::)
 
 cargo build --locked --workspace --bins --tests
 use_test_tools
 use_tool cargo-nextest
+[ ${#console_suites[@]} -eq 0 ] || infra/scripts/ui.sh build
 # Large downloads that only the extended suite needs, which a filter can select too.
 if [ $# -gt 0 ]; then
   export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
@@ -42,5 +49,16 @@ memory=/dev/shm disk=${TMPDIR:-/tmp}
 TMPDIR=$memory "$BIN/plumbline-emulator" with-postgres -- env TMPDIR="$disk" \
   cargo nextest run --workspace "${selection[@]}" || status=$?
 [ -f "$report" ] || die "no test ran"
-python3 infra/scripts/test_report.py "$report" ${CI:+--allowed-skips .config/allowed-skips.txt} || status=1
+
+reports=("$report")
+for suite in "${console_suites[@]}"; do
+  report=${report%/*}/console-$suite.xml
+  reports+=("$report")
+  rm -f "$report"
+  case $suite in
+    unit) infra/scripts/ui.sh test --reporter=default --reporter=junit --outputFile.junit="$report" ;;
+    browser) PLUMBLINE_BIN=$BIN PLAYWRIGHT_JUNIT_OUTPUT_FILE=$report infra/scripts/ui.sh e2e --reporter=list,junit ;;
+  esac || status=1
+done
+python3 infra/scripts/test_report.py "${reports[@]}" ${CI:+--allowed-skips .config/allowed-skips.txt} || status=1
 exit "$status"

@@ -1,4 +1,4 @@
-"""Summarises a nextest JUnit report: time per module, skipped tests, and the totals as the last line.
+"""Summarises JUnit reports: time per module, skipped tests, and the totals as the last line.
 
 With --allowed-skips, a skip whose reason is not a line of that file makes the exit code 1.
 """
@@ -23,15 +23,26 @@ def module_of(case: ElementTree.Element) -> str:
 
 def skip_reasons(case: ElementTree.Element) -> set[str]:
     output = f"{case.findtext('system-out', '')}\n{case.findtext('system-err', '')}"
-    return {line.removeprefix(SKIP) for line in output.splitlines() if line.startswith(SKIP)}
+    reasons = {line.removeprefix(SKIP) for line in output.splitlines() if line.startswith(SKIP)}
+    return reasons or {"the test runner skipped it" for _ in case.findall("skipped")}
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("report", type=Path)
+    parser.add_argument("report", type=Path, help="nextest's report")
+    parser.add_argument("others", type=Path, nargs="*", help="reports that each count as one module")
     parser.add_argument("--allowed-skips", type=Path)
     arguments = parser.parse_args()
     cases = list(ElementTree.parse(arguments.report).iter("testcase"))
+    missing = 0
+    for other in arguments.others:
+        found = list(ElementTree.parse(other).iter("testcase")) if other.exists() else []
+        if not found:
+            print(f"error: no test of {other.stem} ran")
+            missing += 1
+        for case in found:
+            case.set("classname", other.stem)
+        cases += found
 
     milliseconds: Counter[str] = Counter()
     for case in cases:
@@ -53,8 +64,8 @@ def main() -> int:
             failed += 1
         elif reasons:
             skipped += 1
-    print(f"{len(cases) - failed - skipped} passed, {failed} failed, {skipped} skipped")
-    return 1 if failed else 0
+    print(f"{len(cases) - failed - skipped} passed, {failed + missing} failed, {skipped} skipped")
+    return 1 if failed or missing else 0
 
 
 if __name__ == "__main__":

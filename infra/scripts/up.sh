@@ -5,4 +5,5 @@ set -euo pipefail
 . "$(dirname "$0")/lib.sh"
 need_git
 build_programs
+infra/scripts/ui.sh build || say "warning: cannot build the web console; it is missing or out of date" >&2
 exec "$BIN/plumbline-emulator" up --cache "$CACHE" --examples "$@"

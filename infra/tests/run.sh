@@ -12,6 +12,8 @@ for target in "$@"; do
 done
 
 need_cargo
+# The packages and images get these binaries, but not ui/dist.
+embed_console
 # --tests selects the same features as the test suite, so nothing is compiled twice.
 cargo build --locked --workspace --bins --tests
 

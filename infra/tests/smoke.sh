@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Takes a change from a Git push to an audited apply on a running installation, through its public API only.
+# Takes a change from a Git push to an audited apply on a running installation, through its public URL only.
 #
 # Usage: smoke.sh URL EMAIL <password-file
 #   SMOKE_PUSH_URL         a scratch Git repository, to which the test pushes a new branch
@@ -233,12 +233,24 @@ check_drift() {
   query var set label original --workspace "$name"
 }
 
+load_console() {
+  step "Load the web console"
+  request 200 --compressed --dump-header "$scratch/headers" "$url/u/$PLUMB_BUSINESS_UNIT/runs"
+  grep -qi "^content-security-policy: .*script-src 'self'" "$scratch/headers" || die "the console has no policy: $json"
+  [[ $json =~ /assets/[^\"]+\.js ]] || die "the console's page has no script: $json"
+  request 200 --compressed "$url${BASH_REMATCH[0]}"
+  request 404 "$url/assets/missing.js"
+  request 404 "$url/.well-known/missing"
+  expect '.status == 404'
+}
+
 verify_audit_log() {
   step "Verify the audit log"
   query audit verify
   expect '.ok and .entries > 0'
 }
 
+load_console
 sign_in
 import_repository
 connect_repository

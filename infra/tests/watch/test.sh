@@ -27,7 +27,8 @@ invoke() {
 }
 say "Invoke each function with its sample event"
 invoke api api '"statusCode":200'
-invoke signin signin '"statusCode":200'
+invoke signin signin '"statusCode":303'
+invoke console console '"statusCode":200'
 invoke tfstate tfstate '"statusCode":401'
 invoke webhooks webhooks '"statusCode":401'
 invoke callback callback ticket-void
