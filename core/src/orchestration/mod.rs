@@ -1,4 +1,4 @@
-//! Use cases that span the other domains: task dispatch, executors and periodic sweeps.
+//! Use cases that span the other domains: task dispatch, executors, overviews and periodic sweeps.
 
 pub mod executors;
 pub mod scrapes;
@@ -9,6 +9,8 @@ pub mod archiving;
 pub mod dispatch;
 #[cfg(feature = "store")]
 pub mod leases;
+#[cfg(feature = "store")]
+pub mod overviews;
 #[cfg(feature = "store")]
 pub mod restores;
 #[cfg(feature = "store")]

@@ -105,7 +105,7 @@ pub(crate) fn decode<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
         let cause = error.into_inner();
         match (cause.classify(), whole(body)) {
             // The kind alone does not tell: a null where one of some words must stand counts as broken JSON.
-            (_, Ok(_)) => invalid_field(&path, &without_position(&cause.to_string())),
+            (_, Ok(_)) => wrong_value(&path, &without_position(&cause.to_string())),
             // Broken JSON is broken even where a wrong value comes first.
             (Category::Data, Err(_)) => malformed("it is truncated or malformed"),
             (Category::Syntax | Category::Eof | Category::Io, Err(_)) => malformed(&cause.to_string()),
@@ -113,6 +113,16 @@ pub(crate) fn decode<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
     })?;
     deserializer.end().map_err(|error| malformed(&error.to_string()))?;
     Ok(value)
+}
+
+/// serde reports a missing field at the object that lacks it; `field` names the missing field itself.
+fn wrong_value(path: &str, reason: &str) -> Problem {
+    let problem = invalid_field(path, reason);
+    match reason.strip_prefix("missing field `").and_then(|rest| rest.strip_suffix('`')) {
+        Some(name) if path == "." => problem.with("field", name),
+        Some(name) => problem.with("field", format!("{path}.{name}")),
+        None => problem,
+    }
 }
 
 fn whole(body: &[u8]) -> Result<serde::de::IgnoredAny, serde_json::Error> {

@@ -2,15 +2,21 @@
 //!
 //! Something with a version has the strong tag `"v<version>"`; anything else has a weak tag made of its content.
 
-use axum::extract::FromRequestParts;
+use axum::body::{Bytes, to_bytes};
+use axum::extract::{FromRequestParts, MatchedPath, Request};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
+use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
 use plumbline_core::formats::digest::Sha256Digest;
 use serde::Serialize;
 
 use crate::problem::Problem;
+
+/// The paths that clients poll. [`revalidate`] tags their GET responses.
+pub(crate) const POLLED: [&str; 4] =
+    ["/api/v1/instances/{id}", "/api/v1/runs/{id}", "/api/v1/runs/{id}/steps", "/api/v1/tasks/{id}"];
 
 /// The tag of a version.
 pub fn of_version(version: i32) -> String {
@@ -24,17 +30,41 @@ pub fn respond<T: Serialize>(
     version: Option<i32>,
 ) -> Result<Response, Problem> {
     let bytes = serde_json::to_vec(body).map_err(|error| Problem::internal(&error))?;
-    let tag = match version {
-        Some(version) => of_version(version),
-        None => format!("W/\"{}\"", &Sha256Digest::of(&bytes).to_string()[..32]),
-    };
-    let value = HeaderValue::from_str(&tag).expect("digits and hex are visible ASCII");
-    let response = if has(headers, header::IF_NONE_MATCH, &tag) {
+    let tag = version.map_or_else(|| of_content(&bytes), of_version);
+    Ok(tagged(headers, bytes.into(), &tag))
+}
+
+/// Middleware for the [`POLLED`] paths: tags a successful JSON response by its content, and replaces it with 304 if the
+/// caller has it. The handler always runs, so a 304 is authorized like a 200.
+pub(crate) async fn revalidate(request: Request, next: Next) -> Result<Response, Problem> {
+    let path = request.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
+    if request.method() != Method::GET || !path.is_some_and(|path| POLLED.contains(&path)) {
+        return Ok(next.run(request).await);
+    }
+    let headers = request.headers().clone();
+    let response = next.run(request).await;
+    if response.status() != StatusCode::OK || response.headers().contains_key(header::ETAG) {
+        return Ok(response);
+    }
+    // No limit is needed: the handler has already built the body in memory.
+    let bytes =
+        to_bytes(response.into_body(), usize::MAX).await.map_err(|error| Problem::internal(&error))?;
+    let tag = of_content(&bytes);
+    Ok(([(header::CACHE_CONTROL, "private, no-cache")], tagged(&headers, bytes, &tag)).into_response())
+}
+
+fn of_content(bytes: &[u8]) -> String {
+    format!("W/\"{}\"", &Sha256Digest::of(bytes).to_string()[..32])
+}
+
+fn tagged(headers: &HeaderMap, json: Bytes, tag: &str) -> Response {
+    let value = HeaderValue::from_str(tag).expect("digits and hex are visible ASCII");
+    let response = if has(headers, header::IF_NONE_MATCH, tag) {
         StatusCode::NOT_MODIFIED.into_response()
     } else {
-        ([(header::CONTENT_TYPE, "application/json")], bytes).into_response()
+        ([(header::CONTENT_TYPE, "application/json")], json).into_response()
     };
-    Ok(([(header::ETAG, value)], response).into_response())
+    ([(header::ETAG, value)], response).into_response()
 }
 
 /// Whether a header lists the tag, or anything (`*`). Compared weakly: `W/` does not count.

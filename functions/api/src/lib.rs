@@ -17,7 +17,7 @@ pub mod stages;
 use std::sync::LazyLock;
 
 use axum::Router;
-use axum::middleware::from_fn_with_state;
+use axum::middleware::{from_fn, from_fn_with_state};
 use plumbline_core::Deps;
 
 /// Every route of this function, each behind its rule.
@@ -37,5 +37,5 @@ static ROUTES: LazyLock<Router<Deps>> = LazyLock::new(|| {
     let (router, document) = openapi::documented_router();
     let wrong = guard::mismatches(&document);
     assert!(wrong.is_empty(), "routes without a rule, or rules without a route: {wrong:?}");
-    router.merge(openapi::route())
+    router.layer(from_fn(etag::revalidate)).merge(openapi::route())
 });

@@ -20,7 +20,7 @@ use utoipa::openapi::{
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::problem::Problem;
-use crate::routes;
+use crate::{etag, routes};
 
 const PREFIX: &str = "/api/v1";
 const PROBLEM_TYPE: &str = "application/problem+json";
@@ -74,7 +74,15 @@ fn complete(document: &mut OpenApi) {
         SecurityScheme::Http(HttpBuilder::new().scheme(HttpAuthScheme::Bearer).bearer_format("JWT").build()),
     );
     components.schemas.insert(Problem::name().into_owned(), Problem::schema());
-    for item in document.paths.paths.values_mut() {
+    for (path, item) in &mut document.paths.paths {
+        if let Some(operation) = item.get.as_mut().filter(|_| etag::POLLED.contains(&path.as_str())) {
+            let cached = ParameterBuilder::new()
+                .name("If-None-Match")
+                .parameter_in(ParameterIn::Header)
+                .schema(Some(ObjectBuilder::new().schema_type(Type::String)))
+                .build();
+            operation.parameters.get_or_insert_default().push(RefOr::T(cached));
+        }
         for operation in operations(item) {
             complete_operation(operation);
         }

@@ -104,6 +104,16 @@ impl Problem {
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", "Internal error", "")
     }
 
+    /// A link was requested for a log that is not in the object store yet.
+    pub(crate) fn no_download_link() -> Self {
+        Self::new(
+            StatusCode::CONFLICT,
+            "no-download-link",
+            "The log has no download link yet",
+            "A log gets a download link shortly after its run ends. To get the log so far, omit redirect=false.",
+        )
+    }
+
     /// Passes by itself.
     pub fn unavailable(detail: impl Into<String>) -> Self {
         let mut problem =

@@ -4,7 +4,7 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::formats::ids::{BusinessUnitId, UserId};
-use crate::platform::access::Role;
+use crate::platform::access::{Permission, Role};
 
 /// A user's membership in a business unit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
@@ -38,6 +38,8 @@ pub struct Me {
     pub memberships: Vec<MembershipView>,
     /// The user's role in the scope of this request.
     pub role: Role,
+    /// What the user's role allows in the scope of this request.
+    pub permissions: Vec<Permission>,
     /// Slug of this request's business unit. Absent if the request covers all business units.
     pub business_unit: Option<String>,
 }

@@ -38,6 +38,7 @@ pub async fn me(deps: &Deps, ctx: &Ctx) -> Result<Me, UserError> {
         must_change_password,
         memberships,
         role: ctx.role,
+        permissions: ctx.permissions(),
         business_unit,
     })
 }

@@ -1,11 +1,14 @@
 //! What each role and each API key may do. The one table of permissions; routes and use cases name a permission, never
 //! a role.
 
+use serde::Serialize;
+
 use super::model::{Capability, Credential, Ctx, Role, Scope};
 use crate::formats::ids::{BusinessUnitId, UserId, WorkspaceId};
 
-/// One thing that a caller may or may not do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+/// An action that a caller may be allowed to perform.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
 pub enum Permission {
     /// See workspaces, runs, steps, plan summaries.
     Read,
@@ -39,7 +42,7 @@ pub enum Permission {
     WriteWorkspaceVariables,
     /// Write variables of the unit, and variable sets.
     AdministerVariables,
-    /// Read the audit log of the unit.
+    /// Read the unit's audit log with all details, export it and verify it.
     ReadAudit,
     /// Make, rotate and revoke API keys of the unit.
     AdministerKeys,
@@ -62,13 +65,47 @@ pub enum Permission {
     /// Create and change business units, change tunables and the secret that tokens are signed with, verify every audit
     /// chain.
     AdministerPlatform,
+    /// List the unit's audit log, without client addresses and other restricted details.
+    ViewAudit,
 }
 
 impl Permission {
+    /// Every permission.
+    pub const ALL: &[Self] = &[
+        Self::Read,
+        Self::ReadTasks,
+        Self::ReadLogs,
+        Self::ReadState,
+        Self::PlanRuns,
+        Self::ApplyRuns,
+        Self::CommentRuns,
+        Self::ReplayTasks,
+        Self::WriteState,
+        Self::AdministerState,
+        Self::AdministerWorkspaces,
+        Self::ReadGitCredentials,
+        Self::AdministerGitCredentials,
+        Self::AdministerCloudAccounts,
+        Self::WriteWorkspaceVariables,
+        Self::AdministerVariables,
+        Self::ReadAudit,
+        Self::AdministerKeys,
+        Self::AdministerGates,
+        Self::BreakGlass,
+        Self::AdministerUsers,
+        Self::OrderInstances,
+        Self::RevealOutputs,
+        Self::ReadIntegrations,
+        Self::AdministerIntegrations,
+        Self::ReadRuntimeConfig,
+        Self::AdministerPlatform,
+        Self::ViewAudit,
+    ];
+
     /// The least role that has the permission; `None` means superadmins only.
     pub fn least_role(self) -> Option<Role> {
         match self {
-            Self::Read => Some(Role::Viewer),
+            Self::Read | Self::ViewAudit => Some(Role::Viewer),
             Self::ReadTasks
             | Self::ReadLogs
             | Self::ReadState
@@ -127,6 +164,7 @@ impl Permission {
             | Self::AdministerGitCredentials
             | Self::AdministerCloudAccounts
             | Self::ReadRuntimeConfig
+            | Self::ViewAudit
             | Self::ReadAudit => Some(Capability::Admin),
             // An emergency has a person behind it.
             Self::BreakGlass | Self::AdministerKeys | Self::AdministerUsers | Self::AdministerPlatform => {
@@ -164,6 +202,7 @@ impl Permission {
             | Self::ReadState
             | Self::RevealOutputs
             | Self::ReadAudit
+            | Self::ViewAudit
             | Self::AdministerUsers
             | Self::AdministerPlatform => false,
         }
@@ -227,6 +266,11 @@ impl Ctx {
             return Err(AccessError::UnitArchived);
         }
         Ok(())
+    }
+
+    /// The permissions that the caller has in the request's scope.
+    pub fn permissions(&self) -> Vec<Permission> {
+        Permission::ALL.iter().copied().filter(|permission| self.require(*permission).is_ok()).collect()
     }
 
     /// The one unit of the request.

@@ -17,6 +17,8 @@ mod export_walk;
 #[cfg(feature = "signatures")]
 mod keys;
 mod model;
+#[cfg(feature = "store")]
+mod redaction;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

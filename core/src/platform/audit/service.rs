@@ -6,9 +6,9 @@ use chrono::{DateTime, Datelike as _, Utc};
 
 use super::model::{ChainId, Cursor, Entry, Filter};
 use super::views::EntryPage;
-use super::{AuditError, Draft, store};
+use super::{AuditError, Draft, redaction, store};
 use crate::Deps;
-use crate::platform::access::{Ctx, Permission, Scope};
+use crate::platform::access::{Credential, Ctx, Permission, Scope};
 use crate::platform::db::{DbError, Query};
 use crate::platform::page::PageRequest;
 
@@ -36,8 +36,8 @@ pub async fn record_read(query: &impl Query, entry: &Entry, period: Duration) ->
     if store::says(query, entry, period).await? { Ok(()) } else { record(query, entry).await }
 }
 
-/// The entries of the caller's scope, newest first: a unit's admin sees the unit's chain, a superadmin in all units
-/// sees every chain, the platform's included.
+/// The entries of the caller's scope, newest first: a unit's member sees the unit's chain, a superadmin in all units
+/// sees every chain, the platform's included. Entries are redacted for callers without `Permission::ReadAudit`.
 pub async fn list(
     deps: &Deps,
     ctx: &Ctx,
@@ -45,7 +45,11 @@ pub async fn list(
     cursor: Option<&str>,
     limit: Option<i64>,
 ) -> Result<EntryPage, AuditError> {
-    ctx.require(Permission::ReadAudit)?;
+    ctx.require(match ctx.credential {
+        Credential::Session(_) => Permission::ViewAudit,
+        // A key whose owner is no longer an admin gets an error, not entries that silently lack details.
+        Credential::Key { .. } => Permission::ReadAudit,
+    })?;
     let before: Option<Cursor> = cursor
         .map(|text| text.parse().map_err(|()| invalid("cursor", "is not valid for this list")))
         .transpose()?;
@@ -56,6 +60,9 @@ pub async fn list(
     let more = i64::try_from(items.len()).is_ok_and(|rows| rows > limit);
     if more {
         items.pop();
+    }
+    if ctx.require(Permission::ReadAudit).is_err() {
+        items.iter_mut().for_each(redaction::redact);
     }
     let next_cursor = items.last().filter(|_| more).map(|last| {
         Cursor {

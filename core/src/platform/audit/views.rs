@@ -29,11 +29,11 @@ pub struct EntryView {
     pub workspace_id: Option<WorkspaceId>,
     /// Related run, if any.
     pub run_id: Option<RunId>,
-    /// Action-specific details.
+    /// Action-specific details. Viewers and operators get only a subset.
     pub details: Value,
     /// Time of the event, from the database clock.
     pub created_at: DateTime<Utc>,
-    /// SHA-256 of the previous entry's hash followed by this entry's canonical JSON.
+    /// SHA-256 of the previous entry's hash followed by this entry's canonical JSON. All zeros for viewers and operators.
     pub hash: Sha256Digest,
 }
 

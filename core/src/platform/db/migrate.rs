@@ -75,6 +75,7 @@ migrations! {
     1100 "container_launchers";
     1101 "operations";
     1102 "run_lists";
+    1103 "workspace_names";
 }
 
 const CREATE_TABLE: &str = "

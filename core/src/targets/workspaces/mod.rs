@@ -19,11 +19,17 @@ pub mod drift;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
+pub mod facets;
+#[cfg(feature = "store")]
+mod facets_store;
+#[cfg(feature = "store")]
 pub(crate) mod hidden;
 #[cfg(feature = "store")]
 pub mod imports;
 #[cfg(feature = "store")]
 mod imports_store;
+#[cfg(feature = "store")]
+pub mod search;
 #[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
@@ -44,6 +50,6 @@ pub(crate) use inputs::{check_terraform_workspace, check_var_files};
 pub(crate) use model::present;
 pub use model::{
     Blocked, DriftStatus, Locked, NewWorkspace, PathStatus, StateWrites, Tool, Workspace, WorkspaceChange,
-    WorkspaceFilter,
+    WorkspaceFilter, WorkspaceOrder, WorkspaceSearch,
 };
 pub use rules::{Links, Settings, TagFilter, check_version};

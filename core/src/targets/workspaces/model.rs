@@ -86,6 +86,8 @@ impl std::fmt::Display for Locked {
 
 /// A workspace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+// The API's `Workspace` is this record plus facts from other domains.
+#[schema(as = WorkspaceRecord)]
 pub struct Workspace {
     /// Workspace ID.
     pub id: WorkspaceId,
@@ -345,4 +347,32 @@ pub struct WorkspaceFilter {
     pub name_contains: Option<String>,
     /// Has this tag.
     pub tag: Option<TagFilter>,
+}
+
+/// Sort order of a list of workspaces.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum WorkspaceOrder {
+    /// By name, ignoring case.
+    Name,
+    /// Newest first.
+    #[default]
+    Newest,
+}
+
+/// A [`WorkspaceFilter`] with further conditions and a sort order.
+#[derive(Clone, Debug, Default)]
+pub struct WorkspaceSearch {
+    /// The basic conditions.
+    pub filter: WorkspaceFilter,
+    /// Exactly this drift status.
+    pub drift: Option<DriftStatus>,
+    /// Exactly this kind.
+    pub kind: Option<WorkspaceKind>,
+    /// Only blocked workspaces, or only unblocked ones.
+    pub blocked: Option<bool>,
+    /// The working directory is this directory or is below it.
+    pub folder: Option<String>,
+    /// Sort order.
+    pub order: WorkspaceOrder,
 }

@@ -3,7 +3,9 @@
 use serde_json::{Value, json};
 
 use super::store;
-use super::{NewWorkspace, Settings, Workspace, WorkspaceChange, WorkspaceError, WorkspaceFilter};
+use super::{
+    NewWorkspace, Settings, Workspace, WorkspaceChange, WorkspaceError, WorkspaceFilter, WorkspaceSearch,
+};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, RunId, TaskId, WorkspaceId};
 use crate::platform::access::{AccessError, Ctx, Permission, Scope};
@@ -62,11 +64,8 @@ pub async fn list(
     filter: &WorkspaceFilter,
     page: PageRequest,
 ) -> Result<Page<Workspace>, WorkspaceError> {
-    ctx.require(Permission::Read)?;
-    let conn = deps.db.conn().await?;
-    let rows =
-        store::list(&conn, ctx.scope, ctx.workspaces_param(), filter, page.cursor, page.limit + 1).await?;
-    Ok(Page::from_rows(rows, page.limit, |workspace| workspace.id.into()))
+    let search = WorkspaceSearch { filter: filter.clone(), ..WorkspaceSearch::default() };
+    super::search::list(deps, ctx, search, page).await
 }
 
 /// Edits a workspace. `version` is the one that the caller saw; `None` edits whatever is there.

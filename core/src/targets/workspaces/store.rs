@@ -3,10 +3,11 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{Blocked, Locked, Settings, Workspace, WorkspaceFilter};
+use super::{Blocked, Locked, Settings, Workspace, WorkspaceOrder, WorkspaceSearch};
 use crate::formats::ids::{BusinessUnitId, InstanceId, RunId, UserId, WorkspaceId};
 use crate::platform::access::Scope;
-use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::db::{DbError, Param, Query, Row, Tx};
+use crate::platform::page::PageRequest;
 use crate::targets::state_stores::StateBackend;
 
 macro_rules! select {
@@ -136,58 +137,86 @@ pub(super) async fn insert(
     Ok(())
 }
 
-// `id < $2` with the greatest id on the first page, rather than a NULL test: an index can serve it.
+// The first page starts from an extreme value rather than a NULL test, so that an index can serve it.
 macro_rules! list {
-    ($scope:literal) => {
+    (newest, $scope:literal) => {
+        list!($scope, "id < $2 ORDER BY id DESC")
+    };
+    // The expression must match the index `workspaces_by_name`.
+    (name, $scope:literal) => {
+        list!(
+            $scope,
+            r#"(lower(name) COLLATE "C", id) > (lower($14::text) COLLATE "C", $2) ORDER BY lower(name) COLLATE "C", id"#
+        )
+    };
+    ($scope:literal, $position:literal) => {
         concat!(
             select!("WHERE "),
             $scope,
-            "  AND id < $2 AND instance_id IS NULL
+            "  AND instance_id IS NULL
                AND ($3::text IS NULL OR environment = $3)
                AND ($4::text IS NULL OR region = $4)
                AND ($5::text IS NULL OR aws_account_id = $5)
                AND ($6::text IS NULL OR strpos(lower(name), lower($6)) > 0)
                AND ($7::jsonb IS NULL OR tags @> $7)
                AND ($8::uuid[] IS NULL OR id = ANY ($8))
-             ORDER BY id DESC LIMIT $9"
+               AND ($10::text IS NULL OR drift_status = $10)
+               AND ($11::text IS NULL OR kind = $11)
+               AND ($12::boolean IS NULL OR (blocked_at IS NOT NULL) = $12)
+               AND ($13::text IS NULL OR starts_with(tf_working_dir || '/', $13 || '/'))
+               AND ",
+            $position,
+            " LIMIT $9"
         )
     };
 }
 
-// Two statements, because `$1 IS NULL OR ...` hides the unit from the index in a prepared plan.
-const LIST_OF_UNIT: &str = list!("business_unit_id = $1");
-const LIST_OF_ALL: &str = list!("$1::uuid IS NULL");
+// Separate statements per scope, because `$1 IS NULL OR ...` hides the unit from the index in a prepared plan.
+const NEWEST_OF_UNIT: &str = list!(newest, "business_unit_id = $1");
+const NEWEST_OF_ALL: &str = list!(newest, "$1::uuid IS NULL");
+const BY_NAME_OF_UNIT: &str = list!(name, "business_unit_id = $1");
+const BY_NAME_OF_ALL: &str = list!(name, "$1::uuid IS NULL");
 
+/// Up to `page.limit + 1` rows. In name order, `after_name` is the name at the cursor, or empty on the first page.
 pub(super) async fn list(
     query: &impl Query,
     scope: Scope,
     only: Option<Vec<Uuid>>,
-    filter: &WorkspaceFilter,
-    before: Option<Uuid>,
-    limit: i64,
+    search: &WorkspaceSearch,
+    page: PageRequest,
+    after_name: &str,
 ) -> Result<Vec<Workspace>, DbError> {
-    let statement = match scope {
-        Scope::One(_) => LIST_OF_UNIT,
-        Scope::All => LIST_OF_ALL,
+    let (statement, start) = match (search.order, scope) {
+        (WorkspaceOrder::Newest, Scope::One(_)) => (NEWEST_OF_UNIT, Uuid::max()),
+        (WorkspaceOrder::Newest, Scope::All) => (NEWEST_OF_ALL, Uuid::max()),
+        (WorkspaceOrder::Name, Scope::One(_)) => (BY_NAME_OF_UNIT, Uuid::nil()),
+        (WorkspaceOrder::Name, Scope::All) => (BY_NAME_OF_ALL, Uuid::nil()),
     };
+    let filter = &search.filter;
     let tag: Option<Value> = filter.tag.as_ref().map(|tag| json!({ tag.key.as_str(): tag.value }));
-    let rows = query
-        .query(
-            statement,
-            &[
-                &scope.unit(),
-                &before.unwrap_or(Uuid::max()),
-                &filter.environment,
-                &filter.region,
-                &filter.aws_account_id,
-                &filter.name_contains,
-                &tag,
-                &only,
-                &limit,
-            ],
-        )
-        .await?;
-    rows.iter().map(workspace).collect()
+    let (unit, cursor, limit) = (scope.unit(), page.cursor.unwrap_or(start), page.limit + 1);
+    let (drift, kind) = (search.drift.map(|drift| drift.as_str()), search.kind.map(|kind| kind.as_str()));
+    let params: [&dyn Param; 14] = [
+        &unit,
+        &cursor,
+        &filter.environment,
+        &filter.region,
+        &filter.aws_account_id,
+        &filter.name_contains,
+        &tag,
+        &only,
+        &limit,
+        &drift,
+        &kind,
+        &search.blocked,
+        &search.folder,
+        &after_name,
+    ];
+    let used = match search.order {
+        WorkspaceOrder::Name => &params[..],
+        WorkspaceOrder::Newest => &params[..params.len() - 1],
+    };
+    query.query(statement, used).await?.iter().map(workspace).collect()
 }
 
 const COUNTERPARTS: &str = select!(

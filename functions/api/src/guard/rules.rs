@@ -5,7 +5,7 @@ use plumbline_core::platform::access::Permission::{
     AdministerKeys, AdministerPlatform, AdministerState, AdministerUsers, AdministerVariables,
     AdministerWorkspaces, ApplyRuns, CommentRuns, OrderInstances, PlanRuns, Read, ReadAudit,
     ReadGitCredentials, ReadIntegrations, ReadLogs, ReadRuntimeConfig, ReadState, ReadTasks, ReplayTasks,
-    RevealOutputs, WriteWorkspaceVariables,
+    RevealOutputs, ViewAudit, WriteWorkspaceVariables,
 };
 
 use Need::{May, Newcomer, Open, Own, Person, SignedIn};
@@ -122,7 +122,7 @@ pub const RULES: &[Rule] = &[
     delete("/approval-rules/{id}",                                    May(AdministerGates),           Unit),
     post  ("/approvals/{run_id}/approve",                             May(ApplyRuns),                 Run),
     post  ("/approvals/{run_id}/reject",                              May(ApplyRuns),                 Run),
-    get   ("/audit",                                                  May(ReadAudit),                 Unit),
+    get   ("/audit",                                                  May(ViewAudit),                 Unit),
     get   ("/audit/chains",                                           May(ReadAudit),                 Unit),
     get   ("/audit/export",                                           May(ReadAudit),                 Unit),
     get   ("/audit/verify",                                           May(ReadAudit),                 Unit),
@@ -284,6 +284,7 @@ pub const RULES: &[Rule] = &[
     get   ("/me",                                                     Newcomer,                       OwnUnit),
     put   ("/me/password",                                            Own,                            OwnUnit),
     get   ("/openapi.json",                                           Open,                           OwnUnit),
+    get   ("/overview",                                              May(Read),                      Listed),
     get   ("/policies",                                               May(Read),                      Unit),
     post  ("/policies",                                               May(AdministerGates),           Unit),
     post  ("/policies/test",                                          May(PlanRuns),                  Unit),
@@ -381,6 +382,7 @@ pub const RULES: &[Rule] = &[
     get   ("/workspaces",                                             May(Read),                      Listed),
     post  ("/workspaces",                                             May(AdministerWorkspaces),      Unit),
     post  ("/workspaces/discover",                                    May(AdministerWorkspaces),      Unit),
+    get   ("/workspaces/facets",                                     May(Read),                      Listed),
     post  ("/workspaces/import",                                      May(AdministerWorkspaces),      Unit),
     get   ("/workspaces/{id}",                                        May(Read),                      Workspace),
     put   ("/workspaces/{id}",                                        May(AdministerWorkspaces),      Workspace),

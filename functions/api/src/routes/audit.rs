@@ -51,7 +51,8 @@ struct ListQuery {
     cursor: Option<String>,
 }
 
-/// List audit log entries in the caller's scope, newest first. Admins only.
+/// List audit log entries in the caller's scope, newest first. Viewers and operators get entries without
+/// client addresses, hashes and administrative details. API keys need the `admin` capability.
 #[utoipa::path(get, path = "/audit", tag = "audit", params(ListQuery), responses((status = 200, body = EntryPage)))]
 async fn list_audit_entries(
     State(deps): State<Deps>,

@@ -11,6 +11,7 @@ mod changelog;
 mod ci_logins;
 mod cloud_accounts;
 mod config;
+mod downloads;
 mod drift;
 mod forge_identities;
 mod gates;
@@ -23,6 +24,7 @@ pub(crate) mod issuer_keys;
 mod jwt_secrets;
 mod maintenance;
 pub(crate) mod metrics;
+mod overviews;
 mod plans;
 mod policies;
 mod presence;
@@ -71,6 +73,7 @@ pub fn all() -> OpenApiRouter<Deps> {
         .merge(health::routes())
         .merge(rekeys::routes())
         .merge(repositories::routes())
+        .merge(overviews::routes())
         .merge(plans::routes())
         .merge(policies::routes())
         .merge(presence::routes())

@@ -2,8 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::{StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::downloads;
 use plumbline_core::delivery::runs::plans::{self, ChangeFilter, ChangeSearch, PlanChanges, PlanView};
@@ -14,6 +13,7 @@ use serde::Deserialize;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::downloads::{DownloadLink, DownloadQuery};
 use crate::body::{Path, Query};
 use crate::caller::Caller;
 use crate::problem::Problem;
@@ -85,13 +85,16 @@ async fn get_plan_graph(
 }
 
 /// Download a plan as Terraform prints it.
-#[utoipa::path(get, path = "/runs/{id}/plan/text", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 307, description = "Redirect to a presigned download URL.")))]
+#[utoipa::path(get, path = "/runs/{id}/plan/text", tag = "runs", params(("id" = Uuid, Path), DownloadQuery),
+    responses(
+        (status = 200, body = DownloadLink, description = "With `redirect=false`, the download URL."),
+        (status = 307, description = "Redirect to a presigned download URL.")))]
 async fn download_plan_text(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
+    Query(query): Query<DownloadQuery>,
 ) -> Result<Response, Problem> {
     let there = downloads::artifact(&deps, &ctx, id, ArtifactKind::PlanText).await?;
-    Ok((StatusCode::TEMPORARY_REDIRECT, [(header::LOCATION, there.url)]).into_response())
+    Ok(query.respond(there))
 }

@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::{StatusCode, header};
+use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::costs::{self, RunCosts};
@@ -21,6 +21,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 use uuid::Uuid;
 
+use super::downloads::{DownloadLink, DownloadQuery};
 use super::run_statuses::RunStatuses;
 use crate::body::{Body, Path, Query};
 use crate::caller::Caller;
@@ -310,21 +311,23 @@ async fn list_run_artifacts(
 
 /// Download a run artifact. Redirects to a presigned URL; a log that is still being written is returned directly.
 #[utoipa::path(get, path = "/runs/{id}/artifacts/{kind}", tag = "runs",
-    params(("id" = Uuid, Path), ("kind" = String, Path, description = "Artifact name, such as `plan_text` or `log-5`.")),
+    params(("id" = Uuid, Path), ("kind" = String, Path, description = "Artifact name, such as `plan_text` or `log-5`."),
+        DownloadQuery),
     responses(
-        (status = 200, body = String, content_type = "text/plain", description = "The log so far."),
+        (status = 200, description = "The log so far or, with `redirect=false`, the download URL.",
+            content((String = "text/plain"), (DownloadLink = "application/json"))),
         (status = 307, description = "Redirect to a presigned download URL."),
-        (status = 409, description = "The log is still being written and is too large for one response.")))]
+        (status = 409, description = "The log is still being written, and is too large for one response or was requested with `redirect=false`.")))]
 async fn download_run_artifact(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((id, kind)): Path<(RunId, String)>,
+    Query(query): Query<DownloadQuery>,
 ) -> Result<Response, Problem> {
     let name = ArtifactName::parse(&kind).ok_or(RunError::NotFound("artifact"))?;
     Ok(match runs::downloads::get(&deps, &ctx, id, name).await? {
-        Download::Elsewhere(there) => {
-            (StatusCode::TEMPORARY_REDIRECT, [(header::LOCATION, there.url)]).into_response()
-        }
+        Download::Elsewhere(there) => query.respond(there),
+        Download::Log(_) if query.wants_link() => return Err(Problem::no_download_link()),
         Download::Log(bytes) => {
             ([(header::CONTENT_TYPE, "text/plain; charset=utf-8")], bytes).into_response()
         }

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::downloads::{DownloadLink, DownloadQuery};
 use crate::body::{PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::problem::Problem;
@@ -54,21 +55,25 @@ async fn get_state_version(
 }
 
 /// Download a state version. Large states redirect to a presigned URL. Every download is audited.
-#[utoipa::path(get, path = "/state-versions/{id}/download", tag = "state", params(("id" = Uuid, Path)),
-    responses((status = 200, description = "The state file."), (status = 307, description = "Redirect to a presigned download URL.")))]
+#[utoipa::path(get, path = "/state-versions/{id}/download", tag = "state", params(("id" = Uuid, Path), DownloadQuery),
+    responses(
+        (status = 200, body = DownloadLink, description = "The state file. The body is a download link only with `redirect=false`."),
+        (status = 307, description = "Redirect to a presigned download URL.")))]
 async fn download_state_version(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<StateVersionId>,
+    Query(query): Query<DownloadQuery>,
 ) -> Result<Response, Problem> {
+    if query.wants_link() {
+        return Ok(query.respond(service::download_link(&deps, &ctx, id).await?));
+    }
     Ok(match service::download(&deps, &ctx, id).await? {
         StateBody::Empty => StatusCode::NO_CONTENT.into_response(),
         StateBody::Inline { bytes, .. } => {
             ([(header::CONTENT_TYPE, "application/json")], bytes).into_response()
         }
-        StateBody::Elsewhere(there) => {
-            (StatusCode::TEMPORARY_REDIRECT, [(header::LOCATION, there.url)]).into_response()
-        }
+        StateBody::Elsewhere(there) => query.respond(there),
     })
 }
 

@@ -4,15 +4,18 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode};
-use axum::response::Response;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
 use plumbline_core::delivery::{runs, workspace_locks};
 use plumbline_core::formats::ids::{TaskId, WorkspaceId};
+use plumbline_core::orchestration::overviews::{self, WorkspaceView};
 use plumbline_core::platform::page::{Page, PageRequest};
 use plumbline_core::targets::discovery::{self, DiscoverRequest, ImportRequest};
+use plumbline_core::targets::workspaces::facets::{self, WorkspaceFacets};
 use plumbline_core::targets::workspaces::{
-    self, NewWorkspace, TagFilter, Workspace, WorkspaceChange, WorkspaceFilter, deletion,
+    self, DriftStatus, NewWorkspace, TagFilter, Workspace, WorkspaceChange, WorkspaceFilter, WorkspaceKind,
+    WorkspaceOrder, WorkspaceSearch, deletion,
 };
 use serde::{Deserialize, Serialize};
 use utoipa_axum::router::OpenApiRouter;
@@ -30,6 +33,7 @@ pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
         .routes(routes!(list_workspaces, create_workspace))
         .routes(routes!(discover_workspaces))
+        .routes(routes!(get_workspace_facets))
         .routes(routes!(import_workspaces))
         .routes(routes!(get_workspace, update_workspace, delete_workspace))
         .routes(routes!(list_workspace_branches))
@@ -53,20 +57,31 @@ struct ListWorkspaces {
     q: Option<String>,
     /// Filter by tag, as `key:value`.
     tag: Option<String>,
+    /// Filter by drift status.
+    drift: Option<DriftStatus>,
+    /// Filter by the type of code.
+    kind: Option<WorkspaceKind>,
+    /// List only blocked workspaces, or only unblocked ones.
+    blocked: Option<bool>,
+    /// Filter by directory: `tf_working_dir` equals it or is below it.
+    folder: Option<String>,
+    /// Sort order. Default: `newest`.
+    #[param(inline)]
+    order: Option<WorkspaceOrder>,
     /// Maximum number of items per page.
     limit: Option<i64>,
     /// The `next_cursor` value from the previous page.
     cursor: Option<Uuid>,
 }
 
-/// List workspaces, newest first.
+/// List workspaces, newest first or by name.
 #[utoipa::path(get, path = "/workspaces", tag = "workspaces", params(ListWorkspaces),
-    responses((status = 200, body = Page<Workspace>)))]
+    responses((status = 200, body = Page<WorkspaceView>)))]
 async fn list_workspaces(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListWorkspaces>,
-) -> Result<Json<Page<Workspace>>, Problem> {
+) -> Result<Json<Page<WorkspaceView>>, Problem> {
     let filter = WorkspaceFilter {
         environment: query.environment,
         region: query.region,
@@ -75,14 +90,33 @@ async fn list_workspaces(
         tag: query.tag.as_deref().map(TagFilter::parse).transpose()?,
     };
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(workspaces::service::list(&deps, &ctx, &filter, page).await?))
+    let search = WorkspaceSearch {
+        filter,
+        drift: query.drift,
+        kind: query.kind,
+        blocked: query.blocked,
+        folder: query.folder,
+        order: query.order.unwrap_or_default(),
+    };
+    let Page { items, next_cursor } = workspaces::search::list(&deps, &ctx, search, page).await?;
+    Ok(Json(Page { items: overviews::service::views(&deps, items).await?, next_cursor }))
+}
+
+/// Count workspaces by environment, tag and location.
+#[utoipa::path(get, path = "/workspaces/facets", tag = "workspaces",
+    responses((status = 200, body = WorkspaceFacets)))]
+async fn get_workspace_facets(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+) -> Result<Json<WorkspaceFacets>, Problem> {
+    Ok(Json(facets::get(&deps, &ctx).await?))
 }
 
 /// Create a workspace.
 #[utoipa::path(post, path = "/workspaces", tag = "workspaces", request_body = NewWorkspace,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = Workspace),
+        (status = 201, body = WorkspaceView),
         (status = 409, description = "A workspace with the same account, region, environment, repository and directory exists."),
     ))]
 async fn create_workspace(
@@ -92,15 +126,17 @@ async fn create_workspace(
 ) -> Result<Response, Problem> {
     once.answer(&deps, &ctx, async |tx, new| {
         let made = workspaces::service::create(tx, &deps, &ctx, new).await?;
-        Ok(Created::at(format!("/api/v1/workspaces/{}", made.id), made))
+        let location = format!("/api/v1/workspaces/{}", made.id);
+        Ok(Created::at(location, WorkspaceView { workspace: made, last_run: None, resource_count: None }))
     })
     .await
 }
 
-/// Get a workspace. The `ETag` header contains its version.
+/// Get a workspace. The `ETag` header contains its version, which changes with its settings but not with its runs,
+/// locks or drift status.
 #[utoipa::path(get, path = "/workspaces/{id}", tag = "workspaces",
     params(("id" = Uuid, Path), ("If-None-Match" = Option<String>, Header)),
-    responses((status = 200, body = Workspace)))]
+    responses((status = 200, body = WorkspaceView)))]
 async fn get_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
@@ -108,14 +144,14 @@ async fn get_workspace(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let workspace = workspaces::service::get(&deps, &ctx, id).await?;
-    answer(&headers, &workspace)
+    answer(&deps, &headers, workspace).await
 }
 
 /// Update a workspace. Omitted fields are unchanged.
 #[utoipa::path(put, path = "/workspaces/{id}", tag = "workspaces", request_body = WorkspaceChange,
     params(("id" = Uuid, Path), ("If-Match" = String, Header)),
     responses(
-        (status = 200, body = Workspace),
+        (status = 200, body = WorkspaceView),
         (status = 409, description = "The change would duplicate another workspace, or a run is in progress."),
     ))]
 async fn update_workspace(
@@ -126,7 +162,7 @@ async fn update_workspace(
     Body(change): Body<WorkspaceChange>,
 ) -> Result<Response, Problem> {
     let workspace = workspaces::service::update(&deps, &ctx, id, seen.version, change).await?;
-    answer(&HeaderMap::new(), &workspace)
+    answer(&deps, &HeaderMap::new(), workspace).await
 }
 
 /// How to delete.
@@ -226,7 +262,7 @@ struct Unblock {
 #[utoipa::path(post, path = "/workspaces/{id}/unblock", tag = "workspaces", request_body = Unblock,
     params(("id" = Uuid, Path)),
     responses(
-        (status = 200, body = Workspace),
+        (status = 200, body = WorkspaceView),
         (status = 409, description = "The workspace is not blocked, or a quarantined state must be promoted or discarded first."),
     ))]
 async fn unblock_workspace(
@@ -243,7 +279,8 @@ async fn unblock_workspace(
         })
         .await?;
     deps.waker.wake(Duration::ZERO).await;
-    answer(&HeaderMap::new(), &workspaces::service::get(&deps, &ctx, id).await?)
+    let workspace = workspaces::service::get(&deps, &ctx, id).await?;
+    answer(&deps, &HeaderMap::new(), workspace).await
 }
 
 /// Request to lock a workspace.
@@ -258,7 +295,7 @@ struct Lock {
 /// runs continue. Other users cannot acquire the state lock with Terraform.
 #[utoipa::path(post, path = "/workspaces/{id}/lock", tag = "workspaces", request_body = Lock, params(("id" = Uuid, Path)),
     responses(
-        (status = 200, body = Workspace, description = "The workspace, also if the caller already held the lock."),
+        (status = 200, body = WorkspaceView, description = "The workspace, also if the caller already held the lock."),
         (status = 409, description = "Another user holds the lock."),
     ))]
 async fn lock_workspace(
@@ -269,13 +306,13 @@ async fn lock_workspace(
 ) -> Result<Response, Problem> {
     let workspace =
         deps.db.transaction(async |tx| workspace_locks::lock(tx, &ctx, id, &request.reason).await).await?;
-    answer(&HeaderMap::new(), &workspace)
+    answer(&deps, &HeaderMap::new(), workspace).await
 }
 
 /// Unlock a workspace. Allowed for the lock holder and admins.
 #[utoipa::path(post, path = "/workspaces/{id}/unlock", tag = "workspaces", params(("id" = Uuid, Path)),
     responses(
-        (status = 200, body = Workspace),
+        (status = 200, body = WorkspaceView),
         (status = 409, description = "The workspace is not locked, or another user holds the lock."),
     ))]
 async fn unlock_workspace(
@@ -286,9 +323,12 @@ async fn unlock_workspace(
     let workspace =
         deps.db.transaction(async |tx| workspace_locks::unlock(tx, &deps, &ctx, id).await).await?;
     deps.waker.wake(Duration::ZERO).await;
-    answer(&HeaderMap::new(), &workspace)
+    answer(&deps, &HeaderMap::new(), workspace).await
 }
 
-fn answer(headers: &HeaderMap, workspace: &Workspace) -> Result<Response, Problem> {
-    etag::respond(headers, workspace, Some(workspace.version))
+async fn answer(deps: &Deps, headers: &HeaderMap, workspace: Workspace) -> Result<Response, Problem> {
+    let view = overviews::service::view(deps, workspace).await?;
+    let response = etag::respond(headers, &view, Some(view.workspace.version))?;
+    // The version covers only the settings: a browser that revalidated with it would keep an outdated `last_run`.
+    Ok(([(header::CACHE_CONTROL, "no-store")], response).into_response())
 }

@@ -14,7 +14,7 @@ use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Query};
 use crate::platform::ports::{BlobError, BlobStore};
-use crate::state_backend::tfstates::store::StateRow;
+use crate::state_backend::tfstates::store::{StateRow, VersionRow};
 use crate::state_backend::tfstates::{Addresses, StateError, StateHead, contents, store};
 use crate::targets::state_stores::{self, service::Located};
 
@@ -70,20 +70,34 @@ pub async fn read(
 
 /// The body of one version.
 pub async fn download(deps: &Deps, ctx: &Ctx, id: StateVersionId) -> Result<StateBody, StateError> {
-    ctx.require(Permission::ReadState)?;
-    let (version, located) = {
-        let conn = deps.db.conn().await?;
-        let version = store::find_version(&conn, ctx.scope.unit(), id)
-            .await?
-            .ok_or(StateError::NotFound("state version"))?;
-        let details = json!({ "version_id": id, "serial": version.view.serial });
-        let (unit, workspace_id) = (version.business_unit_id, version.view.workspace_id);
-        let entry = Author::person(ctx).entry_in(unit, workspace_id, Action::StateRead, details);
-        let located = state_stores::service::locate(&conn, version.store_id);
-        let (_, located) = futures::try_join!(record(&conn, Some(entry)), located)?;
-        (version, located)
-    };
+    let (version, located) = begin_download(deps, ctx, id).await?;
     body(deps, (located, &version.key), version.view.size_bytes, version.md5).await
+}
+
+/// A presigned URL for one version, whatever its size. Audited like [`download`].
+pub async fn download_link(deps: &Deps, ctx: &Ctx, id: StateVersionId) -> Result<Presigned, StateError> {
+    let (version, located) = begin_download(deps, ctx, id).await?;
+    let blobs = state_stores::service::open_located(deps, located).await?;
+    presign(deps, &*blobs, &version.key).await
+}
+
+/// Authorizes and audits the download of a version, and finds its store.
+async fn begin_download(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: StateVersionId,
+) -> Result<(VersionRow, Located), StateError> {
+    ctx.require(Permission::ReadState)?;
+    let conn = deps.db.conn().await?;
+    let version = store::find_version(&conn, ctx.scope.unit(), id)
+        .await?
+        .ok_or(StateError::NotFound("state version"))?;
+    let details = json!({ "version_id": id, "serial": version.view.serial });
+    let (unit, workspace_id) = (version.business_unit_id, version.view.workspace_id);
+    let entry = Author::person(ctx).entry_in(unit, workspace_id, Action::StateRead, details);
+    let located = state_stores::service::locate(&conn, version.store_id);
+    let (_, located) = futures::try_join!(record(&conn, Some(entry)), located)?;
+    Ok((version, located))
 }
 
 /// Whoever reads "no state" is about to make one: told later that its place is missing, they have resources and nowhere to
@@ -106,11 +120,15 @@ async fn body(
     if usize::try_from(size_bytes).is_ok_and(|size| size <= deps.limits.inline_read_bytes_max) {
         return Ok(StateBody::Inline { bytes: fetch(&*blobs, key).await?, md5 });
     }
+    Ok(StateBody::Elsewhere(presign(deps, &*blobs, key).await?))
+}
+
+async fn presign(deps: &Deps, blobs: &dyn BlobStore, key: &str) -> Result<Presigned, StateError> {
     // A redirect to nothing would look like "no state" to a client: it takes 404 for that.
     if blobs.head(key).await?.is_none() {
         return Err(StateError::BodyMissing(key.to_owned()));
     }
-    Ok(StateBody::Elsewhere(blobs.presign_get(key, deps.limits.download_url_age).await?))
+    Ok(blobs.presign_get(key, deps.limits.download_url_age).await?)
 }
 
 async fn record(query: &impl Query, entry: Option<Entry>) -> Result<(), DbError> {

@@ -1,0 +1,93 @@
+//! Overviews as plain data.
+
+use chrono::{DateTime, Utc};
+use serde::Serialize;
+
+use crate::delivery::runs::{EndReason, Run, RunStatus};
+use crate::formats::ids::RunId;
+use crate::formats::protocol::RunCommand;
+use crate::targets::workspaces::Workspace;
+
+/// A workspace with its latest run and the size of its state.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = Workspace)]
+pub struct WorkspaceView {
+    /// The workspace.
+    #[serde(flatten)]
+    pub workspace: Workspace,
+    /// The most recently created run, whatever its command. Null before the first run.
+    pub last_run: Option<LastRun>,
+    /// Number of resources in the current state. Null if there is no state or it has not been counted.
+    pub resource_count: Option<i64>,
+}
+
+/// The most recent run of a workspace.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct LastRun {
+    /// Run ID.
+    pub id: RunId,
+    /// Current status.
+    pub status: RunStatus,
+    /// Why the run ended.
+    pub status_reason: Option<EndReason>,
+    /// The command that the run executes.
+    pub command: RunCommand,
+    /// Creation time.
+    pub created_at: DateTime<Utc>,
+    /// Whether the plan has changes. Null until the plan exists.
+    pub has_changes: Option<bool>,
+}
+
+/// How much of a business unit is set up.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct OverviewCounts {
+    /// Number of workspaces.
+    pub workspaces: i64,
+    /// Number of runs, counted up to 100.
+    pub runs: i64,
+    /// Number of repositories. 0 for a workspace-scoped API key.
+    pub repositories: i64,
+    /// Number of AWS accounts, Azure subscriptions and GCP projects. 0 for a workspace-scoped API key.
+    pub cloud_accounts: i64,
+    /// Number of members. 0 for a workspace-scoped API key.
+    pub members: i64,
+    /// Whether any run has been applied.
+    pub applied: bool,
+}
+
+/// A catalog service whose rollout stopped after a failed upgrade.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct HaltedRollout {
+    /// Service name.
+    pub service: String,
+    /// Why the rollout halted. Visible only to superadmins.
+    pub reason: Option<String>,
+}
+
+/// The size of a set and its newest items.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct Sample<T> {
+    /// Number of items in the whole set.
+    pub total: i64,
+    /// Up to 10 items, newest first.
+    pub items: Vec<T>,
+}
+
+/// What needs attention in a business unit.
+#[derive(Clone, Debug)]
+pub struct UnitOverview {
+    /// How much is set up.
+    pub counts: OverviewCounts,
+    /// Runs that await approval.
+    pub awaiting_approval: Sample<Run>,
+    /// Failed runs that are the latest in their workspace.
+    pub failed: Sample<Run>,
+    /// Runs that are queued, planning or applying.
+    pub active: Sample<Run>,
+    /// Blocked workspaces.
+    pub blocked: Sample<WorkspaceView>,
+    /// Drifted workspaces.
+    pub drifted: Sample<WorkspaceView>,
+    /// Halted rollouts, by service name.
+    pub halted_rollouts: Vec<HaltedRollout>,
+}

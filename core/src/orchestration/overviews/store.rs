@@ -1,0 +1,122 @@
+//! SQL of overviews. Units are selected as an array, so that a prepared plan uses an index for one unit and for all.
+
+use uuid::Uuid;
+
+use super::{HaltedRollout, LastRun, OverviewCounts, Sample, WorkspaceView};
+use crate::delivery::runs::{EndReason, RunStatus};
+use crate::formats::ids::{BusinessUnitId, RunId};
+use crate::formats::protocol::RunCommand;
+use crate::platform::db::{DbError, Query, Row, word};
+use crate::targets::workspaces::Workspace;
+
+/// What the caller can access. `None` means no restriction.
+pub(super) struct Reach {
+    pub(super) unit: Option<BusinessUnitId>,
+    pub(super) workspaces: Option<Vec<Uuid>>,
+}
+
+pub(super) struct Totals {
+    pub(super) counts: OverviewCounts,
+    pub(super) blocked: i64,
+    pub(super) drifted: i64,
+}
+
+// Returns exactly one row for each ID, in the order of the IDs.
+const VIEWS: &str = "
+    SELECT r.id, r.status, r.status_reason, r.command, r.created_at, r.has_changes, t.head_resource_count
+    FROM unnest($1::uuid[]) WITH ORDINALITY AS w (id, position)
+    LEFT JOIN tfstates t ON t.workspace_id = w.id
+    LEFT JOIN LATERAL (SELECT * FROM runs WHERE workspace_id = w.id ORDER BY id DESC LIMIT 1) r ON true
+    ORDER BY w.position";
+
+pub(super) async fn views(
+    query: &impl Query,
+    workspaces: Vec<Workspace>,
+) -> Result<Vec<WorkspaceView>, DbError> {
+    let ids: Vec<Uuid> = workspaces.iter().map(|workspace| workspace.id.0).collect();
+    let rows = query.query(VIEWS, &[&ids]).await?;
+    let view = |(workspace, row): (Workspace, &Row)| {
+        Ok(WorkspaceView {
+            workspace,
+            last_run: last_run(row)?,
+            resource_count: row.get("head_resource_count"),
+        })
+    };
+    workspaces.into_iter().zip(&rows).map(view).collect()
+}
+
+fn last_run(row: &Row) -> Result<Option<LastRun>, DbError> {
+    let Some(id) = row.get::<_, Option<RunId>>("id") else { return Ok(None) };
+    Ok(Some(LastRun {
+        id,
+        status: word(row, "status", RunStatus::parse)?,
+        status_reason: row.get::<_, Option<&str>>("status_reason").and_then(EndReason::parse),
+        command: word(row, "command", RunCommand::parse)?,
+        created_at: row.get("created_at"),
+        has_changes: row.get("has_changes"),
+    }))
+}
+
+pub(super) async fn totals(query: &impl Query, reach: &Reach, runs_max: i64) -> Result<Totals, DbError> {
+    let row =
+        query.query_one(include_str!("sql/totals.sql"), &[&reach.unit, &reach.workspaces, &runs_max]).await?;
+    let counts = OverviewCounts {
+        workspaces: row.get("workspaces"),
+        runs: row.get("runs"),
+        repositories: row.get("repositories"),
+        cloud_accounts: row.get("cloud_accounts"),
+        members: row.get("members"),
+        applied: row.get("applied"),
+    };
+    Ok(Totals { counts, blocked: row.get("blocked"), drifted: row.get("drifted") })
+}
+
+// Materialized, so that the planner does not walk the primary key of all runs to serve the order.
+const RUNS_IN: &str = "
+    WITH found AS MATERIALIZED (
+        SELECT id FROM runs
+        WHERE business_unit_id = ANY (ARRAY(SELECT id FROM business_units WHERE $1::uuid IS NULL OR id = $1))
+          AND status = ANY ($3) AND ($2::uuid[] IS NULL OR workspace_id = ANY ($2)))
+    SELECT id, count(*) OVER () AS total FROM found ORDER BY id DESC LIMIT $4";
+
+pub(super) async fn runs_in(
+    query: &impl Query,
+    reach: &Reach,
+    statuses: &[RunStatus],
+    limit: i64,
+) -> Result<Sample<RunId>, DbError> {
+    let statuses: Vec<&str> = statuses.iter().map(|status| status.as_str()).collect();
+    Ok(sample(&query.query(RUNS_IN, &[&reach.unit, &reach.workspaces, &statuses, &limit]).await?))
+}
+
+const LAST_FAILED: &str = "
+    SELECT r.id, count(*) OVER () AS total
+    FROM workspaces w, LATERAL (SELECT id, status FROM runs WHERE workspace_id = w.id ORDER BY id DESC LIMIT 1) r
+    WHERE w.business_unit_id = ANY (ARRAY(SELECT id FROM business_units WHERE $1::uuid IS NULL OR id = $1))
+      AND w.instance_id IS NULL AND ($2::uuid[] IS NULL OR w.id = ANY ($2)) AND r.status = 'failed'
+    ORDER BY r.id DESC LIMIT $3";
+
+pub(super) async fn last_failed(
+    query: &impl Query,
+    reach: &Reach,
+    limit: i64,
+) -> Result<Sample<RunId>, DbError> {
+    Ok(sample(&query.query(LAST_FAILED, &[&reach.unit, &reach.workspaces, &limit]).await?))
+}
+
+fn sample(rows: &[Row]) -> Sample<RunId> {
+    Sample {
+        total: rows.first().map_or(0, |row| row.get("total")),
+        items: rows.iter().map(|row| row.get("id")).collect(),
+    }
+}
+
+const HALTED_ROLLOUTS: &str = "SELECT name, rollout_reason FROM services WHERE is_offered AND rollout_state = 'halted' ORDER BY name LIMIT $1";
+
+pub(super) async fn halted_rollouts(query: &impl Query, limit: i64) -> Result<Vec<HaltedRollout>, DbError> {
+    let rows = query.query(HALTED_ROLLOUTS, &[&limit]).await?;
+    Ok(rows
+        .iter()
+        .map(|row| HaltedRollout { service: row.get("name"), reason: row.get("rollout_reason") })
+        .collect())
+}

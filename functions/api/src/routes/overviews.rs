@@ -1,0 +1,59 @@
+//! The overview of a business unit.
+
+use axum::Json;
+use axum::extract::State;
+use plumbline_core::Deps;
+use plumbline_core::delivery::runs::{Run, RunView};
+use plumbline_core::orchestration::overviews::{self, HaltedRollout, OverviewCounts, Sample, WorkspaceView};
+use plumbline_core::platform::access::Ctx;
+use serde::Serialize;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::runs::views;
+use crate::caller::Caller;
+use crate::problem::Problem;
+
+/// This feature's routes.
+pub(super) fn routes() -> OpenApiRouter<Deps> {
+    OpenApiRouter::new().routes(routes!(get_overview))
+}
+
+/// What needs attention in a business unit, and how much of it is set up.
+#[derive(Serialize, utoipa::ToSchema)]
+struct Overview {
+    /// How much is set up.
+    #[serde(flatten)]
+    counts: OverviewCounts,
+    /// Runs that await approval.
+    awaiting_approval: Sample<RunView>,
+    /// Failed runs that are the latest in their workspace.
+    failed: Sample<RunView>,
+    /// Runs that are queued, planning or applying.
+    active: Sample<RunView>,
+    /// Blocked workspaces.
+    blocked: Sample<WorkspaceView>,
+    /// Drifted workspaces.
+    drifted: Sample<WorkspaceView>,
+    /// Up to 10 catalog services whose rollout has halted.
+    halted_rollouts: Vec<HaltedRollout>,
+}
+
+/// Get an overview of the business unit. Lists the runs, workspaces and rollouts that need attention.
+#[utoipa::path(get, path = "/overview", tag = "workspaces", responses((status = 200, body = Overview)))]
+async fn get_overview(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Overview>, Problem> {
+    let found = overviews::service::get(&deps, &ctx).await?;
+    Ok(Json(Overview {
+        counts: found.counts,
+        awaiting_approval: with_views(&deps, &ctx, found.awaiting_approval).await?,
+        failed: with_views(&deps, &ctx, found.failed).await?,
+        active: with_views(&deps, &ctx, found.active).await?,
+        blocked: found.blocked,
+        drifted: found.drifted,
+        halted_rollouts: found.halted_rollouts,
+    }))
+}
+
+async fn with_views(deps: &Deps, ctx: &Ctx, runs: Sample<Run>) -> Result<Sample<RunView>, Problem> {
+    Ok(Sample { total: runs.total, items: views(deps, ctx, runs.items).await? })
+}
