@@ -46,6 +46,36 @@ impl World {
         (answer.0, answer.2)
     }
 
+    /// Creates another workspace, with `fields` over the defaults, and returns its ID.
+    pub async fn add_workspace(&self, fields: Value) -> String {
+        let repo_url = format!("https://git.example.com/{}.git", uuid::Uuid::now_v7());
+        let mut body = json!({"name": "other", "environment": "dev", "repo_url": repo_url});
+        body.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+        let (status, workspace) = self.post("workspaces", body).await;
+        assert_eq!(status, StatusCode::CREATED, "{workspace}");
+        workspace["id"].as_str().unwrap().to_owned()
+    }
+
+    /// The token of a `read` API key that is scoped to one workspace.
+    pub async fn scoped_key(&self, workspace: &str) -> String {
+        let body = json!({"name": "scoped", "capability": "read", "workspace_ids": [workspace]});
+        let (status, key) = self.post("api-keys", body).await;
+        assert_eq!(status, StatusCode::CREATED, "{key}");
+        key["token"].as_str().unwrap().to_owned()
+    }
+
+    /// The body of a successful GET with another token, relative to `/api/v1`.
+    pub async fn read_as(&self, token: &str, path: &str) -> Value {
+        let (status, _, body) = self.plane.call("GET", &format!("/api/v1/{path}"), token, None).await;
+        assert_eq!(status, StatusCode::OK, "{path}: {body}");
+        body
+    }
+
+    /// Runs SQL as the database owner.
+    pub async fn run_sql(&self, sql: &str) {
+        self.plane.db().conn().await.unwrap().batch(sql).await.unwrap();
+    }
+
     /// A new run of the workspace: its id.
     pub async fn trigger(&self, command: &str) -> String {
         let body = json!({"workspace_id": self.workspace, "command": command});

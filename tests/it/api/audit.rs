@@ -37,7 +37,7 @@ async fn sign_ins_and_changes_are_listed_newest_first() {
 }
 
 #[tokio::test]
-async fn a_units_admin_sees_only_the_units_chain_and_others_see_nothing() {
+async fn a_units_admin_sees_only_the_units_chain_and_others_cannot_export_or_verify_it() {
     let plane = TestPlane::start().await;
     let unit = plane.unit("blue").await;
     let (admin, operator) = (plane.member(unit, Role::Admin).await, plane.member(unit, Role::Operator).await);
@@ -46,7 +46,7 @@ async fn a_units_admin_sees_only_the_units_chain_and_others_see_nothing() {
     let platform = format!("/api/v1/audit/export?chain_id={}", uuid::Uuid::nil());
     let (_, _, export) = plane.call("GET", &platform, &*admin, None).await;
     assert_eq!(export["items"], json!([]), "the scope wins over the parameter");
-    for path in ["/api/v1/audit", "/api/v1/audit/verify", "/api/v1/audit/export", "/api/v1/audit/chains"] {
+    for path in ["/api/v1/audit/verify", "/api/v1/audit/export", "/api/v1/audit/chains"] {
         assert_eq!(plane.call("GET", path, &*operator, None).await.0, StatusCode::FORBIDDEN, "{path}");
     }
 }

@@ -297,8 +297,8 @@ async fn values_that_cannot_be_are_refused_by_name() {
     for missing in ["name", "environment", "repo_url"] {
         let mut body = new("bad");
         body.as_object_mut().unwrap().remove(missing);
-        let (status, ..) = plane.call("POST", WORKSPACES, &*admin, body).await;
-        assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{missing}");
+        let (status, _, problem) = plane.call("POST", WORKSPACES, &*admin, body).await;
+        assert_eq!((status, &problem["field"]), (StatusCode::UNPROCESSABLE_ENTITY, &json!(missing)));
     }
 }
 

@@ -252,6 +252,7 @@ rows! {
     "GET /api/v1/inventory/summary"                                    nothing FINDINGS;
     "GET /api/v1/me"                                                   nothing OWN;
     "PUT /api/v1/me/password"                                          platform UserChangePassword;
+    "GET /api/v1/overview"                                             nothing NAMES;
     "GET /api/v1/policies"                                             nothing NAMES;
     "POST /api/v1/policies"                                            unit PolicyCreate;
     "POST /api/v1/policies/test"                                       unit PolicyTest;
@@ -349,6 +350,7 @@ rows! {
     "GET /api/v1/workspaces"                                           nothing NAMES;
     "POST /api/v1/workspaces"                                          unit WorkspaceCreate;
     "POST /api/v1/workspaces/discover"                                 unit RepositoryDiscover;
+    "GET /api/v1/workspaces/facets"                                    nothing NAMES;
     "POST /api/v1/workspaces/import"                                   unit WorkspaceImport;
     "GET /api/v1/workspaces/{id}"                                      nothing NAMES;
     "PUT /api/v1/workspaces/{id}"                                      unit WorkspaceUpdate;
