@@ -1,0 +1,53 @@
+import { type ReactNode, useEffect, useState } from "react";
+import { Button } from "./Button";
+import styles from "./Code.module.css";
+import { Notice } from "./Status";
+
+const COPIED_MS = 2_000;
+
+export function CopyButton({ text, label = "Copy" }: { text: string; label?: string }): ReactNode {
+  const [outcome, setOutcome] = useState<"Copied" | "Copy failed">();
+  useEffect(() => {
+    const timer = setTimeout(() => setOutcome(undefined), COPIED_MS);
+    return () => clearTimeout(timer);
+  }, [outcome]);
+  // Browsers offer no clipboard over plain HTTP.
+  if (!navigator.clipboard) return null;
+  const copy = () =>
+    navigator.clipboard.writeText(text).then(
+      () => setOutcome("Copied"),
+      () => setOutcome("Copy failed"),
+    );
+  return (
+    <Button
+      variant="quiet"
+      small
+      icon={outcome === "Copied" ? "check" : "copy"}
+      aria-label={outcome ?? label}
+      onPress={copy}
+    >
+      {outcome === "Copy failed" && outcome}
+    </Button>
+  );
+}
+
+/** A command or a piece of code, with a button that copies it. */
+export function Command({ text, label = "Copy command" }: { text: string; label?: string }): ReactNode {
+  const canScroll = text.length > 600 || text.split("\n").length > 20;
+  return (
+    <div className={styles.command}>
+      <pre tabIndex={canScroll ? 0 : undefined}>{text}</pre>
+      <CopyButton text={text} label={label} />
+    </div>
+  );
+}
+
+/** A secret that the API returns only once. */
+export function OneTimeSecret({ name, value }: { name: string; value: string }): ReactNode {
+  return (
+    <div className="stack">
+      <Notice tone="warning">Copy the {name} now. It is not shown again.</Notice>
+      <Command text={value} label={`Copy ${name}`} />
+    </div>
+  );
+}

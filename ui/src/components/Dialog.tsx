@@ -1,0 +1,133 @@
+import { type ReactNode, useState } from "react";
+import { Dialog as AriaDialog, Heading, Modal, ModalOverlay } from "react-aria-components";
+import { useAction } from "@/api/actions";
+import { invalidField } from "@/api/errors";
+import { ErrorNotice } from "./Await";
+import { Button, type ButtonProps } from "./Button";
+import styles from "./Dialog.module.css";
+import { TextField } from "./Fields";
+import { Form, type FormProps } from "./Form";
+import type { FormValues } from "./formValues";
+
+interface DialogProps {
+  title: string;
+  wide?: boolean;
+  onClose(): void;
+  children?: ReactNode;
+}
+
+/** Open while it is mounted. A click outside does not close it, because that would lose the input. */
+export function Dialog({ title, wide, onClose, children }: DialogProps): ReactNode {
+  return (
+    <ModalOverlay className={styles.overlay} isOpen onOpenChange={onClose}>
+      <Modal className={styles.modal} data-wide={wide || undefined}>
+        <AriaDialog className={`stack ${styles.dialog}`}>
+          <div className={styles.header}>
+            <Heading slot="title">{title}</Heading>
+            <Button variant="quiet" small icon="cross" aria-label="Close" onPress={onClose} />
+          </div>
+          {children}
+        </AriaDialog>
+      </Modal>
+    </ModalOverlay>
+  );
+}
+
+export interface FormDialogProps<T> extends DialogProps, Omit<FormProps, "onSubmit" | "success" | "reset"> {
+  onSubmit(values: FormValues): Promise<T> | T;
+  /** Replaces the form with a view of the result, instead of closing the dialog. */
+  result?(result: T): ReactNode;
+  /** Text that the user must type, for actions that cannot be undone. */
+  confirmText?: string;
+}
+
+/** A form in a dialog. Without fields it is a confirmation. */
+export function FormDialog<T>({
+  title,
+  wide,
+  onClose,
+  onSubmit,
+  result,
+  confirmText,
+  actions,
+  children,
+  ...form
+}: FormDialogProps<T>): ReactNode {
+  const [done, setDone] = useState<{ value: T }>();
+  async function submit(values: FormValues): Promise<void> {
+    if (confirmText && values.text("confirmation") !== confirmText.trim()) {
+      throw invalidField("confirmation", "The text does not match.");
+    }
+    const value = await onSubmit(values);
+    if (result) setDone({ value });
+    else onClose();
+  }
+  return (
+    <Dialog {...{ title, wide, onClose }}>
+      {done ? (
+        <>
+          {result?.(done.value)}
+          <div className="row">
+            <Button autoFocus onPress={onClose}>
+              Done
+            </Button>
+          </div>
+        </>
+      ) : (
+        <Form
+          {...form}
+          onSubmit={submit}
+          actions={
+            <>
+              {actions}
+              <Button onPress={onClose}>Cancel</Button>
+            </>
+          }
+        >
+          {children}
+          {confirmText && <TextField name="confirmation" label={`Type ${confirmText} to confirm`} required />}
+        </Form>
+      )}
+    </Dialog>
+  );
+}
+
+type TriggerProps = Omit<ButtonProps, "children" | "onPress"> & { label: ReactNode };
+
+/** A button that opens a dialog. The dialog is mounted, and loads its data, only while it is open. */
+export function DialogButton({
+  label,
+  children,
+  ...button
+}: TriggerProps & { children(close: () => void): ReactNode }): ReactNode {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <Button {...button} aria-haspopup="dialog" onPress={() => setOpen(true)}>
+        {label}
+      </Button>
+      {isOpen && children(() => setOpen(false))}
+    </>
+  );
+}
+
+/** A button that acts at once, and shows a failure in a dialog. */
+export function ActionButton({
+  label,
+  onAction,
+  ...button
+}: TriggerProps & { onAction(): unknown }): ReactNode {
+  const action = useAction(onAction);
+  return (
+    <>
+      <Button {...button} isPending={action.isPending} onPress={() => action.run()}>
+        {label}
+      </Button>
+      {Boolean(action.error) && (
+        <Dialog title="The action failed" onClose={action.clearError}>
+          <ErrorNotice error={action.error} />
+        </Dialog>
+      )}
+    </>
+  );
+}

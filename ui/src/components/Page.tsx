@@ -1,0 +1,82 @@
+import { Fragment, type ReactNode, useEffect } from "react";
+import { Link } from "./Link";
+import styles from "./Page.module.css";
+
+interface Heading {
+  title: string;
+  description?: ReactNode;
+  actions?: ReactNode;
+  children?: ReactNode;
+}
+
+interface PageProps extends Heading {
+  /** The pages above this one, as labels and paths. */
+  crumbs?: [label: string, href: string][];
+  /** Shown beside the title. */
+  status?: ReactNode;
+}
+
+export function Page({ title, crumbs, status, description, actions, children }: PageProps): ReactNode {
+  useDocumentTitle(title);
+  return (
+    <div className={styles.page}>
+      <div className={styles.header}>
+        <div className="stack tight">
+          {crumbs && (
+            <nav className={styles.crumbs} aria-label="Breadcrumbs">
+              {crumbs.map(([label, href]) => (
+                <Link key={href} href={href}>
+                  {label}
+                </Link>
+              ))}
+            </nav>
+          )}
+          <div className="row">
+            <h1>{title}</h1>
+            {status}
+          </div>
+          {description && <div className={styles.description}>{description}</div>}
+        </div>
+        {actions && <div className="row">{actions}</div>}
+      </div>
+      {children}
+    </div>
+  );
+}
+
+export function Section({ title, description, actions, children }: Heading): ReactNode {
+  return (
+    <section className={styles.section} aria-label={title}>
+      <div className={styles.header}>
+        <div className="stack tight">
+          <h2>{title}</h2>
+          {description && <p className={styles.description}>{description}</p>}
+        </div>
+        {actions && <div className="row">{actions}</div>}
+      </div>
+      {children}
+    </section>
+  );
+}
+
+/** Labels and values. A value that is null, undefined, false or empty is left out with its label. */
+export function Facts({ items }: { items: [label: string, value: ReactNode][] }): ReactNode {
+  return (
+    <dl className={styles.facts}>
+      {items
+        .filter(([, value]) => value || value === 0)
+        .map(([label, value]) => (
+          <Fragment key={label}>
+            <dt>{label}</dt>
+            <dd>{value}</dd>
+          </Fragment>
+        ))}
+    </dl>
+  );
+}
+
+export function useDocumentTitle(title: string): void {
+  useEffect(() => {
+    document.title = `${title} · Plumbline`;
+  }, [title]);
+}

@@ -1,0 +1,109 @@
+import { type ReactNode, useEffect, useRef, useState } from "react";
+import type { Pages } from "@/api/queries";
+import { number } from "@/text/format";
+import { Await } from "./Await";
+import { Button } from "./Button";
+import styles from "./Table.module.css";
+
+export interface Column<Row> {
+  /** Empty for the column of a row's actions. */
+  header: string;
+  cell(row: Row): ReactNode;
+  align?: "end";
+  /** Hidden on narrow screens. */
+  secondary?: boolean;
+}
+
+interface TableProps<Row> {
+  label: string;
+  /** A false entry is skipped, for columns that need a permission. */
+  columns: (Column<Row> | false)[];
+  rowKey(row: Row, index: number): string | number;
+  /** Shown instead of a table without rows. */
+  empty?: ReactNode;
+}
+
+export function Table<Row>({
+  label,
+  columns,
+  rowKey,
+  empty,
+  rows,
+}: TableProps<Row> & { rows: Row[] }): ReactNode {
+  if (rows.length === 0 && empty) return empty;
+  const shown = columns.filter((column) => column !== false);
+  const attributes = ({ header, align, secondary }: Column<Row>) => ({
+    "data-align": header ? align : "end",
+    "data-secondary": secondary || undefined,
+  });
+  return (
+    <Scroller>
+      <table className={styles.table} aria-label={label}>
+        <thead>
+          <tr>
+            {shown.map((column) => (
+              <th key={column.header} scope="col" {...attributes(column)}>
+                {column.header || <span className="visually-hidden">Actions</span>}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row, index) => (
+            <tr key={rowKey(row, index)}>
+              {shown.map((column) => (
+                <td key={column.header} {...attributes(column)}>
+                  {column.cell(row)}
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </Scroller>
+  );
+}
+
+/** A table of a list that is loaded page by page. */
+export function PagedTable<Row>({ query, ...table }: TableProps<Row> & { query: Pages<Row> }): ReactNode {
+  return (
+    <Await query={query}>
+      {(rows) => (
+        <>
+          <Table {...table} rows={rows} />
+          <LoadMore query={query} />
+        </>
+      )}
+    </Await>
+  );
+}
+
+export function LoadMore<Row>({ query }: { query: Pages<Row> }): ReactNode {
+  if (!query.hasNextPage) return null;
+  return (
+    <div className="row">
+      <Button isPending={query.isFetchingNextPage} onPress={() => query.fetchNextPage()}>
+        Load more
+      </Button>
+      <span className="muted">Showing the first {number(query.data?.length ?? 0)}.</span>
+    </div>
+  );
+}
+
+/** Scrolls sideways, and is a tab stop only while it does. */
+function Scroller({ children }: { children: ReactNode }): ReactNode {
+  const ref = useRef<HTMLDivElement>(null);
+  const [overflows, setOverflows] = useState(false);
+  useEffect(() => {
+    const element = ref.current;
+    if (!element) return;
+    const observer = new ResizeObserver(() => setOverflows(element.scrollWidth > element.clientWidth));
+    observer.observe(element);
+    return () => observer.disconnect();
+  }, []);
+  return (
+    <div ref={ref} className={styles.scroller} tabIndex={overflows ? 0 : undefined}>
+      {children}
+    </div>
+  );
+}

@@ -1,0 +1,46 @@
+import type { ReactNode } from "react";
+import { Tabs as AriaTabs, Tab, TabList, TabPanel } from "react-aria-components";
+import { useSearch } from "@/app/location";
+import styles from "./Tabs.module.css";
+
+export interface TabItem {
+  id: string;
+  label: string;
+  badge?: ReactNode;
+  /** Mounted only while the tab is selected. */
+  content: ReactNode;
+}
+
+interface Props {
+  label: string;
+  /** A false entry is skipped, for tabs that need a permission. */
+  tabs: (TabItem | false)[];
+  /** The tab to show until the user chooses one. Default: the first. */
+  initial?: string;
+}
+
+/** The selection is the URL's `tab` parameter. Choosing a tab drops the filters of the previous one. */
+export function Tabs({ label, tabs, initial }: Props): ReactNode {
+  const [search, setSearch] = useSearch();
+  const shown = tabs.filter((tab) => tab !== false);
+  const selected =
+    shown.find(({ id }) => id === search.tab) ?? shown.find(({ id }) => id === initial) ?? shown[0];
+  const choose = (tab: string) => setSearch({ tab }, { clear: tab !== selected?.id });
+  return (
+    <AriaTabs className="stack" selectedKey={selected?.id} onSelectionChange={(key) => choose(String(key))}>
+      <TabList className={styles.list} aria-label={label}>
+        {shown.map(({ id, label, badge }) => (
+          <Tab key={id} id={id} className={styles.tab}>
+            {label}
+            {badge ? <span>{badge}</span> : null}
+          </Tab>
+        ))}
+      </TabList>
+      {selected && (
+        <TabPanel key={selected.id} id={selected.id} className="stack">
+          {selected.content}
+        </TabPanel>
+      )}
+    </AriaTabs>
+  );
+}
