@@ -1,0 +1,1 @@
+aliases = ["www.example.com", "static.example.com", "images.example.com"]

@@ -1,0 +1,2 @@
+engine_version = "2.19"
+nodes          = 3

@@ -1,0 +1,14 @@
+variable "database_password" {
+  type      = string
+  sensitive = true
+}
+
+variable "api_replicas" {
+  type    = number
+  default = 2
+}
+
+variable "log_level" {
+  type    = string
+  default = "info"
+}

@@ -1,0 +1,2 @@
+engine_version = "2.17"
+nodes          = 2

@@ -1,0 +1,5 @@
+helm:
+  release_name: storefront
+  namespace: shop-staging
+  chart: ../../../charts/storefront
+  values: [values.yaml]
