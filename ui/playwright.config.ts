@@ -1,0 +1,39 @@
+import { existsSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { defineConfig } from "@playwright/test";
+
+function findChromium(): string {
+  const directories = (process.env.PATH ?? "").split(delimiter);
+  const candidates = ["chromium", "chromium-browser"].flatMap((name) =>
+    directories.map((dir) => join(dir, name)),
+  );
+  const path = process.env.PLUMBLINE_TEST_CHROMIUM || candidates.find((candidate) => existsSync(candidate));
+  if (!path) throw new Error("Chromium is not on PATH; install it or set PLUMBLINE_TEST_CHROMIUM");
+  return path;
+}
+
+export default defineConfig({
+  testDir: "e2e",
+  globalSetup: "./e2e/harness/global-setup.ts",
+  workers: 2,
+  retries: 0,
+  fullyParallel: true,
+  forbidOnly: Boolean(process.env.CI),
+  reporter: "list",
+  // The timeouts bound a hang; a loaded machine stays below them.
+  timeout: 300_000,
+  expect: { timeout: 60_000 },
+  use: {
+    actionTimeout: 60_000,
+    navigationTimeout: 60_000,
+    viewport: { width: 1440, height: 900 },
+    locale: "en-US",
+    timezoneId: "UTC",
+    screenshot: "only-on-failure",
+    launchOptions: {
+      executablePath: findChromium(),
+      // Playwright itself turns off the sandbox, background networking, component updates and sync.
+      args: ["--disable-gpu", "--disable-quic"],
+    },
+  },
+});
