@@ -12,6 +12,9 @@ function findChromium(): string {
   return path;
 }
 
+/** Bounds a wait for something that never happens; a loaded machine stays below it. */
+const WAIT_MS = Number(process.env.PLUMBLINE_E2E_TIMEOUT_MS ?? 60_000);
+
 export default defineConfig({
   testDir: "e2e",
   globalSetup: "./e2e/harness/global-setup.ts",
@@ -20,12 +23,11 @@ export default defineConfig({
   fullyParallel: true,
   forbidOnly: Boolean(process.env.CI),
   reporter: "list",
-  // The timeouts bound a hang; a loaded machine stays below them.
   timeout: 300_000,
-  expect: { timeout: 60_000 },
+  expect: { timeout: WAIT_MS },
   use: {
-    actionTimeout: 60_000,
-    navigationTimeout: 60_000,
+    actionTimeout: WAIT_MS,
+    navigationTimeout: WAIT_MS,
     viewport: { width: 1440, height: 900 },
     locale: "en-US",
     timezoneId: "UTC",
