@@ -64,7 +64,7 @@ pub(super) async fn release(app: &App, workspace: &str, force: bool, flag: &str)
 }
 
 fn describe(app: &App, lock: &StateLock) -> String {
-    [Some(describe_holder(lock)), describe_workspace_lock(lock), describe_waiters(lock)]
+    [Some(describe_holder(app, lock)), describe_workspace_lock(lock), describe_waiters(lock)]
         .into_iter()
         .flatten()
         .collect::<Vec<_>>()
@@ -89,7 +89,7 @@ fn describe_waiters(lock: &StateLock) -> Option<String> {
     (!lines.is_empty()).then(|| lines.join("\n"))
 }
 
-fn describe_holder(lock: &StateLock) -> String {
+fn describe_holder(app: &App, lock: &StateLock) -> String {
     if !lock.held {
         return "The state is not locked.".into();
     }
