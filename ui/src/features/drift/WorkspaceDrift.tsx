@@ -1,0 +1,115 @@
+import type { ReactNode } from "react";
+import { POLL_ACTIVE_MS, POLL_LIST_MS, useApi, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { Await, Empty } from "@/components/Await";
+import { ActionButton, DialogButton } from "@/components/Dialog";
+import { Link } from "@/components/Link";
+import { Facts } from "@/components/Page";
+import { Notice } from "@/components/Status";
+import { Time } from "@/components/Time";
+import { StartRunDialog } from "@/features/runs/StartRunDialog";
+import { count, number } from "@/text/format";
+import { COUNTED_KINDS, DriftResult } from "./DriftResult";
+import { Findings } from "./Findings";
+
+/** A workspace's latest drift report. */
+export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }): ReactNode {
+  const api = useApi();
+  const unit = useUnit();
+  const path = { id: workspace.id };
+  const query = useRead(
+    "/api/v1/drift/{id}",
+    { path },
+    { poll: (report) => (report?.is_checking ? POLL_ACTIVE_MS : POLL_LIST_MS) },
+  );
+  return (
+    <Await query={query}>
+      {(report) => (
+        <div className="stack">
+          <div className="row spread">
+            <div role="status">
+              <DriftResult drift={report} />
+            </div>
+            <div className="row">
+              {report.has_drift && unit.can("apply_runs") && (
+                <DialogButton label="Start a run">
+                  {(close) => <StartRunDialog workspace={workspace} onClose={close} />}
+                </DialogButton>
+              )}
+              {unit.can("plan_runs") && (
+                <ActionButton
+                  label="Check now"
+                  isDisabled={report.is_checking}
+                  onAction={() => api.post("/api/v1/drift/{id}/scan", { path })}
+                />
+              )}
+            </div>
+          </div>
+          {report.stale_reason && (
+            <Notice
+              tone="warning"
+              title={report.drift_status === "unknown" ? "There is no result" : "This result may be outdated"}
+            >
+              Reason: {report.stale_reason}
+            </Notice>
+          )}
+          {report.drift_status === "unknown" ? (
+            <Empty title="No drift report yet" command={`plumb drift scan ${workspace.id}`}>
+              A drift check plans this workspace to find what differs from its configuration. It changes nothing.
+            </Empty>
+          ) : (
+            <Report report={report} workspace={workspace} />
+          )}
+        </div>
+      )}
+    </Await>
+  );
+}
+
+function Report({
+  report,
+  workspace,
+}: {
+  report: Schema<"DriftReport">;
+  workspace: Schema<"Workspace">;
+}): ReactNode {
+  const unit = useUnit();
+  const { counts, run_id: runId } = report;
+  const found = COUNTED_KINDS.filter((kind) => counts[kind] > 0).map(
+    (kind) => `${number(counts[kind])} ${kind}`,
+  );
+  const untracked = unit.path("inventory", { tab: "assets", iac_status: "unmanaged", ...locationOf(workspace) });
+  return (
+    <>
+      <Facts
+        items={[
+          [
+            "Checked",
+            <span className="row">
+              <Time at={report.checked_at} />
+              {runId && <Link href={unit.path(`runs/${runId}`)}>View the run</Link>}
+            </span>,
+          ],
+          ["Resources", report.has_drift ? found.join(", ") : "No drift found"],
+          [
+            "Untracked",
+            counts.untracked > 0 && (
+              <Link href={untracked}>{count(counts.untracked, "unmanaged asset")} in the same account</Link>
+            ),
+          ],
+          ["To revert", report.has_drift && "Start an apply run and approve its plan."],
+          ["To accept", report.has_drift && "Change the configuration to match, then commit and apply it."],
+        ]}
+      />
+      {report.is_truncated && <Notice>Only some resources are listed. The counts are exact.</Notice>}
+      <Findings report={report} />
+    </>
+  );
+}
+
+/** The inventory filter for the assets that count as untracked. Only AWS counts them by region. */
+function locationOf(workspace: Schema<"Workspace">): { account_id: string; region?: string } {
+  const account = workspace.azure_subscription_id ?? workspace.gcp_project_id;
+  return account ? { account_id: account } : { account_id: workspace.aws_account_id, region: workspace.region };
+}
