@@ -1,0 +1,120 @@
+import { type ReactNode, useState } from "react";
+import { invalidField } from "@/api/errors";
+import { useApi } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { DialogButton, FormDialog } from "@/components/Dialog";
+import { Checkbox, SelectField, TextArea, TextField } from "@/components/Fields";
+import type { FormValues } from "@/components/formValues";
+import { createVariable, type Scope, updateVariable } from "./scopes";
+
+type Variable = Schema<"Variable">;
+type Category = Schema<"VariableCategory">;
+
+const CATEGORIES = [
+  ["terraform", "Terraform variable"],
+  ["env", "Environment variable"],
+] as const;
+
+export function AddVariable({ scope }: { scope: Scope }): ReactNode {
+  return (
+    <DialogButton label="Add variable" icon="plus">
+      {(close) => <VariableDialog scope={scope} onClose={close} />}
+    </DialogButton>
+  );
+}
+
+interface Props {
+  scope: Scope;
+  /** The variable to edit. */
+  variable?: Variable;
+  /** The inherited variable that a new one overrides. */
+  inherited?: Schema<"EffectiveVariable">;
+  onClose(): void;
+}
+
+export function VariableDialog({ scope, variable, inherited, onClose }: Props): ReactNode {
+  const api = useApi();
+  const initial = variable ?? inherited;
+  const [category, setCategory] = useState<Category>(initial?.category ?? "terraform");
+
+  function save(values: FormValues): Promise<unknown> {
+    const flags = { is_secret: values.flag("is_secret"), is_hcl: values.flag("is_hcl") };
+    if (variable) {
+      const description = edited(values.raw("description"), variable.description);
+      const body = { ...flags, description, value: newValue(variable, values) };
+      return updateVariable(api, scope, variable.id, { body, version: values.version });
+    }
+    const value = values.raw("value");
+    if (flags.is_secret && !value) throw invalidField("value", "Enter the secret's value.");
+    const key = inherited?.key ?? values.text("key");
+    const description = values.optional("description");
+    return createVariable(api, scope, { ...flags, category, key, value, description });
+  }
+
+  return (
+    <FormDialog
+      title={initial ? `${variable ? "Edit" : "Override"} ${initial.key}` : "Add variable"}
+      submit="Save variable"
+      version={variable?.version}
+      onSubmit={save}
+      onClose={onClose}
+    >
+      {!initial && (
+        <>
+          <TextField name="key" label="Key" required mono autoFocus />
+          <SelectField
+            name="category"
+            label="Category"
+            options={CATEGORIES}
+            value={category}
+            onChange={(event) => setCategory(event.target.value as Category)}
+          />
+        </>
+      )}
+      <TextArea
+        name="value"
+        label="Value"
+        mono
+        autoComplete="off"
+        autoFocus={Boolean(initial)}
+        defaultValue={initial?.value ?? ""}
+        hint={
+          variable && isHidden(variable)
+            ? "Leave empty to keep the stored value."
+            : "Stored exactly as typed, including spaces and line breaks."
+        }
+      />
+      {category === "terraform" && (
+        <Checkbox
+          name="is_hcl"
+          label="HCL expression"
+          hint={'For lists, maps and objects, such as ["a", "b"]. Otherwise the value is a literal string.'}
+          defaultChecked={initial?.is_hcl}
+        />
+      )}
+      <Checkbox
+        name="is_secret"
+        label="Secret"
+        hint="Can be replaced but never read again, and is redacted in logs and plans."
+        defaultChecked={initial?.is_secret}
+      />
+      <TextArea name="description" label="Description" rows={2} defaultValue={variable?.description ?? ""} />
+    </FormDialog>
+  );
+}
+
+const isHidden = (variable: Variable): boolean => typeof variable.value !== "string";
+
+function newValue(variable: Variable, values: FormValues): string | undefined {
+  const value = values.raw("value");
+  if (!isHidden(variable)) return edited(value, variable.value);
+  if (!value && variable.is_secret && !values.flag("is_secret")) {
+    throw invalidField("value", "Enter a new value to make this variable non-secret.");
+  }
+  return value || undefined;
+}
+
+/** A text area drops carriage returns, so an untouched text must not be sent back. */
+function edited(typed: string, stored: string | null | undefined): string | undefined {
+  return typed === (stored ?? "").replaceAll(/\r\n?/g, "\n") ? undefined : typed;
+}
