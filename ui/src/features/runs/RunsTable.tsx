@@ -1,0 +1,110 @@
+import type { ReactNode } from "react";
+import type { Pages } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { Link } from "@/components/Link";
+import { type Column, PagedTable } from "@/components/Table";
+import { Time } from "@/components/Time";
+import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
+import { shortSha, words } from "@/text/format";
+import { ChangeCounts } from "./ChangeCounts";
+import styles from "./Runs.module.css";
+import { RunStatus } from "./RunStatus";
+
+type Run = Schema<"Run">;
+
+export const COMMANDS: Record<Schema<"RunCommand">, string> = {
+  plan: "Plan",
+  apply: "Apply",
+  destroy: "Destroy",
+  drift: "Drift check",
+};
+
+export const TRIGGERS: Record<string, string> = {
+  user: "Manual",
+  push: "Push",
+  pull_request: "Pull request",
+  schedule: "Schedule",
+  drift_scan: "Drift scan",
+  dependency: "Upstream workspace",
+  instance: "Service instance",
+  promotion: "Promotion",
+  repetition: "Repeated run",
+};
+
+export const RUN_COLUMNS = {
+  run: { header: "Run", cell: (run) => <RunTitle run={run} /> },
+  workspace: {
+    header: "Workspace",
+    secondary: true,
+    cell: (run) => (
+      <>
+        <WorkspaceLink id={run.workspace_id} name={run.workspace_name} />
+        <div className="muted small">{run.workspace_environment}</div>
+      </>
+    ),
+  },
+  status: {
+    header: "Status",
+    cell: (run) => (
+      <>
+        <RunStatus run={run} />
+        {run.waiting && <div className="muted small">{run.waiting.reason}</div>}
+      </>
+    ),
+  },
+  changes: { header: "Changes", secondary: true, cell: (run) => <ChangeCounts summary={run.plan_summary} /> },
+  started: {
+    header: "Started",
+    secondary: true,
+    cell: (run) => (
+      <>
+        <Time at={run.created_at} />
+        <div className="muted small">
+          {run.triggered_by_name ?? TRIGGERS[run.trigger_source] ?? words(run.trigger_source)}
+        </div>
+      </>
+    ),
+  },
+} satisfies Record<string, Column<Run>>;
+
+interface Props {
+  query: Pages<Run>;
+  showWorkspace?: boolean;
+  empty: ReactNode;
+}
+
+export function RunsTable({ query, showWorkspace = false, empty }: Props): ReactNode {
+  const { run, workspace, status, changes, started } = RUN_COLUMNS;
+  return (
+    <PagedTable
+      label="Runs"
+      query={query}
+      rowKey={({ id }) => id}
+      empty={empty}
+      columns={[run, showWorkspace && workspace, status, changes, started]}
+    />
+  );
+}
+
+function RunTitle({ run }: { run: Run }): ReactNode {
+  const { path } = useUnit();
+  const title = run.message || run.pull_request?.title || run.commit_subject || COMMANDS[run.command];
+  return (
+    <div className={styles.title}>
+      <Link href={path(`runs/${run.id}`)}>
+        <span className={styles.clamped}>{title}</span>
+      </Link>
+      <div className="muted small">
+        <span className={styles.narrowOnly}>{run.workspace_name} · </span>
+        {[
+          COMMANDS[run.command],
+          run.pull_request ? `#${run.pull_request.number}` : run.branch !== run.commit_sha && run.branch,
+          run.commit_sha && shortSha(run.commit_sha),
+        ]
+          .filter(Boolean)
+          .join(" · ")}
+      </div>
+    </div>
+  );
+}

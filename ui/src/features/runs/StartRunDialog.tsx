@@ -1,0 +1,150 @@
+import { Fragment, type ReactNode, useId, useState } from "react";
+import { taskResult } from "@/api/actions";
+import { useApi, useLoad, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useGoTo } from "@/app/location";
+import { useUnit } from "@/app/user";
+import { FormDialog } from "@/components/Dialog";
+import { TextField } from "@/components/Fields";
+import formStyles from "@/components/Form.module.css";
+import type { FormValues } from "@/components/formValues";
+import { Notice } from "@/components/Status";
+import { SuggestingField } from "@/features/workspaces/WorkspaceFields";
+import { WorkspacePicker } from "@/features/workspaces/WorkspacePicker";
+import { RunOptions, runOptions } from "./RunOptions";
+import styles from "./Runs.module.css";
+import { COMMANDS } from "./RunsTable";
+import { RunVariables, runVariables } from "./RunVariables";
+
+type Command = Schema<"RunCommand">;
+type Workspace = Schema<"Workspace">;
+
+const EFFECTS: [Command, string][] = [
+  ["plan", "Shows the changes. It is never applied."],
+  ["apply", "Plans, then applies after approval."],
+  ["drift", "Looks for changes made outside Plumbline."],
+  ["destroy", "Plans to delete everything, then waits for approval."],
+];
+
+interface Props {
+  /** Without it, the dialog asks for a workspace. */
+  workspace?: Workspace;
+  /** The command that is selected at first. */
+  command?: Command;
+  onClose(): void;
+}
+
+/** Starts a run and goes to its page. */
+export function StartRunDialog({ workspace: given, command: initial = "plan", onClose }: Props): ReactNode {
+  const [api, unit, goTo] = [useApi(), useUnit(), useGoTo()];
+  const [command, setCommand] = useState(initial);
+  const [pickedId, setPickedId] = useState("");
+  const picked = useRead("/api/v1/workspaces/{id}", { path: { id: pickedId } }, { enabled: pickedId !== "" });
+  const workspace = given ?? picked.data;
+  const isTerraform = workspace?.kind !== "helm";
+
+  async function start(values: FormValues): Promise<void> {
+    const run = await api.post("/api/v1/runs", {
+      body: {
+        ...runOptions(values),
+        workspace_id: given?.id ?? pickedId,
+        command,
+        branch: values.optional("branch"),
+        message: values.optional("message"),
+        variables: runVariables(values),
+      },
+    });
+    goTo(unit.path(`runs/${run.id}`));
+  }
+
+  return (
+    <FormDialog
+      title={given ? `Start a run in ${given.name}` : "Start a run"}
+      submit={`Start ${COMMANDS[command].toLowerCase()}`}
+      danger={command === "destroy"}
+      onSubmit={start}
+      onClose={onClose}
+    >
+      {!given && <WorkspacePicker name="workspace_id" label="Workspace" required onChange={setPickedId} />}
+      <CommandField command={command} onChange={setCommand} />
+      {workspace && changesResources(command) && <Obstacle workspace={workspace} />}
+      <TextField name="message" label="Message" maxLength={1000} placeholder="Why you are starting this run" />
+      <BranchField workspace={workspace} />
+      {isTerraform && <RunVariables />}
+      <RunOptions command={command} isTerraform={isTerraform} />
+    </FormDialog>
+  );
+}
+
+function changesResources(command: Command): boolean {
+  return command === "apply" || command === "destroy";
+}
+
+function CommandField({ command, onChange }: { command: Command; onChange(to: Command): void }): ReactNode {
+  const { can } = useUnit();
+  const id = useId();
+  return (
+    <fieldset className={`${formStyles.field} ${styles.group}`}>
+      <legend>Command</legend>
+      <div className={styles.commands}>
+        {EFFECTS.filter(([value]) => can("apply_runs") || !changesResources(value)).map(([value, effect]) => (
+          <Fragment key={value}>
+            <input
+              type="radio"
+              name="command"
+              id={id + value}
+              aria-describedby={`${id}${value}-effect`}
+              checked={value === command}
+              onChange={() => onChange(value)}
+            />
+            <label htmlFor={id + value}>{COMMANDS[value]}</label>
+            <span id={`${id}${value}-effect`} className="muted">
+              {effect}
+            </span>
+          </Fragment>
+        ))}
+      </div>
+    </fieldset>
+  );
+}
+
+function Obstacle({ workspace: { blocked, locked, active_run_id } }: { workspace: Workspace }): ReactNode {
+  if (blocked) {
+    return (
+      <Notice tone="danger" icon="blocked" title="The workspace is blocked">
+        {blocked.reason}
+      </Notice>
+    );
+  }
+  if (locked) {
+    return (
+      <Notice tone="warning" icon="lock" title={`Locked by ${locked.who}`}>
+        {locked.reason}
+      </Notice>
+    );
+  }
+  return active_run_id && <Notice>Another run holds this workspace. This one will wait for it.</Notice>;
+}
+
+function BranchField({ workspace }: { workspace?: Workspace }): ReactNode {
+  // Listing branches contacts the Git server, and most runs use the default.
+  const [isWanted, setWanted] = useState(false);
+  const id = workspace?.id ?? "";
+  const { data } = useLoad(
+    ["branches", id],
+    async (api) =>
+      taskResult<{ branches: string[] }>(api, await api.post("/api/v1/workspaces/{id}/branches", { path: { id } })),
+    { enabled: isWanted && id !== "", immutable: true },
+  );
+  return (
+      <SuggestingField
+        name="branch"
+        label="Branch"
+        hint="A branch, a tag as refs/tags/NAME, or a full commit ID."
+        placeholder={workspace?.repo_ref}
+        suggestions={data?.branches ?? []}
+        onFocus={() => setWanted(true)}
+        mono
+      />
+  );
+}
