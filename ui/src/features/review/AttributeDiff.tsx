@@ -1,0 +1,91 @@
+import { type ReactNode, useState } from "react";
+import type { Schema } from "@/api/types";
+import { Button } from "@/components/Button";
+import { DiffLines, LineDiff } from "@/components/LineDiff";
+import { Tag } from "@/components/Status";
+import { documentText, revealHidden } from "@/text/diff";
+import { count } from "@/text/format";
+import styles from "./AttributeDiff.module.css";
+
+type Attribute = Schema<"AttributeChange">;
+
+/** Changed attributes with their old and new values. Those beyond `limit` are shown on request. */
+export function AttributeDiff({
+  attributes,
+  limit = 30,
+}: {
+  attributes: Attribute[];
+  limit?: number;
+}): ReactNode {
+  const [showsAll, setShowsAll] = useState(false);
+  // A button in place of one or two rows would save nothing.
+  const isLong = attributes.length > limit + 2;
+  return (
+    <div>
+      <dl className={styles.attributes}>
+        {(isLong && !showsAll ? attributes.slice(0, limit) : attributes).map((attribute, index) => (
+          <Row key={index} attribute={attribute} />
+        ))}
+      </dl>
+      {isLong && (
+        <Button variant="quiet" small onPress={() => setShowsAll(!showsAll)}>
+          {showsAll ? "Show fewer attributes" : `Show ${count(attributes.length - limit, "more attribute")}`}
+        </Button>
+      )}
+    </div>
+  );
+}
+
+function Row({ attribute }: { attribute: Attribute }): ReactNode {
+  const { path, before, after, lines, known_after_apply: isUnknown, sensitive } = attribute;
+  const [hadValue, hasValue] = [before !== undefined, after !== undefined || Boolean(isUnknown)];
+  const [sign, tone] = hadValue === hasValue ? ["~", "warning"] : hasValue ? ["+", "good"] : ["−", "danger"];
+  const [oldText, newText] = [documentText(before), documentText(after)];
+  const isDocument = !isUnknown && Boolean(oldText) === hadValue && Boolean(newText) === hasValue;
+  const diff = lines?.length ? (
+    <DiffLines lines={lines} />
+  ) : (
+    isDocument && oldText !== newText && <LineDiff before={oldText ?? ""} after={newText ?? ""} />
+  );
+  const forces = attribute.forces_replacement && <Tag tone="danger">forces replacement</Tag>;
+  const value = (shown: unknown) =>
+    sensitive && typeof shown === "string" && shown.startsWith("(sensitive value") ? (
+      <Tag>{shown.includes("changed") ? "sensitive, changed" : "sensitive"}</Tag>
+    ) : (
+      revealHidden(JSON.stringify(shown))
+    );
+  return (
+    <div className={styles.row} data-wide={diff ? true : undefined}>
+      <dt>
+        <span className="toned" data-tone={tone}>
+          {sign}
+        </span>
+        <span>
+          {revealHidden(path) || "value"} {diff && forces}
+        </span>
+      </dt>
+      <dd>
+        {diff ||
+          (isUnknown && oldText ? (
+            <details>
+              <summary>
+                current value → <Tag>known after apply</Tag> {forces}
+              </summary>
+              <pre>{revealHidden(oldText)}</pre>
+            </details>
+          ) : (
+            <>
+              {hadValue && <del data-replaced={after !== undefined || undefined}>{value(before)}</del>}
+              {hadValue && hasValue && " → "}
+              {isUnknown ? (
+                <Tag>known after apply</Tag>
+              ) : (
+                hasValue && <ins data-replaced={hadValue || undefined}>{value(after)}</ins>
+              )}
+              {!hadValue && !hasValue && <Tag>changed</Tag>} {forces}
+            </>
+          ))}
+      </dd>
+    </div>
+  );
+}
