@@ -1321,6 +1321,7 @@ CREATE TABLE runs (
     carry_over jsonb,
     hold_reason text,
     authors text[] DEFAULT '{}'::text[] NOT NULL,
+    commit_subject text,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
@@ -1965,6 +1966,10 @@ CREATE INDEX run_steps_to_compact ON public.run_steps USING btree (run_id) WHERE
 
 CREATE INDEX runs_by_status ON public.runs USING btree (business_unit_id, status, id DESC);
 
+CREATE INDEX runs_by_trigger ON public.runs USING btree (business_unit_id, trigger_source, id DESC);
+
+CREATE INDEX runs_by_user ON public.runs USING btree (business_unit_id, triggered_by, id DESC) WHERE (triggered_by IS NOT NULL);
+
 CREATE INDEX runs_held ON public.runs USING btree (business_unit_id) WHERE (waiting AND (hold_reason IS NOT NULL));
 
 CREATE INDEX runs_of_unit ON public.runs USING btree (business_unit_id, id DESC);
@@ -2022,6 +2027,8 @@ CREATE INDEX variable_set_workspaces_of_workspace ON public.variable_set_workspa
 CREATE UNIQUE INDEX variables_key ON public.variables USING btree (owner_id, key, category);
 
 CREATE INDEX variables_of_owner ON public.variables USING btree (owner_id, id DESC);
+
+CREATE INDEX workspaces_by_name ON public.workspaces USING btree (business_unit_id, lower(name) COLLATE "C", id) WHERE (instance_id IS NULL);
 
 CREATE UNIQUE INDEX workspaces_identity ON public.workspaces USING btree (business_unit_id, aws_account_id, region, environment, repo_url, tf_working_dir, md5(((var_files)::text || COALESCE(terraform_workspace, ''::text)))) WHERE (instance_id IS NULL);
 
