@@ -334,3 +334,18 @@ async fn no_answer_of_a_repeated_request_can_be_used_to_guess_the_password_in_it
         plumbline_core::formats::digest::Sha256Digest::of(format!("POST /api/v1/users\n{text}").as_bytes());
     assert!(stored.len() > 100 && !stored.contains(&plain.to_string()), "a digest without a key");
 }
+
+#[tokio::test]
+async fn a_viewer_reads_the_names_of_their_unit_and_of_no_other() {
+    let people = People::new().await;
+    let viewer = people.person(&[(people.blue, Role::Viewer)]).await;
+    let colleague = people.person(&[(people.blue, Role::Admin)]).await;
+    people.person(&[(people.red, Role::Admin)]).await;
+
+    let (status, page) = people.call(&viewer.token, "GET", "user-names", None).await;
+
+    assert_eq!(status, StatusCode::OK, "{page}");
+    let names: Vec<&str> =
+        page["items"].as_array().unwrap().iter().map(|user| user["name"].as_str().unwrap()).collect();
+    assert_eq!(names, [colleague.email.as_str(), viewer.email.as_str(), crate::plane::ADMIN_EMAIL]);
+}

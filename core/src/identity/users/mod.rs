@@ -13,6 +13,8 @@ mod error;
 mod invites_store;
 mod model;
 #[cfg(feature = "store")]
+pub mod names;
+#[cfg(feature = "store")]
 pub mod passwords;
 #[cfg(feature = "store")]
 pub mod provided;

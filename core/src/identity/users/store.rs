@@ -4,9 +4,11 @@ use chrono::{DateTime, Utc};
 use uuid::Uuid;
 
 use super::model::{MembershipView, UserView};
+use super::names::UserName;
 use crate::formats::ids::{BusinessUnitId, UserId};
 use crate::platform::access::Role;
 use crate::platform::db::{DbError, Query, Row, Tx};
+use crate::platform::page::PageRequest;
 
 const EXISTS: &str = "SELECT EXISTS (SELECT 1 FROM users)";
 // Bootstraps wait for each other; readers do not wait for them.
@@ -341,4 +343,20 @@ fn membership(row: &Row) -> Result<MembershipView, DbError> {
 
 fn role(row: &Row) -> Result<Role, DbError> {
     Role::parse(row.get("role")).ok_or_else(|| DbError::Row("an unknown role".into()))
+}
+
+const NAMES: &str = "
+    SELECT id, coalesce(display_name, email) AS name FROM users
+    WHERE ($1::uuid IS NULL OR is_superadmin OR id IN (SELECT user_id FROM memberships WHERE business_unit_id = $1))
+      AND ($2::uuid IS NULL OR id < $2)
+    ORDER BY id DESC LIMIT $3";
+
+/// Without a business unit, all users.
+pub(super) async fn names(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+    page: PageRequest,
+) -> Result<Vec<UserName>, DbError> {
+    let rows = query.query(NAMES, &[&unit, &page.cursor, &(page.limit + 1)]).await?;
+    Ok(rows.iter().map(|row| UserName { id: row.get("id"), name: row.get("name") }).collect())
 }

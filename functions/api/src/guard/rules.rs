@@ -350,6 +350,7 @@ pub const RULES: &[Rule] = &[
     get   ("/tasks",                                                  May(ReadTasks),                 Unit),
     get   ("/tasks/{id}",                                             May(Read),                      Unit),
     post  ("/tasks/{id}/replay",                                      May(ReplayTasks),               Unit),
+    get   ("/user-names",                                             Person,                         OwnUnit),
     get   ("/users",                                                  May(AdministerUsers),           OwnUnit),
     post  ("/users",                                                  May(AdministerUsers),           OwnUnit),
     get   ("/users/{id}",                                             May(AdministerUsers),           OwnUnit),

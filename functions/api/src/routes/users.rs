@@ -6,6 +6,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::{BusinessUnitId, UserId};
+use plumbline_core::identity::users::names::{self, UserName};
 use plumbline_core::identity::users::{self, Invite, NewUser, Password, UserChange, UserFilter, UserView};
 use plumbline_core::platform::page::{Page, PageRequest};
 use serde::Deserialize;
@@ -13,7 +14,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 use uuid::Uuid;
 
-use crate::body::{Body, Path, Query};
+use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
@@ -21,6 +22,7 @@ use crate::problem::Problem;
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
         .routes(routes!(list_users, create_user))
+        .routes(routes!(list_user_names))
         .routes(routes!(get_user, update_user, delete_user))
         .routes(routes!(disable_user))
         .routes(routes!(enable_user))
@@ -200,4 +202,17 @@ async fn revoke_user_sessions(
 ) -> Result<StatusCode, Problem> {
     users::changes::end_sessions(&deps, &ctx, id).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// List the names of the business unit's members and of the superadmins.
+///
+/// Use it to resolve the user IDs in other responses. Every member can call it.
+#[utoipa::path(get, path = "/user-names", tag = "users", params(PageQuery),
+    responses((status = 200, body = Page<UserName>)))]
+async fn list_user_names(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Query(query): Query<PageQuery>,
+) -> Result<Json<Page<UserName>>, Problem> {
+    Ok(Json(names::list(&deps, &ctx, query.page(&deps)).await?))
 }

@@ -318,6 +318,7 @@ rows! {
     "GET /api/v1/tasks"                                                nothing NAMES;
     "GET /api/v1/tasks/{id}"                                           nothing NAMES;
     "POST /api/v1/tasks/{id}/replay"                                   unit TaskReplay;
+    "GET /api/v1/user-names"                                           nothing NAMES;
     "GET /api/v1/users"                                                nothing NAMES;
     "POST /api/v1/users"                                               person UserCreate MembershipGrant;
     "GET /api/v1/users/{id}"                                           nothing NAMES;
