@@ -2,8 +2,11 @@
 
 /// Types of resources, sorted. For Kubernetes, versions such as `_v1` are left out.
 const STATEFUL: &[&str] = &[
-    // The kind in a Helm plan. Deleting a definition deletes every object of its kind in the cluster.
+    // Kinds in a Helm plan. Deleting a definition or a namespace deletes every object of that kind or in it.
     "CustomResourceDefinition",
+    "Namespace",
+    "PersistentVolume",
+    "PersistentVolumeClaim",
     "alicloud_db_instance",
     "alicloud_oss_bucket",
     "aws_athena_database",
@@ -205,6 +208,7 @@ mod tests {
         assert!(STATEFUL.is_sorted());
         assert!(is_stateful("aws_db_instance") && is_stateful("google_sql_database_instance"));
         assert!(is_stateful("kubernetes_stateful_set") && is_stateful("kubernetes_stateful_set_v1"));
+        assert!(is_stateful("PersistentVolumeClaim") && !is_stateful("Deployment"));
         assert!(!is_stateful("aws_db_instance_role_association") && !is_stateful("terraform_data"));
     }
 }
