@@ -1,0 +1,73 @@
+import type { ReactNode } from "react";
+import { POLL_LIST_MS, useApi, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { Await } from "@/components/Await";
+import { ActionButton } from "@/components/Dialog";
+import { downloadUrl } from "@/components/download";
+import { Section } from "@/components/Page";
+import { Table } from "@/components/Table";
+import { bytes } from "@/text/format";
+
+/** The artifacts that users can read. Those that need `read_state` can contain sensitive values. */
+const KINDS: [kind: string, label: string, permission: Schema<"Permission">][] = [
+  ["errored_state", "State that could not be saved", "read_state"],
+  ["plan_text", "Plan as text", "read_logs"],
+  ["plan_json_redacted", "Plan as JSON, redacted", "read_logs"],
+  ["plan_json", "Plan as JSON", "read_state"],
+  ["outputs", "Outputs", "read_state"],
+  ["lock_file", "Dependency lock file", "read_logs"],
+  ["gate_results", "Check results", "read_logs"],
+  ["costs", "Cost estimate", "read_logs"],
+];
+
+export function Artifacts({ run }: { run: Schema<"Run"> }): ReactNode {
+  const unit = useUnit();
+  const api = useApi();
+  const { id } = run;
+  const query = useRead("/api/v1/runs/{id}/artifacts", { path: { id } }, { poll: run.completed_at ? undefined : POLL_LIST_MS });
+  const download = async (kind: string) =>
+    downloadUrl(await api.get("/api/v1/runs/{id}/artifacts/{kind}", { path: { id, kind }, query: { redirect: false } }));
+  const canDownload = unit.can("read_logs");
+  return (
+    <Section
+      title="Artifacts"
+      description={canDownload ? "Downloads are recorded in the audit log." : "Only operators and admins can download artifacts."}
+    >
+      <Await query={query}>
+        {({ items }) => (
+          <Table
+            label="Artifacts"
+            rows={KINDS.flatMap(([kind, label, permission]) =>
+              items.filter((item) => item.kind === kind).map((item) => ({ ...item, label, permission })),
+            )}
+            rowKey={({ kind }) => kind}
+            empty={
+              <p className="muted">
+                {run.completed_at ? "The run produced no artifacts, or their retention period has ended." : "No artifacts yet."}
+              </p>
+            }
+            columns={[
+              {
+                header: "Artifact",
+                cell: ({ label, permission }) => (
+                  <>
+                    {label} {permission === "read_state" && <span className="muted small">Can contain sensitive values</span>}
+                  </>
+                ),
+              },
+              { header: "Size", align: "end", cell: ({ size_bytes }) => <span className="nowrap">{bytes(size_bytes)}</span> },
+              canDownload && {
+                header: "",
+                cell: ({ kind, label, permission }) =>
+                  unit.can(permission) && (
+                    <ActionButton variant="quiet" icon="download" label="Download" aria-label={`Download ${label}`} onAction={() => download(kind)} />
+                  ),
+              },
+            ]}
+          />
+        )}
+      </Await>
+    </Section>
+  );
+}

@@ -1,0 +1,155 @@
+import { type ReactNode, useState } from "react";
+import { hasStatus } from "@/api/errors";
+import { useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { Await, Empty } from "@/components/Await";
+import { Button, LinkButton } from "@/components/Button";
+import { Link } from "@/components/Link";
+import { Notice } from "@/components/Status";
+import { Table } from "@/components/Table";
+import { None } from "@/components/Time";
+import { count, money, number } from "@/text/format";
+import styles from "./CostTab.module.css";
+
+type Run = Schema<"Run">;
+type Resource = Schema<"RunResourceCost">;
+
+const PAGE_ROWS = 100;
+const COST_STEP = "Cost Estimation";
+
+export function CostTab({ run }: { run: Run }): ReactNode {
+  const { cost_change: change } = run;
+  const costs = useRead("/api/v1/runs/{id}/costs", { path: { id: run.id } }, { enabled: Boolean(change), immutable: true });
+  if (!change) return <NoEstimate run={run} />;
+  if (hasStatus(costs.error, 404)) {
+    return (
+      <Empty title={`${money(change.monthly, change.currency, { signed: true })} per month`}>
+        The details of this estimate were deleted after their retention period.
+      </Empty>
+    );
+  }
+  return (
+    <Await query={costs}>
+      {({ currency, monthly_before, monthly_after, monthly_change, unpriced, source, resources }) => (
+        <>
+          <dl className={styles.totals}>
+            {[
+              ["Change per month", money(monthly_change, currency, { signed: true })],
+              ["Before", money(monthly_before, currency)],
+              ["After", money(monthly_after, currency)],
+            ].map(([label, amount]) => (
+              <div key={label}>
+                <dt>{label}</dt>
+                <dd>{amount}</dd>
+              </div>
+            ))}
+          </dl>
+          {unpriced > 0 && (
+            <Notice tone="warning">
+              The totals leave out {count(unpriced, "resource")} without a price, so the real cost can differ.
+            </Notice>
+          )}
+          {resources ? (
+            <Resources {...{ run, resources, currency }} />
+          ) : (
+            <Notice icon="lock">The cost of a resource reveals its size, so only operators and admins can see it.</Notice>
+          )}
+          <p className="muted small">Monthly estimate in {currency}. Source: {source}</p>
+        </>
+      )}
+    </Await>
+  );
+}
+
+function Resources({ run, resources, currency }: { run: Run; resources: Resource[]; currency: string }): ReactNode {
+  const unit = useUnit();
+  const [limit, setLimit] = useState(PAGE_ROWS);
+  // A change of unknown size could be the largest.
+  const weight = ({ monthly_change }: Resource) => Math.abs(monthly_change ?? Number.MAX_VALUE);
+  const rows = resources.toSorted((a, b) => weight(b) - weight(a)).slice(0, limit);
+  const amount = (value: number | null | undefined, signed = false) => (
+    <span className="nowrap">{typeof value === "number" ? money(value, currency, { signed }) : "Unknown"}</span>
+  );
+  return (
+    <>
+      <Table
+        label="Monthly cost by resource"
+        rows={rows}
+        rowKey={(_, index) => index}
+        empty={<Empty title="No resource in this plan has a cost" />}
+        columns={[
+          {
+            header: "Resource",
+            cell: ({ address, monthly_change, reason, remarks }) => (
+              <>
+                <code className="prose">
+                  {monthly_change === 0 ? (
+                    address
+                  ) : (
+                    <Link href={unit.path(`runs/${run.id}`, { tab: "changes", q: address })}>{address}</Link>
+                  )}
+                </code>
+                {[...(reason ? [`No price: ${reason}`] : []), ...remarks].map((note, index) => (
+                  <div key={index} className="muted small prose">
+                    {note}
+                  </div>
+                ))}
+              </>
+            ),
+          },
+          { header: "Before", align: "end", secondary: true, cell: (row) => amount(row.monthly_before) },
+          { header: "After", align: "end", cell: (row) => amount(row.monthly_after) },
+          {
+            header: "Change",
+            align: "end",
+            cell: (row) => (row.monthly_change === 0 ? <None /> : <strong>{amount(row.monthly_change, true)}</strong>),
+          },
+        ]}
+      />
+      {limit < resources.length && (
+        <div className="row">
+          <Button onPress={() => setLimit(limit + PAGE_ROWS)}>Show more</Button>
+          <span className="muted">
+            Showing the {number(limit)} largest changes of {count(resources.length, "resource")}.
+          </span>
+        </div>
+      )}
+    </>
+  );
+}
+
+function NoEstimate({ run }: { run: Run }): ReactNode {
+  const unit = useUnit();
+  const steps = useRead("/api/v1/runs/{id}/steps", { path: { id: run.id } });
+  const title = "No cost estimate";
+  if (run.workspace_kind === "helm") return <Empty title={title}>Costs are not estimated for Helm releases.</Empty>;
+  if (run.command === "drift") return <Empty title={title}>Costs are not estimated for drift checks.</Empty>;
+  if (!run.planned_at && !run.completed_at) {
+    return <Empty title={`${title} yet`}>Costs are estimated when the plan is ready.</Empty>;
+  }
+  return (
+    <Await query={steps}>
+      {({ items }) => {
+        const step = items.find(({ name }) => name === COST_STEP);
+        if (step?.started_at) {
+          const log = unit.path(`runs/${run.id}`, { tab: "logs", step: String(step.position) });
+          return (
+            <Empty title={title} action={unit.can("read_logs") && <LinkButton href={log}>Open the log</LinkButton>}>
+              The estimate did not complete. The log of the {COST_STEP} step has the reason.
+            </Empty>
+          );
+        }
+        if (!run.planned_at) return <Empty title={title}>The run ended before costs were estimated.</Empty>;
+        return (
+          <Empty
+            title={title}
+            command={unit.can("administer_integrations") ? "plumb integration set infracost --secret api_key" : undefined}
+          >
+            No source of prices was configured. An admin can add an Infracost API key or a price catalog.
+          </Empty>
+        );
+      }}
+    </Await>
+  );
+}

@@ -1,0 +1,181 @@
+import type { ReactNode } from "react";
+import { POLL_ACTIVE_MS, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { Await } from "@/components/Await";
+import { CopyButton } from "@/components/Code";
+import { Facts, Section } from "@/components/Page";
+import { Notice, Status, Tag } from "@/components/Status";
+import { Table } from "@/components/Table";
+import { Time } from "@/components/Time";
+import { count, duration, words } from "@/text/format";
+import { Artifacts } from "./Artifacts";
+
+type Run = Schema<"Run">;
+
+const TOOLS: Partial<Record<string, string>> = { terraform: "Terraform", tofu: "OpenTofu", helm: "Helm" };
+const CLOUDS: Record<Schema<"Cloud">, string> = { aws: "AWS", azure: "Azure", gcp: "GCP", kubernetes: "Kubernetes" };
+const LONG_VALUE = 200;
+
+export function InputsTab({ run }: { run: Run }): ReactNode {
+  return (
+    <div className="stack loose">
+      <Section title="Code and options">
+        <Options run={run} />
+      </Section>
+      <Section title="Variables">
+        <Variables run={run} />
+      </Section>
+      {run.credentials.length > 0 && (
+        <Section title="Credentials">
+          <Credentials run={run} />
+        </Section>
+      )}
+      <Artifacts run={run} />
+    </div>
+  );
+}
+
+function Options({ run }: { run: Run }): ReactNode {
+  const { targets, replace, refresh, refresh_only, parallelism, lock_timeout_seconds } = run.options;
+  const code = (lines?: string[]) => lines?.[0] && <code className="prose">{lines.join("\n")}</code>;
+  const commit = (sha?: string | null) =>
+    sha && (
+      <>
+        <code>{sha}</code> <CopyButton text={sha} label="Copy commit ID" />
+      </>
+    );
+  return (
+    <Facts
+      items={[
+        ["Command", words(run.command)],
+        ["Branch", code([run.branch])],
+        ["Commit", commit(run.commit_sha)],
+        ["Commit subject", run.commit_subject],
+        ["Merged into", commit(run.base_sha)],
+        ["Tool", run.tool && `${TOOLS[run.tool] ?? run.tool} ${run.tool_version ?? ""}`],
+        ["Based on state", typeof run.base_serial === "number" && `Serial ${run.base_serial}`],
+        ["Targets", code(targets)],
+        ["Forced replacements", code(replace)],
+        ["Refresh", refresh_only ? "Refresh only" : refresh === false && "Skipped"],
+        ["Parallelism", parallelism],
+        ["State lock timeout", lock_timeout_seconds && duration(lock_timeout_seconds)],
+        [
+          "Without changes",
+          run.auto_approve_if_no_changes &&
+            (run.auto_approve_skip_apply ? "Approve automatically and skip the apply" : "Approve automatically"),
+        ],
+      ]}
+    />
+  );
+}
+
+function Variables({ run }: { run: Run }): ReactNode {
+  const query = useRead(
+    "/api/v1/runs/{id}/variables",
+    { path: { id: run.id } },
+    { poll: (data) => !run.completed_at && !data?.pinned && POLL_ACTIVE_MS },
+  );
+  return (
+    <Await query={query}>
+      {({ items, pinned, removed_at }) => (
+        <>
+          {!pinned && (
+            <Notice>Only the run’s own variables are listed. The others are added when a run starts.</Notice>
+          )}
+          {removed_at && (
+            <Notice>
+              The values were deleted <Time at={removed_at} />, after their retention period.
+            </Notice>
+          )}
+          <Table
+            label="Variables"
+            rows={items}
+            rowKey={({ category, key }) => `${category}/${key}`}
+            empty={<p className="muted">This run has no variables.</p>}
+            columns={[
+              {
+                header: "Name",
+                cell: ({ key, category, is_hcl }) => (
+                  <>
+                    <code>{key}</code> {category === "env" && <Tag>Environment</Tag>} {is_hcl && <Tag>HCL</Tag>}
+                  </>
+                ),
+              },
+              {
+                header: "Value",
+                cell: (variable) => (removed_at ? <span className="muted">Deleted</span> : <VariableValue {...{ variable }} />),
+              },
+              {
+                header: "Source",
+                cell: ({ source, overrides }) => (
+                  <>
+                    {capitalize(originName(source))}
+                    {overrides.length > 0 && (
+                      <div className="muted small">Overrides {overrides.map(originName).join(", ")}</div>
+                    )}
+                  </>
+                ),
+              },
+            ]}
+          />
+        </>
+      )}
+    </Await>
+  );
+}
+
+function originName(origin: Schema<"Origin">): string {
+  if (origin.scope === "variable_set") return `variable set ${origin.name}`;
+  return origin.scope === "global" ? "business unit" : origin.scope;
+}
+
+function VariableValue({ variable }: { variable: Schema<"EffectiveVariable"> }): ReactNode {
+  const { value, is_readable, is_secret, masked_tail } = variable;
+  if (!is_readable) return <Status tone="danger">Cannot be decrypted</Status>;
+  if (is_secret) return <Status icon="lock">Secret {masked_tail}</Status>;
+  if (!value) return <span className="muted">{value === "" ? "Empty" : "Too large to show"}</span>;
+  const text = <code className="prose">{value}</code>;
+  if (value.length <= LONG_VALUE) return text;
+  return (
+    <details>
+      <summary>{count(value.length, "character")}</summary>
+      {text}
+    </details>
+  );
+}
+
+function Credentials({ run }: { run: Run }): ReactNode {
+  return (
+    <Table
+      label="Credentials"
+      rows={run.credentials}
+      rowKey={(_, index) => index}
+      columns={[
+        { header: "Phase", cell: ({ phase }) => words(phase) },
+        {
+          header: "Account",
+          cell: ({ cloud, account }) => (
+            <>
+              {CLOUDS[cloud]} <code>{account}</code>
+            </>
+          ),
+        },
+        {
+          header: "Result",
+          cell: ({ missing, role_arn }) => (
+            <>
+              <Status tone={missing ? "warning" : "good"}>{missing ? "Not provided" : "Provided"}</Status>
+              <div className="muted small prose">
+                {missing ? capitalize(missing) : role_arn}
+              </div>
+            </>
+          ),
+        },
+      ]}
+    />
+  );
+}
+
+function capitalize(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
