@@ -8,21 +8,27 @@ import { Redirect } from "@/app/Redirect";
 import { type User, unitPath, useUser } from "@/app/user";
 import { Await } from "@/components/Await";
 
-type Collection = "runs" | "workspaces" | "pull-requests";
+/** The console page of each API collection. */
+const PAGES = {
+  runs: "runs",
+  workspaces: "workspaces",
+  "pull-requests": "repositories/pull-requests",
+  instances: "services/instances",
+};
+type Collection = keyof typeof PAGES;
 
-/** Finds the business unit of a run, workspace or pull request, and goes to its page there. */
+/** Finds the business unit of an object, and goes to its page there. */
 export default function LocatePage(): ReactNode {
   const user = useUser();
   const [search] = useSearch();
   const id = useParam("id");
   const [collection] = useState(() => location.pathname.split("/")[1]?.toLowerCase() as Collection);
   const unit = useLoad(["unit of", collection, id], () => findUnit(user, collection, id));
-  const page = collection === "pull-requests" ? "repositories/pull-requests" : collection;
   return (
     <Await query={unit}>
       {(slug) =>
         slug ? (
-          <Redirect to={unitPath(slug, `${page}/${encodeURIComponent(id)}`, search)} />
+          <Redirect to={unitPath(slug, `${PAGES[collection]}/${encodeURIComponent(id)}`, search)} />
         ) : (
           <NotFound>This link leads to nothing in any of your business units.</NotFound>
         )
@@ -31,7 +37,11 @@ export default function LocatePage(): ReactNode {
   );
 }
 
-async function findUnit({ me, units }: User, collection: Collection, id: string): Promise<string | null> {
+export async function findUnit(
+  { me, units }: User,
+  collection: Collection,
+  id: string,
+): Promise<string | null> {
   for (const slug of me.is_superadmin ? ["all"] : units.map((unit) => unit.slug)) {
     const api = apiOf(slug);
     try {

@@ -6,4 +6,5 @@ export default [
   { scope: "user", path: "/runs/$id", load: () => import("./LocatePage") },
   { scope: "user", path: "/workspaces/$id", load: () => import("./LocatePage") },
   { scope: "user", path: "/pull-requests/$id", load: () => import("./LocatePage") },
+  { scope: "user", path: "/instances/$id", load: () => import("./LocatePage") },
 ] satisfies PageRoute[];
