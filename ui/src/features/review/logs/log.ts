@@ -57,8 +57,7 @@ export function append(log: Log, { end, text }: Chunk): Log {
 
 export function prepend(log: Log, { start, end, text }: Chunk): Log {
   // If the log started inside a character, the API replaced each remaining byte of that character.
-  const replaced = new RegExp(`^\uFFFD{0,${Math.max(end - log.start, 0)}}`);
-  const added = parse(text + (log.lines[0]?.raw ?? "").replace(replaced, ""));
+  const added = parse(text + (log.lines[0]?.raw ?? "").slice(end - log.start));
   const firstNumber = log.firstNumber - (added.length - 1);
   return { ...log, start, firstNumber, lines: added.concat(log.lines.slice(1)) };
 }
