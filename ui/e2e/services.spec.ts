@@ -1,0 +1,261 @@
+import { execFileSync } from "node:child_process";
+import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Page } from "@playwright/test";
+import { examplesUrl, type Installation } from "../seed/lib/installation";
+import { apiAs, expect, orderInstance, signIn, test } from "./harness";
+import { inspect } from "./inspect";
+
+const MARKUP = "<img src=x onerror=alert(1)>";
+
+const button = (page: Page, name: string | RegExp) => page.getByRole("button", { name, exact: true });
+const openTab = (page: Page, name: string) => page.getByRole("tab", { name, exact: true }).click();
+const lastEvent = (page: Page) => page.getByRole("table", { name: "Events" }).getByRole("row").nth(1);
+
+const SECRET = `apiVersion: v1
+kind: Secret
+metadata: { name: "{{ .Release.Name }}-auth" }
+stringData: { password: "open-sesame-{{ .Values.auth.user }}" }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: "{{ .Release.Name }}" }
+data: { version: "{{ .Chart.Version }}" }
+`;
+
+/** Adds versions of the chart `cache` to the emulator's chart repository. Version 2.0.0 cannot be rendered. */
+function publishCharts({ dir }: Installation): void {
+  const [source, charts] = [join(dir, "examples/cache"), join(dir, "examples/charts")];
+  mkdirSync(join(source, "templates"), { recursive: true });
+  const entries = ["1.0.0", "2.0.0", "2.0.1"].map((version) => {
+    const file = `cache-${version}.tgz`;
+    writeFileSync(join(source, "Chart.yaml"), `apiVersion: v2\nname: cache\nversion: ${version}\n`);
+    writeFileSync(join(source, "values.yaml"), "auth: { user: nobody }\n");
+    writeFileSync(
+      join(source, "templates/all.yaml"),
+      version === "2.0.0" ? '{{ fail "this version is broken" }}' : SECRET,
+    );
+    execFileSync("tar", ["-czf", join(charts, file), "-C", join(source, ".."), "cache"]);
+    return { apiVersion: "v2", name: "cache", version, urls: [file] };
+  });
+  appendFileSync(join(charts, "index.yaml"), `  cache: ${JSON.stringify(entries)}\n`);
+}
+
+const catalogWith = (installation: Installation, version: string) => `services:
+  cache:
+    description: A cache ${MARKUP}
+    helm:
+      chart: cache
+      repo: ${examplesUrl(installation)}/charts
+      version: ${version}
+      cluster: local
+    sizes:
+      small: { description: For development }
+    inputs:
+      type: object
+      additionalProperties: false
+      properties:
+        auth:
+          type: object
+          additionalProperties: false
+          properties: { user: { type: string, pattern: '^[a-z]+$' } }
+    endpoint: '{release}.{namespace}.svc:6379'
+    outputs: { password: { secret: '{release}-auth', key: password } }
+`;
+
+test("an operator orders, extends, resizes and deletes an instance", async ({ page, unit }) => {
+  await signIn(page, unit.operator);
+  await page.goto(unit.path("services?tab=instances"));
+  await expect(page.getByText("No instances")).toBeVisible();
+  await expect(page.getByRole("tab")).toHaveText(["Catalog", "Instances"]);
+  await inspect(page, "services-instances-empty", { filled: false });
+  await page.getByRole("link", { name: "Browse the catalog" }).click();
+  await expect(button(page, "Order web")).toBeVisible();
+  await inspect(page, "services-catalog");
+
+  await button(page, "Order bucket").click();
+  await page.getByLabel("versioning").selectOption("Yes");
+  await page.getByLabel("retention_days").fill("400");
+  await button(page, "Order instance").click();
+  await expect(page.getByLabel("retention_days")).toHaveAccessibleDescription(
+    /^400 is greater than the maximum of 365/,
+  );
+  await expect(page.getByLabel("retention_days")).toBeFocused();
+  await inspect(page, "services-order");
+  await button(page, "Cancel").click();
+
+  await button(page, "Order web").click();
+  await page.getByLabel("Time to live").fill("31d");
+  await button(page, "Order instance").click();
+  await expect(page.getByLabel("Time to live")).toHaveAccessibleDescription(/^Must be at most 30d/);
+  await page.getByLabel("Time to live").fill("2d");
+  await button(page, "Order instance").click();
+  await expect(lastEvent(page)).toContainText("Installed and ready");
+  const name = await page.locator("h1").innerText();
+
+  const details = page.getByRole("region", { name: "Details" });
+  await button(page, "Change expiry").click();
+  await page.getByLabel("Time to live").fill("20d12h");
+  await button(page, "Save").click();
+  await expect(details).toContainText("in 20 d");
+
+  await button(page, "Resize").click();
+  await page.getByRole("radio", { name: "large" }).check();
+  await button(page, "Resize instance").click();
+  await expect(lastEvent(page)).toContainText("Healthy");
+  await expect(details).toContainText("large");
+
+  await button(page, "Delete").click();
+  await page.getByLabel(`Type ${name} to confirm`).fill(name);
+  await button(page, "Delete instance").click();
+  await expect(lastEvent(page)).toContainText("Deleted");
+  await page.getByRole("link", { name: "Instances", exact: true }).click();
+  await expect(page.getByText("No instances")).toBeVisible();
+  await page.getByLabel("Status").selectOption("Deleted");
+  await expect(page.getByRole("link", { name })).toBeVisible();
+});
+
+test("a viewer reads an instance and its runs, and can change nothing", async ({ page, seeded }) => {
+  const forbidden: string[] = [];
+  page.on("response", (response) => response.status() === 403 && forbidden.push(response.url()));
+  await signIn(page, seeded.users.viewer);
+  await page.goto("/u/default/services");
+  await page.getByRole("region", { name: "bucket" }).getByRole("link", { name: "View instances" }).click();
+  await page.getByRole("link", { name: /^default-bucket-/ }).click();
+  await expect(page.getByRole("region", { name: "Connection" })).toContainText("access_keyHidden");
+  await expect(page.getByRole("link", { name: /^Run / })).toHaveAttribute("href", /^\/u\/default\/runs\//);
+  await expect(button(page, /Reveal|Delete|Resize|expiry/)).toHaveCount(0);
+  await inspect(page, "services-instance-viewer", { filled: false });
+
+  await page.goto("/u/default/services/catalog");
+  await expect(page.getByText("Only superadmins can edit the catalog.")).toBeVisible();
+  expect(forbidden).toEqual([]);
+});
+
+test("a new installation explains each empty tab", async ({ page, startEmpty }) => {
+  const own = await startEmpty();
+  await signIn(page, own.superadmin, own.url);
+  await page.goto(`${own.url}/u/default/services`);
+  for (const [tab, name, text] of [
+    ["Catalog", "catalog", "The catalog has no services"],
+    ["Fleet", "fleet", "No services to roll out"],
+    ["Previews", "previews", "No previews"],
+    ["Catalog history", "history", "No catalog has been applied"],
+  ] as const) {
+    await openTab(page, tab);
+    await expect(page.getByText(text)).toBeVisible();
+    await inspect(page, `services-${name}-empty`, { filled: false });
+  }
+  await page.getByRole("link", { name: "Publish a service" }).click();
+  await button(page, "Review changes").click();
+  await expect(button(page, "Apply as version 1")).toBeVisible();
+});
+
+// A halted rollout appears on every business unit's home page, so this test has its own installation.
+test("a broken version halts a rollout until the catalog is fixed", async ({ page, startEmpty }) => {
+  const own = await startEmpty({ args: ["--examples"] });
+  const api = await apiAs(own.url, own.superadmin, "default");
+  publishCharts(own);
+  await signIn(page, own.superadmin, own.url);
+  const editor = page.getByLabel("Catalog file");
+  const rollout = page.getByRole("row", { name: /^cache/ });
+  async function review(version: string): Promise<void> {
+    await editor.fill(catalogWith(own, version));
+    await button(page, "Review changes").click();
+  }
+
+  await test.step("publish a service", async () => {
+    await page.goto(`${own.url}/u/default/services/catalog`);
+    await editor.fill(catalogWith(own, "1.0.0").replace("sizes", "sises"));
+    await button(page, "Review changes").click();
+    await expect(editor).toHaveAccessibleDescription(/Line 9 .*unknown key `sises`/);
+    await inspect(page, "services-editor");
+    await page.getByRole("link", { name: "Cancel" }).click();
+    await page
+      .getByRole("dialog", { name: "Discard your edit?" })
+      .getByRole("button", { name: "Cancel" })
+      .click();
+    await expect(editor).toHaveValue(/sises/);
+
+    await api.PUT("/api/v1/catalog", { body: { catalog: "services: {}" } });
+    await review("1.0.0");
+    await expect(page.getByText("Version 2 was applied while you were editing")).toBeVisible();
+    await button(page, "Apply as version 3").click();
+    await expect(page.getByRole("region", { name: "cache" })).toContainText(MARKUP);
+  });
+
+  await test.step("order it and reveal its output", async () => {
+    await button(page, "Order cache").click();
+    await page.getByLabel("auth.user").fill("Team");
+    await button(page, "Order instance").click();
+    await expect(page.getByLabel("auth.user")).toHaveAccessibleDescription(/does not match/);
+    await page.getByLabel("auth.user").fill("team");
+    await button(page, "Order instance").click();
+    await orderInstance(api, { service_type: "cache", size: "small" });
+    await button(page, "Reveal outputs").click();
+    await expect(page.getByText("open-sesame-team")).toBeVisible();
+    await inspect(page, "services-instance");
+    await page.getByRole("link", { name: "Instances", exact: true }).click();
+    await expect(page.getByRole("table", { name: "Instances" })).toBeVisible();
+    await page.goBack();
+    await expect(button(page, "Reveal outputs")).toBeVisible();
+    await expect(page.getByText("open-sesame")).toHaveCount(0);
+  });
+
+  await test.step("pause, apply a broken version and resume", async () => {
+    await page.goto(`${own.url}/u/default/services?tab=fleet`);
+    await button(page, "Pause cache").click();
+    await page.getByLabel("Reason").fill(`Release freeze ${MARKUP}`);
+    await button(page, "Pause rollout").click();
+    await expect(page.getByText(`Release freeze ${MARKUP}`)).toBeVisible();
+    await page.getByRole("link", { name: "Edit catalog" }).click();
+    await review("2.0.0");
+    await expect(page.getByText("Upgrades 2 instances after you resume the paused rollout")).toBeVisible();
+    await button(page, "Apply as version 4").click();
+    await button(page, "Resume cache").click();
+    await button(page, "Resume rollout").click();
+    await api.POST("/api/v1/instances", { body: { service_type: "cache", size: "small" } });
+    await expect(rollout).toContainText("Halted");
+    await expect(page.getByText("this version is broken")).toBeVisible();
+    await expect(rollout).toContainText("2 outdated on 1.0.0");
+    await expect(rollout).toContainText("1 failed");
+    await inspect(page, "services-fleet");
+    await rollout.getByRole("link", { name: "cache" }).click();
+    await expect(page.getByText("Upgrade failed")).toBeVisible();
+    await inspect(page, "services-instances");
+  });
+
+  await test.step("preview a fix, resume and retry the failed order", async () => {
+    await page.getByRole("link", { name: "Edit catalog" }).click();
+    await review("2.0.1");
+    await button(page, "Preview upgrades").click();
+    await expect(page.getByText("Previewed 2 instances in 1 group")).toBeVisible();
+    await inspect(page, "services-review");
+    await button(page, "Apply as version 5").click();
+    await button(page, "Resume cache").click();
+    await page.getByLabel("Reason").fill("Fixed in 2.0.1");
+    await button(page, "Resume rollout").click();
+    await expect(rollout).toContainText("Up to date");
+    await expect(rollout).toContainText("2 on 2.0.1");
+
+    await rollout.getByRole("link", { name: "1 failed" }).click();
+    await page.getByRole("link", { name: /^default-cache-/ }).click();
+    await expect(page.getByText("The installation failed")).toBeVisible();
+    await inspect(page, "services-instance-failed");
+    await button(page, "Retry").click();
+    await expect(lastEvent(page)).toContainText("Installed and ready");
+  });
+
+  await test.step("read the preview and the history", async () => {
+    await page.goto(`${own.url}/u/default/services?tab=previews`);
+    await expect(page.getByText("ConfigMap {namespace}/{release}: data.version")).toBeVisible();
+    await inspect(page, "services-previews");
+    await openTab(page, "Catalog history");
+    await expect(page.getByRole("region", { name: "Version 5" })).toContainText("2.0.1");
+    await inspect(page, "services-history");
+    await page.getByRole("link", { name: "Version 3" }).click();
+    await page.getByRole("link", { name: "Restore…" }).click();
+    await expect(page.getByText("This is version 3.")).toBeVisible();
+    await expect(editor).toHaveValue(catalogWith(own, "1.0.0"));
+  });
+});

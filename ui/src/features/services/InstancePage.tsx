@@ -1,0 +1,158 @@
+import type { ReactNode } from "react";
+import { POLL_ACTIVE_MS, POLL_LIST_MS, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useParam } from "@/app/location";
+import { useUnit, useUser } from "@/app/user";
+import { Await } from "@/components/Await";
+import { CopyButton } from "@/components/Code";
+import { Link } from "@/components/Link";
+import { Facts, Page, Section } from "@/components/Page";
+import { Notice } from "@/components/Status";
+import { Time } from "@/components/Time";
+import { Value } from "@/components/Value";
+import { findService, useCatalog, versionOf, windowText } from "./catalog";
+import { Connection } from "./Connection";
+import { Events, WithRunLinks } from "./Events";
+import { leavesOf } from "./inputs";
+import { InstanceActions } from "./InstanceActions";
+import { UserName } from "./names";
+import styles from "./services.module.css";
+import { INSTANCE_STATUSES, InstanceVersion, isChanging, LookStatus } from "./statuses";
+
+type Instance = Schema<"InstanceDetail">;
+type Props = { instance: Instance; service?: Schema<"ServiceView"> };
+
+/** An instance stays `ready` during an upgrade, so only its last event shows whether work is in progress. */
+const FINAL_EVENTS = ["ready", "verified", "given_up", "deleted"];
+
+export default function InstancePage(): ReactNode {
+  const unit = useUnit();
+  const query = useRead("/api/v1/instances/{id}", { path: { id: useParam("id") } }, { poll });
+  const catalog = useCatalog().data;
+  const instance = query.data;
+  const service = instance && findService(catalog, instance.service_type);
+  return (
+    <Page
+      title={instance?.release_name ?? "Instance"}
+      crumbs={[
+        ["Services", unit.path("services")],
+        ["Instances", unit.path("services", { tab: "instances" })],
+      ]}
+      status={instance && <LookStatus look={INSTANCE_STATUSES[instance.status]} />}
+      description={service?.definition.description}
+      actions={
+        instance &&
+        unit.can("order_instances") && <InstanceActions instance={instance} service={service?.definition} />
+      }
+    >
+      <Await query={query}>
+        {(instance) => (
+          <>
+            <Problem instance={instance} />
+            {catalog && <UpgradeNotice {...{ instance, service }} />}
+            <div className={styles.columns}>
+              <Details {...{ instance, service }} />
+              <div className="stack loose">
+                <Connection key={instance.status} instance={instance} />
+                {Object.keys(instance.inputs).length > 0 && (
+                  <Section title="Inputs">
+                    <Facts
+                      items={leavesOf(instance.inputs).map(([path, value]) => [
+                        path,
+                        <Value value={value} />,
+                      ])}
+                    />
+                  </Section>
+                )}
+              </div>
+            </div>
+            <Events instance={instance} />
+          </>
+        )}
+      </Await>
+    </Page>
+  );
+}
+
+function poll(instance: Instance | undefined): number | false {
+  if (!instance || instance.status === "deleted") return false;
+  const isSettled = !isChanging(instance) && FINAL_EVENTS.includes(instance.events[0]?.kind ?? "ready");
+  return isSettled ? POLL_LIST_MS : POLL_ACTIVE_MS;
+}
+
+function Problem({ instance }: Props): ReactNode {
+  if (!instance.error) return null;
+  const title = instance.status === "failed" ? "The installation failed" : "The last attempt failed";
+  return (
+    <Notice tone={isChanging(instance) ? "warning" : "danger"} title={title}>
+      <p className="prose">
+        <WithRunLinks text={instance.error} instance={instance} />
+      </p>
+    </Notice>
+  );
+}
+
+function UpgradeNotice({ instance, service }: Props): ReactNode {
+  if (instance.status !== "ready") return null;
+  if (!service)
+    return <Notice>The service was removed from the catalog, so this instance gets no upgrades.</Notice>;
+  if (!instance.is_behind || service.rollout.state === "rolling") return null;
+  return (
+    <Notice tone="warning">
+      Upgrades of {service.name} are {service.rollout.state}. This instance is upgraded after a superadmin
+      resumes the rollout.
+    </Notice>
+  );
+}
+
+function Details({ instance, service }: Props): ReactNode {
+  const unit = useUnit();
+  const { me } = useUser();
+  const { id, service_type, requested_by, expires_at } = instance;
+  const isLive = instance.status !== "deleted";
+  const knowsOrderer = requested_by && (requested_by === me.id || unit.can("administer_users"));
+  return (
+    <Section title="Details">
+      <Facts
+        items={[
+          [
+            "Service",
+            service ? (
+              <Link href={unit.path("services", { q: service_type })}>{service_type}</Link>
+            ) : (
+              service_type
+            ),
+          ],
+          ["Size", instance.size],
+          ["Version", instance.chart_version && <InstanceVersion instance={instance} />],
+          ["Catalog version", instance.is_behind && service && <code>{versionOf(service.definition)}</code>],
+          ["Upgrades", isLive && service && windowText(service.definition)],
+          ["Namespace", instance.namespace && <code>{instance.namespace}</code>],
+          ["Ordered", <Time at={instance.created_at} />],
+          ["Ordered by", knowsOrderer && <UserName id={requested_by} />],
+          [
+            "Expires",
+            isLive &&
+              (expires_at ? (
+                <span className="row">
+                  <Time at={expires_at} exact />
+                  <span className="muted">
+                    <Time at={expires_at} />
+                  </span>
+                </span>
+              ) : (
+                "Never"
+              )),
+          ],
+          [
+            "ID",
+            <span className={styles.copyable}>
+              <code>{id}</code>
+              <CopyButton text={id} label="Copy ID" />
+            </span>,
+          ],
+        ]}
+      />
+    </Section>
+  );
+}

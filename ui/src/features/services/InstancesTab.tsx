@@ -1,0 +1,121 @@
+import type { ReactNode } from "react";
+import { POLL_ACTIVE_MS, POLL_LIST_MS, UnitSlug, useAll, usePages } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useSearch } from "@/app/location";
+import { useUnit } from "@/app/user";
+import { Empty } from "@/components/Await";
+import { Button, LinkButton } from "@/components/Button";
+import { SelectFilter } from "@/components/Filters";
+import { Link } from "@/components/Link";
+import { PagedTable } from "@/components/Table";
+import { None, Time } from "@/components/Time";
+import { sizesOf, useCatalog } from "./catalog";
+import { INSTANCE_STATUSES, InstanceVersion, isChanging, LookStatus } from "./statuses";
+
+const STATUS_OPTIONS = Object.entries(INSTANCE_STATUSES).map(([status, [label]]) => [status, label] as const);
+
+export function InstancesTab(): ReactNode {
+  const unit = useUnit();
+  const [search] = useSearch();
+  const services = useCatalog().data?.services ?? [];
+  const canSeeAll = unit.can("administer_platform");
+  const showsAll = canSeeAll && search.units === "all";
+  return (
+    <>
+      <div className="row">
+        <SelectFilter name="service" label="Service" options={services.map(({ name }) => name)} />
+        <SelectFilter name="status" label="Status" any="All except deleted" options={STATUS_OPTIONS} />
+        {canSeeAll && (
+          <SelectFilter
+            name="units"
+            label="Scope"
+            any="This business unit"
+            options={[["all", "All business units"]]}
+          />
+        )}
+      </div>
+      <UnitSlug value={showsAll ? "all" : unit.slug}>
+        <InstancesTable showsAll={showsAll} example={services[0]} />
+      </UnitSlug>
+    </>
+  );
+}
+
+function InstancesTable({
+  showsAll,
+  example,
+}: {
+  showsAll: boolean;
+  example?: Schema<"ServiceView">;
+}): ReactNode {
+  const unit = useUnit();
+  const [{ service, status }, setSearch] = useSearch();
+  const query = usePages(
+    "/api/v1/instances",
+    { query: { service_type: service, status: status as Schema<"InstanceStatus"> | undefined } },
+    { poll: (rows) => (rows?.some(isChanging) ? POLL_ACTIVE_MS : POLL_LIST_MS) },
+  );
+  const units = useAll("/api/v1/business-units", {}, { enabled: showsAll }).data;
+  const canOrder = example && unit.can("order_instances");
+  return (
+    <PagedTable
+      label="Instances"
+      query={query}
+      rowKey={({ id }) => id}
+      columns={[
+        {
+          header: "Instance",
+          cell: ({ id, release_name }) => (
+            <Link href={showsAll ? `/instances/${id}` : unit.path(`services/instances/${id}`)}>
+              {release_name}
+            </Link>
+          ),
+        },
+        showsAll && {
+          header: "Business unit",
+          secondary: true,
+          cell: (row) => units?.find(({ id }) => id === row.business_unit_id)?.name ?? <None />,
+        },
+        { header: "Service", secondary: true, cell: (row) => row.service_type },
+        { header: "Size", secondary: true, cell: (row) => row.size },
+        { header: "Status", cell: (row) => <LookStatus look={INSTANCE_STATUSES[row.status]} /> },
+        { header: "Version", cell: (row) => <InstanceVersion instance={row} /> },
+        { header: "Ordered", secondary: true, cell: (row) => <Time at={row.created_at} /> },
+        {
+          header: "Expires",
+          secondary: true,
+          cell: (row) =>
+            row.status === "deleted" ? <None /> : row.expires_at ? <Time at={row.expires_at} /> : "Never",
+        },
+      ]}
+      empty={
+        service || status ? (
+          <Empty
+            title="No instance matches the filters"
+            action={
+              <Button onPress={() => void setSearch({ service: "", status: "" })}>Clear filters</Button>
+            }
+          />
+        ) : (
+          <Empty
+            title="No instances"
+            command={
+              canOrder
+                ? `plumb instance order ${example.name} --size ${sizesOf(example.definition)[0]?.[0]}`
+                : undefined
+            }
+            action={
+              canOrder && (
+                <LinkButton variant="primary" href={unit.path("services", { tab: "catalog" })}>
+                  Browse the catalog
+                </LinkButton>
+              )
+            }
+          >
+            Each order from the catalog creates an instance.
+          </Empty>
+        )
+      }
+    />
+  );
+}

@@ -1,0 +1,101 @@
+import type { ReactNode } from "react";
+import { POLL_ACTIVE_MS, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { Await } from "@/components/Await";
+import { Status, type Tone } from "@/components/Status";
+import { count, number } from "@/text/format";
+import { FleetInstanceLink } from "./names";
+import styles from "./services.module.css";
+
+/** By the first word of a line, such as `update Deployment {namespace}/{release}: spec.replicas`. */
+const ACTIONS: Record<string, [symbol: string, tone: Tone]> = {
+  create: ["+", "good"],
+  update: ["~", "warning"],
+  delete: ["−", "danger"],
+  replace: ["±", "danger"],
+};
+
+export function PreviewResults({ id }: { id: string }): ReactNode {
+  const query = useRead(
+    "/api/v1/catalog/previews/{id}",
+    { path: { id } },
+    { poll: (preview) => Boolean(preview?.pending) && POLL_ACTIVE_MS },
+  );
+  return (
+    <Await query={query}>
+      {(preview) => (
+        <>
+          <p role="status">
+            <Outcome preview={preview} />
+          </p>
+          {preview.groups.map((group) => (
+            <Group key={group.examples[0]} group={group} />
+          ))}
+        </>
+      )}
+    </Await>
+  );
+}
+
+function Outcome({ preview: { pending, groups } }: { preview: Schema<"Preview"> }): ReactNode {
+  const total = (groups: Schema<"PreviewGroup">[]) =>
+    groups.reduce((sum, { instances }) => sum + instances, 0);
+  const failed = total(groups.filter(({ error }) => error));
+  if (pending > 0) {
+    return (
+      <Status tone="info" icon="running">
+        {count(pending, "instance")} left to preview
+      </Status>
+    );
+  }
+  if (failed > 0) return <Status tone="danger">Preview failed for {count(failed, "instance")}</Status>;
+  if (groups.length === 0) return <Status>No instance would be upgraded</Status>;
+  return (
+    <Status tone="good">
+      Previewed {count(total(groups), "instance")} in {count(groups.length, "group")}
+    </Status>
+  );
+}
+
+function Group({ group }: { group: Schema<"PreviewGroup"> }): ReactNode {
+  const { service_type, instances, examples, error, shape } = group;
+  return (
+    <div className={styles.group}>
+      <h3>
+        {service_type} · {count(instances, "instance")}
+      </h3>
+      <div className="row">
+        {examples.map((id) => (
+          <FleetInstanceLink key={id} id={id} />
+        ))}
+        {instances > examples.length && (
+          <span className="muted">and {number(instances - examples.length)} more</span>
+        )}
+      </div>
+      {error ? (
+        <pre className="prose">
+          <Status tone="danger">Failed:</Status> {error}
+        </pre>
+      ) : (
+        <pre className="prose">
+          {shape?.length ? shape.map((line, index) => <Change key={index} line={line} />) : "No changes"}
+        </pre>
+      )}
+    </div>
+  );
+}
+
+function Change({ line }: { line: string }): ReactNode {
+  const text = line.replace(/^(create and delete|delete and create) /, "replace ");
+  const action = text.split(" ", 1)[0] ?? "";
+  const [symbol, tone] = ACTIONS[action] ?? [" ", "neutral"];
+  return (
+    <>
+      <span className="toned" data-tone={tone}>
+        {symbol} {action}
+      </span>
+      {text.slice(action.length)}
+      {"\n"}
+    </>
+  );
+}

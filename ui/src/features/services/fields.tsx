@@ -1,0 +1,56 @@
+import type { ReactNode } from "react";
+import { Checkbox, TextField } from "@/components/Fields";
+import { type Service, sizesOf } from "./catalog";
+import { leavesOf } from "./inputs";
+import styles from "./services.module.css";
+
+const VALUES_SHOWN = 4;
+
+interface SizeProps {
+  service: Service;
+  value: string;
+  onChange(size: string): void;
+}
+
+export function SizeField({ service, value, onChange }: SizeProps): ReactNode {
+  return (
+    <fieldset className={styles.fieldset}>
+      <legend>Size</legend>
+      <div className={styles.sizes}>
+        {sizesOf(service).map(([name, size]) => (
+          <Checkbox
+            key={name}
+            type="radio"
+            name="size"
+            label={name}
+            hint={size.description ?? summaryOf(size.values ?? {})}
+            value={name}
+            checked={name === value}
+            onChange={() => onChange(name)}
+          />
+        ))}
+      </div>
+    </fieldset>
+  );
+}
+
+function summaryOf(values: object): string {
+  const all = leavesOf(values).map(([path, value]) => `${path} = ${JSON.stringify(value)}`);
+  const rest = all.length > VALUES_SHOWN ? ` and ${all.length - VALUES_SHOWN} more` : "";
+  return all.slice(0, VALUES_SHOWN).join(", ") + rest;
+}
+
+export function TtlField({ service, required }: { service?: Service; required?: boolean }): ReactNode {
+  const { default: standard, maximum } = service?.ttl ?? {};
+  const limit = maximum ? `, at most ${maximum}` : "";
+  const unset = required ? "" : ` Default: ${standard ?? "no expiry"}.`;
+  return (
+    <TextField
+      name="ttl"
+      label="Time to live"
+      required={required}
+      placeholder={required ? undefined : (standard ?? undefined)}
+      hint={`Time from now until the instance is deleted, such as 12h or 7d${limit}.${unset}`}
+    />
+  );
+}
