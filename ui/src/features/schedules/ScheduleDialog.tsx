@@ -1,0 +1,62 @@
+import { type ReactNode, useId } from "react";
+import { useApi } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { FormDialog } from "@/components/Dialog";
+import { Options, SelectField, TextField } from "@/components/Fields";
+import type { FormValues } from "@/components/formValues";
+
+type Command = Schema<"ScheduledCommand">;
+
+export const COMMANDS: Record<Command, string> = { drift: "Drift check", plan: "Plan only", destroy: "Destroy" };
+
+interface Props {
+  workspaceId: string;
+  schedule?: Schema<"Schedule">;
+  onClose(): void;
+}
+
+export function ScheduleDialog({ workspaceId, schedule, onClose }: Props): ReactNode {
+  const api = useApi();
+  const zones = useId();
+  function save(values: FormValues): Promise<unknown> {
+    const body = {
+      name: values.text("name"),
+      command: values.text<Command>("command"),
+      cron: values.text("cron"),
+      time_zone: values.text("time_zone"),
+    };
+    return schedule
+      ? api.patch("/api/v1/schedules/{id}", { path: { id: schedule.id }, body, version: values.version })
+      : api.post("/api/v1/workspaces/{id}/schedules", { path: { id: workspaceId }, body });
+  }
+  return (
+    <FormDialog
+      title={schedule ? `Edit ${schedule.name}` : "Add schedule"}
+      submit="Save schedule"
+      version={schedule?.version}
+      onSubmit={save}
+      onClose={onClose}
+    >
+      <TextField name="name" label="Name" required autoFocus defaultValue={schedule?.name} />
+      <SelectField
+        name="command"
+        label="Run"
+        options={Object.entries(COMMANDS)}
+        defaultValue={schedule?.command}
+        hint="Drift checks replace the business unit's drift interval. A destroy waits for approval."
+      />
+      <TextField
+        name="cron"
+        label="Cron expression"
+        required
+        mono
+        defaultValue={schedule?.cron}
+        hint="Minute, hour, day of month, month and day of week, such as 0 3 * * mon-fri. Or @hourly, @daily, @weekly, @monthly."
+      />
+      <TextField name="time_zone" label="Time zone" required list={zones} defaultValue={schedule?.time_zone ?? "UTC"} />
+      <datalist id={zones}>
+        <Options options={["UTC", ...Intl.supportedValuesOf("timeZone")]} />
+      </datalist>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,45 @@
+import type { ReactNode } from "react";
+import { useApi, useRead } from "@/api/queries";
+import { useUnit } from "@/app/user";
+import { Await } from "@/components/Await";
+import { Command } from "@/components/Code";
+import { Section } from "@/components/Page";
+import { WorkspaceList } from "@/features/workspace-details/WorkspaceList";
+import { stateAddress } from "./Backend";
+
+const ROUTE = "/api/v1/workspaces/{id}/state-consumers";
+
+export function Consumers({ id }: { id: string }): ReactNode {
+  const api = useApi();
+  const { can } = useUnit();
+  const query = useRead(ROUTE, { path: { id } });
+  async function change(edit: (ids: string[]) => string[]): Promise<void> {
+    const { items } = await api.get(ROUTE, { path: { id } });
+    await api.put(ROUTE, { path: { id }, body: { workspace_ids: edit(items.map((item) => item.workspace_id)) } });
+  }
+  const example = `data "terraform_remote_state" "upstream" {
+  backend = "http"
+  config = {
+    address = "${stateAddress(id)}"
+  }
+}`;
+  return (
+    <Section title="Shared outputs" description="Runs of these workspaces can read all outputs, including sensitive ones, but no resources.">
+      <Await query={query}>
+        {({ items }) => (
+          <>
+            <WorkspaceList
+              items={items.map(({ workspace_id, name }) => ({ id: workspace_id, name }))}
+              field="workspace_ids"
+              add="Share outputs"
+              none="Not shared with any workspace."
+              removal="Its runs can no longer read these outputs, starting with the next plan."
+              onChange={can("administer_state") ? change : undefined}
+            />
+            {items.length > 0 && <Command text={example} label="Copy data source" />}
+          </>
+        )}
+      </Await>
+    </Section>
+  );
+}

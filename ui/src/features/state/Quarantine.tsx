@@ -1,0 +1,84 @@
+import type { ReactNode } from "react";
+import { useApi, usePages } from "@/api/queries";
+import { useUnit } from "@/app/user";
+import { DialogButton, FormDialog } from "@/components/Dialog";
+import { Section } from "@/components/Page";
+import { Status } from "@/components/Status";
+import { PagedTable } from "@/components/Table";
+import { None, Time } from "@/components/Time";
+import { bytes, words } from "@/text/format";
+import { Author } from "./Author";
+
+const REASONS: Partial<Record<string, string>> = {
+  lost_lock: "The writer no longer held the lock",
+  same_serial: "Same serial as the current version, but different content",
+  lower_serial: "The current version had a higher serial",
+  other_lineage: "Different lineage",
+  contradiction: "The file does not match its metadata",
+};
+
+const DECISIONS = [
+  [
+    "promote",
+    "It becomes the current state version, and the history is kept. Promote it only if it describes the real infrastructure.",
+  ],
+  [
+    "discard",
+    "It can no longer be promoted. Resources that are recorded only in this state keep existing, but Terraform does not know them.",
+  ],
+] as const;
+
+/** Renders nothing unless a state was quarantined. */
+export function Quarantine({ id }: { id: string }): ReactNode {
+  const api = useApi();
+  const { can } = useUnit();
+  const query = usePages("/api/v1/workspaces/{id}/quarantined-states", { path: { id } });
+  if (!query.error && !query.data?.length) return null;
+  return (
+    <Section
+      title="Quarantined states"
+      description="These writes were rejected but kept, because they may record real changes. An admin promotes or discards each."
+    >
+      <PagedTable
+        label="Quarantined states"
+        query={query}
+        rowKey={(row) => row.id}
+        columns={[
+          {
+            header: "Status",
+            cell: ({ resolution }) =>
+              resolution ? <Status icon="check">{words(resolution)}</Status> : <Status tone="warning">Unresolved</Status>,
+          },
+          { header: "Reason", cell: (row) => REASONS[row.reason] ?? words(row.reason) },
+          { header: "Serial", cell: (row) => row.serial ?? <None /> },
+          { header: "Written by", secondary: true, cell: (row) => <Author of={row} /> },
+          { header: "Size", secondary: true, cell: (row) => bytes(row.size_bytes) },
+          { header: "Written", secondary: true, cell: (row) => <Time at={row.created_at} /> },
+          can("administer_state") && {
+            header: "",
+            cell: (row) =>
+              !row.resolution && (
+                <div className="row">
+                  {DECISIONS.map(([decision, effect]) => (
+                    <DialogButton key={decision} label={words(decision)}>
+                      {(close) => (
+                        <FormDialog
+                          title={`${words(decision)} this quarantined state?`}
+                          submit={`${words(decision)} state`}
+                          danger
+                          onSubmit={() => api.post(`/api/v1/quarantined-states/{id}/${decision}`, { path: { id: row.id } })}
+                          onClose={close}
+                        >
+                          <p>{effect}</p>
+                        </FormDialog>
+                      )}
+                    </DialogButton>
+                  ))}
+                </div>
+              ),
+          },
+        ]}
+      />
+    </Section>
+  );
+}

@@ -1,0 +1,60 @@
+import { type ReactNode, useState } from "react";
+import { useRead } from "@/api/queries";
+import { Await } from "@/components/Await";
+import { Button } from "@/components/Button";
+import { Notice } from "@/components/Status";
+import { Table } from "@/components/Table";
+import { number } from "@/text/format";
+
+const PAGE_SIZE = 50;
+
+const KINDS = [
+  { list: "removed", symbol: "−", label: "Removed", tone: "danger" },
+  { list: "changed", symbol: "~", label: "Changed", tone: "warning" },
+  { list: "added", symbol: "+", label: "Added", tone: "good" },
+  { list: "outputs_changed", symbol: "~", label: "Output changed", tone: "warning" },
+] as const;
+
+/** What differs in version `id` from `against`, which defaults to the version before it. */
+export function StateDiff({ id, against }: { id: string; against?: string }): ReactNode {
+  // Every comparison is audited, so it is loaded once.
+  const query = useRead("/api/v1/state-versions/{id}/diff", { path: { id }, query: { against } }, { immutable: true });
+  const [limit, setLimit] = useState(PAGE_SIZE);
+  return (
+    <Await query={query}>
+      {(diff) => {
+        const rows = KINDS.flatMap((kind) => diff[kind.list].map((address) => ({ ...kind, address })));
+        return (
+          <>
+            {diff.truncated && <Notice tone="warning">Only the first 10,000 changes of each kind are listed.</Notice>}
+            <Table
+              label="State changes"
+              rows={rows.slice(0, limit)}
+              rowKey={(row) => `${row.list} ${row.address}`}
+              empty={<p className="muted">Both versions have the same resources and outputs.</p>}
+              columns={[
+                {
+                  header: "Change",
+                  cell: (row) => (
+                    <span className="toned nowrap" data-tone={row.tone}>
+                      <code aria-hidden>{row.symbol}</code> {row.label}
+                    </span>
+                  ),
+                },
+                { header: "Address", cell: (row) => <code className="prose">{row.address}</code> },
+              ]}
+            />
+            {rows.length > limit && (
+              <div className="row">
+                <Button onPress={() => setLimit(limit * 4)}>Show more</Button>
+                <span className="muted">
+                  Showing the first {number(limit)} of {number(rows.length)}.
+                </span>
+              </div>
+            )}
+          </>
+        );
+      }}
+    </Await>
+  );
+}

@@ -1,0 +1,95 @@
+import type { ReactNode } from "react";
+import { useAll, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { Await, Empty, ErrorNotice } from "@/components/Await";
+import { Link } from "@/components/Link";
+import { Menu } from "@/components/Menu";
+import { Section } from "@/components/Page";
+import { Notice } from "@/components/Status";
+import { Table } from "@/components/Table";
+import { commandName } from "@/features/workspace-details/commandName";
+import { bytes, count } from "@/text/format";
+import { AddVariable, VariableDialog } from "./VariableDialog";
+import { VariableKey, VariableMenu, VariableValue } from "./VariablesTable";
+
+type Effective = Schema<"EffectiveVariable">;
+
+/** The values that the workspace's next run gets. */
+export function WorkspaceVariables({ workspace }: { workspace: Schema<"Workspace"> }): ReactNode {
+  const { id } = workspace;
+  const scope = { kind: "workspace", id } as const;
+  const canEdit = useUnit().can("write_workspace_variables");
+  const effective = useRead("/api/v1/workspaces/{id}/variables/effective", { path: { id } });
+  const own = useAll("/api/v1/workspaces/{id}/variables", { path: { id } });
+  const ownOf = (row: Effective) => own.data?.find(({ key, category }) => key === row.key && category === row.category);
+
+  function actions(row: Effective): ReactNode {
+    const variable = ownOf(row);
+    if (variable) return <VariableMenu scope={scope} variable={variable} />;
+    if (row.source.scope === "workspace") return null;
+    return (
+      <Menu
+        label={`Actions for ${row.key}`}
+        entries={[
+          {
+            label: "Override in this workspace",
+            dialog: (close) => <VariableDialog scope={scope} inherited={row} onClose={close} />,
+          },
+        ]}
+      />
+    );
+  }
+
+  return (
+    <Section
+      title="Variables"
+      description="The values that the next run gets. The workspace overrides variable sets, which override the business unit."
+      actions={canEdit && <AddVariable scope={scope} />}
+    >
+      {!effective.error && <ErrorNotice error={own.error} onRetry={() => void own.refetch()} />}
+      <Await query={effective}>
+        {({ items, fits, total_bytes }) => (
+          <>
+            {!fits && (
+              <Notice tone="danger" title="Runs are rejected until you remove variables">
+                {count(items.length, "variable")} with {bytes(total_bytes)} exceed the limits of a run.
+              </Notice>
+            )}
+            <Table
+              label="Variables"
+              rows={items}
+              rowKey={(row) => `${row.category} ${row.key}`}
+              empty={<Empty title="No variables" command={`plumb var set KEY VALUE --workspace ${commandName(workspace)}`} />}
+              columns={[
+                { header: "Key", cell: (row) => <VariableKey variable={row} description={ownOf(row)?.description} /> },
+                { header: "Value", cell: (row) => <VariableValue variable={ownOf(row) ?? row} /> },
+                {
+                  header: "Source",
+                  cell: (row) => (
+                    <>
+                      <Source origin={row.source} />
+                      {row.overrides.map((origin, index) => (
+                        <div key={index} className="muted small">
+                          Overrides <Source origin={origin} />
+                        </div>
+                      ))}
+                    </>
+                  ),
+                },
+                canEdit && { header: "", cell: actions },
+              ]}
+            />
+          </>
+        )}
+      </Await>
+    </Section>
+  );
+}
+
+function Source({ origin }: { origin: Schema<"Origin"> }): ReactNode {
+  const { path } = useUnit();
+  if (origin.scope === "global") return <Link href={path("settings/variables")}>Business unit</Link>;
+  if (origin.scope !== "variable_set") return "This workspace";
+  return <Link href={path("settings/variables", { set: origin.id })}>Set {origin.name}</Link>;
+}

@@ -1,0 +1,148 @@
+import type { ReactNode } from "react";
+import { useApi } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useUnit, useUser } from "@/app/user";
+import { LinkButton } from "@/components/Button";
+import { DialogButton, FormDialog } from "@/components/Dialog";
+import { TextArea } from "@/components/Fields";
+import { Notice } from "@/components/Status";
+import { Time } from "@/components/Time";
+
+type Props = { workspace: Schema<"Workspace"> };
+
+/** What keeps the workspace from being changed, each with its remedy. */
+export function Notices({ workspace }: Props): ReactNode {
+  const { can, path } = useUnit();
+  const { id, blocked, locked } = workspace;
+  return (
+    <>
+      {blocked && <Blocked workspace={workspace} blocked={blocked} />}
+      {locked && <Locked id={id} locked={locked} />}
+      {workspace.path_status === "orphaned" && (
+        <Notice
+          tone="warning"
+          title="The working directory is missing"
+          actions={
+            can("administer_workspaces") && (
+              <LinkButton small href={path(`workspaces/${id}`, { tab: "settings" })}>
+                Open settings
+              </LinkButton>
+            )
+          }
+        >
+          <code>{workspace.tf_working_dir}</code> no longer exists on <code>{workspace.repo_ref}</code>. Nothing was
+          destroyed. If the code moved, change the directory. Otherwise start a destroy run, which uses the commit that
+          was applied last.
+        </Notice>
+      )}
+    </>
+  );
+}
+
+export function LockButton({ workspace: { id, name } }: Props): ReactNode {
+  const api = useApi();
+  return (
+    <DialogButton label="Lock" icon="lock">
+      {(close) => (
+        <FormDialog
+          title={`Lock ${name}`}
+          submit="Lock workspace"
+          onSubmit={(values) => api.post("/api/v1/workspaces/{id}/lock", { path: { id }, body: { reason: values.text("reason") } })}
+          onClose={close}
+        >
+          <p>Applies and destroys wait until you or an admin unlock it. Plans and an apply that has started continue.</p>
+          <TextArea name="reason" label="Reason" required autoFocus />
+        </FormDialog>
+      )}
+    </DialogButton>
+  );
+}
+
+function Locked({ id, locked }: { id: string; locked: Schema<"Locked"> }): ReactNode {
+  const api = useApi();
+  const { can } = useUnit();
+  const isOwn = useUser().me.id === locked.by;
+  return (
+    <Notice
+      tone="warning"
+      icon="lock"
+      title={
+        <>
+          Locked by {locked.who}, <Time at={locked.at} />
+        </>
+      }
+      actions={
+        can(isOwn ? "apply_runs" : "administer_state") && (
+          <DialogButton label="Unlock" small>
+            {(close) => (
+              <FormDialog
+                title="Unlock the workspace?"
+                submit="Unlock workspace"
+                danger={!isOwn}
+                onSubmit={() => api.post("/api/v1/workspaces/{id}/unlock", { path: { id } })}
+                onClose={close}
+              >
+                <p>
+                  The oldest waiting run starts.
+                  {!isOwn && ` This lock belongs to ${locked.who}, so it is audited as a forced unlock.`}
+                </p>
+              </FormDialog>
+            )}
+          </DialogButton>
+        )
+      }
+    >
+      <p className="prose">{locked.reason}</p>
+      <p className="muted">Applies and destroys wait until the holder or an admin unlocks the workspace.</p>
+    </Notice>
+  );
+}
+
+function Blocked({ workspace: { id, name }, blocked }: Props & { blocked: Schema<"Blocked"> }): ReactNode {
+  const api = useApi();
+  const { can, path } = useUnit();
+  return (
+    <Notice
+      tone="danger"
+      icon="blocked"
+      title={
+        <>
+          Blocked <Time at={blocked.at} />
+        </>
+      }
+      actions={
+        <>
+          {blocked.run_id && (
+            <LinkButton small href={path(`runs/${blocked.run_id}`)}>
+              View recovery steps
+            </LinkButton>
+          )}
+          {can("administer_state") && (
+            <DialogButton label="Unblock" small>
+              {(close) => (
+                <FormDialog
+                  title={`Unblock ${name}?`}
+                  submit="Unblock workspace"
+                  danger
+                  onSubmit={(values) =>
+                    api.post("/api/v1/workspaces/{id}/unblock", { path: { id }, body: { note: values.text("note") } })
+                  }
+                  onClose={close}
+                >
+                  <p>
+                    Waiting runs start. First resolve quarantined states and import unrecorded resources, or the next
+                    apply creates them a second time.
+                  </p>
+                  <TextArea name="note" label="What you checked" required autoFocus hint="Recorded in the audit log." />
+                </FormDialog>
+              )}
+            </DialogButton>
+          )}
+        </>
+      }
+    >
+      <p className="prose">{blocked.reason}</p>
+      <p className="muted">Plans still run. Applies and destroys wait until an admin unblocks the workspace.</p>
+    </Notice>
+  );
+}

@@ -1,0 +1,127 @@
+import type { ReactNode } from "react";
+import { useApi, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useGoTo } from "@/app/location";
+import { useUnit } from "@/app/user";
+import { CopyButton } from "@/components/Code";
+import { DialogButton, FormDialog } from "@/components/Dialog";
+import { Checkbox } from "@/components/Fields";
+import type { FormValues } from "@/components/formValues";
+import { Facts, Section } from "@/components/Page";
+import { Notice } from "@/components/Status";
+import { Time } from "@/components/Time";
+import { WorkspaceFields, workspaceValues } from "@/features/workspaces/WorkspaceFields";
+import { count } from "@/text/format";
+import { Baseline } from "./Baseline";
+import { GitSettings } from "./GitSettings";
+import { Promotion } from "./Promotion";
+import styles from "./SettingsTab.module.css";
+
+type Props = { workspace: Schema<"Workspace"> };
+
+const STATE_STORES: Record<Schema<"StateBackend">, string> = {
+  automatic: "The account's bucket, if it has one",
+  platform: "Plumbline's object store",
+  s3: "Amazon S3",
+  azureblob: "Azure Blob Storage",
+  gcs: "Google Cloud Storage",
+};
+
+export function SettingsTab({ workspace }: Props): ReactNode {
+  const isAdmin = useUnit().can("administer_workspaces");
+  return (
+    <div className={styles.sections}>
+      <General workspace={workspace} />
+      <GitSettings id={workspace.id} />
+      {workspace.kind === "terraform" && <Baseline id={workspace.id} />}
+      {isAdmin && <Promotion workspace={workspace} />}
+      {isAdmin && <Deletion workspace={workspace} />}
+    </div>
+  );
+}
+
+function General({ workspace }: Props): ReactNode {
+  const api = useApi();
+  const { id, kind, cluster_id } = workspace;
+  const isTerraform = kind === "terraform";
+  const cluster = useRead("/api/v1/clusters/{id}", { path: { id: cluster_id ?? "" } }, { enabled: Boolean(cluster_id) });
+  const code = (text?: string | null) => text && <code className="prose">{text}</code>;
+  const save = (values: FormValues) =>
+    api.put("/api/v1/workspaces/{id}", { path: { id }, body: workspaceValues(values, kind), version: values.version });
+  return (
+    <Section
+      title="General"
+      actions={
+        useUnit().can("administer_workspaces") && (
+          <DialogButton label="Edit settings">
+            {(close) => (
+              <FormDialog title={`Edit ${workspace.name}`} wide submit="Save settings" version={workspace.version} onSubmit={save} onClose={close}>
+                <WorkspaceFields kind={kind} workspace={workspace} />
+              </FormDialog>
+            )}
+          </DialogButton>
+        )
+      }
+    >
+      <Facts
+        items={[
+          [
+            "ID",
+            <span className="row">
+              {code(id)} <CopyButton text={id} label="Copy ID" />
+            </span>,
+          ],
+          ["Repository", code(workspace.repo_url)],
+          ["Branch", code(workspace.repo_ref)],
+          ["Directory", code(workspace.tf_working_dir)],
+          ["Var files", code(workspace.var_files?.join("\n"))],
+          ["Terraform workspace", code(workspace.terraform_workspace)],
+          ["Tool version", isTerraform && (workspace.tool_version ?? "Newest available")],
+          ["AWS account", workspace.aws_account_id !== "global" && workspace.aws_account_id],
+          ["Region", workspace.region !== "global" && workspace.region],
+          ["AWS credentials of", workspace.state_aws_account_id],
+          ["Azure subscription", workspace.azure_subscription_id],
+          ["GCP project", workspace.gcp_project_id],
+          ["Cluster", cluster_id ? (cluster.data?.name ?? cluster.error?.message) : !isTerraform && "None. Runs need one."],
+          ["State storage", isTerraform && STATE_STORES[workspace.state_backend]],
+          ["State writes", isTerraform && (workspace.state_writes === "runs_only" ? "Only runs" : "Runs, and users with Terraform")],
+          ["Created", <Time at={workspace.created_at} exact />],
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Deletion({ workspace: { id, name, kind, resource_count } }: Props): ReactNode {
+  const api = useApi();
+  const goTo = useGoTo();
+  const { path } = useUnit();
+  const isTerraform = kind === "terraform";
+  async function remove(values: FormValues): Promise<void> {
+    await api.delete("/api/v1/workspaces/{id}", { path: { id }, query: { force: values.flag("force") } });
+    goTo(path("workspaces"), { replace: true });
+  }
+  return (
+    <Section
+      title="Deletion"
+      description="Deleting a workspace does not destroy its infrastructure. To remove that too, apply a destroy run first."
+      actions={
+        <DialogButton label="Delete workspace" variant="danger">
+          {(close) => (
+            <FormDialog title={`Delete ${name}?`} submit="Delete workspace" danger confirmText={name} onSubmit={remove} onClose={close}>
+              <p>
+                {isTerraform
+                  ? "Its runs, variables, schedules and state history are deleted and cannot be restored."
+                  : "Its runs and schedules are deleted and cannot be restored. An installed release stays in the cluster."}
+              </p>
+              {resource_count ? <Notice tone="warning">The state still has {count(resource_count, "resource")}.</Notice> : null}
+              {isTerraform && (
+                <Checkbox name="force" label="Delete even if the state has resources" hint="They keep existing, but are no longer managed." />
+              )}
+            </FormDialog>
+          )}
+        </DialogButton>
+      }
+    />
+  );
+}

@@ -1,0 +1,64 @@
+import type { ReactNode } from "react";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { ExternalLink, Link } from "@/components/Link";
+import { Tag } from "@/components/Status";
+import { Time } from "@/components/Time";
+import { RunStatus } from "@/features/runs/RunStatus";
+import { DriftStatus } from "@/features/workspaces/DriftStatus";
+import { TOOLS } from "@/features/workspaces/WorkspaceFields";
+import styles from "./Summary.module.css";
+
+export function Summary({ workspace }: { workspace: Schema<"Workspace"> }): ReactNode {
+  const { path } = useUnit();
+  const { last_run, repo_url } = workspace;
+  const tags = Object.entries(workspace.tags).map(([key, value]) => `${key}=${value}`);
+  const repository = repo_url.replace(/(\.git)?\/*$/, "").split(/[/:]/).slice(-2).join("/");
+  const items: [string, ReactNode][] = [
+    [
+      "Source",
+      <>
+        <div title={repo_url}>
+          <ExternalLink href={repo_url}>{repository}</ExternalLink> <span className="muted">on</span> {workspace.repo_ref}
+        </div>
+        {workspace.tf_working_dir !== "." && <code>{workspace.tf_working_dir}</code>}
+      </>,
+    ],
+    ["Tool", `${workspace.kind === "helm" ? "Helm" : TOOLS[workspace.tool]} ${workspace.tool_version ?? ""}`],
+    ["Location", [workspace.aws_account_id, workspace.region].filter((part) => part !== "global").join(" · ")],
+    [
+      "Last run",
+      last_run && (
+        <>
+          <RunStatus run={last_run} />{" "}
+          <Link href={path(`runs/${last_run.id}`)}>
+            <Time at={last_run.created_at} />
+          </Link>
+        </>
+      ),
+    ],
+    ["Drift", <DriftStatus workspace={workspace} />],
+    [
+      "Tags",
+      tags.length > 0 && (
+        <div className="row">
+          {tags.map((tag) => (
+            <Tag key={tag}>{tag}</Tag>
+          ))}
+        </div>
+      ),
+    ],
+  ];
+  return (
+    <dl className={styles.summary}>
+      {items
+        .filter(([, value]) => value)
+        .map(([label, value]) => (
+          <div key={label}>
+            <dt className="muted small">{label}</dt>
+            <dd>{value}</dd>
+          </div>
+        ))}
+    </dl>
+  );
+}

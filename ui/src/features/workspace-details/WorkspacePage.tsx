@@ -1,0 +1,117 @@
+import type { ReactNode } from "react";
+import { POLL_ACTIVE_MS, POLL_LIST_MS, usePages, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useParam } from "@/app/location";
+import { useUnit } from "@/app/user";
+import { Await, Empty } from "@/components/Await";
+import { DialogButton } from "@/components/Dialog";
+import { Link } from "@/components/Link";
+import { Page } from "@/components/Page";
+import { Tag } from "@/components/Status";
+import { Tabs } from "@/components/Tabs";
+import { WorkspaceDrift } from "@/features/drift/WorkspaceDrift";
+import { RunsTable } from "@/features/runs/RunsTable";
+import { StartRunDialog } from "@/features/runs/StartRunDialog";
+import { SchedulesTab } from "@/features/schedules/SchedulesTab";
+import { StateTab } from "@/features/state/StateTab";
+import { WorkspaceVariables } from "@/features/variables/WorkspaceVariables";
+import { number } from "@/text/format";
+import { commandName } from "./commandName";
+import { LockButton, Notices } from "./Notices";
+import { OutputsTab } from "./OutputsTab";
+import { ResourcesTab } from "./ResourcesTab";
+import { SettingsTab } from "./SettingsTab";
+import { Summary } from "./Summary";
+
+type Props = { workspace: Schema<"Workspace"> };
+
+const isWorking = (run?: { status: Schema<"RunStatus"> } | null): boolean =>
+  ["running", "planning", "applying"].includes(run?.status ?? "");
+
+export default function WorkspacePage(): ReactNode {
+  const { can, path } = useUnit();
+  const query = useRead(
+    "/api/v1/workspaces/{id}",
+    { path: { id: useParam("id") } },
+    { poll: (workspace) => (isWorking(workspace?.last_run) ? POLL_ACTIVE_MS : POLL_LIST_MS) },
+  );
+  const workspace = query.data;
+  return (
+    <Page
+      title={workspace?.name ?? "Workspace"}
+      crumbs={[["Workspaces", path("workspaces")]]}
+      status={workspace && <Tag>{workspace.environment}</Tag>}
+      actions={
+        workspace && (
+          <>
+            {!workspace.locked && can("apply_runs") && <LockButton workspace={workspace} />}
+            {can("plan_runs") && (
+              <DialogButton label="Start run" variant="primary">
+                {(close) => <StartRunDialog workspace={workspace} onClose={close} />}
+              </DialogButton>
+            )}
+          </>
+        )
+      }
+    >
+      <Await query={query}>{(loaded) => <Content workspace={loaded} />}</Await>
+    </Page>
+  );
+}
+
+function Content(props: Props): ReactNode {
+  const { kind, resource_count } = props.workspace;
+  const isTerraform = kind === "terraform";
+  return (
+    <>
+      <Summary {...props} />
+      <Notices {...props} />
+      <Tabs
+        label="Workspace"
+        tabs={[
+          { id: "runs", label: "Runs", content: <Runs {...props} /> },
+          isTerraform && {
+            id: "resources",
+            label: "Resources",
+            badge: resource_count && number(resource_count),
+            content: <ResourcesTab {...props} />,
+          },
+          isTerraform && { id: "outputs", label: "Outputs", content: <OutputsTab {...props} /> },
+          isTerraform && { id: "state", label: "State", content: <StateTab {...props} /> },
+          isTerraform && { id: "variables", label: "Variables", content: <WorkspaceVariables {...props} /> },
+          { id: "drift", label: "Drift", content: <WorkspaceDrift {...props} /> },
+          { id: "schedules", label: "Schedules", content: <SchedulesTab {...props} /> },
+          { id: "settings", label: "Settings", content: <SettingsTab {...props} /> },
+        ]}
+      />
+    </>
+  );
+}
+
+function Runs({ workspace }: Props): ReactNode {
+  const { path } = useUnit();
+  const query = usePages(
+    "/api/v1/runs",
+    { query: { workspace_id: workspace.id } },
+    { poll: (runs) => (runs?.some(isWorking) ? POLL_ACTIVE_MS : POLL_LIST_MS) },
+  );
+  return (
+    <>
+      <RunsTable
+        query={query}
+        empty={
+          <Empty title="No runs yet" command={`plumb run plan ${commandName(workspace)}`}>
+            Start with a plan. It shows what would change and changes nothing.
+          </Empty>
+        }
+      />
+      {Boolean(query.data?.length) && (
+        <div className="row">
+          <Link href={path("runs", { workspace: workspace.id })}>Filter these runs</Link>
+          <span className="muted">·</span>
+          <Link href={path("audit", { workspace_id: workspace.id })}>Audit log</Link>
+        </div>
+      )}
+    </>
+  );
+}
