@@ -39,6 +39,8 @@ export interface FormDialogProps<T> extends DialogProps, Omit<FormProps, "onSubm
   result?(result: T): ReactNode;
   /** Text that the user must type, for actions that cannot be undone. */
   confirmText?: string;
+  /** The label of the button that closes the dialog, where "Cancel" would be ambiguous. */
+  dismiss?: string;
 }
 
 /** A form in a dialog. Without fields it is a confirmation. */
@@ -49,6 +51,7 @@ export function FormDialog<T>({
   onSubmit,
   result,
   confirmText,
+  dismiss = "Cancel",
   actions,
   children,
   ...form
@@ -80,7 +83,7 @@ export function FormDialog<T>({
           actions={
             <>
               {actions}
-              <Button onPress={onClose}>Cancel</Button>
+              <Button onPress={onClose}>{dismiss}</Button>
             </>
           }
         >

@@ -22,6 +22,8 @@ export interface FormProps {
   /** Empties the fields after a successful submission. */
   reset?: boolean;
   danger?: boolean;
+  /** For a form that is not the main action of its view. */
+  secondary?: boolean;
   /** More buttons beside the submit button. */
   actions?: ReactNode;
   children?: ReactNode;
@@ -35,6 +37,7 @@ export function Form({
   success,
   reset,
   danger,
+  secondary,
   actions,
   children,
 }: FormProps): ReactNode {
@@ -97,7 +100,11 @@ export function Form({
         <ErrorNotice error={action.error} />
       )}
       <div className="row">
-        <Button type="submit" variant={danger ? "danger" : "primary"} isPending={action.isPending}>
+        <Button
+          type="submit"
+          variant={danger ? "danger" : secondary ? undefined : "primary"}
+          isPending={action.isPending}
+        >
           {submit}
         </Button>
         {actions}
