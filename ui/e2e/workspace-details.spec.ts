@@ -1,4 +1,3 @@
-import { readFile } from "node:fs/promises";
 import type { Locator, Page } from "@playwright/test";
 import { anyVersion, byId, data, expect, signIn, stacks, test } from "./harness";
 import { inspect } from "./inspect";
@@ -31,7 +30,7 @@ test("a viewer reads every tab and can change nothing", async ({ page, seeded })
     ["search-staging", "resources", "terraform_data"],
     ["search-staging", "outputs", "Sensitive"],
     ["search-staging", "state", "Current"],
-    ["orders-prod", "variables", "Overrides Set production-defaults"],
+    ["orders-prod", "variables", "Overrides production-defaults"],
     ["network-prod", "schedules", "Drift check"],
     ["network-staging", "settings", "Enabled"],
     ["storefront-staging", "drift", "ConfigMap|Deployment"],
@@ -59,7 +58,7 @@ test("an admin sets up, shares, promotes and deletes a new workspace", async ({ 
   }
 
   await button(page, "Share outputs").click();
-  await page.getByRole("combobox", { name: "Workspace" }).fill("read");
+  await page.getByRole("combobox", { name: "Workspace" }).click();
   await page.getByRole("option", { name: "reader" }).click();
   await submit(page, "Share outputs");
   await expect(page.getByRole("region", { name: "Shared outputs" }).getByRole("link")).toHaveText("reader");
@@ -70,6 +69,9 @@ test("an admin sets up, shares, promotes and deletes a new workspace", async ({ 
   await field(page, "Tags").fill("team=web");
   await submit(page, "Save settings");
   await expect(page.getByText("team=web")).toBeVisible();
+  await button(page, "Accept findings").click();
+  await expect(page.getByRole("dialog").getByRole("alert")).toContainText("scan");
+  await submit(page, "Close");
   await button(page, "Edit triggers").click();
   await field(page, "Trigger paths").fill("scripts/**");
   await submit(page, "Save triggers");
@@ -108,9 +110,9 @@ test("an admin compares, downloads and rolls back the state", async ({ page, uni
   await inspect(page, "workspace-state-diff", { filled: false });
   await submit(page, "Close");
 
-  const download = page.waitForEvent("download");
+  const download = page.context().waitForEvent("request", (request) => request.isNavigationRequest());
   await button(page, `Download version ${first}`).click();
-  expect(JSON.parse(await readFile(await (await download).path(), "utf8"))).toMatchObject({ serial: first });
+  expect(await (await page.request.get((await download).url())).json()).toMatchObject({ serial: first });
 
   await button(page, `Roll back to version ${first}`).click();
   await expect(row(page, "server[1]")).toContainText("Removed");
@@ -189,7 +191,7 @@ test("variables keep the input on errors and never show a secret", async ({ page
   await field(page, "Description").fill(MARKUP);
   await submit(page, "Save variable");
   await expect(row(page, "API_TOKEN")).toContainText(MARKUP);
-  await expect(row(page, "API_TOKEN")).toContainText("…tery");
+  await expect(row(page, "API_TOKEN")).toContainText("Secret …tery");
   expect(await page.content()).not.toContain("correct-horse");
 
   await choose(page, "region", "Override");
@@ -229,13 +231,13 @@ test("an admin shares a variable through a set", async ({ page, unit }) => {
   await field(page, "HCL expression").check();
   await submit(page, "Save variable");
   await button(page, "Attach workspace").click();
-  await page.getByRole("combobox", { name: "Workspace" }).fill("ap");
+  await page.getByRole("combobox", { name: "Workspace" }).click();
   await page.getByRole("option", { name: "app" }).click();
   await submit(page, "Attach");
   await expect(button(page, "Detach app")).toBeVisible();
   await inspect(page, "variable-set");
   await page.getByRole("link", { name: "app", exact: true }).click();
-  await expect(row(page, "zones")).toContainText(`Set ${MARKUP}`);
+  await expect(row(page, "zones")).toContainText(`${MARKUP} (set)`);
 });
 
 test("an operator schedules a run, and locks and unlocks the workspace", async ({ page, pageAs, unit }) => {

@@ -33,6 +33,7 @@ export function StateDiff({ id, against }: { id: string; against?: string }): Re
               rowKey={(row) => `${row.list} ${row.address}`}
               empty={<p className="muted">Both versions have the same resources and outputs.</p>}
               columns={[
+{ header: "Resource or output", cell: (row) => <code className="prose">{row.address}</code> },
                 {
                   header: "Change",
                   cell: (row) => (
@@ -41,7 +42,6 @@ export function StateDiff({ id, against }: { id: string; against?: string }): Re
                     </span>
                   ),
                 },
-                { header: "Address", cell: (row) => <code className="prose">{row.address}</code> },
               ]}
             />
             {rows.length > limit && (

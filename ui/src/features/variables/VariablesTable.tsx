@@ -4,6 +4,7 @@ import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Await, type Loadable } from "@/components/Await";
 import { FormDialog } from "@/components/Dialog";
+import { Icon } from "@/components/Icon";
 import { Menu } from "@/components/Menu";
 import { Status, Tag } from "@/components/Status";
 import { Table } from "@/components/Table";
@@ -68,9 +69,8 @@ export function VariableValue({ variable }: { variable: AnyVariable }): ReactNod
   if (!variable.is_readable) return <Status tone="danger">Cannot be decrypted</Status>;
   if (variable.is_secret) {
     return (
-      <span className="row">
-        <Status icon="lock">Secret</Status>
-        {masked_tail && <code className="muted">…{masked_tail}</code>}
+      <span className="muted">
+        <span className="nowrap"><Icon name="lock" /> Secret</span> {masked_tail && <code className="nowrap">{masked_tail}</code>}
       </span>
     );
   }

@@ -91,5 +91,5 @@ function Source({ origin }: { origin: Schema<"Origin"> }): ReactNode {
   const { path } = useUnit();
   if (origin.scope === "global") return <Link href={path("settings/variables")}>Business unit</Link>;
   if (origin.scope !== "variable_set") return "This workspace";
-  return <Link href={path("settings/variables", { set: origin.id })}>Set {origin.name}</Link>;
+  return <Link href={path("settings/variables", { set: origin.id })}>{origin.name} (set)</Link>;
 }

@@ -33,7 +33,7 @@ export function GitSettings({ id }: { id: string }): ReactNode {
   return (
     <Section
       title="Git triggers"
-      description="Pushes and pull requests start runs when they change the working directory, its local modules or charts, or a trigger path."
+      description="A change to the directory, its local modules or charts, or a trigger path starts a run."
       actions={
         loaded &&
         can("apply_runs") && (

@@ -6,12 +6,14 @@ import { Await, Empty } from "@/components/Await";
 import { Button } from "@/components/Button";
 import { CopyButton } from "@/components/Code";
 import { ActionButton } from "@/components/Dialog";
+import { Icon } from "@/components/Icon";
 import { Link } from "@/components/Link";
-import { Notice, Status } from "@/components/Status";
+import { Notice } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { Value } from "@/components/Value";
 import { bytes } from "@/text/format";
 import { commandName } from "./commandName";
+import styles from "./OutputsTab.module.css";
 
 type Output = Schema<"StateOutput">;
 
@@ -65,8 +67,8 @@ function OutputValue({ output, versionId }: { output: Output; versionId: string 
     return <span className="muted">Too large to show{size_bytes ? ` (${bytes(size_bytes)})` : ""}. Download the state to read it.</span>;
   }
   return (
-    <div className="row spread">
-      {withheld ? <Status icon="lock">Sensitive</Status> : <Value value={value} />}
+    <div className={styles.value}>
+      {withheld ? <span className="muted nowrap"><Icon name="lock" /> Sensitive</span> : <Value value={value} />}
       <div className="row">
         {withheld && can("read_state") && <ActionButton label="Reveal" aria-label={`Reveal ${name}`} onAction={reveal} />}
         {revealed && (

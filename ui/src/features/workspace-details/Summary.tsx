@@ -13,7 +13,7 @@ export function Summary({ workspace }: { workspace: Schema<"Workspace"> }): Reac
   const { path } = useUnit();
   const { last_run, repo_url } = workspace;
   const tags = Object.entries(workspace.tags).map(([key, value]) => `${key}=${value}`);
-  const repository = repo_url.replace(/(\.git)?\/*$/, "").split(/[/:]/).slice(-2).join("/");
+  const repository = repo_url.replace(/^\w+:\/\/[^/]*\/|^[^/]*:|(\.git)?\/*$/g, "");
   const items: [string, ReactNode][] = [
     [
       "Source",
