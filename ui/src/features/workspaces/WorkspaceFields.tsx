@@ -37,7 +37,7 @@ export function WorkspaceFields({ kind, workspace }: { kind: Kind; workspace?: W
     <>
       <FieldRow>
         <TextField {...field("name", "Name")} hint={NAME_HINT} maxLength={255} required />
-        <EnvironmentField defaultValue={workspace?.environment} />
+        <EnvironmentField defaultValue={workspace?.environment} required />
       </FieldRow>
       <SuggestingField
         {...field("repo_url", "Repository URL")}
@@ -159,16 +159,15 @@ export function workspaceValues(values: FormValues, kind: Kind): Omit<Schema<"Ne
   };
 }
 
-export function EnvironmentField({ defaultValue }: { defaultValue?: string }): ReactNode {
+export function EnvironmentField(field: Pick<ComponentProps<"input">, "defaultValue" | "required" | "placeholder">): ReactNode {
   const inUse = useRead("/api/v1/workspaces/facets", {}).data?.environments ?? [];
   return (
     <SuggestingField
       name="environment"
       label="Environment"
       hint="Approval rules and promotions depend on it."
-      defaultValue={defaultValue}
       suggestions={[...inUse.map(({ value }) => value), ...ENVIRONMENTS]}
-      required
+      {...field}
     />
   );
 }

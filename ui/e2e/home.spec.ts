@@ -1,0 +1,69 @@
+import { expect, signIn, test } from "./harness";
+import { inspect } from "./inspect";
+
+const MARKUP = "<img src=x onerror=alert(1)>";
+
+test("home lists what needs attention, and a viewer can filter the runs", async ({ page, seeded }) => {
+  await signIn(page, seeded.users.viewer);
+  await page.goto("/u/default");
+  const rowOf = (table: string, text: string) =>
+    page.getByRole("table", { name: table }).getByRole("row").filter({ hasText: text });
+  const orders = rowOf("Awaiting approval", "orders-prod");
+  await expect(orders).toContainText("+$32.41");
+  await expect(orders).toContainText("±1 replace");
+  await expect(orders.getByRole("link").first()).toHaveAttribute("href", `/u/default/runs/${seeded.runs.flagship}`);
+  await expect(rowOf("Latest run failed", "cdn-prod")).toContainText("Failed");
+  await expect(rowOf("Drifted workspaces", "storefront-staging")).toContainText("Drifted");
+  await expect(page.getByRole("main").getByRole("button")).toHaveCount(0);
+  await inspect(page, "home");
+
+  await page.getByRole("link", { name: "All runs awaiting approval" }).click();
+  await expect(rowOf("Runs", "orders-prod")).toHaveCount(1);
+  await expect(rowOf("Runs", "cdn-prod")).toHaveCount(0);
+  await page.getByRole("button", { name: "Status: Awaiting approval" }).click();
+  await page.getByRole("menuitemcheckbox", { name: "Failed" }).click();
+  await page.keyboard.press("Escape");
+  await page.reload();
+  await expect(rowOf("Runs", "cdn-prod")).toContainText("Failed");
+  await expect(rowOf("Runs", "orders-prod")).toHaveCount(1);
+
+  const workspace = page.getByRole("combobox", { name: "Workspace" });
+  await workspace.fill("cdn");
+  await page.getByRole("option", { name: "cdn-prod" }).click();
+  await expect(workspace).toHaveValue("cdn-prod");
+  await expect(rowOf("Runs", "orders-prod")).toHaveCount(0);
+  await page.getByLabel("Started by me").click();
+  await expect(page.getByText("No run matches these filters")).toBeVisible();
+
+  await page.getByRole("button", { name: "Clear filters" }).click();
+  await expect(workspace).toHaveValue("");
+  await expect(rowOf("Runs", "search-staging").first()).toBeVisible();
+  await inspect(page, "runs");
+  await page.getByLabel("Trigger").selectOption("Push");
+  await expect(rowOf("Runs", "search-staging")).toHaveCount(0);
+  await expect(rowOf("Runs", "network-staging")).toHaveCount(1);
+  await page.getByLabel("Command").selectOption("Destroy");
+  await expect(page.getByText("No run matches these filters")).toBeVisible();
+});
+
+test("a new business unit shows a checklist until its first apply", async ({ page, pageAs, unit }) => {
+  await signIn(page, unit.admin);
+  await page.goto(unit.path("runs"));
+  await expect(page.getByText("No runs yet")).toBeVisible();
+  await inspect(page, "runs-empty", { filled: false });
+  await page.getByRole("link", { name: "Home" }).click();
+  await expect(page.getByRole("link", { name: "Import from Git" })).toBeVisible();
+  await inspect(page, "home-empty");
+
+  const viewer = await pageAs(unit.viewer);
+  await viewer.goto(unit.path());
+  await expect(viewer.getByRole("listitem").filter({ hasText: "Add a workspace" })).toContainText("Needs the admin role");
+  await expect(viewer.getByRole("main").getByRole("link")).toHaveCount(0);
+
+  await unit.run(await unit.workspace(), "applied", { message: MARKUP });
+  await page.reload();
+  await expect(page.getByRole("heading", { name: "Nothing needs attention" })).toBeVisible();
+  await expect(page.getByRole("table", { name: "Recently applied" }).getByRole("link", { name: MARKUP })).toBeVisible();
+  await expect(page.getByText("Apply your first change")).toHaveCount(0);
+  await inspect(page, "home-clear", { filled: false });
+});

@@ -1,0 +1,164 @@
+import { byId, data, expect, getRun, signIn, stacks, test, waitForRun } from "./harness";
+import { inspect } from "./inspect";
+
+const MARKUP = "<img src=x onerror=alert(1)>";
+
+test("a viewer finds workspaces by filter and by location", async ({ page, seeded }) => {
+  await signIn(page, seeded.users.viewer);
+  await page.goto("/u/default/workspaces");
+  const rows = page.getByRole("table", { name: "Workspaces" }).locator("tbody tr");
+  await expect(rows.filter({ hasText: "global/dns" })).toContainText("Locked");
+  await expect(rows.filter({ hasText: "cdn-prod" })).toContainText("Failed");
+  await expect(page.getByRole("button", { name: "Start run" })).toHaveCount(0);
+  await expect(page.getByRole("link", { name: "Import from Git" })).toHaveCount(0);
+  await inspect(page, "workspaces");
+
+  await page.getByLabel("Kind").selectOption("Helm");
+  await expect(rows).toHaveText([/storefront-prod/, /storefront-staging/]);
+  await page.getByLabel("Drift").selectOption("Drifted");
+  await expect(rows).toHaveText([/storefront-staging/]);
+  await page.getByLabel("Blocked").click();
+  await expect(page.getByText("No workspace matches these filters")).toBeVisible();
+  await page.getByRole("button", { name: "Clear filters" }).click();
+  await page.getByLabel("Search by name").fill("NETWORK");
+  await page.getByLabel("Environment").selectOption("prod");
+  await expect(rows).toHaveText([/network-prod/]);
+  await page.getByRole("button", { name: "Clear filters" }).click();
+
+  await page.getByRole("button", { name: "Tree" }).click();
+  await page.getByRole("link", { name: "aws/prod/eu-west-1 2" }).click();
+  await page.reload();
+  await expect(rows).toHaveText([/network-prod/, /orders-prod/]);
+  await inspect(page, "workspaces-tree");
+
+  await page.goto("/u/default/workspaces/import");
+  await expect(page.getByText("Only an admin of this business unit can add workspaces.")).toBeVisible();
+});
+
+test("an admin creates workspaces and starts a run with a secret variable", async ({ page, unit, seeded }) => {
+  const { url } = unit.repository({ "main.tf": `variable "key" {}\n${stacks.basic({ count: 2 })["main.tf"]}` });
+  const cluster = await unit.cluster();
+  await signIn(page, unit.admin);
+  await page.goto(unit.path("workspaces"));
+  await expect(page.getByText("No workspaces yet")).toBeVisible();
+  await inspect(page, "workspaces-empty", { filled: false });
+
+  async function describe(name: string) {
+    await page.getByRole("link", { name: "New workspace" }).click();
+    await page.getByLabel("Name", { exact: true }).fill(name);
+    await page.getByLabel("Environment").fill("dev");
+    await page.getByLabel("Repository URL").fill(url);
+  }
+  async function create() {
+    await page.getByRole("button", { name: "Create workspace" }).click();
+    await page.waitForURL(/workspaces\/[\da-f-]{36}/);
+    const id = new URL(page.url()).pathname.split("/").at(-1) ?? "";
+    await page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: "Workspaces" }).click();
+    return data(unit.admin.api.GET("/api/v1/workspaces/{id}", byId(id)));
+  }
+
+  await describe("app");
+  await page.getByLabel("Tags").fill(`team=${MARKUP}`);
+  const fold = page.getByText("Tool and var files");
+  await fold.click();
+  await page.getByLabel("Tool", { exact: true }).selectOption(seeded.tool);
+  await page.getByLabel("Var files").fill("../outside.tfvars");
+  await fold.click();
+  await page.getByRole("button", { name: "Create workspace" }).click();
+  await expect(page.getByLabel("Var files")).toBeFocused();
+  await expect(page.getByRole("alert")).toContainText("outside.tfvars");
+  await inspect(page, "workspaces-new");
+  await page.getByLabel("Var files").clear();
+  expect(await create()).toMatchObject({ name: "app", kind: "terraform", tags: { team: MARKUP } });
+
+  await describe("chart");
+  await page.getByLabel("Kind").selectOption("helm");
+  await page.getByLabel("Directory").fill("chart");
+  await page.getByLabel("Kubernetes cluster").selectOption("local");
+  expect(await create()).toMatchObject({ name: "chart", kind: "helm", cluster_id: cluster.id });
+
+  await page.getByLabel("Tag").selectOption(`team:${MARKUP}`);
+  await expect(page.getByRole("link", { name: "chart" })).toHaveCount(0);
+  await expect(page.getByRole("cell", { name: `team=${MARKUP}` })).toBeVisible();
+  await page.getByRole("button", { name: "Start run in app" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Message").fill(MARKUP);
+  await dialog.getByRole("button", { name: "Add variable" }).click();
+  await dialog.getByLabel("Name", { exact: true }).fill("not a name");
+  await dialog.getByLabel("Value").fill("first line\nsecond line");
+  await dialog.getByLabel("Secret").check();
+  await dialog.getByText("More options").click();
+  await dialog.getByLabel("Targets").fill("terraform_data.server[0]");
+  await dialog.getByRole("button", { name: "Start plan" }).click();
+  await expect(dialog.getByRole("group", { name: "Variables for this run" }).getByRole("alert")).toBeVisible();
+  await inspect(page, "runs-start");
+  await dialog.getByLabel("Name", { exact: true }).fill("key");
+  await dialog.getByRole("button", { name: "Start plan" }).click();
+  await page.waitForURL(/runs\/[\da-f-]{36}/);
+
+  const id = new URL(page.url()).pathname.split("/").at(-1) ?? "";
+  await waitForRun(unit.admin.api, id, "planned");
+  expect(await getRun(unit.admin.api, id)).toMatchObject({ message: MARKUP, plan_summary: { add: 1 } });
+  const variables = await data(unit.admin.api.GET("/api/v1/runs/{id}/variables", byId(id)));
+  expect(variables.items).toMatchObject([{ key: "key", is_secret: true }]);
+});
+
+test("an admin chooses among hundreds of directories and imports them", async ({ page, unit }) => {
+  const code = 'resource "terraform_data" "main" {}\n';
+  const teams = Array.from({ length: 300 }, (_, n) => [`teams/team-${n}/dev/main.tf`, code]);
+  const repository = unit.repository({
+    ...Object.fromEntries(teams),
+    "account-123456789012/eu-west-1/prod/network/main.tf": `terraform {\n backend "s3" { bucket = "${MARKUP}" }\n}\n${code}`,
+    "billing/main.tf": code,
+    "dns/main.tf": code,
+    "modules/queue/main.tf": code,
+  });
+  await unit.workspace({ name: "old-dns", repository, tf_working_dir: "dns" });
+  await signIn(page, unit.admin);
+  await page.goto(unit.path("workspaces/import"));
+  await page.getByLabel("Repository URL").fill(repository.url);
+  await page.getByLabel("Branch or tag").fill("missing");
+  await page.getByRole("button", { name: "Scan repository" }).click();
+  await expect(page.getByRole("alert")).toContainText("missing");
+  await inspect(page, "import-source", { filled: false });
+  await page.getByLabel("Branch or tag").clear();
+  await page.getByRole("button", { name: "Scan repository" }).click();
+
+  await expect(page.getByText("Showing 50 of 303.")).toBeVisible();
+  await page.reload();
+  const row = (text: string) => page.getByRole("row").filter({ hasText: text });
+  await expect(row("old-dns")).toContainText("Already imported");
+  await expect(page.getByRole("checkbox", { name: "old-dns" })).toBeDisabled();
+  await expect(row("prod/network")).toContainText(MARKUP);
+  await expect(row("billing")).toContainText("Guess");
+  await inspect(page, "import-choose");
+
+  await page.getByLabel("Search by name or path").fill("teams/");
+  await expect(page.getByText("Includes 2 that the filters hide.")).toBeVisible();
+  await page.getByRole("button", { name: "Deselect all" }).click();
+  await page.getByLabel("Search by name or path").fill("team-29");
+  await page.getByRole("button", { name: "Select all 11" }).click();
+  await page.getByRole("button", { name: "Edit 11 selected" }).click();
+  await page.getByRole("dialog").getByLabel("Region").fill("us-east-2");
+  await page.getByRole("button", { name: "Save" }).click();
+  await page.getByLabel("Search by name or path").clear();
+
+  async function editBilling(field: string, value: string) {
+    await page.getByRole("button", { name: "Edit billing" }).click();
+    await page.getByRole("dialog").getByLabel(field).fill(value);
+    await page.getByRole("button", { name: "Save" }).click();
+    await page.getByRole("button", { name: "Import 13 workspaces" }).click();
+  }
+  await editBilling("Environment", "not valid!");
+  await expect(page.getByRole("alert")).toContainText("Correct billing (billing), environment");
+  await editBilling("Environment", "staging");
+
+  await expect(page.getByText("Imported 13 workspaces")).toBeVisible();
+  await expect(page.getByText(`plumb workspace adopt network --business-unit ${unit.slug}`)).toBeVisible();
+  await expect(row("billing")).toContainText("staging");
+  await expect(row("billing").getByRole("link")).toHaveAttribute("href", /workspaces\/[\da-f-]{36}/);
+  await inspect(page, "import-result");
+  await page.getByRole("link", { name: "View workspaces" }).click();
+  await expect(row("us-east-2")).toHaveCount(11);
+  await expect(row("prod/network")).toContainText("123456789012");
+});

@@ -1,0 +1,120 @@
+import type { ReactNode } from "react";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { LinkButton } from "@/components/Button";
+import { Section } from "@/components/Page";
+import { Status } from "@/components/Status";
+import { StartRunButton } from "@/features/runs/StartRunButton";
+import { AddWorkspaceButtons } from "@/features/workspaces/AddWorkspaceButtons";
+import styles from "./Home.module.css";
+
+interface Step {
+  title: string;
+  text: string;
+  isDone: boolean;
+  /** The permission that the step needs, and the lowest role that has it. */
+  needs: [Schema<"Permission">, "admin" | "operator"];
+  action: ReactNode;
+}
+
+/** The steps from an empty business unit to its first applied change. */
+export function Checklist({ overview }: { overview: Schema<"Overview"> }): ReactNode {
+  const { path } = useUnit();
+  const hasWorkspace = overview.workspaces > 0;
+  const [waiting] = overview.awaiting_approval.items;
+  const isStarted = waiting !== undefined || overview.active.items.some(({ command }) => command === "apply");
+  const link = (label: string, page: string) => <LinkButton href={path(page)}>{label}</LinkButton>;
+  const steps: Step[] = [
+    {
+      title: "Add a workspace",
+      text: "A workspace is one Terraform root module or Helm chart in a Git repository.",
+      isDone: hasWorkspace,
+      needs: ["administer_workspaces", "admin"],
+      action: <AddWorkspaceButtons />,
+    },
+    {
+      title: "Start an apply",
+      text: "Plumbline plans the change and checks it. Nothing changes until it is approved.",
+      isDone: isStarted,
+      needs: ["apply_runs", "operator"],
+      action: hasWorkspace && <StartRunButton variant="primary" command="apply" />,
+    },
+    {
+      title: "Review and approve the plan",
+      text: "Plumbline applies exactly the plan that you approve, and stores the state.",
+      isDone: false,
+      needs: ["apply_runs", "operator"],
+      action: waiting && (
+        <LinkButton variant="primary" href={path(`runs/${waiting.id}`)}>
+          Review the plan
+        </LinkButton>
+      ),
+    },
+  ];
+  const optional: Step[] = [
+    {
+      title: "Register a cloud account",
+      text: "Runs get their AWS, Azure or GCP credentials from it.",
+      isDone: overview.cloud_accounts > 0,
+      needs: ["administer_cloud_accounts", "admin"],
+      action: link("Cloud accounts", "settings/accounts"),
+    },
+    {
+      title: "Connect a repository",
+      text: "Pushes and pull requests then start runs.",
+      isDone: overview.repositories > 0,
+      needs: ["administer_workspaces", "admin"],
+      action: link("Repositories", "repositories"),
+    },
+    {
+      title: "Invite your team",
+      text: "Operators start and approve runs. Viewers can only read.",
+      isDone: overview.members > 1,
+      needs: ["administer_users", "admin"],
+      action: link("Members", "settings/members"),
+    },
+  ];
+  return (
+    <div className={styles.checklist}>
+      <Section title="Apply your first change">
+        <ol>
+          {steps.map((step, index) => (
+            <Item key={step.title} step={step} mark={index + 1} />
+          ))}
+        </ol>
+      </Section>
+      <Section title="When you need it">
+        <ul>
+          {optional.map((step) => (
+            <Item key={step.title} step={step} />
+          ))}
+        </ul>
+      </Section>
+    </div>
+  );
+}
+
+function Item({ step, mark }: { step: Step; mark?: number }): ReactNode {
+  const { can } = useUnit();
+  const [permission, role] = step.needs;
+  return (
+    <li>
+      <span className={styles.mark} data-done={step.isDone || undefined} aria-hidden>
+        {mark}
+      </span>
+      <div>
+        <h3>{step.title}</h3>
+        <p className="muted">{step.text}</p>
+      </div>
+      <div className="row">
+        {step.isDone ? (
+          <Status tone="good">Done</Status>
+        ) : can(permission) ? (
+          step.action
+        ) : (
+          <span className="muted">Needs the {role} role</span>
+        )}
+      </div>
+    </li>
+  );
+}

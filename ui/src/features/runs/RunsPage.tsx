@@ -1,0 +1,68 @@
+import type { ReactNode } from "react";
+import { POLL_LIST_MS, usePages } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useSearch } from "@/app/location";
+import { useUnit, useUser } from "@/app/user";
+import { Empty } from "@/components/Await";
+import { Button } from "@/components/Button";
+import { Checkbox } from "@/components/Fields";
+import { SelectFilter } from "@/components/Filters";
+import { Page } from "@/components/Page";
+import { WorkspaceFilter } from "@/features/workspaces/WorkspacePicker";
+import { ACTIVE_STATUSES, POLL_BUSY_MS } from "./activity";
+import { COMMANDS, RunsTable, TRIGGERS } from "./RunsTable";
+import { StartRunButton } from "./StartRunButton";
+import { StatusFilter } from "./StatusFilter";
+
+export default function RunsPage(): ReactNode {
+  const { can } = useUnit();
+  const { me } = useUser();
+  const [search, setSearch] = useSearch();
+  const query = {
+    workspace_id: search.workspace,
+    status: search.status,
+    command: search.command as Schema<"RunCommand"> | undefined,
+    trigger: search.trigger,
+    triggered_by: search.mine && me.id,
+  };
+  const runs = usePages(
+    "/api/v1/runs",
+    { query },
+    { poll: (items) => (items?.some((run) => ACTIVE_STATUSES.includes(run.status)) ? POLL_BUSY_MS : POLL_LIST_MS) },
+  );
+  const isFiltered = Object.values(query).some(Boolean);
+  return (
+    <Page title="Runs" actions={<StartRunButton variant="primary" />}>
+      <div className="row" role="search" aria-label="Filter runs">
+        <WorkspaceFilter />
+        <StatusFilter />
+        <SelectFilter name="command" label="Command" options={Object.entries(COMMANDS)} />
+        <SelectFilter name="trigger" label="Trigger" options={Object.entries(TRIGGERS)} />
+        <Checkbox
+          name="mine"
+          label="Started by me"
+          checked={Boolean(search.mine)}
+          onChange={({ target }) => setSearch({ mine: target.checked ? "true" : "" })}
+        />
+        {isFiltered && (
+          <Button variant="quiet" onPress={() => setSearch({}, { clear: true })}>
+            Clear filters
+          </Button>
+        )}
+      </div>
+      <RunsTable
+        query={runs}
+        showWorkspace
+        empty={
+          isFiltered ? (
+            <Empty title="No run matches these filters" />
+          ) : (
+            <Empty title="No runs yet" command={can("plan_runs") ? "plumb run plan WORKSPACE" : undefined}>
+              A run plans a change to a workspace, and applies it once it is approved.
+            </Empty>
+          )
+        }
+      />
+    </Page>
+  );
+}

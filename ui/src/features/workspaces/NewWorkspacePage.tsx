@@ -1,0 +1,55 @@
+import { type ReactNode, useState } from "react";
+import { useApi } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useGoTo } from "@/app/location";
+import { useUnit } from "@/app/user";
+import { LinkButton } from "@/components/Button";
+import { SelectField } from "@/components/Fields";
+import { Form } from "@/components/Form";
+import type { FormValues } from "@/components/formValues";
+import { Link } from "@/components/Link";
+import { AdminPage } from "./AdminPage";
+import { WorkspaceFields, workspaceValues } from "./WorkspaceFields";
+
+type Kind = Schema<"WorkspaceKind">;
+
+export default function NewWorkspacePage(): ReactNode {
+  const [api, { path }, goTo] = [useApi(), useUnit(), useGoTo()];
+  const [kind, setKind] = useState<Kind>("terraform");
+
+  async function create(values: FormValues): Promise<void> {
+    const { id } = await api.post("/api/v1/workspaces", { body: { kind, ...workspaceValues(values, kind) } });
+    goTo(path(`workspaces/${id}`));
+  }
+
+  return (
+    <AdminPage
+      title="New workspace"
+      description={
+        <p>
+          One directory of a Git repository. To add several at once,{" "}
+          <Link href={path("workspaces/import")}>import the repository</Link>.
+        </p>
+      }
+    >
+      <Form
+        submit="Create workspace"
+        onSubmit={create}
+        actions={<LinkButton href={path("workspaces")}>Cancel</LinkButton>}
+      >
+        <SelectField
+          name="kind"
+          label="Kind"
+          hint="It cannot be changed later."
+          value={kind}
+          onChange={({ target }) => setKind(target.value as Kind)}
+          options={[
+            ["terraform", "Terraform or OpenTofu root module"],
+            ["helm", "Helm release"],
+          ]}
+        />
+        <WorkspaceFields kind={kind} />
+      </Form>
+    </AdminPage>
+  );
+}

@@ -1,0 +1,146 @@
+import type { ReactNode } from "react";
+import { POLL_LIST_MS, usePages, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useSearch } from "@/app/location";
+import { useUnit } from "@/app/user";
+import { Await, Empty } from "@/components/Await";
+import { Button } from "@/components/Button";
+import { Checkbox, type Option } from "@/components/Fields";
+import { SearchFilter, SelectFilter } from "@/components/Filters";
+import { Page } from "@/components/Page";
+import { ACTIVE_STATUSES, POLL_BUSY_MS } from "@/features/runs/activity";
+import { count, number } from "@/text/format";
+import { AddWorkspaceButtons } from "./AddWorkspaceButtons";
+import { DRIFT } from "./DriftStatus";
+import { LocationTree } from "./LocationTree";
+import { KINDS } from "./WorkspaceFields";
+import styles from "./Workspaces.module.css";
+import { WorkspacesTable } from "./WorkspacesTable";
+
+export default function WorkspacesPage(): ReactNode {
+  const { can } = useUnit();
+  const [search, setSearch] = useSearch();
+  const facets = useRead("/api/v1/workspaces/facets", {});
+  const filters = {
+    q: search.q?.trim() || undefined,
+    environment: search.environment,
+    tag: search.tag,
+    drift: search.drift as Schema<"DriftStatus"> | undefined,
+    kind: search.kind as Schema<"WorkspaceKind"> | undefined,
+    blocked: search.blocked ? search.blocked === "true" : undefined,
+    aws_account_id: search.account,
+    region: search.region,
+    folder: search.folder,
+  };
+  const workspaces = usePages(
+    "/api/v1/workspaces",
+    { query: { ...filters, order: search.order === "newest" ? "newest" : "name" } },
+    { poll: (items) => (items?.some(isBusy) ? POLL_BUSY_MS : POLL_LIST_MS) },
+  );
+  const isFiltered = Object.values(filters).some((value) => value !== undefined);
+  // A location is never an invisible filter.
+  const isTree = search.view === "tree" || Boolean(search.account ?? search.region ?? search.folder);
+  const total = facets.data?.total;
+  const table = (
+    <div className="stack">
+      <WorkspacesTable
+        query={workspaces}
+        showLocation={!isTree}
+        empty={
+          isFiltered ? (
+            <Empty title="No workspace matches these filters" />
+          ) : (
+            <Empty
+              title="No workspaces yet"
+              command={can("administer_workspaces") ? "plumb workspace import REPOSITORY_URL" : undefined}
+            >
+              A workspace is one Terraform root module or Helm chart in a Git repository. An admin can import all
+              those of a repository at once.
+            </Empty>
+          )
+        }
+      />
+    </div>
+  );
+  return (
+    <Page
+      title="Workspaces"
+      description={total ? count(total, "workspace") : undefined}
+      actions={<AddWorkspaceButtons />}
+    >
+      {(total !== 0 || isFiltered) && (
+        <div className="row spread">
+          <div className="row" role="search" aria-label="Filter workspaces">
+            <Filters facets={facets.data} />
+            {isFiltered && (
+              <Button variant="quiet" onPress={() => setSearch({ view: search.view }, { clear: true })}>
+                Clear filters
+              </Button>
+            )}
+          </div>
+          <div className="row">
+            <SelectFilter name="order" label="Order" any="By name" options={[["newest", "Newest first"]]} />
+            <ViewSwitch isTree={isTree} />
+          </div>
+        </div>
+      )}
+      {facets.data?.truncated && (
+        <p className="muted small">The filters and the tree offer only the 2,000 most common values.</p>
+      )}
+      {isTree ? (
+        <div className={styles.split}>
+          <div>
+            <Await query={facets}>{(data) => <LocationTree facets={data} />}</Await>
+          </div>
+          {table}
+        </div>
+      ) : (
+        table
+      )}
+    </Page>
+  );
+}
+
+function isBusy({ last_run }: Schema<"Workspace">): boolean {
+  return ACTIVE_STATUSES.some((status) => status === last_run?.status);
+}
+
+function Filters({ facets }: { facets?: Schema<"WorkspaceFacets"> }): ReactNode {
+  const [search, setSearch] = useSearch();
+  const counted = (value: string, label: string, amount: number): Option => [value, `${label} (${number(amount)})`];
+  const environments = facets?.environments.map(({ value, count }) => counted(value, value, count));
+  const tags = facets?.tags.map(({ key, value, count }) => counted(`${key}:${value}`, `${key}=${value}`, count));
+  return (
+    <>
+      <SearchFilter label="Search by name" />
+      <SelectFilter name="environment" label="Environment" options={environments?.sort() ?? []} />
+      <SelectFilter name="tag" label="Tag" options={tags?.sort() ?? []} />
+      <SelectFilter
+        name="drift"
+        label="Drift"
+        options={Object.entries(DRIFT).map(([value, [label]]) => [value, label])}
+      />
+      <SelectFilter name="kind" label="Kind" options={Object.entries(KINDS)} />
+      <Checkbox
+        name="blocked"
+        label="Blocked"
+        checked={search.blocked === "true"}
+        onChange={({ target }) => setSearch({ blocked: target.checked ? "true" : "" })}
+      />
+    </>
+  );
+}
+
+function ViewSwitch({ isTree }: { isTree: boolean }): ReactNode {
+  const [, setSearch] = useSearch();
+  return (
+    <div className={styles.views} role="group" aria-label="View">
+      <Button aria-pressed={!isTree} onPress={() => setSearch({ view: "", account: "", region: "", folder: "" })}>
+        Table
+      </Button>
+      <Button aria-pressed={isTree} onPress={() => setSearch({ view: "tree" })}>
+        Tree
+      </Button>
+    </div>
+  );
+}

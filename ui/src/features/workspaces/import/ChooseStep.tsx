@@ -1,0 +1,132 @@
+import { type ReactNode, useState } from "react";
+import { taskResult, useAction } from "@/api/actions";
+import { ApiError } from "@/api/errors";
+import { useApi } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useSearch } from "@/app/location";
+import { useUnit } from "@/app/user";
+import { Empty, ErrorNotice } from "@/components/Await";
+import { Button } from "@/components/Button";
+import { DialogButton } from "@/components/Dialog";
+import { SearchFilter, SelectFilter } from "@/components/Filters";
+import { Folded } from "@/components/Folded";
+import { Link } from "@/components/Link";
+import { count, number, shortSha } from "@/text/format";
+import { CandidatesTable, type Change, type Row } from "./CandidatesTable";
+import { EditDialog } from "./EditDialog";
+import styles from "./Import.module.css";
+import { hasNotes, SkippedTable } from "./parts";
+import type { Discovered, Login } from "./results";
+
+const SUBSETS: Record<string, [label: string, test: (row: Row) => boolean]> = {
+  review: ["To review", (row) => !row.already_imported && (row.environment_guessed || hasNotes(row))],
+  selected: ["Selected", (row) => row.isSelected],
+  imported: ["Already imported", (row) => row.already_imported],
+};
+
+export function ChooseStep({ found, login }: { found: Discovered; login: Login }): ReactNode {
+  const [api, { path }, [search, setSearch]] = [useApi(), useUnit(), useSearch()];
+  const { repo_url, ref, candidates, errors, skipped } = found;
+  const [rows, setRows] = useState<Row[]>(() =>
+    candidates.map((candidate, key) => ({ ...candidate, key, isSelected: !candidate.already_imported })),
+  );
+  const change: Change = (targets, changes) => {
+    const keys = new Set(targets.map(({ key }) => key));
+    setRows((all) => all.map((row) => (keys.has(row.key) ? { ...row, ...changes } : row)));
+  };
+
+  const text = search.q?.trim().toLowerCase() ?? "";
+  const [, isInSubset] = SUBSETS[search.show ?? ""] ?? [];
+  const matching = rows.filter(
+    (row) => `${row.name}\n${row.path}`.toLowerCase().includes(text) && (isInSubset?.(row) ?? true),
+  );
+  const selected = rows.filter((row) => row.isSelected);
+  const editable = matching.filter((row) => row.isSelected);
+  const hidden = selected.length - editable.length;
+
+  const start = useAction(async () => {
+    const page = location.pathname;
+    const task = await api
+      .post("/api/v1/workspaces/import", { body: { repo_url, ref, ...login, entries: selected.map(entryOf) } })
+      .catch((error: unknown) => Promise.reject(withPath(error, selected)));
+    await taskResult(api, task);
+    // The user may have left the page in the meantime.
+    if (location.pathname === page) await setSearch({ result: task.task_id }, { clear: true });
+  });
+
+  return (
+    <>
+      <p className={styles.text}>
+        Found <strong>{count(rows.length, "possible workspace")}</strong> in <code>{repo_url}</code> on{" "}
+        <code>{ref}</code> at <code>{shortSha(found.commit_sha)}</code>.{" "}
+        <Link href={path("workspaces/import", { repo_url, ref })}>Change repository</Link>
+      </p>
+      {errors.length > 0 && (
+        <Folded title={`${count(errors.length, "problem")} in the repository`} open={errors.length <= 5}>
+          <SkippedTable label="Problems" rows={errors} />
+        </Folded>
+      )}
+      {rows.length === 0 ? (
+        <Empty title="No root module or Helm chart was found">
+          Check the branch. Modules, examples and Terragrunt units are skipped.
+        </Empty>
+      ) : (
+        <div className="stack">
+          <div className="row">
+            <SearchFilter label="Search by name or path" />
+            <SelectFilter
+              name="show"
+              label="Show"
+              any="All"
+              options={Object.entries(SUBSETS).map(([value, [label, test]]) => [
+                value,
+                `${label} (${number(rows.filter(test).length)})`,
+              ])}
+            />
+            <DialogButton label={`Edit ${number(editable.length)} selected`} isDisabled={editable.length === 0}>
+              {(close) => <EditDialog rows={editable} onChange={change} onClose={close} />}
+            </DialogButton>
+          </div>
+          <CandidatesTable rows={matching} onChange={change} />
+          <div className={`stack ${styles.footer}`}>
+            <ErrorNotice error={start.error} />
+            <div className="row">
+              <Button
+                variant="primary"
+                isDisabled={selected.length === 0}
+                isPending={start.isPending}
+                onPress={() => start.run()}
+              >
+                Import {count(selected.length, "workspace")}
+              </Button>
+              <span className="muted" role="status">
+                {hidden > 0 ? `Includes ${number(hidden)} that the filters hide.` : "Importing starts no run."}
+              </span>
+            </div>
+          </div>
+        </div>
+      )}
+      {skipped.length > 0 && (
+        <Folded title={count(skipped.length, "skipped path")} open={rows.length === 0}>
+          <SkippedTable label="Skipped paths" rows={skipped} />
+        </Folded>
+      )}
+    </>
+  );
+}
+
+function entryOf(row: Row): Schema<"ImportEntry"> {
+  const { path, name, environment, environment_guessed, aws_account_id, region, kind, var_files } = row;
+  return {
+    ...{ path, name, environment, environment_guessed, aws_account_id, region, kind, var_files },
+    ...(kind === "terraform" && { tool: row.tool, terraform_workspace: row.terraform_workspace }),
+  };
+}
+
+/** The API refers to an invalid entry by its position, which the user cannot see. */
+function withPath(error: unknown, sent: Row[]): unknown {
+  if (!(error instanceof ApiError) || error.field !== "entries") return error;
+  const [, position, reason] = /(\d+)\.(\w+: .*)/s.exec(error.message) ?? [];
+  const row = sent[Number(position)];
+  return row ? new Error(`Nothing was imported. Correct ${row.name} (${row.path}), ${reason}`) : error;
+}

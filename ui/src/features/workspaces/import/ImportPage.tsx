@@ -1,0 +1,45 @@
+import { type ReactNode, useState } from "react";
+import { useSearch } from "@/app/location";
+import { Await } from "@/components/Await";
+import { AdminPage } from "../AdminPage";
+import { ChooseStep } from "./ChooseStep";
+import styles from "./Import.module.css";
+import { ResultStep } from "./ResultStep";
+import { type Discovered, type Imported, type Login, useTaskResult } from "./results";
+import { SourceStep } from "./SourceStep";
+
+const STEPS = ["Repository", "Choose", "Result"];
+
+/** The URL names the task of the current step, so that a reload does not start over. */
+export default function ImportPage(): ReactNode {
+  const [{ discovery, result }] = useSearch();
+  const [login, setLogin] = useState<Login>({});
+  const step = result ? 2 : discovery ? 1 : 0;
+  return (
+    <AdminPage
+      title="Import from Git"
+      description="Creates a workspace for each Terraform root module and Helm chart that you choose."
+    >
+      <ol className={styles.steps} aria-label="Steps">
+        {STEPS.map((label, index) => (
+          <li key={label} aria-current={index === step ? "step" : undefined}>
+            {index + 1}. {label}
+          </li>
+        ))}
+      </ol>
+      {result ? (
+        <Task<Imported> id={result}>{(imported) => <ResultStep imported={imported} />}</Task>
+      ) : discovery ? (
+        <Task<Discovered> id={discovery}>
+          {(found) => <ChooseStep key={discovery} found={found} login={login} />}
+        </Task>
+      ) : (
+        <SourceStep onLogin={setLogin} />
+      )}
+    </AdminPage>
+  );
+}
+
+function Task<T>({ id, children }: { id: string; children(result: T): ReactNode }): ReactNode {
+  return <Await query={useTaskResult<T>(id)}>{children}</Await>;
+}

@@ -1,0 +1,78 @@
+import type { ReactNode } from "react";
+import { useUnit } from "@/app/user";
+import { LinkButton } from "@/components/Button";
+import { Command } from "@/components/Code";
+import { Link } from "@/components/Link";
+import { Section } from "@/components/Page";
+import { Notice } from "@/components/Status";
+import { count, shellWord } from "@/text/format";
+import { WorkspaceLink } from "../WorkspaceLink";
+import { Directory, Environment, LongTable, Notes, SkippedTable } from "./parts";
+import type { Imported } from "./results";
+
+const NAMES_IN_COMMAND_MAX = 10;
+
+export function ResultStep({ imported: { created, skipped } }: { imported: Imported }): ReactNode {
+  const { path, slug } = useUnit();
+  const toAdopt = created.filter(({ backend }) => backend?.is_foreign).map(({ name }) => shellWord(name));
+  const names = toAdopt.length > NAMES_IN_COMMAND_MAX ? "--all" : toAdopt.join(" ");
+  return (
+    <>
+      <Notice
+        role="status"
+        tone={created.length > 0 ? "good" : "warning"}
+        title={`Imported ${count(created.length, "workspace")}`}
+      >
+        {created.length > 0 && (
+          <p>
+            Open a workspace to start its first run; a Helm workspace first needs a cluster in its settings. For
+            runs on pushes and pull requests, <Link href={path("repositories")}>connect the repository</Link>.
+          </p>
+        )}
+      </Notice>
+      {toAdopt.length > 0 && (
+        <Notice tone="warning" title={`Adopt the existing state of ${count(toAdopt.length, "workspace")}`}>
+          <div className="stack tight">
+            <p>
+              Their code declares another backend, so their runs cannot be approved until Plumbline has that state.
+              Run this where you have credentials for the backend. For a workspace with nothing deployed yet, run{" "}
+              <code>plumb workspace adopt --start-empty NAME</code> instead.
+            </p>
+            <Command text={`plumb workspace adopt ${names} --business-unit ${shellWord(slug)}`} />
+          </div>
+        </Notice>
+      )}
+      {created.length > 0 && (
+        <LongTable
+          label="Imported workspaces"
+          rows={created}
+          rowKey={({ id }) => id}
+          columns={[
+            {
+              header: "Workspace",
+              cell: (row) => (
+                <>
+                  <WorkspaceLink id={row.id} name={row.name} />
+                  <Directory root={row} />
+                </>
+              ),
+            },
+            { header: "Environment", cell: (row) => <Environment root={row} /> },
+            { header: "Notes", cell: (row) => <Notes root={row} /> },
+          ]}
+        />
+      )}
+      {skipped.length > 0 && (
+        <Section title="Not imported">
+          <SkippedTable label="Not imported" rows={skipped} />
+        </Section>
+      )}
+      <div className="row">
+        <LinkButton variant="primary" href={path("workspaces", { order: "newest" })}>
+          View workspaces
+        </LinkButton>
+        <LinkButton href={path("workspaces/import")}>Import another repository</LinkButton>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,81 @@
+import { type ComponentProps, type ReactNode, useState } from "react";
+import { Button } from "@/components/Button";
+import { Status } from "@/components/Status";
+import { Table } from "@/components/Table";
+import { None } from "@/components/Time";
+import { number } from "@/text/format";
+import styles from "./Import.module.css";
+import type { Root, Skipped } from "./results";
+
+const ROWS_PER_PAGE = 50;
+
+/** A table of rows that are all loaded, but too many to show at once. */
+export function LongTable<Row>({ rows, ...table }: ComponentProps<typeof Table<Row>>): ReactNode {
+  const [limit, setLimit] = useState(ROWS_PER_PAGE);
+  return (
+    <>
+      <Table {...table} rows={rows.slice(0, limit)} />
+      {rows.length > limit && (
+        <div className="row">
+          <Button onPress={() => setLimit(limit * 2)}>Show more</Button>
+          <span className="muted">
+            Showing {number(limit)} of {number(rows.length)}.
+          </span>
+        </div>
+      )}
+    </>
+  );
+}
+
+export function SkippedTable({ label, rows }: { label: string; rows: Skipped[] }): ReactNode {
+  return (
+    <LongTable
+      label={label}
+      rows={rows}
+      rowKey={(_, index) => index}
+      columns={[
+        { header: "Path", cell: ({ path }) => <code className={styles.text}>{path}</code> },
+        { header: "Reason", cell: ({ reason }) => <span className={styles.text}>{reason}</span> },
+      ]}
+    />
+  );
+}
+
+export function Directory({ root: { path, var_files } }: { root: Root }): ReactNode {
+  return (
+    <div className={`muted small ${styles.text}`}>
+      {path === "." ? "Top of the repository" : path}
+      {var_files.length > 0 && ` with ${var_files.join(", ")}`}
+    </div>
+  );
+}
+
+export function Environment({ root }: { root: Root }): ReactNode {
+  return (
+    <>
+      {root.environment} {root.environment_guessed && <Status tone="warning">Guess</Status>}
+    </>
+  );
+}
+
+export function hasNotes({ backend, warnings }: Root): boolean {
+  return Boolean(backend?.is_foreign) || warnings.length > 0;
+}
+
+export function Notes({ root }: { root: Root }): ReactNode {
+  if (!hasNotes(root)) return <None />;
+  return (
+    <div className={`stack tight ${styles.notes}`}>
+      {root.backend?.is_foreign && (
+        <div>
+          <Status tone="warning">Existing state</Status> {root.backend.location}
+        </div>
+      )}
+      {root.warnings.map((warning) => (
+        <div key={warning}>
+          <Status tone="warning">Warning</Status> {warning}
+        </div>
+      ))}
+    </div>
+  );
+}
