@@ -1,0 +1,313 @@
+import type { Locator, Page } from "@playwright/test";
+import {
+  anyVersion,
+  byId,
+  data,
+  expect,
+  getRun,
+  signIn,
+  stacks,
+  startRun,
+  test,
+  waitFor,
+  waitForRun,
+} from "./harness";
+import { inspect } from "./inspect";
+
+const MARKUP = "<img src=x onerror=alert(1)>";
+const NO_PUBLIC = `package no_public
+import rego.v1
+deny contains {"msg": "Reachable from the internet", "resource": change.address} if {
+  some change in input.resource_changes
+  change.change.after.input.public
+}`;
+
+const region = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
+const button = (within: Page | Locator, name: string) => within.getByRole("button", { name, exact: true });
+const row = (page: Page, address: string) =>
+  page
+    .getByRole("listitem")
+    .filter({ has: page.getByRole("link", { name: `Link to ${address}`, exact: true }) });
+
+/** Collects the bodies of the page's approval requests. */
+function approvalsSentBy(page: Page): unknown[] {
+  const bodies: unknown[] = [];
+  page.on("request", (request) => request.url().endsWith("/approve") && bodies.push(request.postDataJSON()));
+  return bodies;
+}
+
+test("a Terraform plan shows what is dangerous, why, its cost and the missing approval", async ({
+  page,
+  seeded,
+}) => {
+  await signIn(page, seeded.users.admin);
+  await page.goto(`/u/default/runs/${seeded.runs.flagship}`);
+  const verdict = region(page, "Verdict");
+  await expect(verdict).toContainText("Destroys 1 resource, replaces 1 and widens permissions.");
+  await expect(verdict).toContainText("+$32.41");
+  await expect(page.getByText("Upgrade orders to PostgreSQL 17")).toBeVisible();
+  await expect(region(page, "Resources").getByRole("listitem").first()).toContainText("Widens permissions");
+  const database = row(page, "terraform_data.database");
+  await expect(database).toContainText('"postgres-15" → "postgres-17" forces replacement');
+  await expect(database).toContainText("Backup retention is 7 of the required 14 days");
+  await expect(database).toContainText(/\$[\d.]+\/mo/);
+  await expect(region(page, "Imports")).toContainText("Imported from orders-invoices");
+  await expect(region(page, "Moves")).toContainText("Moved from terraform_data.lb");
+  await expect(row(page, "output.database_url")).toContainText("sensitive → known after apply");
+  await expect(region(page, "Decision")).toContainText("1 of 2 approvals");
+  await expect(region(page, "Decision")).toContainText("not the author (Example Operator)");
+  await expect(page.locator("[aria-current=step]")).toContainText("Approval");
+  await inspect(page, "review-changes");
+
+  const download = page.context().waitForEvent("request", (request) => request.url().includes("/blobs/"));
+  await button(page, "Plan text").click();
+  await download;
+
+  await verdict.getByRole("link", { name: "+3 create" }).click();
+  await expect(page.getByText("3 matching changes")).toBeVisible();
+  await page.getByRole("link", { name: "Link to terraform_data.read_replica" }).click();
+  await page.reload();
+  await expect(page.getByText("1 matching change")).toBeVisible();
+  await expect(row(page, "terraform_data.read_replica")).toContainText('"db.t3.medium"');
+
+  await page.getByRole("tab", { name: "Checks" }).click();
+  await expect(region(page, "Scan")).toContainText("1 violation, not enforced");
+  await expect(region(page, "Policy")).toContainText("Waived: Serves the public orders API");
+  await inspect(page, "review-checks");
+});
+
+test("Helm, failed, applied and drift runs open on what matters", async ({ page, seeded }) => {
+  const verdict = region(page, "Verdict");
+  await signIn(page, seeded.users.operator);
+  await page.goto(`/u/default/runs/${seeded.runs.helm}`);
+  await expect(verdict).toContainText(/Destroys 2 resources.* holds? data/);
+  await page.getByRole("button", { name: "ConfigMap shop-prod/storefront" }).click();
+  await expect(row(page, "ConfigMap shop-prod/storefront")).toContainText(
+    /−\s+expires 60s;\+\s+expires 3600s;/,
+  );
+  await expect(button(page, "Approve")).toBeDisabled();
+  await expect(button(page, "Approve")).toHaveAccessibleDescription(/production-destroy/);
+  await inspect(page, "review-helm");
+
+  await page.goto(`/u/default/runs/${seeded.runs.failed}`);
+  await expect(verdict).toContainText("Terraform Plan failed.");
+  await expect(page.getByRole("tabpanel", { name: "Logs" })).toContainText("Error:");
+  await inspect(page, "review-failed", { filled: false });
+
+  await page.goto(`/u/default/runs/${seeded.runs.applied}`);
+  await expect(verdict).toContainText("Created 1 resource and updated 1. Nothing was destroyed.");
+  await page.getByRole("navigation", { name: "Steps" }).getByRole("link", { name: "Apply" }).click();
+  await expect(page.getByRole("tabpanel", { name: "Logs" })).toContainText("Apply complete");
+
+  await page.goto(`/u/default/runs/${seeded.runs.drift}`);
+  await expect(verdict).toContainText("1 resource changed outside Helm.");
+  await expect(region(page, "Drift")).toContainText("2 → 5");
+  await inspect(page, "review-drift", { filled: false });
+});
+
+test("a viewer sees the changes without values, and no control", async ({ page, seeded }) => {
+  const refused: string[] = [];
+  page.on("response", (response) => response.status() === 403 && refused.push(response.url()));
+  await signIn(page, seeded.users.viewer);
+  await page.goto(`/u/default/runs/${seeded.runs.flagship}`);
+  await expect(row(page, "terraform_data.database")).toContainText("Replace");
+  await expect(page.getByText("only operators and admins see them")).toBeVisible();
+  await expect(region(page, "Comments")).toContainText("Is there a recent snapshot?");
+  await expect(page.getByRole("main")).not.toContainText("postgres-17");
+  await expect(page.getByRole("main").getByRole("button")).toHaveCount(0);
+  await inspect(page, "review-viewer", { filled: false });
+  await page.getByRole("tab", { name: "Checks" }).click();
+  await expect(region(page, "Policy")).toContainText("2 warnings");
+  expect(refused).toEqual([]);
+});
+
+test("a blocked plan is waived, planned again and applied; markup stays text", async ({ page, unit }) => {
+  const { api } = unit.admin;
+  const body = { name: "no-public", severity: "block", rego: NO_PUBLIC } as const;
+  const policy = await data(api.POST("/api/v1/policies", { body }));
+  await waitFor("the policy's validation", async () => {
+    return (await data(api.GET("/api/v1/policies/{id}", byId(policy.id)))).check.status === "passed";
+  });
+  await api.PUT("/api/v1/integrations/opa", { params: { header: anyVersion }, body: { mode: "enforce" } });
+  const input = `{ public = true, note = "${MARKUP}", policy = jsonencode({ Sid = "Site", Days = [1] }) }`;
+  const files = { "main.tf": `resource "terraform_data" "site" { input = ${input} }` };
+  const run = await unit.run(await unit.workspace({ files }), "failed", { message: MARKUP });
+
+  await signIn(page, unit.admin);
+  await page.goto(unit.path(`runs/${run.id}`));
+  await expect(region(page, "Verdict")).toContainText("Blocked by the policy check.");
+  await expect(region(page, "Policy")).toContainText("Reachable from the internet");
+  await inspect(page, "review-blocked", { filled: false });
+  await page.getByRole("button", { name: "Waive no-public" }).click();
+  await page.getByLabel("Reason").fill("A public website");
+  await button(page, "Create waiver").click();
+  await expect(page.getByText("Waived from the next plan")).toBeVisible();
+  await button(page, "Plan again").click();
+  await button(page, "Start run").click();
+
+  const site = row(page, "terraform_data.site");
+  await expect(region(page, "Decision")).toContainText("0 of 1 approval");
+  await expect(site).toContainText("A public website");
+  await expect(site).toContainText(`input.note"${MARKUP}"`);
+  await expect(site).toContainText('+ "Sid": "Site"');
+  await page.getByLabel("Add a comment").fill(MARKUP);
+  await button(page, "Comment").click();
+  await expect(region(page, "Comments").getByRole("listitem")).toContainText(MARKUP);
+  await expect(page.locator("main img")).toHaveCount(0);
+  await inspect(page, "review-document", { filled: false });
+  await button(page, "Delete comment").click();
+  await button(page.getByRole("dialog"), "Delete comment").click();
+  await expect(page.getByText("No comments.")).toBeVisible();
+
+  const sent = approvalsSentBy(page);
+  await button(page, "Approve").click();
+  await button(page, "Approve and apply").dblclick();
+  await expect(region(page, "Verdict")).toContainText("Created 1 resource.");
+  expect(sent).toHaveLength(1);
+});
+
+test("two users approve, one by keyboard and one on a phone", async ({ page, pageAs, unit }) => {
+  const rule = { name: "two", risk_min: "additive", approvers_min: 2 } as const;
+  const approvers = [unit.reviewer.id, unit.admin.id];
+  await unit.admin.api.POST("/api/v1/approval-rules", { body: { ...rule, approvers } });
+  const run = await unit.run(await unit.workspace(), "awaiting_approval");
+
+  await signIn(page, unit.reviewer);
+  await page.goto(unit.path(`runs/${run.id}`));
+  await expect(button(page, "Approve")).toBeEnabled();
+  await waitFor("the focus to reach Approve", async () => {
+    await page.keyboard.press("Tab");
+    return button(page, "Approve").evaluate((element) => element === document.activeElement);
+  });
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("dialog")).toContainText("The apply starts after 1 more approval.");
+  await page.keyboard.type("Looks right");
+  await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
+  await expect(region(page, "Decision")).toContainText("1 of 2 approvals");
+  await expect(region(page, "Comments")).toContainText("Looks right");
+  await expect(button(page, "Approve")).toHaveAccessibleDescription(/already/);
+
+  const phone = await pageAs(unit.admin);
+  await phone.setViewportSize({ width: 375, height: 667 });
+  await phone.goto(unit.path(`runs/${run.id}`));
+  await expect(region(phone, "Verdict")).toBeInViewport({ ratio: 1 });
+  await expect(button(phone, "Approve")).toBeInViewport({ ratio: 1 });
+  await phone.getByLabel("Add a comment").scrollIntoViewIfNeeded();
+  await expect(button(phone, "Approve")).toBeInViewport({ ratio: 1 });
+  await button(phone, "Approve").click();
+  await button(phone, "Approve and apply").click();
+  await expect(region(page, "Verdict")).toContainText("Created 1 resource.");
+});
+
+test("a plan that did not load, changed or went stale cannot be approved unseen", async ({ page, unit }) => {
+  const workspace = await unit.workspace();
+  await unit.run(workspace, "applied");
+  workspace.repository.push("Upgrade", stacks.basic({ version: "2" }));
+  const run = await unit.run(workspace, "awaiting_approval");
+  const approve = button(region(page, "Decision"), "Approve");
+  const sent = approvalsSentBy(page);
+  await page.route("**/plan/changes*", (route) => route.fulfill({ status: 500 }), { times: 1 });
+  await signIn(page, unit.reviewer);
+  await page.goto(unit.path(`runs/${run.id}`));
+  await expect(page.getByRole("alert")).toContainText("This does not mean that the plan is empty.");
+  await expect(approve).toBeDisabled();
+  await button(page, "Try again").click();
+  await approve.click();
+
+  // The server replaces a plan only when it retries a lost executor's work, so the response is edited instead.
+  const digest = "0".repeat(64);
+  const reloaded = page.waitForRequest("**/plan/changes*");
+  await page.route(`**/api/v1/runs/${run.id}`, async (route) =>
+    route.fulfill({ json: { ...(await getRun(unit.reviewer.api, run.id)), approval_digest: digest } }),
+  );
+  await reloaded;
+  await button(page, "Approve and apply").click();
+  await expect(page.getByRole("dialog")).toContainText("Nothing was approved.");
+  await page.keyboard.press("Escape");
+  await expect(approve).toHaveAccessibleDescription(/The plan has changed/);
+  await inspect(page, "review-changed", { filled: false });
+  expect(sent).toEqual([]);
+  await button(page, "Acknowledge the new plan").click();
+  await approve.click();
+  await button(page, "Approve and apply").click();
+  await expect(page.getByRole("dialog").getByRole("alert")).toContainText(/digest/i);
+  expect(sent).toEqual([{ digest }]);
+  await page.unrouteAll({ behavior: "wait" });
+
+  await page.reload();
+  await expect(approve).toBeEnabled();
+  await unit.admin.api.POST("/api/v1/state-versions/{id}/rollback", byId(run.base_state_version_id ?? ""));
+  await expect(page.getByText("This plan is stale")).toBeVisible();
+  await expect(approve).toBeDisabled();
+  await button(page, "Plan again").click();
+  await button(page, "Start run").click();
+  await expect(page).not.toHaveURL(new RegExp(run.id));
+  await expect(approve).toBeEnabled();
+  await waitForRun(unit.admin.api, run.id, "cancelled");
+});
+
+test("destroying data needs the workspace's name, also with break-glass", async ({ page, unit }) => {
+  const workspace = await unit.workspace({ name: "shop", kind: "helm", files: stacks.chart({ crd: true }) });
+  await unit.run(workspace, "applied");
+  const body = { name: "two", risk_min: "destroy", approvers_min: 2 } as const;
+  await unit.admin.api.POST("/api/v1/approval-rules", { body });
+  workspace.repository.push("Drop the records", stacks.chart());
+  const run = await unit.run(workspace, "awaiting_approval");
+  const dialog = page.getByRole("dialog");
+  const name = page.getByLabel("Type shop to confirm");
+
+  await signIn(page, unit.admin);
+  await page.goto(unit.path(`runs/${run.id}`));
+  await button(page, "Approve").click();
+  await expect(dialog).toContainText("Destroys 1 resource that holds data.");
+  await name.fill("shop-prod");
+  await button(dialog, "Approve").click();
+  await expect(dialog).toContainText("The text does not match.");
+  await inspect(page, "review-approve", { filled: false });
+  await name.fill("shop");
+  await button(dialog, "Approve").click();
+  await expect(region(page, "Decision")).toContainText("1 of 2 approvals");
+
+  await button(page, "Break glass").click();
+  await page.getByLabel("Reason").fill("The shop is down");
+  await name.fill("shop");
+  await button(page, "Override and apply").click();
+  await expect(region(page, "Verdict")).toContainText("Destroyed 1 resource that held data.");
+  await expect(page.getByText("The shop is down")).toBeVisible();
+});
+
+test("a long plan is paged, promoted and rejected; a queued run links to its blocker", async ({
+  page,
+  unit,
+}) => {
+  const workspace = await unit.workspace({ files: stacks.basic({ count: 120 }) });
+  const planned = await unit.run(workspace, "planned");
+  await signIn(page, unit.operator);
+  await page.goto(unit.path(`runs/${planned.id}`));
+  const rows = region(page, "Resources").getByRole("listitem");
+  await expect(page.getByText("Showing 100 of 122 changes")).toBeVisible();
+  await rows.last().scrollIntoViewIfNeeded();
+  await expect(rows).toHaveCount(120);
+  await expect(button(page, "Promote to apply")).toBeInViewport();
+  await page.getByLabel("Search addresses").fill("[119]");
+  await expect(rows).toHaveCount(1);
+  await button(page, "Promote to apply").click();
+  await button(page, "Start run").click();
+  await expect(button(page, "Reject")).toBeVisible();
+
+  const queued = await startRun(unit.operator.api, workspace.id);
+  await page.goto(unit.path(`runs/${queued.id}`));
+  await expect(page.getByText("No plan yet")).toBeVisible();
+  await inspect(page, "review-queued-empty", { filled: false });
+  const blocker = await page.getByRole("link", { name: "Open the blocking run" }).getAttribute("href");
+  await button(page, "Cancel run").click();
+  await button(page.getByRole("dialog"), "Cancel run").click();
+  await expect(region(page, "Verdict")).toContainText("The run was cancelled.");
+
+  await page.goto(blocker ?? "");
+  await button(page, "Reject").click();
+  await page.getByRole("dialog").getByLabel("Comment").fill("Too many servers");
+  await button(page, "Reject plan").click();
+  await expect(region(page, "Verdict")).toContainText("The plan was rejected.Too many servers");
+});

@@ -1,0 +1,106 @@
+import { lazy, type ReactNode, Suspense } from "react";
+import { hasStatus } from "@/api/errors";
+import { type Search, useParam, useSearch } from "@/app/location";
+import { NotFound } from "@/app/NotFound";
+import { useUnit } from "@/app/user";
+import { Await, Loading } from "@/components/Await";
+import { Tabs } from "@/components/Tabs";
+import { number } from "@/text/format";
+import { ChangesTab } from "./changes/ChangesTab";
+import { ChecksTab } from "./checks/ChecksTab";
+import { CostTab } from "./CostTab";
+import { Comments } from "./decision/Comments";
+import { DecisionPanel } from "./decision/DecisionPanel";
+import { InputsTab } from "./InputsTab";
+import { LogsTab } from "./logs/LogsTab";
+import { changeFilters, hasPlan, type Progress, type Run, useChanges, usePlan, useProgress } from "./queries";
+import { Recovery } from "./Recovery";
+import styles from "./ReviewPage.module.css";
+import { RunNotices } from "./RunNotices";
+import { RunPage } from "./RunPage";
+import { StepRail } from "./StepRail";
+import { useSeenPlan } from "./useSeenPlan";
+import { Verdict } from "./Verdict";
+
+const GraphTab = lazy(() => import("./graph/GraphTab"));
+
+export default function ReviewPage(): ReactNode {
+  const progress = useProgress(useParam("id"));
+  if (hasStatus(progress.error, 400, 404)) {
+    return <NotFound>This run does not exist in this business unit.</NotFound>;
+  }
+  return <Await query={progress}>{(loaded) => <Review {...loaded} />}</Await>;
+}
+
+function Review({ run, steps, approvals }: Progress): ReactNode {
+  const { can } = useUnit();
+  const [search] = useSearch();
+  const initial = openingTab(run, search, can("read_logs") && steps.some(({ started_at }) => started_at));
+  const filters = (search.tab ?? initial) === "changes" ? changeFilters(search) : {};
+  const plan = usePlan(run).data;
+  const changes = useChanges(run, filters);
+  const seen = useSeenPlan(run, changes);
+  const total = plan?.changes.reduce((sum, { changes }) => sum + changes, 0);
+  const findings = run.gates.reduce((sum, { counts }) => sum + counts.block + counts.warn, 0);
+  return (
+    <RunPage run={run}>
+      <Verdict {...{ run, steps, approvals, plan }} />
+      <RunNotices run={run} seen={seen} />
+      <Recovery run={run} />
+      <div className={styles.columns}>
+        <div className={styles.side}>
+          <DecisionPanel {...{ run, approvals, plan, seen }} />
+          <Comments run={run} />
+        </div>
+        <div className={styles.tabs}>
+          <Tabs
+            // Everything that a tab has loaded or expanded belongs to one plan.
+            key={seen.hasChanged ? run.approval_digest : seen.digest}
+            label="Run details"
+            initial={initial}
+            tabs={[
+              {
+                id: "changes",
+                label: "Changes",
+                badge: total && number(total),
+                content: <ChangesTab {...{ run, plan, changes, filters }} />,
+              },
+              run.command !== "drift" && {
+                id: "checks",
+                label: "Checks",
+                badge: findings && number(findings),
+                content: <ChecksTab run={run} />,
+              },
+              run.command !== "drift" &&
+                run.workspace_kind !== "helm" && {
+                  id: "cost",
+                  label: "Cost",
+                  content: <CostTab run={run} />,
+                },
+              hasPlan(run) && {
+                id: "graph",
+                label: "Graph",
+                content: (
+                  <Suspense fallback={<Loading />}>
+                    <GraphTab run={run} />
+                  </Suspense>
+                ),
+              },
+              can("read_logs") && { id: "logs", label: "Logs", content: <LogsTab run={run} steps={steps} /> },
+              { id: "inputs", label: "Inputs", content: <InputsTab run={run} /> },
+            ]}
+          />
+        </div>
+        <StepRail run={run} steps={steps} />
+      </div>
+    </RunPage>
+  );
+}
+
+function openingTab(run: Run, search: Search, hasLogs: boolean): string {
+  // Filtering a tab or picking a step is a choice too.
+  if (search.step && hasLogs) return "logs";
+  if (Object.keys(changeFilters(search)).length > 0) return "changes";
+  if (run.status_reason === "gate_closed") return "checks";
+  return hasLogs && ["running", "planning", "applying", "failed"].includes(run.status) ? "logs" : "changes";
+}

@@ -1,0 +1,105 @@
+import type { ReactNode } from "react";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { Button, LinkButton } from "@/components/Button";
+import { Notice } from "@/components/Status";
+import { Time } from "@/components/Time";
+import { count } from "@/text/format";
+import type { Run } from "./queries";
+import { asSentence } from "./sentences";
+import type { SeenPlan } from "./useSeenPlan";
+
+/** The circumstances that a reviewer must know besides the plan. */
+export function RunNotices({ run, seen }: { run: Run; seen: SeenPlan }): ReactNode {
+  const { path } = useUnit();
+  const missing = run.status_reason === "error" && run.credentials.findLast(({ missing }) => missing);
+  return (
+    <>
+      {seen.hasChanged && (
+        <Notice
+          role="alert"
+          tone="warning"
+          title="The plan changed while this page was open"
+          actions={<Button onPress={seen.acknowledge}>Acknowledge the new plan</Button>}
+        >
+          The changes and checks below are those of the new plan. Review them before you approve.
+        </Notice>
+      )}
+      {run.is_stale && run.status_reason !== "stale_plan" && (
+        <Notice role="status" tone="warning" title="This plan is stale">
+          The state{run.pull_request && " or the pull request"} changed after it was created, so it cannot be
+          applied.
+        </Notice>
+      )}
+      {run.waiting && <Waiting run={run} waiting={run.waiting} />}
+      {run.cancel_requested && !run.completed_at && (
+        <Notice role="status" tone="warning" title="Cancelling">
+          The apply is being interrupted. Changes that it has made are not rolled back.
+        </Notice>
+      )}
+      {run.break_glass && (
+        <Notice tone="warning" title="Break-glass">
+          An admin overrode policies, the budget and approval rules <Time at={run.break_glass.at} />:{" "}
+          {run.break_glass.reason}
+        </Notice>
+      )}
+      {run.carry_over && <CarryOver {...run.carry_over} />}
+      {missing && (
+        <Notice tone="neutral" icon="info">
+          No credentials for <code>{missing.account}</code>: {missing.missing}.
+        </Notice>
+      )}
+      {run.command === "drift" && run.has_changes && (
+        <Notice
+          actions={
+            <LinkButton small href={path(`workspaces/${run.workspace_id}`, { tab: "drift" })}>
+              Open the drift report
+            </LinkButton>
+          }
+        >
+          A drift check changes nothing. Apply the workspace to restore what the code declares, or update the
+          code.
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function Waiting({ run, waiting }: { run: Run; waiting: Schema<"Waiting"> }): ReactNode {
+  const { path } = useUnit();
+  const blocker = waiting.blocking_run_id;
+  return (
+    <Notice
+      icon="clock"
+      actions={
+        <LinkButton small href={path(blocker ? `runs/${blocker}` : `workspaces/${run.workspace_id}`)}>
+          {blocker ? "Open the blocking run" : "Open the workspace"}
+        </LinkButton>
+      }
+    >
+      {/* The verdict of a queued run already has the reason. */}
+      {run.status !== "pending" && `${asSentence(waiting.reason)} `}
+      {waiting.position > 0 && `${count(waiting.position, "run")} ahead. `}
+      This run continues automatically when it is no longer held.
+    </Notice>
+  );
+}
+
+function CarryOver({ from_run_id, is_approved, differences, reason }: Schema<"CarryOver">): ReactNode {
+  const { path } = useUnit();
+  return (
+    <Notice
+      title={`The pull request's approval ${is_approved ? "carried" : "did not carry"} over`}
+      actions={
+        <LinkButton small href={path(`runs/${from_run_id}`)}>
+          Open the pull request's plan
+        </LinkButton>
+      }
+    >
+      {differences.length > 0
+        ? `The plans differ in: ${differences.join(", ")}.`
+        : "The plans are equivalent."}
+      {reason && ` ${asSentence(reason)}`}
+    </Notice>
+  );
+}

@@ -1,0 +1,75 @@
+import type { ReactNode } from "react";
+import { useUnit } from "@/app/user";
+import { Link } from "@/components/Link";
+import { Page } from "@/components/Page";
+import { Tag } from "@/components/Status";
+import { Time } from "@/components/Time";
+import { RunStatus } from "@/features/runs/RunStatus";
+import { shortSha, words } from "@/text/format";
+import type { Run } from "./queries";
+
+const TRIGGERS: Partial<Record<string, string>> = {
+  user: "Started",
+  promotion: "Promoted",
+  repetition: "Repeated",
+  schedule: "Scheduled",
+  instance: "Ordered from the catalog",
+  push: "Pushed",
+  pull_request: "Started from a pull request",
+  dependency: "Started after an upstream apply",
+  drift_scan: "Started in a drift scan",
+};
+
+/** The page's header: which run this is, of which code, and who started it. */
+export function RunPage({ run, children }: { run: Run; children: ReactNode }): ReactNode {
+  const { path, can } = useUnit();
+  const { pull_request: pullRequest, commit_sha: sha } = run;
+  return (
+    <Page
+      title={`${run.workspace_name} · ${run.command === "drift" ? "drift check" : run.command}`}
+      crumbs={[
+        ["Runs", path("runs")],
+        [run.workspace_name, path(`workspaces/${run.workspace_id}`)],
+      ]}
+      status={
+        <>
+          <Tag>{run.workspace_environment}</Tag>
+          <RunStatus run={run} />
+        </>
+      }
+      actions={
+        can("view_audit") && (
+          <Link className="small" href={path("audit", { run_id: run.id })}>
+            Audit log
+          </Link>
+        )
+      }
+      description={
+        <div className="stack tight">
+          <p className="prose">
+            <code title={sha ?? undefined}>
+              {run.branch}
+              {sha && `@${shortSha(sha)}`}
+            </code>
+            {run.commit_subject && ` ${run.commit_subject}`}
+            {pullRequest && (
+              <>
+                {" · "}
+                <Link href={path(`repositories/pull-requests/${pullRequest.id}`)}>
+                  #{pullRequest.number} {pullRequest.title}
+                </Link>
+              </>
+            )}
+          </p>
+          <p className="prose">
+            {TRIGGERS[run.trigger_source] ?? words(run.trigger_source)}
+            {run.triggered_by_name && ` by ${run.triggered_by_name}`} <Time at={run.created_at} />
+            {run.message && ` · ${run.message}`}
+          </p>
+        </div>
+      }
+    >
+      {children}
+    </Page>
+  );
+}

@@ -1,0 +1,133 @@
+import type { ReactNode } from "react";
+import type { Schema } from "@/api/types";
+import type { Search } from "@/app/location";
+import { useUnit } from "@/app/user";
+import { Icon, type IconName } from "@/components/Icon";
+import { Link } from "@/components/Link";
+import { Tag, type Tone } from "@/components/Status";
+import { count, money, number } from "@/text/format";
+import { GATES, isBlocking } from "./checks/gates";
+import { approvalsMissing } from "./decision/Approvals";
+import { hasPlan, type Progress, type Run } from "./queries";
+import { asSentence, planSentence, type Sentence } from "./sentences";
+import styles from "./Verdict.module.css";
+
+const ICONS: Record<Tone, IconName> = {
+  neutral: "info",
+  info: "running",
+  good: "check",
+  warning: "warning",
+  danger: "warning",
+};
+
+const ENDINGS: Partial<Record<Schema<"EndReason">, string>> = {
+  rejected: "The plan was rejected.",
+  cancelled: "The run was cancelled.",
+  expired: "The plan expired before it was applied.",
+  superseded: "A newer run replaced this run.",
+  stale_plan: "The state changed after the plan, so nothing was applied.",
+  workspace_locked: "The workspace was locked, so nothing was applied.",
+  unit_archived: "The business unit was archived.",
+  lost: "The executor was lost.",
+  timed_out: "The run timed out.",
+};
+
+/** What the plan does, what it costs and what it waits for. Until then, or instead, how the run stands. */
+export function Verdict({
+  run,
+  steps,
+  approvals,
+  plan,
+}: Progress & { plan?: Schema<"PlanView"> }): ReactNode {
+  const outcome = outcomeOf(run, steps);
+  const effect = planSentence(run, plan);
+  const { tone, text } = outcome ?? effect;
+  const missing = run.status === "awaiting_approval" && approvals ? approvalsMissing(approvals) : 0;
+  // A gate's error explains CLI commands; the Checks tab has the same advice.
+  const error = !run.gates.some((gate) => isBlocking(gate, run)) && run.error;
+  return (
+    <section className={styles.verdict} data-tone={tone} aria-label="Verdict">
+      <Icon name={run.status === "pending" ? "clock" : ICONS[tone]} />
+      <div className={styles.body}>
+        <p className={styles.sentence} role="status">
+          {text}
+        </p>
+        {error && <p className="prose">{error}</p>}
+        {outcome && hasPlan(run) && <p className="muted">The plan: {effect.text}</p>}
+        {run.plan_summary && <Counts run={run} summary={run.plan_summary} />}
+      </div>
+      <dl className={styles.figures}>
+        {run.cost_change && (
+          <div>
+            <dt>per month</dt>
+            <dd>{money(run.cost_change.monthly, run.cost_change.currency, { signed: true })}</dd>
+          </div>
+        )}
+        {missing > 0 && (
+          <div>
+            <dt>still needed</dt>
+            <dd>{count(missing, "approval")}</dd>
+          </div>
+        )}
+      </dl>
+    </section>
+  );
+}
+
+function outcomeOf(run: Run, steps: Schema<"Step">[]): Sentence | undefined {
+  const step = (status: Schema<"StepStatus">) => steps.find((step) => step.status === status)?.name;
+  if (run.status === "failed" || run.status === "cancelled") {
+    const gates = run.gates.filter((gate) => isBlocking(gate, run)).map(({ gate }) => GATES[gate]);
+    const text =
+      run.status_reason === "gate_closed"
+        ? `Blocked by ${gates.length > 0 ? `the ${gates.join(" and the ").toLowerCase()} check` : "a check"}. Nothing was applied.`
+        : ((run.status_reason && ENDINGS[run.status_reason]) ?? `${step("failed") ?? "The run"} failed.`);
+    return { tone: run.status === "failed" ? "danger" : "neutral", text };
+  }
+  if (run.status === "applying") return { tone: "info", text: "Applying the approved plan…" };
+  if (hasPlan(run)) return undefined;
+  if (run.status !== "pending") return { tone: "info", text: `${step("running") ?? "Planning"}…` };
+  return { tone: "neutral", text: run.waiting ? asSentence(run.waiting.reason) : "Waiting for an executor." };
+}
+
+/** Each count links to its changes. */
+function Counts({ run, summary }: { run: Run; summary: Schema<"PlanSummary"> }): ReactNode {
+  const { path } = useUnit();
+  const resources = (action: string) => ({ kind: "resource", action });
+  const counts: [amount: number, label: string, filter: Search, sign?: string, tone?: Tone][] = [
+    [summary.add - summary.replace, "create", resources("create"), "+", "good"],
+    [summary.change, "update", resources("update"), "~", "warning"],
+    [summary.replace, "replace", resources("replace"), "±", "danger"],
+    [summary.destroy - summary.replace, "destroy", resources("delete"), "−", "danger"],
+    [summary.outputs, summary.outputs === 1 ? "output" : "outputs", { kind: "output" }],
+    [summary.drift, "drifted", { kind: "drift" }],
+    [summary.deferred, "deferred", { kind: "deferred" }],
+  ];
+  const rest = (["import", "move", "forget"] as const).filter((name) => summary[name] > 0);
+  const { targets, refresh, refresh_only: isRefreshOnly } = run.options;
+  return (
+    <div className={styles.counts}>
+      {counts
+        .filter(([amount]) => amount > 0)
+        .map(([amount, label, filter, sign, tone]) => (
+          <Link key={label} href={path(`runs/${run.id}`, { tab: "changes", ...filter })}>
+            <strong className={tone && "toned"} data-tone={tone}>
+              {sign}
+              {number(amount)}
+            </strong>{" "}
+            {label}
+          </Link>
+        ))}
+      {rest.map((name) => (
+        <span key={name}>
+          <strong>{number(summary[name])}</strong> {name}
+        </span>
+      ))}
+      {Boolean(targets?.length) && (
+        <Tag tone="warning">limited to {count(targets?.length ?? 0, "target")}</Tag>
+      )}
+      {refresh === false && <Tag tone="warning">planned without refresh</Tag>}
+      {isRefreshOnly && <Tag>refresh only</Tag>}
+    </div>
+  );
+}

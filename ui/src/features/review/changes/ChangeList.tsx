@@ -1,0 +1,115 @@
+import { Fragment, type ReactNode, useEffect, useMemo, useRef } from "react";
+import type { Schema } from "@/api/types";
+import { ErrorNotice } from "@/components/Await";
+import { Button } from "@/components/Button";
+import { number } from "@/text/format";
+import { type Changes, type Run, useFindings, useResourceCosts } from "../queries";
+import { type Annotations, ChangeRow } from "./ChangeRow";
+import styles from "./Changes.module.css";
+
+type Change = Schema<"PlanChange">;
+type Group = [id: string, title: string, note?: string];
+
+const INVOCATIONS: Group = [
+  "invocation",
+  "Provider actions",
+  "The apply runs these, and their effect is unknown.",
+];
+const DRIFT: Group = ["drift", "Drift", "Changed by something other than an apply."];
+const MINOR: Group[] = [
+  ["import", "Imports"],
+  ["move", "Moves"],
+  ["output", "Outputs"],
+  ["deferred", "Deferred", "Left for a later plan."],
+];
+const GROUPS: Group[] = [INVOCATIONS, ["resource", "Resources"], ...MINOR, DRIFT];
+const DRIFT_CHECK_GROUPS: Group[] = [DRIFT, INVOCATIONS, ["resource", "An apply would change"], ...MINOR];
+
+interface Props {
+  run: Run;
+  changes: Changes;
+  items: Change[];
+  startsOpen?: boolean;
+}
+
+/** The loaded changes by group, each in the server's order. */
+export function ChangeList({ run, changes, items, startsOpen }: Props): ReactNode {
+  const [reports, costs] = [useFindings(run), useResourceCosts(run)];
+  const annotations = useMemo(() => annotationsOf(reports.data, costs.data), [reports.data, costs.data]);
+  const groups = (run.command === "drift" ? DRIFT_CHECK_GROUPS : GROUPS)
+    .map(([id, title, note]) => ({ id, title, note, rows: items.filter((item) => groupOf(item) === id) }))
+    .filter(({ rows }) => rows.length > 0);
+  // New rows mostly join the largest group, so that is where scrolling loads them.
+  const largest = groups.toSorted((a, b) => b.rows.length - a.rows.length)[0];
+  return (
+    <>
+      <ErrorNotice error={reports.error} title="Findings could not be loaded" onRetry={reports.refetch} />
+      {groups.map((group) => (
+        <Fragment key={group.id}>
+          <section aria-label={group.title}>
+            <div className={styles.group}>
+              <h2>{group.title}</h2>
+              {!changes.hasNextPage && <span>{number(group.rows.length)}</span>}
+              {group.note && <span>{group.note}</span>}
+            </div>
+            <ul className={styles.rows}>
+              {group.rows.map((change) => (
+                <ChangeRow
+                  key={`${change.address} ${change.deposed}`}
+                  runId={run.id}
+                  {...{ change, annotations, startsOpen }}
+                />
+              ))}
+            </ul>
+          </section>
+          {group === largest && <More changes={changes} />}
+        </Fragment>
+      ))}
+      {!largest && <More changes={changes} />}
+    </>
+  );
+}
+
+function More({ changes }: { changes: Changes }): ReactNode {
+  const { data, hasNextPage, isFetching, isError, fetchNextPage } = changes;
+  const ref = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (!ref.current || isFetching || isError) return;
+    const observer = new IntersectionObserver(
+      (entries) => entries.at(-1)?.isIntersecting && void fetchNextPage(),
+      { rootMargin: "0px 0px 600px" },
+    );
+    observer.observe(ref.current);
+    return () => observer.disconnect();
+  }, [data, isFetching, isError, fetchNextPage]);
+  if (!hasNextPage || !data) return null;
+  return (
+    <div ref={ref} className={`row ${styles.more}`}>
+      <Button isPending={isFetching} onPress={() => fetchNextPage()}>
+        Load more
+      </Button>
+      <span className="muted">
+        Showing {number(data.items.length)} of {number(data.total)} changes, highest risk first.
+      </span>
+    </div>
+  );
+}
+
+/** A resource that is imported or moved and also changed stays among the resources. */
+function groupOf({ kind, action, import_id }: Change): string {
+  if (kind !== "resource" || action !== "no_op") return kind;
+  return import_id ? "import" : "move";
+}
+
+function annotationsOf(reports: Schema<"GateReport">[] = [], costs?: Schema<"RunCosts">): Annotations {
+  const findings: Annotations["findings"] = new Map();
+  for (const finding of reports.flatMap((report) => report.findings)) {
+    if (finding.resource)
+      findings.set(finding.resource, [...(findings.get(finding.resource) ?? []), finding]);
+  }
+  return {
+    findings,
+    costs: new Map(costs?.resources?.map((cost) => [cost.address, cost.monthly_change])),
+    currency: costs?.currency ?? "",
+  };
+}

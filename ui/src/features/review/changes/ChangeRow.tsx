@@ -1,0 +1,119 @@
+import { memo, type ReactNode, useState } from "react";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { Icon } from "@/components/Icon";
+import { Link } from "@/components/Link";
+import { Tag } from "@/components/Status";
+import { revealHidden } from "@/text/diff";
+import { count, money } from "@/text/format";
+import { AttributeDiff } from "../AttributeDiff";
+import { FindingLine } from "../checks/FindingLine";
+import styles from "./Changes.module.css";
+import { dangersOf, isDangerous, lookOf, notesOf } from "./looks";
+
+const FINDINGS_MAX = 3;
+/** The attributes of a destroyed resource only identify it. */
+const DESTROYED_ATTRIBUTES_MAX = 3;
+
+export interface Annotations {
+  findings: Map<string, Schema<"Finding">[]>;
+  costs: Map<string, number | null | undefined>;
+  currency: string;
+}
+
+interface Props {
+  runId: string;
+  change: Schema<"PlanChange">;
+  annotations: Annotations;
+  /** Undefined opens the rows that a reviewer must not miss. */
+  startsOpen?: boolean;
+}
+
+export const ChangeRow = memo(function ChangeRow({
+  runId,
+  change,
+  annotations,
+  startsOpen,
+}: Props): ReactNode {
+  const { path, can } = useUnit();
+  const { address, kind, action, attributes = [], attributes_left_out: leftOut = 0 } = change;
+  const [chosen, setOpen] = useState<boolean>();
+  const isOpen = chosen ?? startsOpen ?? (isDangerous(change) || kind === "output" || kind === "drift");
+  const [sign, word, tone] = lookOf(change);
+  const isResource = kind === "resource";
+  const cost = isResource && annotations.costs.get(address);
+  // A scan names a resource without its instance keys.
+  const names = isResource ? new Set([address, address.replaceAll(/\[("(\\.|[^"\\])*"|\d+)\]/g, "")]) : [];
+  const findings = [...names].flatMap((name) => annotations.findings.get(name) ?? []);
+  const notes = notesOf(change);
+  const changed = attributes.filter(({ known_after_apply }) => !known_after_apply).map(({ path }) => path);
+  const heading = (
+    <>
+      <span className={styles.action}>
+        <span aria-hidden>{sign}</span> {word}
+      </span>{" "}
+      <code>{revealHidden(address)}</code>
+    </>
+  );
+  return (
+    <li className={styles.row} data-tone={tone} data-dangerous={isDangerous(change) || undefined}>
+      <div className={styles.head}>
+        {attributes.length > 0 ? (
+          <button className={styles.name} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+            <Icon name={isOpen ? "down" : "right"} />
+            {heading}
+          </button>
+        ) : (
+          <div className={styles.name}>
+            <span />
+            {heading}
+          </div>
+        )}
+        <div className={styles.aside}>
+          {dangersOf(change).map((danger) => (
+            <Tag key={danger} tone="danger">
+              <Icon name="warning" /> {danger}
+            </Tag>
+          ))}
+          {cost ? (
+            <span className="nowrap">{money(cost, annotations.currency, { signed: true })}/mo</span>
+          ) : null}
+        </div>
+        <Link
+          className={styles.link}
+          href={path(`runs/${runId}`, { tab: "changes", address })}
+          aria-label={`Link to ${address}`}
+        >
+          <Icon name="link" />
+        </Link>
+      </div>
+      <div className={styles.body}>
+        {notes.length > 0 && <p className="muted">{notes.join(" · ")}</p>}
+        {!isOpen && action === "update" && changed.length > 0 && (
+          <p className={styles.preview}>{changed.join(", ")}</p>
+        )}
+        {findings.slice(0, FINDINGS_MAX).map((finding, index) => (
+          <FindingLine key={index} finding={finding} />
+        ))}
+        {findings.length > FINDINGS_MAX && (
+          <p>
+            <Link href={path(`runs/${runId}`, { tab: "checks", finding: findings[0]?.resource ?? "" })}>
+              {count(findings.length - FINDINGS_MAX, "more finding")}
+            </Link>
+          </p>
+        )}
+        {isOpen && attributes.length > 0 && (
+          <AttributeDiff
+            attributes={attributes}
+            limit={action === "delete" ? DESTROYED_ATTRIBUTES_MAX : undefined}
+          />
+        )}
+        {leftOut > 0 && can("read_logs") && (isOpen || attributes.length === 0) && (
+          <p className="muted">
+            {count(leftOut, "more attribute")} omitted. The plan text has the full change.
+          </p>
+        )}
+      </div>
+    </li>
+  );
+});

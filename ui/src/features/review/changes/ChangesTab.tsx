@@ -1,0 +1,145 @@
+import { type ReactNode, useState } from "react";
+import { useApi } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { type Search, useSearch } from "@/app/location";
+import { useUnit } from "@/app/user";
+import { Empty, ErrorNotice, Loading } from "@/components/Await";
+import { Button } from "@/components/Button";
+import { ActionButton } from "@/components/Dialog";
+import { downloadUrl } from "@/components/download";
+import { SearchFilter, SelectFilter } from "@/components/Filters";
+import { Notice } from "@/components/Status";
+import { count, number } from "@/text/format";
+import { type Changes, hasPlan, type Run } from "../queries";
+import { ChangeList } from "./ChangeList";
+import styles from "./Changes.module.css";
+import { ACTIONS, RISKS } from "./looks";
+
+/** A list this short starts with every row open. */
+const SHORT_LIST = 5;
+const KINDS: Record<Schema<"ChangeKind">, string> = {
+  resource: "Resources",
+  output: "Outputs",
+  drift: "Drift",
+  deferred: "Deferred",
+  invocation: "Provider actions",
+};
+
+interface Props {
+  run: Run;
+  plan?: Schema<"PlanView">;
+  changes: Changes;
+  filters: Search;
+}
+
+export function ChangesTab({ run, plan, changes, filters }: Props): ReactNode {
+  const { can } = useUnit();
+  const api = useApi();
+  const [, setSearch] = useSearch();
+  const [allOpen, setAllOpen] = useState<boolean>();
+  if (!hasPlan(run)) {
+    return run.completed_at ? (
+      <Empty title="No plan">The run ended before it produced a plan.</Empty>
+    ) : (
+      <Empty title="No plan yet">The changes appear here when planning ends.</Empty>
+    );
+  }
+  const { data, error } = changes;
+  const isFiltered = Object.keys(filters).length > 0;
+  const startsOpen = allOpen ?? (data && data.total <= SHORT_LIST ? true : undefined);
+  const downloadText = async () =>
+    downloadUrl(
+      await api.get("/api/v1/runs/{id}/plan/text", { path: { id: run.id }, query: { redirect: false } }),
+    );
+  return (
+    <>
+      <Caveats run={run} plan={plan} />
+      <div className="stack tight">
+        <div className={styles.filters}>
+          <SearchFilter label="Search addresses" />
+          <SelectFilter
+            name="action"
+            label="Action"
+            options={Object.entries(ACTIONS).map(([action, [, word]]) => [action, word])}
+          />
+          <SelectFilter
+            name="risk"
+            label="Risk"
+            options={(plan?.changes ?? []).map(({ risk, changes }) => [
+              risk,
+              `${RISKS[risk]} (${number(changes)})`,
+            ])}
+          />
+          <SelectFilter name="kind" label="Kind" options={Object.entries(KINDS)} />
+        </div>
+        <div className="row spread">
+          <div className="row">
+            <span className="muted small" role="status">
+              {data && (isFiltered ? count(data.total, "matching change") : "Highest risk first")}
+            </span>
+            {isFiltered && (
+              <Button variant="quiet" small onPress={() => setSearch({ tab: "changes" }, { clear: true })}>
+                Show all changes
+              </Button>
+            )}
+          </div>
+          {can("read_logs") && (
+            <div className="row">
+              <Button variant="quiet" small onPress={() => setAllOpen(!startsOpen)}>
+                {startsOpen ? "Collapse all" : "Expand all"}
+              </Button>
+              <ActionButton variant="quiet" small icon="download" label="Plan text" onAction={downloadText} />
+            </div>
+          )}
+        </div>
+      </div>
+      <ErrorNotice
+        error={error ?? changes.failureReason}
+        title="The changes could not be loaded. This does not mean that the plan is empty."
+        onRetry={data ? changes.fetchNextPage : changes.refetch}
+      />
+      {!data && !error && <Loading />}
+      {data && <ChangeList key={String(allOpen)} items={data.items} {...{ run, changes, startsOpen }} />}
+      {data?.total === 0 &&
+        (isFiltered ? (
+          <Empty title="No change matches the filters" />
+        ) : run.has_changes === false ? (
+          <Empty title="No changes">The infrastructure matches the configuration.</Empty>
+        ) : (
+          <Notice tone="warning" title="No changes are listed, but the plan is not known to be empty">
+            Read the plan text before you decide.
+          </Notice>
+        ))}
+    </>
+  );
+}
+
+function Caveats({ run, plan }: Pick<Props, "run" | "plan">): ReactNode {
+  const { can } = useUnit();
+  const summary = run.plan_summary;
+  if (!summary || summary.errored) {
+    return (
+      <Notice tone="danger" title={summary ? "Planning ended with an error" : "The plan could not be read"}>
+        Changes may be missing from this list. Read the plan text and the logs.
+      </Notice>
+    );
+  }
+  return (
+    <>
+      {!summary.complete && (
+        <Notice tone="warning">This plan is partial. Another plan is needed after it is applied.</Notice>
+      )}
+      {!can("read_logs") && (
+        <Notice tone="neutral" icon="lock">
+          Attribute values, findings and logs can contain secrets, so only operators and admins see them.
+        </Notice>
+      )}
+      {can("read_logs") && plan?.hidden_by_name && (
+        <Notice tone="warning">
+          This plan does not mark sensitive values, so they were hidden by attribute name. Some may be
+          visible.
+        </Notice>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,75 @@
+import type { Schema } from "@/api/types";
+import type { Tone } from "@/components/Status";
+import { words } from "@/text/format";
+
+type Change = Schema<"PlanChange">;
+type Look = [sign: string, word: string, tone: Tone];
+
+export const ACTIONS: Record<Schema<"PlanAction">, Look> = {
+  create: ["+", "Create", "good"],
+  update: ["~", "Update", "warning"],
+  replace: ["±", "Replace", "danger"],
+  delete: ["−", "Destroy", "danger"],
+  forget: ["⊘", "Forget", "warning"],
+  create_and_forget: ["+", "Create and forget", "warning"],
+  read: ["←", "Read", "neutral"],
+  no_op: ["→", "Import or move only", "neutral"],
+  unknown: ["?", "Unrecognized", "danger"],
+};
+
+export const RISKS: Record<Schema<"RiskClass">, string> = {
+  stateful_destroy: "Destroys data",
+  iam_widening: "Widens permissions",
+  destroy: "Destroys",
+  replace: "Replaces",
+  in_place: "In place",
+  additive: "Additive",
+  tag_only: "Tags only",
+  no_op: "No effect",
+};
+
+const REASONS: Partial<Record<string, string>> = {
+  replace_because_tainted: "Tainted by a failed apply",
+  replace_because_cannot_update: "Cannot be updated in place",
+  replace_by_request: "Replacement was requested for this run",
+  replace_by_triggers: "Triggered by replace_triggered_by",
+  delete_because_no_resource_config: "No longer in the configuration",
+  delete_because_no_module: "Its module is no longer in the configuration",
+  delete_because_wrong_repetition: "The use of count or for_each changed",
+  delete_because_count_index: "Its index is beyond the new count",
+  delete_because_each_key: "Its key is no longer in for_each",
+  delete_because_no_move_target: "The target of its moved block is not in the configuration",
+  read_because_config_unknown: "Its configuration is known only after apply",
+  read_because_dependency_pending: "It depends on a pending change",
+};
+
+export function lookOf({ kind, action, import_id }: Change): Look {
+  if (kind === "invocation") return ["!", "Invoke", "danger"];
+  if (kind === "drift") return action === "delete" ? ["−", "Deleted", "danger"] : ["~", "Changed", "warning"];
+  if (kind === "output" && action === "delete") return ["−", "Remove", "warning"];
+  if (action === "no_op") return import_id ? ["↓", "Import", "neutral"] : ["→", "Move", "neutral"];
+  return ACTIONS[action];
+}
+
+/** The risks that the action does not already say. */
+export function dangersOf({ action, risk }: Change): string[] {
+  // An unrecognized action has every risk class.
+  if (action === "unknown") return ["Effect unknown"];
+  return risk
+    .filter((name) => name === "stateful_destroy" || name === "iam_widening")
+    .map((name) => RISKS[name]);
+}
+
+export function isDangerous({ risk }: Change): boolean {
+  return risk.some((name) => ["stateful_destroy", "iam_widening", "destroy", "replace"].includes(name));
+}
+
+export function notesOf({ reason, import_id, previous_address, deposed, action }: Change): string[] {
+  return [
+    reason && (REASONS[reason] ?? words(reason)),
+    import_id && `Imported from ${import_id}`,
+    previous_address && `Moved from ${previous_address}`,
+    deposed && `Deposed object ${deposed}, left by a failed replacement`,
+    action.endsWith("forget") && "The existing object leaves the state and is not destroyed",
+  ].filter((note) => typeof note === "string");
+}

@@ -1,0 +1,64 @@
+import type { ReactNode } from "react";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { Await, Empty } from "@/components/Await";
+import { SearchFilter } from "@/components/Filters";
+import { Notice } from "@/components/Status";
+import { type Run, useFindings } from "../queries";
+import { asSentence } from "../sentences";
+import { Findings } from "./Findings";
+import styles from "./Checks.module.css";
+import { GATES, GateStatus, inOrder, isBlocking } from "./gates";
+import { NextSteps } from "./NextSteps";
+
+/** Fewer findings are quicker to read than to search. */
+const SEARCH_FROM = 4;
+const MODES: Record<Schema<"GateMode">, string> = { enforce: "Enforced", warn: "Reports only", off: "" };
+
+export function ChecksTab({ run }: { run: Run }): ReactNode {
+  const { can } = useUnit();
+  const reports = useFindings(run);
+  if (run.gates.length === 0) {
+    return run.completed_at ? (
+      <Empty title="No results">The run ended before its checks reported a result.</Empty>
+    ) : (
+      <Empty title="No results yet">The scan, policies and the budget are checked while planning.</Empty>
+    );
+  }
+  const blocking = run.gates.filter((gate) => isBlocking(gate, run));
+  const section = (gate: Schema<"GateResult">, findings?: ReactNode) => (
+    <section key={gate.gate} aria-label={GATES[gate.gate]}>
+      <div className={styles.gate}>
+        <h2>{GATES[gate.gate]}</h2>
+        <GateStatus gate={gate} run={run} />
+        <span className="muted small">{MODES[gate.mode]}</span>
+      </div>
+      {gate.reason && <p className={styles.note}>{asSentence(gate.reason)}</p>}
+      {findings}
+    </section>
+  );
+  return (
+    <>
+      {blocking.length > 0 && <NextSteps run={run} gates={blocking} />}
+      {can("read_logs") ? (
+        <Await query={reports}>
+          {(reports) => (
+            <>
+              {reports.flatMap(({ findings }) => findings).length >= SEARCH_FROM && (
+                <SearchFilter name="finding" label="Search findings" />
+              )}
+              {inOrder(reports).map((report) => section(report, <Findings run={run} report={report} />))}
+            </>
+          )}
+        </Await>
+      ) : (
+        <>
+          <Notice tone="neutral" icon="lock">
+            Findings can quote values from the plan, so only operators and admins see them.
+          </Notice>
+          {inOrder(run.gates).map((gate) => section(gate))}
+        </>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,89 @@
+import type { ReactNode } from "react";
+import { useApi } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { DialogButton, FormDialog } from "@/components/Dialog";
+import { TextField } from "@/components/Fields";
+import { Link } from "@/components/Link";
+import { Notice } from "@/components/Status";
+import { count, shellWord } from "@/text/format";
+import type { Run } from "../queries";
+import styles from "./Checks.module.css";
+
+/** The ways past the gates that block a run. */
+export function NextSteps({ run, gates }: { run: Run; gates: Schema<"GateResult">[] }): ReactNode {
+  const { can, path } = useUnit();
+  const violates = (kind: string) =>
+    gates.some(({ gate, verdict }) => gate === kind && verdict === "violated");
+  const isAdmin = can("administer_gates");
+  const settings = <Link href={path("policies", { tab: "gates" })}>gate settings</Link>;
+  return (
+    <Notice tone="danger" icon="blocked" title="To continue, do one of these and plan again">
+      <ul className={styles.steps}>
+        {gates.some(({ verdict }) => verdict === "broken") && (
+          <li>Fix the cause of the incomplete check. The log of its step has the error.</li>
+        )}
+        {gates.some(({ verdict }) => verdict === "violated") && (
+          <li>Fix the violations in the code and push.</li>
+        )}
+        {(violates("scan") || violates("policy")) && (
+          <li>{isAdmin ? "Waive each violation below" : "Ask an admin to waive the violations"}.</li>
+        )}
+        {violates("scan") && isAdmin && (
+          <li>
+            If the scan findings existed before this change:{" "}
+            <DialogButton small label="Accept as baseline">
+              {(close) => <BaselineDialog run={run} onClose={close} />}
+            </DialogButton>
+          </li>
+        )}
+        {violates("budget") && (
+          <li>
+            {isAdmin ? <p>Raise the budget in the {settings}.</p> : "Ask an admin to raise the budget."}
+          </li>
+        )}
+        {can("break_glass") && run.command !== "plan" && gates.every(({ gate }) => gate !== "scan") && (
+          <li>
+            In an emergency, override the check for one run:{" "}
+            <code>
+              plumb run {run.command} {shellWord(run.workspace_name)} --branch {shellWord(run.branch)}{" "}
+              <span className="nowrap">--break-glass REASON</span>
+            </code>
+          </li>
+        )}
+      </ul>
+    </Notice>
+  );
+}
+
+function BaselineDialog({ run, onClose }: { run: Run; onClose(): void }): ReactNode {
+  const api = useApi();
+  return (
+    <FormDialog
+      title="Accept the scan findings as baseline"
+      submit="Accept findings"
+      onClose={onClose}
+      onSubmit={(values) =>
+        api.post("/api/v1/workspaces/{id}/baseline", {
+          path: { id: run.workspace_id },
+          body: { run_id: run.id, reason: values.text("reason") },
+        })
+      }
+      result={({ accepted, not_acceptable, not_listed }) => (
+        <p>
+          Accepted {count(accepted.length, "finding")}. Plan again to continue.
+          {not_acceptable > 0 &&
+            ` ${count(not_acceptable, "finding")} about unscanned code must be fixed or waived.`}
+          {not_listed > 0 &&
+            ` Accept again after that plan to add the other ${count(not_listed, "finding")}.`}
+        </p>
+      )}
+    >
+      <p>
+        This run's scan violations stop blocking {run.workspace_name}, without an expiry date. New findings
+        still block.
+      </p>
+      <TextField name="reason" label="Reason" required autoFocus />
+    </FormDialog>
+  );
+}

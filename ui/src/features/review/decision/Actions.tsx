@@ -1,0 +1,111 @@
+import { type ReactNode, useId, useState } from "react";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { type Appearance, Button } from "@/components/Button";
+import { ApproveDialog, BreakGlassDialog, RejectDialog } from "./ApprovalDialogs";
+import { isDecidable } from "./Approvals";
+import styles from "./Decision.module.css";
+import type { Decision } from "./DecisionPanel";
+import { CancelDialog, PromoteDialog, ReleaseDialog, RepeatDialog } from "./RunDialogs";
+
+export type DialogProps = Decision & { onClose(): void };
+
+interface Offer {
+  label: string;
+  variant?: Appearance["variant"];
+  /** Why it is disabled. */
+  refusal?: string;
+  Dialog(props: DialogProps): ReactNode;
+}
+
+/** What the user can do with the run. On a phone, a pending decision stays at the bottom of the screen. */
+export function Actions(decision: Decision): ReactNode {
+  const id = useId();
+  const offers = useOffers(decision);
+  // Kept apart from its button, which a poll can remove while the user is typing.
+  const [chosen, setChosen] = useState<Offer>();
+  const refusals = [...new Set(offers.flatMap(({ refusal }) => refusal ?? []))];
+  const button = (offer: Offer) => (
+    <Button
+      key={offer.label}
+      variant={offer.variant}
+      small={offer.variant === "quiet"}
+      isDisabled={offer.refusal !== undefined}
+      aria-describedby={offer.refusal && `${id}-${refusals.indexOf(offer.refusal)}`}
+      aria-haspopup="dialog"
+      onPress={() => setChosen(offer)}
+    >
+      {offer.label}
+    </Button>
+  );
+  const minor = offers.filter(({ variant }) => variant === "quiet");
+  return (
+    <>
+      {offers.length > 0 && (
+        <div className={styles.actions}>
+          <div className={styles.bar} data-pinned={isDecidable(decision.run) || undefined}>
+            {offers.filter((offer) => !minor.includes(offer)).map(button)}
+            {refusals.map((refusal, index) => (
+              <p key={refusal} id={`${id}-${index}`} className="muted small">
+                {refusal}
+              </p>
+            ))}
+          </div>
+          {minor.length > 0 && <div className="row spread">{minor.map(button)}</div>}
+        </div>
+      )}
+      {chosen && <chosen.Dialog {...decision} onClose={() => setChosen(undefined)} />}
+    </>
+  );
+}
+
+function useOffers({ run, approvals, seen }: Decision): Offer[] {
+  const { can } = useUnit();
+  const { actions } = run;
+  if (!actions || !can("plan_runs")) return [];
+  const refusal = ({ allowed, reason }: Schema<"RunAction">) =>
+    allowed ? undefined : (reason ?? "This action is not available.");
+  const isAwaiting = run.status === "awaiting_approval";
+  const needsNewPlan = isAwaiting && run.is_stale;
+  const isPromotable = run.command === "plan" && run.status === "planned" && !run.pull_request;
+  const isHeldByRules = !actions.approve.allowed || approvals?.rules.some(({ missing }) => missing);
+  const offers: (Offer | false | null | undefined)[] = [
+    isDecidable(run) && {
+      label: "Approve",
+      variant: "primary",
+      refusal: run.is_stale
+        ? "A stale plan cannot be approved."
+        : (refusal(actions.approve) ?? seen.objection),
+      Dialog: ApproveDialog,
+    },
+    isDecidable(run) && { label: "Reject", refusal: refusal(actions.reject), Dialog: RejectDialog },
+    isPromotable && {
+      label: "Promote to apply",
+      variant: "primary",
+      refusal: refusal(actions.promote),
+      Dialog: PromoteDialog,
+    },
+    (Boolean(run.completed_at) || needsNewPlan) && {
+      label: run.command === "drift" ? "Check again" : "Plan again",
+      variant: needsNewPlan || run.status === "failed" ? "primary" : undefined,
+      refusal: refusal(needsNewPlan ? actions.cancel : actions.repeat),
+      Dialog: RepeatDialog,
+    },
+    actions.release.allowed && { label: "Release", Dialog: ReleaseDialog },
+    !run.completed_at && {
+      label: "Cancel run",
+      variant: isAwaiting ? "quiet" : undefined,
+      refusal: run.cancel_requested ? "The run is being cancelled." : refusal(actions.cancel),
+      Dialog: CancelDialog,
+    },
+    actions.break_glass.allowed &&
+      isHeldByRules &&
+      !run.break_glass && {
+        label: "Break glass",
+        variant: "quiet",
+        refusal: seen.objection,
+        Dialog: BreakGlassDialog,
+      },
+  ];
+  return offers.filter((offer): offer is Offer => Boolean(offer));
+}

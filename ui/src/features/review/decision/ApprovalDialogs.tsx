@@ -1,0 +1,116 @@
+import type { ReactNode } from "react";
+import { useApi } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { FormDialog } from "@/components/Dialog";
+import { TextArea } from "@/components/Fields";
+import { Notice } from "@/components/Status";
+import { count, money } from "@/text/format";
+import type { Run } from "../queries";
+import { planSentence } from "../sentences";
+import type { DialogProps } from "./Actions";
+import { approvalsMissing } from "./Approvals";
+
+const TEXT_MAX = 1_000;
+
+export function ApproveDialog(props: DialogProps): ReactNode {
+  const { run, approvals, onClose } = props;
+  const approve = useApprove(props);
+  const others = approvals && !run.break_glass ? approvalsMissing(approvals) - 1 : 0;
+  const isInAdvance = run.status === "planned";
+  return (
+    <FormDialog
+      title={`Approve the plan for ${run.workspace_name}`}
+      submit={isInAdvance || others > 0 ? "Approve" : "Approve and apply"}
+      confirmText={confirmTextOf(run)}
+      onClose={onClose}
+      onSubmit={(values) => approve({ comment: values.optional("comment") })}
+    >
+      <Effect {...props} />
+      <p>
+        {isInAdvance
+          ? "After the merge, your approval carries over to the apply if its plan is equivalent."
+          : others > 0
+            ? `The apply starts after ${count(others, "more approval")}.`
+            : "The apply starts immediately."}
+      </p>
+      <TextArea name="comment" label="Comment" maxLength={TEXT_MAX} autoFocus />
+    </FormDialog>
+  );
+}
+
+export function BreakGlassDialog(props: DialogProps): ReactNode {
+  const { run, onClose } = props;
+  const approve = useApprove(props);
+  return (
+    <FormDialog
+      title={`Break glass for ${run.workspace_name}`}
+      submit="Override and apply"
+      danger
+      confirmText={confirmTextOf(run)}
+      onClose={onClose}
+      onSubmit={(values) => approve({ break_glass: values.text("break_glass") })}
+    >
+      <Effect {...props} />
+      <p>
+        For emergencies only. The apply starts immediately, regardless of policies, the budget and approval
+        rules. The audit log records your name and reason.
+      </p>
+      <TextArea name="break_glass" label="Reason" maxLength={TEXT_MAX} required autoFocus />
+    </FormDialog>
+  );
+}
+
+export function RejectDialog({ run, onClose }: DialogProps): ReactNode {
+  const api = useApi();
+  return (
+    <FormDialog
+      title={`Reject the plan for ${run.workspace_name}`}
+      submit="Reject plan"
+      danger
+      onClose={onClose}
+      onSubmit={(values) =>
+        api.post("/api/v1/approvals/{run_id}/reject", {
+          path: { run_id: run.id },
+          body: { comment: values.optional("comment") },
+        })
+      }
+    >
+      <p>The plan and its approvals are discarded. Nothing is applied.</p>
+      <TextArea name="comment" label="Comment" maxLength={TEXT_MAX} autoFocus />
+    </FormDialog>
+  );
+}
+
+/** The plan can change while the dialog is open, so the objection is checked again on submission. */
+function useApprove({ run, seen }: DialogProps): (body: Schema<"Approve">) => Promise<Run> {
+  const api = useApi();
+  return (body) => {
+    if (seen.objection) throw new Error(`Nothing was approved. ${seen.objection}`);
+    return api.post("/api/v1/approvals/{run_id}/approve", {
+      path: { run_id: run.id },
+      body: { ...body, digest: seen.digest },
+    });
+  };
+}
+
+/** A plan without a risk class could not be read, and may destroy data too. */
+function confirmTextOf(run: Run): string | undefined {
+  return !run.risk || run.risk === "stateful_destroy" ? run.workspace_name : undefined;
+}
+
+function Effect({ run, plan, seen }: DialogProps): ReactNode {
+  const { tone, text } = planSentence(run, plan);
+  const cost = run.cost_change;
+  if (seen.hasChanged) {
+    return (
+      <Notice role="alert" tone="warning" title="The plan changed while this dialog was open">
+        Close the dialog and review the new plan.
+      </Notice>
+    );
+  }
+  return (
+    <Notice tone={tone} title={text}>
+      {cost && `${money(cost.monthly, cost.currency, { signed: true })} per month`}
+    </Notice>
+  );
+}

@@ -1,0 +1,77 @@
+import { Fragment, type ReactNode } from "react";
+import { useAll } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { Icon } from "@/components/Icon";
+import { Time } from "@/components/Time";
+import { UserName } from "@/features/users/UserName";
+import { words } from "@/text/format";
+import type { Run } from "../queries";
+import styles from "./Decision.module.css";
+
+/** Every approver must be eligible under all rules, so the strictest rule decides. */
+export function approvalsMissing({ approvals, rules }: Schema<"Approvals">): number {
+  if (rules.length === 0) return approvals.length > 0 ? 0 : 1;
+  return Math.max(...rules.map(({ needed, counted }) => needed - counted), 0);
+}
+
+/** A pull request's plan can be approved in advance of the merge. */
+export function isDecidable(run: Run): boolean {
+  return run.status === "awaiting_approval" || (run.status === "planned" && Boolean(run.pull_request));
+}
+
+/** Who has approved, and who still has to. */
+export function Approvals({ run, approvals }: { run: Run; approvals: Schema<"Approvals"> }): ReactNode {
+  const unmet = isDecidable(run) ? approvals.rules.filter(({ missing }) => missing) : [];
+  const rules = useAll("/api/v1/approval-rules", {}, { enabled: unmet.length > 0 }).data;
+  const hasVoted = approvals.approvals.some(({ user_id }) => user_id === run.approved_by);
+  const vote = (name: string, at: string) => (
+    <li key={name + at} data-tone="good">
+      <Icon name="check" />
+      <span>
+        {name}{" "}
+        <span className="muted small">
+          approved <Time at={at} />
+        </span>
+      </span>
+    </li>
+  );
+  return (
+    <ul className={styles.votes} aria-label="Approvals">
+      {approvals.approvals.map(({ user_name, at }) => vote(user_name, at))}
+      {run.approved_at && !hasVoted && vote(run.approved_by_name ?? "Plumbline", run.approved_at)}
+      {unmet.map(({ name, missing }) => (
+        <li key={name} data-tone="warning">
+          <Icon name="clock" />
+          <div>
+            {missing}
+            <div className="muted small">
+              Rule {name}
+              <Conditions rule={rules?.find((rule) => rule.name === name)} run={run} />
+            </div>
+          </div>
+        </li>
+      ))}
+      {isDecidable(run) && approvals.rules.length + approvals.approvals.length === 0 && (
+        <li data-tone="warning">
+          <Icon name="clock" /> Any operator or admin can approve
+        </li>
+      )}
+    </ul>
+  );
+}
+
+function Conditions({ rule, run }: { rule?: Schema<"ApprovalRule">; run: Run }): ReactNode {
+  const { approvers, not_author, window } = rule ?? {};
+  return (
+    <>
+      {approvers?.map((id, index) => (
+        <Fragment key={id}>
+          {index === 0 ? ", from " : " or "}
+          <UserName id={id} />
+        </Fragment>
+      ))}
+      {not_author && `, not the author${run.triggered_by_name ? ` (${run.triggered_by_name})` : ""}`}
+      {window && `, ${window.days.map(words).join(" ")} ${window.from}–${window.to} ${window.zone}`}
+    </>
+  );
+}

@@ -1,0 +1,59 @@
+import type { ReactNode } from "react";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { Link } from "@/components/Link";
+import { Time } from "@/components/Time";
+import { count } from "@/text/format";
+import { GATES, GateStatus, inOrder } from "../checks/gates";
+import type { Run } from "../queries";
+import type { SeenPlan } from "../useSeenPlan";
+import { Actions } from "./Actions";
+import { Approvals, approvalsMissing, isDecidable } from "./Approvals";
+import styles from "./Decision.module.css";
+
+export interface Decision {
+  run: Run;
+  approvals?: Schema<"Approvals">;
+  plan?: Schema<"PlanView">;
+  seen: SeenPlan;
+}
+
+export function DecisionPanel(decision: Decision): ReactNode {
+  const { path } = useUnit();
+  const { run, approvals } = decision;
+  const given = approvals?.approvals.length ?? 0;
+  return (
+    <section className={styles.panel} aria-label="Decision">
+      {approvals && (isDecidable(run) || run.approved_at || given > 0) && (
+        <div className={styles.part}>
+          <h2>
+            {isDecidable(run)
+              ? `${given} of ${count(given + approvalsMissing(approvals), "approval")}`
+              : "Approvals"}
+          </h2>
+          <Approvals run={run} approvals={approvals} />
+          {run.status === "awaiting_approval" && run.plan_expires_at && (
+            <p className="muted small">
+              Plan expiry: <Time at={run.plan_expires_at} />
+            </p>
+          )}
+        </div>
+      )}
+      <Actions {...decision} />
+      {run.gates.length > 0 && (
+        <div className={styles.part}>
+          <h2>Checks</h2>
+          <ul className={styles.gates}>
+            {inOrder(run.gates).map((gate) => (
+              <li key={gate.gate}>
+                <Link href={path(`runs/${run.id}`, { tab: "checks" })}>
+                  {GATES[gate.gate]} <GateStatus gate={gate} run={run} />
+                </Link>
+              </li>
+            ))}
+          </ul>
+        </div>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,106 @@
+import type { ReactNode } from "react";
+import { useApi } from "@/api/queries";
+import { useGoTo } from "@/app/location";
+import { useUnit } from "@/app/user";
+import { FormDialog } from "@/components/Dialog";
+import { Checkbox, TextField } from "@/components/Fields";
+import { shortSha } from "@/text/format";
+import type { Run } from "../queries";
+import type { DialogProps } from "./Actions";
+
+export function CancelDialog({ run, onClose }: DialogProps): ReactNode {
+  const api = useApi();
+  return (
+    <FormDialog
+      title="Cancel this run"
+      submit="Cancel run"
+      dismiss="Keep the run"
+      danger
+      onClose={onClose}
+      onSubmit={(values) =>
+        api.post("/api/v1/runs/{id}/cancel", {
+          path: { id: run.id },
+          body: { reason: values.optional("reason") },
+        })
+      }
+    >
+      <p>
+        {run.status === "applying"
+          ? "The apply is interrupted and the run fails. Changes that it has made are not rolled back."
+          : "The run ends immediately. Nothing is applied."}
+      </p>
+      <TextField name="reason" label="Reason" maxLength={1_000} autoFocus />
+    </FormDialog>
+  );
+}
+
+export function RepeatDialog({ run, onClose }: DialogProps): ReactNode {
+  const api = useApi();
+  const open = useOpenRun();
+  const path = { id: run.id };
+  async function repeat(at_same_commit: boolean): Promise<void> {
+    if (!run.completed_at)
+      await api.post("/api/v1/runs/{id}/cancel", { path, body: { reason: "Stale plan" } });
+    open(await api.post("/api/v1/runs/{id}/repeat", { path, body: { at_same_commit } }));
+  }
+  return (
+    <FormDialog
+      title={run.command === "drift" ? "Check again" : "Plan again"}
+      submit="Start run"
+      onClose={onClose}
+      onSubmit={(values) => repeat(values.flag("at_same_commit"))}
+    >
+      <p>
+        {run.completed_at ? "Starts" : "Cancels this run and starts"} a new {run.command} run of{" "}
+        <code>{run.branch}</code> with the same variables and options, against the current state.
+      </p>
+      {run.commit_sha && (
+        <Checkbox
+          name="at_same_commit"
+          label={`Use commit ${shortSha(run.commit_sha)} instead of the latest`}
+        />
+      )}
+    </FormDialog>
+  );
+}
+
+export function PromoteDialog({ run, onClose }: DialogProps): ReactNode {
+  const api = useApi();
+  const open = useOpenRun();
+  return (
+    <FormDialog
+      title="Promote to an apply run"
+      submit="Start run"
+      onClose={onClose}
+      onSubmit={async () =>
+        open(await api.post("/api/v1/runs/{id}/promote", { path: { id: run.id }, body: {} }))
+      }
+    >
+      <p>
+        Starts an apply run with this commit and these run variables. It plans again and waits for approval.
+      </p>
+    </FormDialog>
+  );
+}
+
+export function ReleaseDialog({ run, onClose }: DialogProps): ReactNode {
+  const api = useApi();
+  return (
+    <FormDialog
+      title="Release this run"
+      submit="Release run"
+      onClose={onClose}
+      onSubmit={() => api.post("/api/v1/runs/{id}/release", { path: { id: run.id } })}
+    >
+      <p>
+        The run starts although its upstream workspace has not applied its change, so it may read old outputs.
+      </p>
+    </FormDialog>
+  );
+}
+
+function useOpenRun(): (run: Run) => void {
+  const { path } = useUnit();
+  const goTo = useGoTo();
+  return ({ id }) => goTo(path(`runs/${id}`));
+}

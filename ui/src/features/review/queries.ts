@@ -1,0 +1,90 @@
+// What is read from a plan is cached under its approval digest, so a new plan never shows an old plan's data.
+
+import { useInfiniteQuery, type UseInfiniteQueryResult, type UseQueryResult } from "@tanstack/react-query";
+import { POLL_ACTIVE_MS, POLL_LIST_MS, useApi, useLoad } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import type { Search } from "@/app/location";
+import { useUnit } from "@/app/user";
+
+const CHANGES_PER_PAGE = 100;
+
+export type Run = Schema<"Run">;
+
+export interface Progress {
+  run: Run;
+  steps: Schema<"Step">[];
+  approvals?: Schema<"Approvals">;
+}
+
+export type Changes = UseInfiniteQueryResult<{ items: Schema<"PlanChange">[]; total: number }>;
+
+export function hasPlan(run: Run): boolean {
+  return Boolean(run.approval_digest ?? run.plan_summary);
+}
+
+export function useProgress(id: string): UseQueryResult<Progress> {
+  return useLoad<Progress>(
+    ["run-progress", id],
+    async (api, signal) => {
+      const options = { path: { id }, signal };
+      // The run comes first, so that an ended run never has steps that still run.
+      const run = await api.get("/api/v1/runs/{id}", options);
+      const [steps, approvals] = await Promise.all([
+        api.get("/api/v1/runs/{id}/steps", options),
+        run.approval_digest ? api.get("/api/v1/runs/{id}/approvals", options) : undefined,
+      ]);
+      return { run, steps: steps.items, approvals };
+    },
+    { poll: (data) => (data && !data.run.completed_at ? POLL_ACTIVE_MS : POLL_LIST_MS) },
+  );
+}
+
+export function usePlan(run: Run): UseQueryResult<Schema<"PlanView">> {
+  return useLoad(
+    ["plan", run.id, run.approval_digest],
+    (api, signal) => api.get("/api/v1/runs/{id}/plan", { path: { id: run.id }, signal }),
+    { enabled: hasPlan(run), immutable: true },
+  );
+}
+
+export function changeFilters({ q, action, risk, kind, address }: Search): Search {
+  return Object.fromEntries(Object.entries({ q, action, risk, kind, address }).filter(([, value]) => value));
+}
+
+export function useChanges(run: Run, filters: Search): Changes {
+  const api = useApi();
+  return useInfiniteQuery({
+    queryKey: [useUnit().slug, "plan-changes", run.id, run.approval_digest, filters],
+    queryFn: ({ pageParam: cursor, signal }) =>
+      api.get("/api/v1/runs/{id}/plan/changes", {
+        path: { id: run.id },
+        query: { ...filters, cursor, limit: CHANGES_PER_PAGE },
+        signal,
+      }),
+    initialPageParam: 0,
+    getNextPageParam: ({ next_cursor }) => (next_cursor ? Number(next_cursor) : undefined),
+    select: ({ pages }) => ({ items: pages.flatMap(({ items }) => items), total: pages[0]?.total ?? 0 }),
+    placeholderData: (previous, query) =>
+      query?.queryKey.includes(run.approval_digest) ? previous : undefined,
+    enabled: hasPlan(run),
+    staleTime: "static",
+  });
+}
+
+/** Disabled for viewers, who see only the counts in `run.gates`. */
+export function useFindings(run: Run): UseQueryResult<Schema<"GateReport">[]> {
+  return useLoad(
+    ["findings", run.id, run.approval_digest, run.gates],
+    async (api, signal) =>
+      (await api.get("/api/v1/runs/{id}/findings", { path: { id: run.id }, signal })).items,
+    { enabled: useUnit().can("read_logs") && run.gates.length > 0, immutable: true },
+  );
+}
+
+export function useResourceCosts(run: Run): UseQueryResult<Schema<"RunCosts">> {
+  return useLoad(
+    ["resource-costs", run.id, run.approval_digest],
+    (api, signal) => api.get("/api/v1/runs/{id}/costs", { path: { id: run.id }, signal }),
+    { enabled: useUnit().can("read_logs") && Boolean(run.cost_change), immutable: true },
+  );
+}

@@ -1,0 +1,91 @@
+// A plan in one sentence, the most dangerous effect first.
+
+import type { Schema } from "@/api/types";
+import type { Tone } from "@/components/Status";
+import { count, number, words } from "@/text/format";
+import type { Run } from "./queries";
+
+export interface Sentence {
+  tone: Tone;
+  text: string;
+}
+
+type Facts = Pick<Run, "command" | "status" | "workspace_kind" | "plan_summary" | "has_changes" | "risk">;
+type Plan = Pick<Schema<"PlanView">, "changes" | "risk">;
+
+const LIST = new Intl.ListFormat("en-GB");
+
+export function planSentence(run: Facts, plan?: Plan): Sentence {
+  const summary = run.plan_summary;
+  if (!summary) return { tone: "danger", text: "The plan could not be read. It may destroy data." };
+  if (summary.errored)
+    return { tone: "danger", text: "Planning ended with an error. The plan is incomplete." };
+  if (run.command === "drift") return driftSentence(run, summary.drift);
+  if (run.has_changes === false) return { tone: "good", text: "No changes." };
+
+  const isPast = run.status === "applied";
+  const verb = (stem: string) =>
+    !isPast ? `${stem}s` : stem === "defer" ? "deferred" : stem.replace(/e?$/, "ed");
+  let named = false;
+  /** Only the first clause has the noun: "creates 2 resources and updates 1". */
+  const clauses = (...effects: [stem: string, amount: number][]) =>
+    effects.flatMap(([stem, amount]) => {
+      if (amount === 0) return [];
+      const text = `${verb(stem)} ${named ? number(amount) : count(amount, "resource")}`;
+      named = true;
+      return text;
+    });
+  const clause = (stem: string, amount: number, noun: string) =>
+    amount > 0 ? [`${verb(stem)} ${count(amount, noun)}`] : [];
+
+  // A change that cannot be classified has every risk class.
+  const unclassified = summary.unknown + (summary.invoke ?? 0);
+  const highest = (risk: string) => plan?.changes.find((entry) => entry.risk === risk)?.changes ?? 0;
+  const stateful = Math.min(highest("stateful_destroy") - unclassified, summary.destroy);
+  const widens =
+    run.risk === "iam_widening" ||
+    highest("iam_widening") > 0 ||
+    (unclassified === 0 && plan?.risk.classes.includes("iam_widening"));
+  const losses = clauses(["destroy", summary.destroy - summary.replace], ["replace", summary.replace]);
+  const others = [
+    ...(widens ? [`${verb("widen")} permissions`] : []),
+    ...clause("invoke", summary.invoke ?? 0, "provider action"),
+    ...clause("include", summary.unknown, "unrecognized change"),
+  ];
+  if (stateful > 0) {
+    const holds = `that ${isPast ? "held" : stateful === 1 ? "holds" : "hold"} data`;
+    const which =
+      stateful === summary.destroy && losses.length === 1 ? "" : `, including ${number(stateful)}`;
+    const also = others.length > 0 ? ` Also ${LIST.format(others)}.` : "";
+    return { tone: "danger", text: `${sentence(losses)}${which} ${holds}.${also}` };
+  }
+  if (losses.length + others.length > 0)
+    return { tone: "danger", text: `${sentence([...losses, ...others])}.` };
+
+  const effects = [
+    ...clauses(["create", summary.add], ["update", summary.change], ["import", summary.import]),
+    ...clauses(["move", summary.move]),
+    ...clause("remove", summary.forget, "resource").map((text) => `${text} from the state`),
+    ...clause("defer", summary.deferred, "change"),
+  ];
+  if (effects.length === 0) effects.push(...clause("change", summary.outputs, "output"));
+  if (effects.length === 0) return { tone: "warning", text: "The plan is not empty, but lists no changes." };
+  return { tone: "good", text: `${sentence(effects)}. Nothing ${isPast ? "was" : "is"} destroyed.` };
+}
+
+function driftSentence(run: Facts, drifted: number): Sentence {
+  const tool = run.workspace_kind === "helm" ? "Helm" : "Terraform";
+  if (drifted > 0) return { tone: "warning", text: `${count(drifted, "resource")} changed outside ${tool}.` };
+  return run.has_changes === false
+    ? { tone: "good", text: "No drift." }
+    : { tone: "warning", text: `Nothing changed outside ${tool}, but an apply would make changes.` };
+}
+
+function sentence(clauses: string[]): string {
+  return words(LIST.format(clauses));
+}
+
+/** An API message, which starts in lower case and has no full stop. */
+export function asSentence(message: string): string {
+  return message.charAt(0).toUpperCase() + message.slice(1) + (/[.!?]$/.test(message) ? "" : ".");
+}

@@ -1,0 +1,24 @@
+import { useState } from "react";
+import type { Changes, Run } from "./queries";
+
+export interface SeenPlan {
+  /** The digest of the plan that the user has been shown, and the only one that an approval sends. */
+  digest?: string;
+  hasChanged: boolean;
+  acknowledge(): void;
+  /** Why this page must not approve now, whatever the API would allow. */
+  objection?: string;
+}
+
+export function useSeenPlan(run: Run, changes: Changes): SeenPlan {
+  const current = (run.planned_at && run.approval_digest) || undefined;
+  const [digest, setDigest] = useState(current);
+  if (current && !digest) setDigest(current);
+  const hasChanged = Boolean(current && digest) && current !== digest;
+  const objection = () => {
+    if (changes.error) return "The changes could not be loaded, so they cannot be approved here.";
+    if (hasChanged) return "The plan has changed. Review it and acknowledge the new plan first.";
+    return changes.data && digest ? undefined : "The changes have not loaded yet.";
+  };
+  return { digest, hasChanged, acknowledge: () => setDigest(current), objection: objection() };
+}
