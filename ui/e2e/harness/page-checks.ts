@@ -22,7 +22,9 @@ export function collectProblems(context: BrowserContext, problems: string[]): Pr
 
 /** Fails on serious or critical violations of WCAG 2.2 AA in the page as it is now. */
 export async function expectAccessible(page: Page): Promise<void> {
-  const { violations } = await new AxeBuilder({ page }).withTags(WCAG_22_AA).analyze();
+  // React Aria keeps a spoken announcement for seconds after the pending button that labels it is gone.
+  const axe = new AxeBuilder({ page }).withTags(WCAG_22_AA).exclude("[data-live-announcer]");
+  const { violations } = await axe.analyze();
   const found = violations
     .filter(({ impact }) => impact === "serious" || impact === "critical")
     .flatMap(({ id, nodes }) =>
