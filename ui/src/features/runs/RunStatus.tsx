@@ -25,7 +25,7 @@ const REASONS: Partial<Record<Schema<"EndReason">, Look>> = {
   superseded: ["Superseded", "neutral", "dash"],
   stale_plan: ["Stale plan", "warning"],
   no_changes: ["No changes", "good"],
-  gate_closed: ["Blocked", "danger", "blocked"],
+  gate_closed: ["Blocked by gate", "danger", "blocked"],
   lost: ["Executor lost", "danger"],
   timed_out: ["Timed out", "danger"],
 };
