@@ -1,0 +1,190 @@
+import { expect, signIn, test } from "./harness";
+import { inspect } from "./inspect";
+
+const MARKUP = "<img src=x onerror=alert(1)>";
+
+const POLICY = `package sizes
+
+import rego.v1
+
+deny contains finding if {
+  some change in input.resource_changes
+  change.change.after.input.size == "t3.medium"
+  finding := {"msg": "Too large ${MARKUP}", "resource": change.address}
+}
+`;
+
+const TESTS = `package sizes
+
+import rego.v1
+
+test_empty_plan_passes if count(deny) == 0 with input as {"resource_changes": []}
+
+test_wrong if count(deny) == 5 with input as {"resource_changes": []}
+`;
+
+test("an admin writes, checks, edits, restores and deletes a policy", async ({ page, unit }) => {
+  const planned = unit.workspace().then((workspace) => unit.run(workspace, "planned"));
+  const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
+  const code = page.getByLabel("Policy", { exact: true });
+  const checks = page.getByRole("region", { name: "Check" });
+  const dialog = page.getByRole("dialog");
+  await signIn(page, unit.admin);
+  await page.goto(unit.path("policies"));
+  await expect(page.getByText("No policies")).toBeVisible();
+  await expect(page.getByText("The policy gate is off")).toBeVisible();
+  await inspect(page, "policies-list-empty", { filled: false });
+
+  await page.getByRole("link", { name: "New policy" }).click();
+  const broken = POLICY.replace('== "t3.medium"', "== == 1");
+  await page.getByLabel("Name").fill(`sizes ${MARKUP}`);
+  await code.fill(broken);
+  await press("Create policy");
+  await expect(page.getByText("The policy is not valid, so nothing was saved.")).toBeVisible();
+  await expect(code).toHaveValue(broken);
+  await expect(code).toHaveAccessibleDescription(/Line 7 unexpected/);
+  await inspect(page, "policies-new-error");
+
+  // The cursor goes to the line, Enter keeps the indentation, and Tab leaves the editor.
+  await press("Line 7");
+  for (const key of ["End", "Enter", "x", "Tab"]) await page.keyboard.press(key);
+  await expect(code).toHaveValue(broken.replace("== 1", "== 1\n  x"));
+  await expect(page.getByLabel("Unit tests")).toBeFocused();
+
+  await page.getByRole("navigation", { name: "Breadcrumbs" }).getByRole("link").click();
+  await expect(dialog).toContainText("Discard your edits?");
+  await press("Cancel");
+
+  await code.fill(POLICY);
+  await page.getByLabel("Unit tests").fill(TESTS);
+  await press("Run tests");
+  await expect(checks).toContainText("1 of 2 tests passed.");
+  await expect(checks.getByRole("listitem").filter({ hasText: "Failed" })).toContainText("test_wrong");
+  await press("Create policy");
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText(`sizes ${MARKUP}`);
+  await expect(page.getByText("Enabled", { exact: true })).toBeVisible();
+
+  await planned;
+  await press("Dry run…");
+  await press("Use plan");
+  await expect(checks).toContainText("The policy would block this plan");
+  await expect(checks.getByRole("listitem")).toContainText(`Too large ${MARKUP}`);
+  await expect(checks.getByRole("listitem")).toContainText("terraform_data.server[0]");
+
+  await code.fill(POLICY.replace("t3.medium", "t3.large"));
+  await expect(checks).toContainText("The code has changed since this result.");
+  await page.getByLabel("Severity").selectOption("warn");
+  await press("Save");
+  await expect(page.getByText("Version 2", { exact: true })).toBeVisible();
+  await press("Repeat");
+  await expect(checks).toContainText("The policy would let this plan pass");
+  await press("Changes in version 2");
+  await expect(dialog).toContainText("Block → Warn");
+  await expect(dialog).toContainText(/−.*t3\.medium.*\+.*t3\.large/);
+  await inspect(page, "policies-diff", { filled: false });
+  await press("Close");
+
+  await code.fill("an unsaved edit");
+  await press("Restore version 1");
+  await press("Restore");
+  await expect(page.getByRole("row", { name: /3 · restored from 1/ })).toBeVisible();
+  await expect(code).toHaveValue(POLICY);
+  await expect(page.getByLabel("Unit tests")).toHaveValue(TESTS);
+  await expect(page.getByLabel("Severity")).toHaveValue("block");
+
+  await press("Delete");
+  await press("Delete policy");
+  await expect(page.getByRole("heading", { name: "Deleted policy" })).toBeVisible();
+  await press("Restore version 2");
+  await press("Restore");
+  await expect(code).toHaveValue(/t3\.large/);
+
+  await page.getByRole("navigation", { name: "Breadcrumbs" }).getByRole("link").click();
+  await press(`Disable sizes ${MARKUP}`);
+  await expect(page.getByRole("row", { name: /sizes/ })).toContainText("Disabled");
+});
+
+test("an admin creates and removes a waiver and an approval rule", async ({ page, unit }) => {
+  await unit.workspace();
+  const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
+  const dialog = page.getByRole("dialog");
+  await signIn(page, unit.admin);
+  await page.goto(unit.path("policies?tab=waivers"));
+  await inspect(page, "policies-waivers-empty", { filled: false });
+  await press("New waiver");
+  await dialog.getByLabel("Gate").selectOption("scan");
+  await dialog.getByLabel("Rule").fill("CKV_AWS_26");
+  await dialog.getByRole("combobox", { name: "Workspace" }).fill("ap");
+  await page.getByRole("option", { name: /app/ }).click();
+  await dialog.getByLabel("Reason").fill(`No secrets ${MARKUP}`);
+  await press("Create waiver");
+  const waiver = page.getByRole("row", { name: /CKV_AWS_26/ });
+  await expect(waiver).toContainText(`No secrets ${MARKUP}`);
+  await expect(waiver.getByRole("link", { name: "app" })).toBeVisible();
+  await inspect(page, "policies-waivers");
+  await press("Revoke the waiver of CKV_AWS_26");
+  await press("Revoke waiver");
+  await expect(page.getByText("No active waivers")).toBeVisible();
+
+  await page.getByRole("tab", { name: "Approval rules" }).click();
+  await inspect(page, "policies-rules-empty", { filled: false });
+  await press("New rule");
+  await dialog.getByLabel("Name").fill(MARKUP);
+  await dialog.getByLabel("Applies to").selectOption("stateful_destroy");
+  await dialog.getByLabel("Environment").fill("prod");
+  await dialog.getByLabel("Approvals needed").fill("2");
+  await dialog.getByLabel("The run's author cannot approve").check();
+  await dialog.getByLabel(unit.admin.name).check();
+  await dialog.getByLabel(unit.reviewer.name).check();
+  await expect(dialog.getByLabel(unit.viewer.name)).toHaveCount(0);
+  await dialog.getByLabel("Accept approvals only at certain times").check();
+  await dialog.getByLabel("Fri").uncheck();
+  await dialog.getByLabel("Time zone").fill("Europe/Nowhere");
+  await press("Create rule");
+  await expect(dialog.getByLabel("Time zone")).toHaveAttribute("aria-invalid", "true");
+  await inspect(page, "policies-rule-dialog", { filled: false });
+  await dialog.getByLabel("Time zone").fill("Europe/Vienna");
+  await press("Create rule");
+  const rule = page.getByRole("row", { name: MARKUP });
+  await expect(rule).toContainText("of the prod environment, a plan that destroys data needs 2 approvals.");
+  await expect(rule).toContainText(/Only Example \w+ and Example \w+ can approve. The run's author cannot/);
+  await expect(rule).toContainText("on Mon, Tue, Wed, Thu from 09:00 to 17:00 (Europe/Vienna).");
+  await inspect(page, "policies-rules");
+  await press(`Delete ${MARKUP}`);
+  await press("Delete rule");
+  await expect(page.getByText("No approval rules")).toBeVisible();
+});
+
+test("the seeded policies and gates are readable, and a viewer can change nothing", async ({
+  page,
+  pageAs,
+  seeded,
+}) => {
+  await signIn(page, seeded.users.admin);
+  await page.goto("/u/default/policies");
+  await expect(page.getByText("Bundled policies")).toBeVisible();
+  await inspect(page, "policies-list");
+  await page.getByRole("tab", { name: "Gates" }).click();
+  await expect(page.getByRole("button", { name: /Edit|Set up/ })).toHaveCount(3);
+  await inspect(page, "policies-gates");
+  await page.goto(`/u/default/policies/${seeded.policies.backups}`);
+  await page.getByRole("button", { name: "Run tests" }).click();
+  await expect(page.getByText("2 of 2 tests passed.")).toBeVisible();
+  await inspect(page, "policies-policy");
+
+  const viewer = await pageAs(seeded.users.viewer);
+  const forbidden: string[] = [];
+  viewer.on("response", (response) => response.status() === 403 && forbidden.push(response.url()));
+  await viewer.goto("/u/default/policies");
+  await expect(viewer.getByRole("tab")).toHaveText(["Policies", "Waivers", "Approval rules"]);
+  for (const tab of ["Waivers", "Approval rules", "Policies"]) {
+    await viewer.getByRole("tab", { name: tab }).click();
+    await expect(viewer.getByRole("table", { name: tab })).toBeVisible();
+    await expect(viewer.getByRole("tabpanel").getByRole("button")).toHaveCount(0);
+  }
+  await viewer.getByRole("link", { name: "backups" }).click();
+  await expect(viewer.getByLabel("Policy", { exact: true })).not.toBeEditable();
+  await expect(viewer.getByRole("main").getByRole("button")).toHaveText(["Changes", "Changes"]);
+  await inspect(viewer, "policies-policy-viewer", { filled: false });
+  expect(forbidden).toEqual([]);
+});

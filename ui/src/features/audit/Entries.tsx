@@ -1,0 +1,152 @@
+import { type ReactNode, useState } from "react";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { LinkButton } from "@/components/Button";
+import { Icon } from "@/components/Icon";
+import { Link } from "@/components/Link";
+import { Facts } from "@/components/Page";
+import tableStyles from "@/components/Table.module.css";
+import { Time } from "@/components/Time";
+import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
+import { dateTime, words } from "@/text/format";
+import { actionLabel } from "./actions";
+import styles from "./Audit.module.css";
+import { factsOf, isRecord } from "./details";
+import { UserName } from "./UserName";
+
+type Entry = Schema<"EntryView">;
+type Names = Map<string, string>;
+
+/** The pages of the resource types that have no column. */
+const PAGES: Partial<Record<string, string>> = { policy: "policies", instance: "services/instances" };
+
+export function Entries({ entries, names }: { entries: Entry[]; names: Names }): ReactNode {
+  return (
+    <table className={`${tableStyles.table} ${styles.log}`} aria-label="Audit log">
+      <thead>
+        <tr>
+          <th scope="col">Event</th>
+          <th scope="col">User</th>
+          <th scope="col" data-secondary>
+            Workspace
+          </th>
+          <th scope="col" data-secondary>
+            Run
+          </th>
+          <th scope="col" data-align="end">
+            Time
+          </th>
+        </tr>
+      </thead>
+      <tbody>
+        {entries.map((entry) => (
+          <Row key={entry.sequence} entry={entry} names={names} />
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+function Row({ entry, names }: { entry: Entry; names: Names }): ReactNode {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <tr data-open={isOpen || undefined}>
+        <td>
+          <button
+            type="button"
+            className={styles.event}
+            aria-expanded={isOpen}
+            onClick={() => setOpen(!isOpen)}
+          >
+            <Icon name={isOpen ? "down" : "right"} />
+            <span>
+              {actionLabel(entry.action)} <span className="muted">{subjectOf(entry, names)}</span>
+            </span>
+          </button>
+        </td>
+        <td>
+          <UserName id={entry.user_id} names={names} />
+        </td>
+        <td data-secondary>{entry.workspace_id && <WorkspaceLink id={entry.workspace_id} />}</td>
+        <td data-secondary>{entry.run_id && <RunLink id={entry.run_id} />}</td>
+        <td data-align="end">
+          <Time at={entry.created_at} />
+        </td>
+      </tr>
+      {isOpen && (
+        <tr data-open>
+          <td colSpan={5}>
+            <Details entry={entry} names={names} />
+          </td>
+        </tr>
+      )}
+    </>
+  );
+}
+
+function RunLink({ id }: { id: string }): ReactNode {
+  return (
+    <Link href={useUnit().path(`runs/${id}`)} className="nowrap">
+      Run …{id.slice(-8)}
+    </Link>
+  );
+}
+
+function Details({ entry, names }: { entry: Entry; names: Names }): ReactNode {
+  const unit = useUnit();
+  const { action, resource_type, resource_id, workspace_id, run_id, user_id, hash } = entry;
+  const page = PAGES[resource_type];
+  const facts = factsOf(entry.details, names);
+  const object = <code>{resource_id}</code>;
+  return (
+    <div className={styles.details}>
+      {facts.length > 0 && <Facts items={facts} />}
+      <div className="stack">
+        <Facts
+          items={[
+            ["Time", dateTime(entry.created_at)],
+            ["Action", <code>{action}</code>],
+            ["User ID", user_id && !names.has(user_id) && <code>{user_id}</code>],
+            ["Workspace", workspace_id && <WorkspaceLink id={workspace_id} />],
+            ["Run", run_id && <RunLink id={run_id} />],
+            [
+              words(resource_type),
+              ![run_id, workspace_id].includes(resource_id) &&
+                (page ? (
+                  <Link href={unit.path(`${page}/${encodeURIComponent(resource_id)}`)}>{object}</Link>
+                ) : (
+                  object
+                )),
+            ],
+            ["Entry", entry.sequence],
+            // The hash is all zeros for users who do not see every detail.
+            ["Hash", /[^0]/.test(hash) && <code>{hash}</code>],
+          ]}
+        />
+        <div className="row">
+          <LinkButton small href={unit.path("audit", run_id ? { run_id } : { resource_id })}>
+            All entries of this {run_id ? "run" : "object"}
+          </LinkButton>
+        </div>
+      </div>
+    </div>
+  );
+}
+
+/** The few words that tell an entry from others with the same action. */
+function subjectOf({ action, details, resource_type, resource_id }: Entry, names: Names): string | undefined {
+  if (resource_type === "config") return resource_id;
+  if (!isRecord(details)) return undefined;
+  if (action === "run.end" && typeof details.to === "string") return `as ${details.to}`;
+  const user = names.get(String(details.user_id));
+  return [
+    details.name,
+    details.key,
+    details.rule,
+    details.email,
+    user,
+    details.command,
+    details.service_type,
+  ].find((value) => typeof value === "string");
+}

@@ -1,0 +1,161 @@
+import { words } from "@/text/format";
+
+const CHANGES = { create: "created", update: "updated", delete: "deleted" };
+const TESTED = { ...CHANGES, test: "tested" };
+
+/** The noun of each action prefix, and what follows it for each verb. */
+const RESOURCES: Record<string, [noun: string, verbs: Record<string, string>]> = {
+  api_key: [
+    "API key",
+    { create: "created", regenerate: "regenerated", rotate: "rotated", revoke: "revoked" },
+  ],
+  approval_rule: ["Approval rule", { create: "created", delete: "deleted" }],
+  aws_account: ["AWS account", TESTED],
+  azure_subscription: ["Azure subscription", TESTED],
+  business_unit: [
+    "Business unit",
+    {
+      create: "created",
+      update: "updated",
+      archive: "archived",
+      unarchive: "unarchived",
+      freeze: "frozen",
+      unfreeze: "unfrozen",
+    },
+  ],
+  catalog: ["Catalog", { apply: "applied", preview: "previewed" }],
+  changelog: ["Changelog", { create: "entry created", delete: "entry deleted", sync: "synchronized" }],
+  ci: ["CI sign-in", { login: "succeeded", login_failed: "failed" }],
+  ci_trust_rule: ["CI trust rule", { create: "created", delete: "deleted" }],
+  cluster: ["Cluster", TESTED],
+  config: ["Setting", { write: "changed", delete: "reset" }],
+  credentials: ["Cloud credentials", { use: "used" }],
+  drift: ["Drift check", { scan: "requested" }],
+  executor: [
+    "Executor",
+    { ticket_reused: "ticket reused", identity_refused: "identity rejected", lost: "lost" },
+  ],
+  forge_identity: ["Git account", { request: "link requested", link: "linked", unlink: "unlinked" }],
+  gate: [
+    "Gate",
+    {
+      waive: "waiver created",
+      waiver_end: "waiver revoked",
+      baseline_accept: "baseline accepted",
+      baseline_clear: "baseline cleared",
+    },
+  ],
+  gcp_project: ["Google Cloud project", TESTED],
+  git_credential: ["Git credential", { ...TESTED, use: "used" }],
+  identity_token: ["Identity token", { issue: "issued" }],
+  instance: [
+    "Instance",
+    {
+      ...CHANGES,
+      retry: "retried",
+      expire: "expired",
+      reveal: "secret revealed",
+      release_missing: "release missing",
+      task_done: "operation finished",
+      task_fail: "operation failed",
+    },
+  ],
+  integration: ["Integration", { test: "tested" }],
+  inventory: [
+    "Inventory",
+    {
+      scan: "scan requested",
+      ignore_rule_create: "ignore rule created",
+      ignore_rule_delete: "ignore rule deleted",
+    },
+  ],
+  membership: ["Role", { grant: "granted", revoke: "revoked" }],
+  policy: ["Policy", { ...TESTED, restore: "restored" }],
+  pull_request: ["Pull request", { unlock: "unlocked" }],
+  repository: ["Repository", { discover: "scanned", connect: "connected", update: "updated" }],
+  rollout: ["Rollout", { pause: "paused", halt: "halted", resume: "resumed" }],
+  run: [
+    "Run",
+    {
+      trigger: "started",
+      planned: "planned",
+      vote: "vote recorded",
+      approve: "approved",
+      auto_approve: "approved automatically",
+      approval_carry_over: "approval carried over",
+      break_glass: "break-glass used",
+      reject: "rejected",
+      release: "released",
+      cancel: "cancelled",
+      expire: "expired",
+      apply_begin: "apply started",
+      apply_skipped: "apply skipped",
+      end: "ended",
+      comment: "comment added",
+      comment_delete: "comment deleted",
+      read: "output read",
+      secrets_use: "secrets used",
+    },
+  ],
+  schedule: ["Schedule", CHANGES],
+  state: [
+    "State",
+    {
+      write: "written",
+      read: "read",
+      lock: "locked",
+      unlock: "unlocked",
+      force_unlock: "force-unlocked",
+      rollback: "rolled back",
+      quarantine: "quarantined",
+      promote: "promoted from quarantine",
+      discard: "discarded",
+      share: "sharing changed",
+      shared_read: "read by another workspace",
+      expire: "version expired",
+      accept_lineage: "lineage accepted",
+      adopt: "adopted",
+      flag: "flagged",
+    },
+  ],
+  task: ["Task", { replay: "replayed" }],
+  user: [
+    "User",
+    {
+      ...CHANGES,
+      disable: "disabled",
+      enable: "enabled",
+      set_password: "password reset",
+      invite: "invited",
+      invite_revoke: "invitation revoked",
+    },
+  ],
+  variable: ["Variable", CHANGES],
+  variable_set: ["Variable set", { ...CHANGES, attach: "attached", detach: "detached" }],
+  workspace: [
+    "Workspace",
+    {
+      ...CHANGES,
+      import: "imported",
+      block: "blocked",
+      unblock: "unblocked",
+      lock: "locked",
+      unlock: "unlocked",
+      promote: "promoted",
+    },
+  ],
+  workspace_variable: ["Workspace variable", CHANGES],
+};
+
+/** Labels by action, sorted by label. */
+export const ACTIONS = new Map(
+  Object.entries(RESOURCES)
+    .flatMap(([prefix, [noun, verbs]]) =>
+      Object.entries(verbs).map(([verb, text]): [string, string] => [`${prefix}.${verb}`, `${noun} ${text}`]),
+    )
+    .sort(([, a], [, b]) => a.localeCompare(b)),
+);
+
+export function actionLabel(action: string): string {
+  return ACTIONS.get(action) ?? words(action.replace(".", ": "));
+}

@@ -1,0 +1,156 @@
+import { type ReactNode, useId, useState } from "react";
+import { invalidField } from "@/api/errors";
+import { useAll, useApi, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { ErrorNotice } from "@/components/Await";
+import { FormDialog } from "@/components/Dialog";
+import { Checkbox, Field, type FieldProps, SelectField, TextField } from "@/components/Fields";
+import formStyles from "@/components/Form.module.css";
+import type { FormValues } from "@/components/formValues";
+import { WorkspacePicker } from "@/features/workspaces/WorkspacePicker";
+import { words } from "@/text/format";
+import styles from "./Policies.module.css";
+
+export const DAYS: Schema<"Weekday">[] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
+
+/** The plans that a rule matches, from the lowest risk class to the highest. */
+export const RISKS: Record<Schema<"RiskClass">, string> = {
+  no_op: "every plan, even without changes,",
+  tag_only: "a plan with any change",
+  additive: "a plan that changes more than tags",
+  in_place: "a plan that updates resources or does something riskier",
+  replace: "a plan that replaces or destroys resources or widens permissions",
+  destroy: "a plan that destroys resources or data or widens permissions",
+  iam_widening: "a plan that widens permissions or destroys data",
+  stateful_destroy: "a plan that destroys data",
+};
+
+export function ApprovalRuleDialog({ onClose }: { onClose(): void }): ReactNode {
+  const api = useApi();
+  const unit = useUnit();
+  const listId = useId();
+  const [hasWindow, setHasWindow] = useState(false);
+  const facets = useRead("/api/v1/workspaces/facets", {});
+  const users = useAll("/api/v1/users", { query: { business_unit_id: unit.id } });
+  const candidates = users.data?.filter(
+    ({ disabled_at, is_superadmin, memberships }) =>
+      !disabled_at &&
+      (is_superadmin || memberships.some(({ slug, role }) => slug === unit.slug && role !== "viewer")),
+  );
+
+  function create(values: FormValues): Promise<unknown> {
+    const days = values.all<Schema<"Weekday">>("days");
+    if (hasWindow && days.length === 0) throw invalidField("days", "Choose at least one day.");
+    return api.post("/api/v1/approval-rules", {
+      body: {
+        name: values.text("name"),
+        risk_min: values.text<Schema<"RiskClass">>("risk_min"),
+        environment: values.optional("environment"),
+        workspace_id: values.optional("workspace_id"),
+        approvers_min: values.number("approvers_min"),
+        not_author: values.flag("not_author"),
+        approvers: values.all("approvers"),
+        window: hasWindow
+          ? { days, from: values.text("from"), to: values.text("to"), zone: values.text("zone") }
+          : undefined,
+      },
+    });
+  }
+
+  return (
+    <FormDialog title="New approval rule" submit="Create rule" onClose={onClose} onSubmit={create}>
+      <p className="muted">The rule also applies to plans that already await approval.</p>
+      <TextField name="name" label="Name" required />
+      <SelectField
+        name="risk_min"
+        label="Applies to"
+        defaultValue="tag_only"
+        options={Object.entries(RISKS).map(([risk, text]) => [risk, words(text.replace(/,$/, ""))])}
+      />
+      <div className={styles.pair}>
+        <TextField name="environment" label="Environment" list={`${listId}-environments`} />
+        <WorkspacePicker name="workspace_id" label="Workspace" />
+      </div>
+      <Suggestions
+        id={`${listId}-environments`}
+        values={facets.data?.environments.map(({ value }) => value)}
+      />
+      <TextField
+        name="approvers_min"
+        label="Approvals needed"
+        type="number"
+        min={1}
+        max={10}
+        defaultValue={1}
+        required
+      />
+      <Checkbox name="not_author" label="The run's author cannot approve" />
+      <Choices
+        name="approvers"
+        label="Only these users can approve"
+        hint="Choose nobody to accept every operator and admin."
+        options={candidates?.map(({ id, display_name, email }) => [id, display_name ?? email]) ?? []}
+      />
+      <ErrorNotice error={users.error} />
+      <Checkbox
+        name="has_window"
+        label="Accept approvals only at certain times"
+        onChange={(event) => setHasWindow(event.target.checked)}
+      />
+      {hasWindow && (
+        <>
+          <Choices
+            name="days"
+            label="Days"
+            options={DAYS.map((day) => [day, words(day)])}
+            initial={DAYS.slice(0, 5)}
+          />
+          <div className={styles.pair}>
+            <TextField name="from" label="From" type="time" defaultValue="09:00" required />
+            <TextField name="to" label="Until" type="time" defaultValue="17:00" required />
+          </div>
+          <TextField
+            name="zone"
+            label="Time zone"
+            list={`${listId}-zones`}
+            defaultValue={Intl.DateTimeFormat().resolvedOptions().timeZone}
+            required
+          />
+          <Suggestions id={`${listId}-zones`} values={Intl.supportedValuesOf("timeZone")} />
+        </>
+      )}
+    </FormDialog>
+  );
+}
+
+function Suggestions({ id, values }: { id: string; values?: string[] }): ReactNode {
+  return (
+    <datalist id={id}>
+      {values?.map((value) => (
+        <option key={value} value={value} />
+      ))}
+    </datalist>
+  );
+}
+
+function Choices({
+  options,
+  initial,
+  ...field
+}: FieldProps & { options: [string, string][]; initial?: string[] }): ReactNode {
+  return (
+    <Field {...field}>
+      {({ id, ...control }) => (
+        <div id={id} className={styles.choices} role="group" aria-label={field.label}>
+          {options.map(([value, label]) => (
+            <label key={value} className={formStyles.checkbox}>
+              <input type="checkbox" {...control} value={value} defaultChecked={initial?.includes(value)} />
+              {label}
+            </label>
+          ))}
+        </div>
+      )}
+    </Field>
+  );
+}

@@ -1,0 +1,95 @@
+import { Fragment, type ReactNode } from "react";
+import { useApi, usePages } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { Empty } from "@/components/Await";
+import { DialogButton, FormDialog } from "@/components/Dialog";
+import { Section } from "@/components/Page";
+import { PagedTable } from "@/components/Table";
+import { UserName, useUserNames } from "@/features/audit/UserName";
+import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
+import { count, words } from "@/text/format";
+import { ApprovalRuleDialog, DAYS, RISKS } from "./ApprovalRuleDialog";
+
+export function ApprovalRules(): ReactNode {
+  const api = useApi();
+  const canEdit = useUnit().can("administer_gates");
+  const names = useUserNames();
+  return (
+    <Section
+      title="Approval rules"
+      description="A plan must satisfy every rule that matches it. If none does, one operator can approve it."
+      actions={
+        canEdit && (
+          <DialogButton variant="primary" icon="plus" label="New rule">
+            {(close) => <ApprovalRuleDialog onClose={close} />}
+          </DialogButton>
+        )
+      }
+    >
+      <PagedTable
+        label="Approval rules"
+        query={usePages("/api/v1/approval-rules", {})}
+        rowKey={({ id }) => id}
+        empty={
+          <Empty
+            title="No approval rules"
+            command={
+              canEdit ? "plumb approval-rule create two-for-destroy --risk destroy --approvers 2" : undefined
+            }
+          >
+            Operators can approve any run alone, including their own.
+          </Empty>
+        }
+        columns={[
+          { header: "Name", cell: ({ name }) => <strong>{name}</strong> },
+          { header: "Rule", cell: (rule) => <Sentences rule={rule} names={names} /> },
+          canEdit && {
+            header: "",
+            cell: ({ id, name }) => (
+              <DialogButton small label="Delete" aria-label={`Delete ${name}`}>
+                {(close) => (
+                  <FormDialog
+                    title={`Delete ${name}?`}
+                    submit="Delete rule"
+                    danger
+                    onClose={close}
+                    onSubmit={() => api.delete("/api/v1/approval-rules/{id}", { path: { id } })}
+                  >
+                    <p>The rule stops applying at once, also to plans that already await approval.</p>
+                  </FormDialog>
+                )}
+              </DialogButton>
+            ),
+          },
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Sentences({ rule, names }: { rule: Schema<"ApprovalRule">; names: Map<string, string> }): ReactNode {
+  const { workspace_id, environment, risk_min, approvers_min = 1, approvers = [], not_author, window } = rule;
+  const days = DAYS.filter((day) => window?.days.includes(day)).map(words);
+  return (
+    <>
+      <p>
+        In {workspace_id ? <WorkspaceLink id={workspace_id} /> : "every workspace"}
+        {environment && ` of the ${environment} environment`}, {RISKS[risk_min]} needs{" "}
+        <strong>{count(approvers_min, "approval")}</strong>.
+      </p>
+      <p className="muted">
+        {approvers.map((id, index) => (
+          <Fragment key={id}>
+            {index === 0 ? "Only " : index === approvers.length - 1 ? " and " : ", "}
+            <UserName id={id} names={names} />
+          </Fragment>
+        ))}
+        {approvers.length > 0 && " can approve. "}
+        {not_author && "The run's author cannot approve. "}
+        {window &&
+          `Approvals are accepted ${days.length === DAYS.length ? "every day" : `on ${days.join(", ")}`} from ${window.from} to ${window.to}${window.to < window.from ? " the next day" : ""} (${window.zone}).`}
+      </p>
+    </>
+  );
+}

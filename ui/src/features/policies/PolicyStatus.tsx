@@ -1,0 +1,46 @@
+import type { ReactNode } from "react";
+import { useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { LinkButton } from "@/components/Button";
+import { Notice, Status } from "@/components/Status";
+
+export const SEVERITIES: Record<Schema<"Severity">, string> = { block: "Block", warn: "Warn", info: "Info" };
+
+export function CheckStatus({ check }: { check: Schema<"PolicyCheck"> }): ReactNode {
+  if (check.status === "refused") return <Status tone="danger">Invalid</Status>;
+  if (check.status === "passed") return <Status tone="good">Valid</Status>;
+  return <Status icon="clock">Validating</Status>;
+}
+
+export function PolicyStatus({ policy }: { policy: Schema<"Policy"> }): ReactNode {
+  if (!policy.enabled) return <Status icon="dash">Disabled</Status>;
+  if (policy.check.status === "passed") return <Status tone="good">Enabled</Status>;
+  return <CheckStatus check={policy.check} />;
+}
+
+/** The policy gate's settings, if the user may read them. */
+export function usePolicyGate(): Schema<"OpaView"> | undefined {
+  return useRead("/api/v1/integrations/opa", {}, { enabled: useUnit().can("read_integrations") }).data;
+}
+
+/** Says so if an enabled policy cannot block a run. */
+export function GateNotice(): ReactNode {
+  const unit = useUnit();
+  const mode = usePolicyGate()?.mode;
+  if (!mode || mode === "enforce") return null;
+  return (
+    <Notice
+      tone={mode === "off" ? "warning" : "info"}
+      actions={
+        <LinkButton small href={unit.path("policies", { tab: "gates" })}>
+          Gate settings
+        </LinkButton>
+      }
+    >
+      {mode === "off"
+        ? "The policy gate is off, so runs do not evaluate any policy."
+        : "The policy gate only warns, so findings do not block runs."}
+    </Notice>
+  );
+}
