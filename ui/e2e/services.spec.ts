@@ -1,9 +1,11 @@
 import { execFileSync } from "node:child_process";
-import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import type { Page } from "@playwright/test";
-import { examplesUrl, type Installation } from "../seed/lib/installation";
-import { apiAs, expect, orderInstance, signIn, test } from "./harness";
+import { apiAs, expect, orderInstance, signIn, test as base } from "./harness";
 import { inspect } from "./inspect";
 
 const MARKUP = "<img src=x onerror=alert(1)>";
@@ -12,7 +14,7 @@ const button = (page: Page, name: string | RegExp) => page.getByRole("button", {
 const openTab = (page: Page, name: string) => page.getByRole("tab", { name, exact: true }).click();
 const lastEvent = (page: Page) => page.getByRole("table", { name: "Events" }).getByRole("row").nth(1);
 
-const SECRET = `apiVersion: v1
+const TEMPLATE = `apiVersion: v1
 kind: Secret
 metadata: { name: "{{ .Release.Name }}-auth" }
 stringData: { password: "open-sesame-{{ .Values.auth.user }}" }
@@ -23,30 +25,40 @@ metadata: { name: "{{ .Release.Name }}" }
 data: { version: "{{ .Chart.Version }}" }
 `;
 
-/** Adds versions of the chart `cache` to the emulator's chart repository. Version 2.0.0 cannot be rendered. */
-function publishCharts({ dir }: Installation): void {
-  const [source, charts] = [join(dir, "examples/cache"), join(dir, "examples/charts")];
-  mkdirSync(join(source, "templates"), { recursive: true });
-  const entries = ["1.0.0", "2.0.0", "2.0.1"].map((version) => {
-    const file = `cache-${version}.tgz`;
-    writeFileSync(join(source, "Chart.yaml"), `apiVersion: v2\nname: cache\nversion: ${version}\n`);
-    writeFileSync(join(source, "values.yaml"), "auth: { user: nobody }\n");
-    writeFileSync(
-      join(source, "templates/all.yaml"),
-      version === "2.0.0" ? '{{ fail "this version is broken" }}' : SECRET,
-    );
-    execFileSync("tar", ["-czf", join(charts, file), "-C", join(source, ".."), "cache"]);
-    return { apiVersion: "v2", name: "cache", version, urls: [file] };
+/** The files of a chart repository with three versions of `cache`. Version 2.0.0 cannot be rendered. */
+function chartFiles(dir: string): Map<string, string | Buffer> {
+  const files = new Map<string, string | Buffer>();
+  const write = (path: string, text: string) => writeFileSync(join(dir, "cache", path), text);
+  mkdirSync(join(dir, "cache/templates"), { recursive: true });
+  write("values.yaml", "auth: { user: nobody }\n");
+  const cache = ["1.0.0", "2.0.0", "2.0.1"].map((version) => {
+    write("Chart.yaml", `apiVersion: v2\nname: cache\nversion: ${version}\n`);
+    write("templates/all.yaml", version === "2.0.0" ? '{{ fail "this version is broken" }}' : TEMPLATE);
+    files.set(`/cache-${version}.tgz`, execFileSync("tar", ["-czf", "-", "-C", dir, "cache"]));
+    return { apiVersion: "v2", name: "cache", version, urls: [`cache-${version}.tgz`] };
   });
-  appendFileSync(join(charts, "index.yaml"), `  cache: ${JSON.stringify(entries)}\n`);
+  return files.set("/index.yaml", JSON.stringify({ apiVersion: "v1", entries: { cache } }));
 }
 
-const catalogWith = (installation: Installation, version: string) => `services:
+const test = base.extend<{ chartsUrl: string }>({
+  // eslint-disable-next-line no-empty-pattern -- Playwright reads a fixture's dependencies from this parameter.
+  chartsUrl: async ({}, provide, testInfo) => {
+    const files = chartFiles(testInfo.outputPath("charts"));
+    const server = createServer(({ url = "" }, response) =>
+      response.writeHead(files.has(url) ? 200 : 404).end(files.get(url)),
+    );
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    await provide(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+    server.close();
+  },
+});
+
+const catalogWith = (chartsUrl: string, version: string) => `services:
   cache:
     description: A cache ${MARKUP}
     helm:
       chart: cache
-      repo: ${examplesUrl(installation)}/charts
+      repo: ${chartsUrl}
       version: ${version}
       cluster: local
     sizes:
@@ -132,41 +144,43 @@ test("a viewer reads an instance and its runs, and can change nothing", async ({
   expect(forbidden).toEqual([]);
 });
 
-test("a new installation explains each empty tab", async ({ page, startEmpty }) => {
-  const own = await startEmpty();
-  await signIn(page, own.superadmin, own.url);
-  await page.goto(`${own.url}/u/default/services`);
-  for (const [tab, name, text] of [
-    ["Catalog", "catalog", "The catalog has no services"],
-    ["Fleet", "fleet", "No services to roll out"],
-    ["Previews", "previews", "No previews"],
-    ["Catalog history", "history", "No catalog has been applied"],
-  ] as const) {
-    await openTab(page, tab);
-    await expect(page.getByText(text)).toBeVisible();
-    await inspect(page, `services-${name}-empty`, { filled: false });
-  }
-  await page.getByRole("link", { name: "Publish a service" }).click();
-  await button(page, "Review changes").click();
-  await expect(button(page, "Apply as version 1")).toBeVisible();
-});
-
 // A halted rollout appears on every business unit's home page, so this test has its own installation.
-test("a broken version halts a rollout until the catalog is fixed", async ({ page, startEmpty }) => {
-  const own = await startEmpty({ args: ["--examples"] });
+test("a broken version halts a rollout until the catalog is fixed", async ({
+  page,
+  startEmpty,
+  chartsUrl,
+}) => {
+  const own = await startEmpty();
   const api = await apiAs(own.url, own.superadmin, "default");
-  publishCharts(own);
+  await api.POST("/api/v1/clusters", { body: { name: "local", kubeconfig: own.kubeconfig } });
   await signIn(page, own.superadmin, own.url);
   const editor = page.getByLabel("Catalog file");
   const rollout = page.getByRole("row", { name: /^cache/ });
   async function review(version: string): Promise<void> {
-    await editor.fill(catalogWith(own, version));
+    await editor.fill(catalogWith(chartsUrl, version));
     await button(page, "Review changes").click();
   }
 
+  await test.step("start without a catalog", async () => {
+    await page.goto(`${own.url}/u/default/services`);
+    for (const [tab, name, text] of [
+      ["Catalog", "catalog", "The catalog has no services"],
+      ["Fleet", "fleet", "No services to roll out"],
+      ["Previews", "previews", "No previews"],
+      ["Catalog history", "history", "No catalog has been applied"],
+    ] as const) {
+      await openTab(page, tab);
+      await expect(page.getByText(text)).toBeVisible();
+      await inspect(page, `services-${name}-empty`, { filled: false });
+    }
+    await page.getByRole("link", { name: "Publish a service" }).click();
+    await button(page, "Review changes").click();
+    await expect(button(page, "Apply as version 1")).toBeVisible();
+    await button(page, "Close").click();
+  });
+
   await test.step("publish a service", async () => {
-    await page.goto(`${own.url}/u/default/services/catalog`);
-    await editor.fill(catalogWith(own, "1.0.0").replace("sizes", "sises"));
+    await editor.fill(catalogWith(chartsUrl, "1.0.0").replace("sizes", "sises"));
     await button(page, "Review changes").click();
     await expect(editor).toHaveAccessibleDescription(/Line 9 .*unknown key `sises`/);
     await inspect(page, "services-editor");
@@ -179,8 +193,8 @@ test("a broken version halts a rollout until the catalog is fixed", async ({ pag
 
     await api.PUT("/api/v1/catalog", { body: { catalog: "services: {}" } });
     await review("1.0.0");
-    await expect(page.getByText("Version 2 was applied while you were editing")).toBeVisible();
-    await button(page, "Apply as version 3").click();
+    await expect(page.getByText("Version 1 was applied while you were editing")).toBeVisible();
+    await button(page, "Apply as version 2").click();
     await expect(page.getByRole("region", { name: "cache" })).toContainText(MARKUP);
   });
 
@@ -211,7 +225,7 @@ test("a broken version halts a rollout until the catalog is fixed", async ({ pag
     await page.getByRole("link", { name: "Edit catalog" }).click();
     await review("2.0.0");
     await expect(page.getByText("Upgrades 2 instances after you resume the paused rollout")).toBeVisible();
-    await button(page, "Apply as version 4").click();
+    await button(page, "Apply as version 3").click();
     await button(page, "Resume cache").click();
     await button(page, "Resume rollout").click();
     await api.POST("/api/v1/instances", { body: { service_type: "cache", size: "small" } });
@@ -231,7 +245,7 @@ test("a broken version halts a rollout until the catalog is fixed", async ({ pag
     await button(page, "Preview upgrades").click();
     await expect(page.getByText("Previewed 2 instances in 1 group")).toBeVisible();
     await inspect(page, "services-review");
-    await button(page, "Apply as version 5").click();
+    await button(page, "Apply as version 4").click();
     await button(page, "Resume cache").click();
     await page.getByLabel("Reason").fill("Fixed in 2.0.1");
     await button(page, "Resume rollout").click();
@@ -251,11 +265,11 @@ test("a broken version halts a rollout until the catalog is fixed", async ({ pag
     await expect(page.getByText("ConfigMap {namespace}/{release}: data.version")).toBeVisible();
     await inspect(page, "services-previews");
     await openTab(page, "Catalog history");
-    await expect(page.getByRole("region", { name: "Version 5" })).toContainText("2.0.1");
+    await expect(page.getByRole("region", { name: "Version 4" })).toContainText("2.0.1");
     await inspect(page, "services-history");
-    await page.getByRole("link", { name: "Version 3" }).click();
+    await page.getByRole("link", { name: "Version 2" }).click();
     await page.getByRole("link", { name: "Restore…" }).click();
-    await expect(page.getByText("This is version 3.")).toBeVisible();
-    await expect(editor).toHaveValue(catalogWith(own, "1.0.0"));
+    await expect(page.getByText("This is version 2.")).toBeVisible();
+    await expect(editor).toHaveValue(catalogWith(chartsUrl, "1.0.0"));
   });
 });

@@ -1,6 +1,6 @@
 import { useBlocker } from "@tanstack/react-router";
 import { type ReactNode, useId, useRef, useState } from "react";
-import { ApiError, hasStatus } from "@/api/errors";
+import { ApiError } from "@/api/errors";
 import { UnitSlug, useApi, useLoad } from "@/api/queries";
 import type { Api } from "@/api/transport";
 import { useGoTo, useSearch } from "@/app/location";
@@ -96,10 +96,9 @@ function Editor({ draft }: { draft: Draft }): ReactNode {
       const { services } = await api.post("/api/v1/catalog/diff", { body: { catalog } });
       setReview({ catalog, current, services, isOvertaken: (current?.version ?? 0) !== draft.basedOn });
     } catch (error) {
-      const found =
-        hasStatus(error, 400, 422) && /^(?:`catalog`: )?(.*) \(line (\d+)\)$/s.exec(error.message);
-      if (!found) throw error;
-      setDiagnostics([{ message: found[1] ?? "", line: Number(found[2]) }]);
+      if (!(error instanceof ApiError) || error.field !== "catalog") throw error;
+      const [message = "", line] = error.message.replace("`catalog`: ", "").split(/ \(line (\d+)\)\.?$/);
+      setDiagnostics([{ message, line: line ? Number(line) : undefined }]);
     }
   }
 

@@ -35,7 +35,11 @@ export function FleetTab(): ReactNode {
 
 function poll(fleet: Schema<"Fleet"> | undefined): number {
   const isActive = fleet?.services.some(
-    ({ in_flight, behind, rollout }) => in_flight > 0 || (behind > 0 && rollout.state === "rolling"),
+    ({ in_flight, behind, rollout, instances }) =>
+      in_flight > 0 ||
+      instances.requested ||
+      instances.provisioning ||
+      (behind > 0 && rollout.state === "rolling"),
   );
   return isActive ? POLL_ACTIVE_MS : POLL_LIST_MS;
 }

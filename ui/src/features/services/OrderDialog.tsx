@@ -120,6 +120,6 @@ function choiceLabel(value: unknown): string {
 
 function rangeOf({ type, minimum, maximum }: InputSchema): string {
   const from = minimum === undefined ? "" : ` from ${minimum}`;
-  const to = maximum === undefined ? "" : ` up to ${maximum}`;
+  const to = maximum === undefined ? "" : ` ${from ? "to" : "up to"} ${maximum}`;
   return `${type === "integer" ? "A whole number" : "A number"}${from}${to}`;
 }

@@ -18,7 +18,7 @@ export default function ServicesPage(): ReactNode {
   return (
     <Page
       title="Services"
-      description="Order a Helm release or a Terraform module from the catalog. Plumbline installs it, upgrades it and deletes it when it expires."
+      description="Helm releases and Terraform modules that you can order. Plumbline installs and upgrades them."
       actions={ownsCatalog && <LinkButton href={unit.path("services/catalog")}>Edit catalog</LinkButton>}
     >
       <Tabs

@@ -42,5 +42,7 @@ test.each([
   ['/backup: "days" is a required property', "inputs/backup/days"],
   ["{} has less than 1 property", "inputs"],
 ])("the error %s belongs to %s", (reason, field) => {
-  expect(atInput(invalidField("inputs", `\`inputs\`: ${reason}`), inputsOf(schema))).toMatchObject({ field });
+  expect(atInput(invalidField("inputs", `\`inputs\`: ${reason}.`), inputsOf(schema))).toMatchObject({
+    field,
+  });
 });

@@ -72,7 +72,9 @@ export function atInput(error: unknown, inputs: Input[]): unknown {
   for (const { name, path } of inputs) {
     if (text.startsWith(`${name}: `)) return invalidField(name, text.slice(name.length + 2));
     if (text.startsWith(`${name}/`)) return invalidField(name, `Item ${text.slice(name.length + 1)}`);
-    if (text === `${nameOf(path.slice(0, -1))}: ${JSON.stringify(path.at(-1))} is a required property`) {
+    if (
+      text.startsWith(`${nameOf(path.slice(0, -1))}: ${JSON.stringify(path.at(-1))} is a required property`)
+    ) {
       return invalidField(name, "Enter a value.");
     }
   }
