@@ -19,7 +19,7 @@ export function DriftResult({ drift }: { drift: Schema<"WorkspaceDrift"> }): Rea
     <span className="row">
       {status === "drifted" && <Status tone="warning">Drifted</Status>}
       {status === "unknown" && <Status icon="dash">Not checked</Status>}
-      {status === "clean" && !staleReason && <Status tone="good">Clean</Status>}
+      {status === "clean" && !staleReason && <Status tone="good">No drift</Status>}
       {status !== "unknown" && staleReason && <Status icon="clock">Stale</Status>}
       {drift.is_checking && (
         <Status tone="info" icon="running">

@@ -33,8 +33,8 @@ export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }
             </div>
             <div className="row">
               {report.has_drift && unit.can("apply_runs") && (
-                <DialogButton label="Start a run">
-                  {(close) => <StartRunDialog workspace={workspace} onClose={close} />}
+                <DialogButton label="Revert drift">
+                  {(close) => <StartRunDialog workspace={workspace} command="apply" onClose={close} />}
                 </DialogButton>
               )}
               {unit.can("plan_runs") && (
@@ -56,7 +56,8 @@ export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }
           )}
           {report.drift_status === "unknown" ? (
             <Empty title="No drift report yet" command={`plumb drift scan ${workspace.id}`}>
-              A drift check plans this workspace to find what differs from its configuration. It changes nothing.
+              A drift check plans this workspace to find what differs from its configuration. It changes
+              nothing.
             </Empty>
           ) : (
             <Report report={report} workspace={workspace} />
@@ -79,7 +80,11 @@ function Report({
   const found = COUNTED_KINDS.filter((kind) => counts[kind] > 0).map(
     (kind) => `${number(counts[kind])} ${kind}`,
   );
-  const untracked = unit.path("inventory", { tab: "assets", iac_status: "unmanaged", ...locationOf(workspace) });
+  const untracked = unit.path("inventory", {
+    tab: "assets",
+    iac_status: "unmanaged",
+    ...locationOf(workspace),
+  });
   return (
     <>
       <Facts
@@ -111,5 +116,7 @@ function Report({
 /** The inventory filter for the assets that count as untracked. Only AWS counts them by region. */
 function locationOf(workspace: Schema<"Workspace">): { account_id: string; region?: string } {
   const account = workspace.azure_subscription_id ?? workspace.gcp_project_id;
-  return account ? { account_id: account } : { account_id: workspace.aws_account_id, region: workspace.region };
+  return account
+    ? { account_id: account }
+    : { account_id: workspace.aws_account_id, region: workspace.region };
 }

@@ -1,0 +1,62 @@
+import type { ReactNode } from "react";
+import { number } from "@/text/format";
+import styles from "./Bars.module.css";
+import { Link } from "./Link";
+import type { Tone } from "./Status";
+
+export interface Part {
+  label: string;
+  value: number;
+  /** The list of what the value counts. */
+  href: string;
+  meaning?: string;
+  /** Without a tone, the value is no share of the total and appears only in the legend. */
+  tone?: Tone;
+  /** Tells apart two parts of the same tone. */
+  isHollow?: boolean;
+}
+
+/** Shares of a total, for sighted users. The same numbers and links must be beside it as text. */
+export function Bar({ parts, scale = 1 }: { parts: Part[]; scale?: number }): ReactNode {
+  return (
+    <div className={styles.bar} style={{ width: `${scale * 100}%` }} aria-hidden>
+      {parts
+        .filter(({ tone, value }) => tone && value > 0)
+        .map(({ label, value, href, tone, isHollow }) => (
+          <Link
+            key={label}
+            href={href}
+            tabIndex={-1}
+            title={`${label}: ${number(value)}`}
+            className={styles.fill}
+            data-tone={tone}
+            data-hollow={isHollow}
+            style={{ flexGrow: value }}
+          />
+        ))}
+    </div>
+  );
+}
+
+/** A bar with a legend whose entries are links. */
+export function BarChart({ parts }: { parts: Part[] }): ReactNode {
+  return (
+    <div className={styles.chart}>
+      <Bar parts={parts} />
+      <ul className={styles.legend}>
+        {parts.map(({ label, value, href, meaning, tone, isHollow }) => (
+          <li key={label}>
+            <Link href={href}>
+              <strong>{number(value)}</strong>{" "}
+              <span>
+                {tone && <i className={styles.fill} data-tone={tone} data-hollow={isHollow} />}
+                {label}
+              </span>
+            </Link>
+            <p className="muted small">{meaning}</p>
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}
