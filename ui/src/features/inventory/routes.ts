@@ -1,0 +1,5 @@
+import type { PageRoute } from "@/app/location";
+
+export default [
+  { scope: "unit", path: "inventory", load: () => import("./InventoryPage") },
+] satisfies PageRoute[];
