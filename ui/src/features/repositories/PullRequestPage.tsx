@@ -1,0 +1,174 @@
+import { type ReactNode, useState } from "react";
+import { POLL_ACTIVE_MS, POLL_LIST_MS, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { useParam } from "@/app/location";
+import { useUnit } from "@/app/user";
+import { Await, Empty } from "@/components/Await";
+import { Button } from "@/components/Button";
+import { ExternalLink, Link } from "@/components/Link";
+import { Facts, Page, Section } from "@/components/Page";
+import { Notice, Tag } from "@/components/Status";
+import { Table } from "@/components/Table";
+import { ChangeCounts } from "@/features/runs/ChangeCounts";
+import { RunStatus } from "@/features/runs/RunStatus";
+import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
+import { money, number, shortSha } from "@/text/format";
+import { PullRequestStatus } from "./PullRequests";
+
+type PullRequest = Schema<"PullRequest">;
+type Affected = Schema<"PullRequestWorkspace">;
+
+/** A pull request has only the IDs of its runs, so each run is a request. */
+const WORKSPACES_PER_PAGE = 10;
+
+const NOTES = [
+  ["is_outdated", "Outdated", "The target branch or the state has changed since the plan."],
+  ["is_provisional", "Provisional", "The apply of an upstream workspace may change this plan."],
+  ["is_held", "Held", "Other applies wait until the pull request is merged or closed."],
+  ["is_removed", "Directory removed", "No resources are destroyed for that."],
+] as const;
+
+const APPLY_MODES: Record<Affected["apply_mode"], string> = {
+  after_merge: "After the merge",
+  before_merge: "Before or after the merge",
+  plan_only: "Plan only",
+};
+
+export default function PullRequestPage(): ReactNode {
+  const unit = useUnit();
+  const query = useRead(
+    "/api/v1/pull-requests/{id}",
+    { path: { id: useParam("id") } },
+    { poll: POLL_LIST_MS },
+  );
+  const pull = query.data;
+  return (
+    <Page
+      title={pull ? `#${pull.number} ${pull.title}` : "Pull request"}
+      crumbs={[
+        ["Repositories", unit.path("repositories")],
+        ["Pull requests", unit.path("repositories", { tab: "pull-requests" })],
+      ]}
+      status={pull && <PullRequestStatus pull={pull} />}
+    >
+      <Await query={query}>{(pull) => <Details pull={pull} />}</Await>
+    </Page>
+  );
+}
+
+function Details({ pull }: { pull: PullRequest }): ReactNode {
+  const commit = (sha?: string | null) => sha && <code title={sha}>{shortSha(sha)}</code>;
+  return (
+    <>
+      {pull.notice && <Notice title="Plans do not start automatically">{pull.notice}</Notice>}
+      {pull.report_error && (
+        <Notice tone="warning" title="The comment or a commit status could not be published">
+          {pull.report_error}
+        </Notice>
+      )}
+      <Facts
+        items={[
+          ["On the forge", <ExternalLink href={pull.url}>{pull.url}</ExternalLink>],
+          ["Author", pull.author],
+          [
+            "Branch",
+            <>
+              <code>{pull.head_branch}</code> into <code>{pull.base_branch}</code>
+            </>,
+          ],
+          ["Head", commit(pull.head_sha)],
+          ["Merge commit", commit(pull.merge_commit_sha)],
+        ]}
+      />
+      <Workspaces pull={pull} />
+    </>
+  );
+}
+
+function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
+  const [limit, setLimit] = useState(WORKSPACES_PER_PAGE);
+  const isOpen = pull.status === "open";
+  return (
+    <Section
+      title="Affected workspaces"
+      description={
+        isOpen &&
+        pull.workspaces.length > 0 &&
+        "Open a plan to review it. Its approval carries over the merge if the merged code gives an equivalent plan."
+      }
+    >
+      <Table
+        label="Affected workspaces"
+        rows={pull.workspaces.slice(0, limit)}
+        rowKey={(workspace) => workspace.workspace_id}
+        empty={<Empty title="No opted-in workspace is affected" />}
+        columns={[
+          {
+            header: "Workspace",
+            cell: (workspace) => (
+              <div className="stack tight">
+                <div>
+                  <WorkspaceLink id={workspace.workspace_id} name={workspace.name} />{" "}
+                  <span className="muted">{workspace.environment}</span>
+                </div>
+                {NOTES.filter(([flag]) => workspace[flag]).map(([flag, label, meaning]) => (
+                  <p key={flag} className="muted small">
+                    <Tag tone="warning">{label}</Tag> {meaning}
+                  </p>
+                ))}
+              </div>
+            ),
+          },
+          {
+            header: "Plan",
+            cell: ({ plan_run_id: id }) =>
+              id ? <RunSummary id={id} /> : <span className="muted">Not planned</span>,
+          },
+          {
+            header: "Apply",
+            cell: ({ apply_run_id: id, apply_mode: mode }) =>
+              id ? (
+                <RunSummary id={id} />
+              ) : (
+                <span className="muted">{isOpen ? APPLY_MODES[mode] : "No run"}</span>
+              ),
+          },
+        ]}
+      />
+      {pull.workspaces.length > limit && (
+        <div className="row">
+          <Button onPress={() => setLimit(limit + WORKSPACES_PER_PAGE)}>Show more</Button>
+          <span className="muted">
+            Showing {number(limit)} of {number(pull.workspaces.length)}.
+          </span>
+        </div>
+      )}
+    </Section>
+  );
+}
+
+function RunSummary({ id }: { id: string }): ReactNode {
+  const unit = useUnit();
+  const { data: run, error } = useRead(
+    "/api/v1/runs/{id}",
+    { path: { id } },
+    {
+      poll: (run) =>
+        !run?.completed_at && (run?.status === "awaiting_approval" ? POLL_LIST_MS : POLL_ACTIVE_MS),
+    },
+  );
+  const cost = run?.cost_change;
+  return (
+    <>
+      <div className="row">
+        {run && <RunStatus run={run} />}
+        <Link href={unit.path(`runs/${id}`)}>View run</Link>
+      </div>
+      <div className="row small">
+        {run?.plan_summary && <ChangeCounts summary={run.plan_summary} />}
+        {cost && cost.monthly !== 0 && `${money(cost.monthly, cost.currency, { signed: true })} a month`}
+        {error?.message}
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,98 @@
+import type { ReactNode } from "react";
+import { useAll, useApi } from "@/api/queries";
+import { Await } from "@/components/Await";
+import { FormDialog } from "@/components/Dialog";
+import { Checkbox, SelectField, TextArea } from "@/components/Fields";
+import type { FormValues } from "@/components/formValues";
+import { type Forge, FORGES, type Repository } from "./repositories";
+
+export function SettingsDialog({
+  repository,
+  onClose,
+}: {
+  repository: Repository;
+  onClose(): void;
+}): ReactNode {
+  const api = useApi();
+  const save = (values: FormValues) =>
+    api.patch("/api/v1/repositories/{id}", {
+      path: { id: repository.id },
+      version: values.version,
+      body: {
+        forge: values.text<Forge>("forge"),
+        // The field is missing until the credentials have loaded.
+        api_credential_id:
+          values.all("api_credential_id").length > 0
+            ? (values.optional("api_credential_id") ?? null)
+            : undefined,
+        allow_forks: values.flag("allow_forks"),
+        show_diffs: values.flag("show_diffs"),
+        trusted_bots: values.lines("trusted_bots"),
+      },
+    });
+  return (
+    <FormDialog
+      title={`Settings of ${repository.key}`}
+      submit="Save"
+      version={repository.version}
+      onSubmit={save}
+      onClose={onClose}
+    >
+      <SelectField
+        name="forge"
+        label="Forge"
+        hint="Plain Git stops all use of the forge’s API, including pull requests."
+        options={Object.entries(FORGES)}
+        defaultValue={repository.forge}
+      />
+      <CredentialField current={repository.api_credential_id} canClear />
+      <Checkbox
+        name="allow_forks"
+        label="Allow plans of pull requests from forks"
+        hint="An operator starts each one with a comment that names the commit. It gets the same credentials as any other plan."
+        defaultChecked={repository.allow_forks}
+      />
+      <Checkbox
+        name="show_diffs"
+        label="Show attribute diffs in comments"
+        hint="Everyone who can read the pull request sees them, with sensitive values hidden. Private repositories only."
+        defaultChecked={repository.show_diffs}
+      />
+      <TextArea
+        name="trusted_bots"
+        label="Trusted bots"
+        mono
+        hint="One login per line. Their pull requests are planned automatically."
+        defaultValue={repository.trusted_bots.join("\n")}
+      />
+    </FormDialog>
+  );
+}
+
+/** Connecting can replace the API credential, but only an edit can clear it. */
+export function CredentialField({
+  current,
+  canClear,
+}: {
+  current?: string | null;
+  canClear: boolean;
+}): ReactNode {
+  return (
+    <Await query={useAll("/api/v1/git-credentials", { query: { limit: 200 } })}>
+      {(credentials) => (
+        <SelectField
+          name="api_credential_id"
+          label="API credential"
+          hint="A credential that you choose here is used for nothing else, so a private repository needs another for cloning."
+          options={[
+            ...(canClear || !current ? [["", "The credential that clones the repository"] as const] : []),
+            ...credentials
+              .filter(({ kind }) => kind !== "ssh_key")
+              .map(({ id, name, host }) => [id, `${name} (${host})`] as const),
+          ]}
+          defaultValue={current ?? ""}
+        />
+      )}
+    </Await>
+  );
+}

@@ -1,0 +1,84 @@
+import { type ReactNode, useEffect } from "react";
+import { queryClient, useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
+import { Await } from "@/components/Await";
+import { Notice, Status } from "@/components/Status";
+import { count } from "@/text/format";
+
+const POLL_MS = 1_000;
+
+/** The result of a sync task, which the OpenAPI document leaves untyped. */
+interface SyncResult {
+  runs_started: number;
+  error?: string | null;
+  webhook_error?: string | null;
+}
+
+const isFinished = (task?: Schema<"TaskView">) =>
+  Boolean(task && !["queued", "running"].includes(task.status));
+
+interface Props {
+  taskId: string;
+  /** If the task also registers a webhook: how to add it manually, should that fail. */
+  manualSetup?: ReactNode;
+}
+
+/** Follows a sync task, and shows what it did. */
+export function SyncOutcome({ taskId, manualSetup }: Props): ReactNode {
+  const query = useRead(
+    "/api/v1/tasks/{id}",
+    { path: { id: taskId } },
+    { poll: (task) => !isFinished(task) && POLL_MS },
+  );
+  const hasFinished = isFinished(query.data);
+  useEffect(() => {
+    if (hasFinished) void queryClient.invalidateQueries();
+  }, [hasFinished]);
+  return (
+    <div className="stack" role="status">
+      <Await query={query}>
+        {(task) =>
+          task.status === "done" ? (
+            <Result result={task.result as SyncResult} manualSetup={manualSetup} />
+          ) : hasFinished ? (
+            <Notice tone="danger" title="The sync did not finish">
+              {task.last_error ?? `The task ended as ${task.status}.`}
+            </Notice>
+          ) : (
+            <div>
+              <Status tone="info" icon="running">
+                Syncing…
+              </Status>
+              {task.last_error && <p className="muted prose">Retrying after an error: {task.last_error}</p>}
+            </div>
+          )
+        }
+      </Await>
+    </div>
+  );
+}
+
+function Result({ result, manualSetup }: { result: SyncResult; manualSetup: ReactNode }): ReactNode {
+  const started =
+    result.runs_started > 0 ? `Started ${count(result.runs_started, "run")}.` : "No run was started.";
+  return (
+    <>
+      {result.webhook_error ? (
+        <Notice tone="warning" title="The webhook could not be registered">
+          <p className="prose">{result.webhook_error}</p>
+          {manualSetup}
+        </Notice>
+      ) : (
+        manualSetup && <Notice tone="good">The webhook is registered.</Notice>
+      )}
+      {result.error ? (
+        <Notice tone="danger" title="The sync failed">
+          <p className="prose">{result.error}</p>
+          <p>{started}</p>
+        </Notice>
+      ) : (
+        <Notice tone="good">Synced. {started}</Notice>
+      )}
+    </>
+  );
+}
