@@ -1,14 +1,28 @@
 import type { ReactNode } from "react";
 import { Checkbox, Field, SelectField, TextArea, TextField } from "@/components/Fields";
 import { Status, Tag } from "@/components/Status";
-import { number } from "@/text/format";
-import { type AnyField, choicesOf, type Masked, optionLabel, removalOf, textOf, valueOf } from "./fieldSpecs";
+import {
+  type AnyField,
+  choicesOf,
+  inSentence,
+  type Masked,
+  optionLabel,
+  removalOf,
+  textOf,
+  valueOf,
+} from "./fieldSpecs";
 import styles from "./Settings.module.css";
 
 /** The controls of a form that edits `current`, or creates an object without it. */
-export function SpecFields({ fields, current }: { fields: readonly AnyField[]; current?: object }): ReactNode {
+export function SpecFields({
+  fields,
+  current,
+}: {
+  fields: readonly AnyField[];
+  current?: object;
+}): ReactNode {
   return fields.map((field) => (
-    <Control key={field.name} field={field} value={current ? valueOf(current, field.name) : (field.initial ?? null)} />
+    <Control key={field.name} field={field} value={valueOf(current, field.name) ?? field.initial ?? null} />
   ));
 }
 
@@ -20,7 +34,9 @@ function Control({ field, value }: { field: AnyField; value: unknown }): ReactNo
   const shared = { name, label, hint, required, defaultValue: textOf(field, value) };
   if (options) return <SelectField {...shared} options={options} />;
   if (field.multiline) return <TextArea {...shared} placeholder={placeholder} rows={4} mono />;
-  return <TextField {...shared} {...{ placeholder, mono }} inputMode={type === "number" ? "numeric" : undefined} />;
+  return (
+    <TextField {...shared} {...{ placeholder, mono }} inputMode={type === "number" ? "numeric" : undefined} />
+  );
 }
 
 function SecretControl({ field, stored }: { field: AnyField; stored: Masked | null }): ReactNode {
@@ -39,18 +55,28 @@ function SecretControl({ field, stored }: { field: AnyField; stored: Masked | nu
       ) : (
         <TextField {...shared} type="password" autoComplete="new-password" mono />
       )}
-      {isStored && !field.required && <Checkbox name={removalOf(field)} label={`Remove the stored ${field.label.replace(/^[A-Z](?=[a-z])/, (first) => first.toLowerCase())}`} />}
+      {isStored && !field.required && (
+        <Checkbox name={removalOf(field)} label={`Remove the stored ${inSentence(field.label)}`} />
+      )}
     </div>
   );
 }
 
 function ChoicesControl({ field, chosen }: { field: AnyField; chosen: string[] }): ReactNode {
   const { name, label, hint, options = [] } = field;
-  const values = new Set([...options.map((option) => (typeof option === "string" ? option : option[0])), ...chosen]);
+  const values = new Set([
+    ...options.map((option) => (typeof option === "string" ? option : option[0])),
+    ...chosen,
+  ]);
   return (
     <Field {...{ name, label, hint }}>
       {(control) => (
-        <div className={styles.choices} role="group" aria-label={label} aria-describedby={control["aria-describedby"]}>
+        <div
+          className={styles.choices}
+          role="group"
+          aria-label={label}
+          aria-describedby={control["aria-describedby"]}
+        >
           {Array.from(values, (value) => (
             <label key={value}>
               <input type="checkbox" name={name} value={value} defaultChecked={chosen.includes(value)} />
@@ -71,8 +97,8 @@ export function specFacts(fields: readonly AnyField[], current: object): [string
 export function specValue(field: AnyField, value: unknown): ReactNode {
   if (value === null) return null;
   if (typeof value === "boolean") return value ? "Yes" : "No";
-  if (typeof value === "number") return value < 100_000 ? String(value) : number(value);
-  if (field.type === "secret") return (value as Masked).configured && <MaskedValue secret={value as Masked} />;
+  if (field.type === "secret")
+    return (value as Masked).configured && <MaskedValue secret={value as Masked} />;
   if (field.type === "choices") {
     return (
       <span className="row">
@@ -83,6 +109,7 @@ export function specValue(field: AnyField, value: unknown): ReactNode {
     );
   }
   const text = textOf(field, value);
+  if (!text) return null;
   if (field.multiline) {
     return (
       <details>
@@ -94,7 +121,7 @@ export function specValue(field: AnyField, value: unknown): ReactNode {
   return field.mono ? <code>{text}</code> : optionLabel(field, text);
 }
 
-export function MaskedValue({ secret }: { secret: Masked }): ReactNode {
+function MaskedValue({ secret }: { secret: Masked }): ReactNode {
   if (secret.unreadable) return <Status tone="danger">Cannot be decrypted; replace it</Status>;
   return <code>{mask(secret)}</code>;
 }

@@ -8,10 +8,21 @@ import { Button } from "@/components/Button";
 import { Dialog } from "@/components/Dialog";
 import { Facts } from "@/components/Page";
 import { Notice, Status } from "@/components/Status";
-import { words } from "@/text/format";
 
 /** The result of a connection test. Its other fields say what the credentials gave access to. */
-export type TestResult = { ok: boolean; detail?: string | null } & Record<string, unknown>;
+type TestResult = { ok: boolean; detail?: string | null } & Record<string, unknown>;
+
+const FINDINGS = {
+  caller_arn: "Caller",
+  assumed_arns: "Assumed roles",
+  subscription_name: "Subscription",
+  client_email: "Service account",
+  context: "Context",
+  server_version: "Kubernetes version",
+  team_name: "Slack workspace",
+  bot_name: "Bot",
+  repo_url: "Repository",
+};
 
 interface Props {
   title: string;
@@ -33,7 +44,11 @@ export function TestDialog({ title, start, success, onClose }: Props): ReactNode
   return (
     <Dialog title={title} onClose={onClose}>
       <div className="stack" role="status">
-        {result ? <TestOutcome result={result} success={success} /> : !test.error && <Status icon="running">Testing…</Status>}
+        {result ? (
+          <TestOutcome result={result} success={success} />
+        ) : (
+          !test.error && <Status icon="running">Testing…</Status>
+        )}
       </div>
       <ErrorNotice error={test.error} title="The test did not finish" />
       <div className="row">
@@ -44,17 +59,18 @@ export function TestDialog({ title, start, success, onClose }: Props): ReactNode
   );
 }
 
-export function TestOutcome({ result, success }: { result: TestResult; success: string }): ReactNode {
-  const { ok, detail, ...found } = result;
-  const facts = Object.entries(found).flatMap(([name, value]): [string, ReactNode][] =>
-    typeof value === "string" ? [[words(name).replace(/\b(arn|id|url)\b/gi, (word) => word.toUpperCase()), <code key={name}>{value}</code>]] : [],
-  );
+export function TestOutcome({ result, success }: { result: TestResult; success?: string }): ReactNode {
+  const { ok, detail } = result;
+  const facts = Object.entries(FINDINGS).map(([name, label]): [string, ReactNode] => {
+    const text = [result[name] ?? []].flat().join("\n");
+    return [label, text && <code className="prose">{text}</code>];
+  });
   return (
     <>
       <Notice tone={ok ? "good" : "danger"} title={ok ? "Test passed" : "Test failed"}>
         <p className="prose">{detail ?? (ok && success)}</p>
       </Notice>
-      {facts.length > 0 && <Facts items={facts} />}
+      {facts.some(([, value]) => value) && <Facts items={facts} />}
     </>
   );
 }

@@ -21,7 +21,7 @@ export interface AnyField {
   type?: "flag" | "number" | "secret" | "choices" | "lines" | "json";
   hint?: string;
   placeholder?: string;
-  /** The value in the form that creates an object. */
+  /** The suggested value of a required field. */
   initial?: string;
   options?: readonly Option[];
   required?: boolean;
@@ -57,6 +57,11 @@ export function choicesOf(value: unknown): string[] {
 
 export function optionLabel({ options }: AnyField, value: string): string {
   return options?.find((option) => typeof option !== "string" && option[0] === value)?.[1] ?? value;
+}
+
+/** `Bot token` becomes `bot token`, and `API key` stays. */
+export function inSentence(label: string): string {
+  return label.replace(/^[A-Z](?=[a-z])/, (first) => first.toLowerCase());
 }
 
 /** The name of the checkbox that deletes a stored secret. */
