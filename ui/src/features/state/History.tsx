@@ -28,7 +28,9 @@ export function History({ workspace }: { workspace: Schema<"Workspace"> }): Reac
   const current = versions.find((version) => version.is_current);
 
   async function download({ id }: Version): Promise<void> {
-    downloadUrl(await api.get("/api/v1/state-versions/{id}/download", { path: { id }, query: { redirect: false } }));
+    downloadUrl(
+      await api.get("/api/v1/state-versions/{id}/download", { path: { id }, query: { redirect: false } }),
+    );
   }
 
   return (
@@ -39,7 +41,8 @@ export function History({ workspace }: { workspace: Schema<"Workspace"> }): Reac
         rowKey={({ id }) => id}
         empty={
           <Empty title="No state yet" command={`plumb workspace adopt ${commandName(workspace)}`}>
-            The first apply creates the state. If this code already has a state in another backend, adopt it first.
+            The first apply creates the state. If this code already has a state in another backend, adopt it
+            first.
           </Empty>
         }
         columns={[
@@ -47,7 +50,10 @@ export function History({ workspace }: { workspace: Schema<"Workspace"> }): Reac
             header: "Version",
             cell: (row) => (
               <span className="row">
-                <Link className="nowrap" href={path(`workspaces/${workspace.id}`, { tab: "state", version: row.id })}>
+                <Link
+                  className="nowrap"
+                  href={path(`workspaces/${workspace.id}`, { tab: "state", version: row.id })}
+                >
                   Version {row.serial}
                 </Link>
                 <Marks version={row} restored={versions.find(({ id }) => id === row.rolled_back_from)} />
@@ -62,11 +68,15 @@ export function History({ workspace }: { workspace: Schema<"Workspace"> }): Reac
             header: "",
             cell: (row) => (
               <div className="row">
-                {can("administer_state") && current && !row.is_current && !row.opaque && (
-                  <DialogButton label="Roll back" aria-label={`Roll back to version ${row.serial}`}>
-                    {(close) => <RollbackDialog target={row} current={current} onClose={close} />}
-                  </DialogButton>
-                )}
+                {can("administer_state") &&
+                  current &&
+                  !row.is_current &&
+                  !row.opaque &&
+                  row.id !== current.rolled_back_from && (
+                    <DialogButton label="Roll back" aria-label={`Roll back to version ${row.serial}`}>
+                      {(close) => <RollbackDialog target={row} current={current} onClose={close} />}
+                    </DialogButton>
+                  )}
                 <ActionButton
                   label={null}
                   icon="download"
@@ -95,22 +105,37 @@ function Marks({ version, restored }: { version: Version; restored?: Version }):
   );
 }
 
-function RollbackDialog({ target, current, onClose }: { target: Version; current: Version; onClose(): void }): ReactNode {
+function RollbackDialog({
+  target,
+  current,
+  onClose,
+}: {
+  target: Version;
+  current: Version;
+  onClose(): void;
+}): ReactNode {
   const api = useApi();
   async function rollBack(): Promise<void> {
     const previewed = await api.get("/api/v1/state-versions/{id}", { path: { id: current.id } });
-    if (!previewed.is_current) throw new Error("A newer state was written. Review the updated changes and try again.");
+    if (!previewed.is_current)
+      throw new Error("A newer state was written. Review the updated changes and try again.");
     await api.post("/api/v1/state-versions/{id}/rollback", { path: { id: target.id } });
   }
   return (
-    <FormDialog title={`Roll back to version ${target.serial}?`} submit="Roll back state" danger onSubmit={rollBack} onClose={onClose}>
+    <FormDialog
+      title={`Roll back to version ${target.serial}?`}
+      submit="Roll back state"
+      danger
+      onSubmit={rollBack}
+      onClose={onClose}
+    >
       <p>
-        The content of version {target.serial} becomes version {current.serial + 1}. The history is kept, and plans that
-        await approval become stale.
+        The content of version {target.serial} becomes version {current.serial + 1}. The history is kept, and
+        plans that await approval become stale.
       </p>
       <Notice tone="warning">
-        This does not change any infrastructure. A resource that is removed from the state keeps existing, and the next
-        apply may create it again.
+        This does not change any infrastructure. A resource that is removed from the state keeps existing, and
+        the next apply may create it again.
       </Notice>
       <h3>Changes to the current state</h3>
       {current.opaque ? (

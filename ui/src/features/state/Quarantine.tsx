@@ -46,10 +46,17 @@ export function Quarantine({ id }: { id: string }): ReactNode {
         columns={[
           {
             header: "Status",
-            cell: ({ resolution }) =>
-              resolution ? <Status icon="check">{words(resolution)}</Status> : <Status tone="warning">Unresolved</Status>,
+            cell: ({ resolution, reason }) => (
+              <>
+                {resolution ? (
+                  <Status icon="check">{words(resolution)}</Status>
+                ) : (
+                  <Status tone="warning">Unresolved</Status>
+                )}
+                <div className="muted small">{REASONS[reason] ?? words(reason)}</div>
+              </>
+            ),
           },
-          { header: "Reason", cell: (row) => REASONS[row.reason] ?? words(row.reason) },
           { header: "Serial", cell: (row) => row.serial ?? <None /> },
           { header: "Written by", secondary: true, cell: (row) => <Author of={row} /> },
           { header: "Size", secondary: true, cell: (row) => bytes(row.size_bytes) },
@@ -66,7 +73,9 @@ export function Quarantine({ id }: { id: string }): ReactNode {
                           title={`${words(decision)} this quarantined state?`}
                           submit={`${words(decision)} state`}
                           danger
-                          onSubmit={() => api.post(`/api/v1/quarantined-states/{id}/${decision}`, { path: { id: row.id } })}
+                          onSubmit={() =>
+                            api.post(`/api/v1/quarantined-states/{id}/${decision}`, { path: { id: row.id } })
+                          }
                           onClose={close}
                         >
                           <p>{effect}</p>

@@ -2,62 +2,82 @@ import type { ReactNode } from "react";
 import { POLL_ACTIVE_MS, POLL_LIST_MS, usePages } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
-import { Empty } from "@/components/Await";
+import { Await, Empty } from "@/components/Await";
 import { SearchFilter } from "@/components/Filters";
 import { Tag } from "@/components/Status";
-import { PagedTable } from "@/components/Table";
+import { LoadMore, Table } from "@/components/Table";
 import { None } from "@/components/Time";
 import { commandName } from "./commandName";
+
+// The API lists the most recently indexed first, so only a complete list can be sorted.
+const ORDER = new Intl.Collator("en", { numeric: true });
 
 export function ResourcesTab({ workspace }: { workspace: Schema<"Workspace"> }): ReactNode {
   const [{ q }] = useSearch();
   const query = usePages(
     "/api/v1/resources",
-    { query: { workspace_id: workspace.id, q } },
-    { poll: (items) => (workspace.resource_count && !q && items?.length === 0 ? POLL_ACTIVE_MS : POLL_LIST_MS) },
+    { query: { workspace_id: workspace.id, q, limit: 200 } },
+    {
+      poll: (items) =>
+        workspace.resource_count && !q && items?.length === 0 ? POLL_ACTIVE_MS : POLL_LIST_MS,
+    },
   );
   return (
     <>
       <div className="row">
         <SearchFilter label="Search address, ID or name" />
       </div>
-      <PagedTable
-        label="Resources"
-        query={query}
-        rowKey={({ id }) => id}
-        empty={
-          q ? (
-            <Empty title="No resources match the search" />
-          ) : workspace.resource_count ? (
-            <Empty title="The state is being indexed">Its resources appear here within a minute.</Empty>
-          ) : (
-            <Empty title="No resources" command={`plumb run apply ${commandName(workspace)}`}>
-              The resources of the current state appear here, unless the state is encrypted.
-            </Empty>
-          )
-        }
-        columns={[
-          {
-            header: "Address",
-            cell: (row) => (
-              <>
-                <code className="prose">{row.address}</code> {row.mode === "data" && <Tag>Data source</Tag>}
-              </>
-            ),
-          },
-          { header: "Name", secondary: true, cell: (row) => [...new Set(Object.values(row.names))].join(", ") || <None /> },
-          {
-            header: "ID",
-            cell: ({ resource_id, arn }) => (
-              <>
-                {resource_id ? <code className="prose">{resource_id}</code> : !arn && <None />}
-                {arn && arn !== resource_id && <div className="muted small prose">{arn}</div>}
-              </>
-            ),
-          },
-          { header: "Provider", secondary: true, cell: (row) => row.provider.split("/").slice(-2).join("/") },
-        ]}
-      />
+      <Await query={query}>
+        {(rows) => (
+          <Table
+            label="Resources"
+            rows={query.hasNextPage ? rows : rows.toSorted((a, b) => ORDER.compare(a.address, b.address))}
+            rowKey={({ id }) => id}
+            empty={
+              q ? (
+                <Empty title="No resources match the search" />
+              ) : workspace.resource_count ? (
+                <Empty title="The state is being indexed">Its resources appear here within a minute.</Empty>
+              ) : (
+                <Empty title="No resources" command={`plumb run apply ${commandName(workspace)}`}>
+                  The resources of the current state appear here, unless the state is encrypted.
+                </Empty>
+              )
+            }
+            columns={[
+              {
+                header: "Address",
+                cell: (row) => (
+                  <>
+                    <code className="prose">{row.address}</code>{" "}
+                    {row.mode === "data" && <Tag>Data source</Tag>}
+                  </>
+                ),
+              },
+              {
+                header: "Name",
+                secondary: true,
+                cell: (row) => [...new Set(Object.values(row.names))].join(", ") || <None />,
+              },
+              {
+                header: "ID",
+                cell: ({ resource_id, arn }) => (
+                  <>
+                    {resource_id ? <code className="prose">{resource_id}</code> : !arn && <None />}
+                    {arn && arn !== resource_id && <div className="muted small prose">{arn}</div>}
+                  </>
+                ),
+              },
+              {
+                header: "Provider",
+                secondary: true,
+                cell: (row) => row.provider.split("/").slice(-2).join("/"),
+              },
+            ]}
+          />
+        )}
+      </Await>
+      <LoadMore query={query} />
     </>
   );
 }
