@@ -90,7 +90,10 @@ test("an admin sets up, shares, promotes and deletes a new workspace", async ({ 
   await submit(page, "Delete workspace");
   await expect(page).toHaveURL(unit.path("workspaces"));
   const { items } = await data(unit.admin.api.GET("/api/v1/workspaces"));
-  expect(items.map(({ name, environment }) => `${name}@${environment}`).sort()).toEqual(["app@staging", "reader@dev"]);
+  expect(items.map(({ name, environment }) => `${name}@${environment}`).sort()).toEqual([
+    "app@staging",
+    "reader@dev",
+  ]);
 });
 
 test("an admin compares, downloads and rolls back the state", async ({ page, unit }) => {
@@ -98,7 +101,9 @@ test("an admin compares, downloads and rolls back the state", async ({ page, uni
   await unit.run(workspace, "applied");
   workspace.repository.push(`Add a server ${MARKUP}`, stacks.basic({ version: "2", count: 2 }));
   await unit.run(workspace, "applied");
-  const { items } = await data(unit.admin.api.GET("/api/v1/workspaces/{id}/state-versions", byId(workspace.id)));
+  const { items } = await data(
+    unit.admin.api.GET("/api/v1/workspaces/{id}/state-versions", byId(workspace.id)),
+  );
   const [newest, first] = [items[0]?.serial, items.at(-1)?.serial];
 
   await signIn(page, unit.admin);
@@ -133,7 +138,11 @@ test("an admin compares, downloads and rolls back the state", async ({ page, uni
   expect(await page.content()).not.toContain("token-1");
 });
 
-test("an admin force-unlocks the state and resolves the late writes", async ({ page, unit, installation }) => {
+test("an admin force-unlocks the state and resolves the late writes", async ({
+  page,
+  unit,
+  installation,
+}) => {
   const { id } = await unit.workspace({ state_writes: "runs_and_people" });
   const { email, password } = unit.operator;
   const tokens = await data(unit.operator.api.POST("/api/v1/auth/token", { body: { email, password } }));

@@ -7,7 +7,11 @@ import type { FormValues } from "@/components/formValues";
 
 type Command = Schema<"ScheduledCommand">;
 
-export const COMMANDS: Record<Command, string> = { drift: "Drift check", plan: "Plan only", destroy: "Destroy" };
+export const COMMANDS: Record<Command, string> = {
+  drift: "Drift check",
+  plan: "Plan only",
+  destroy: "Destroy",
+};
 
 interface Props {
   workspaceId: string;
@@ -53,7 +57,13 @@ export function ScheduleDialog({ workspaceId, schedule, onClose }: Props): React
         defaultValue={schedule?.cron}
         hint="Minute, hour, day of month, month and day of week, such as 0 3 * * mon-fri. Or @hourly, @daily, @weekly, @monthly."
       />
-      <TextField name="time_zone" label="Time zone" required list={zones} defaultValue={schedule?.time_zone ?? "UTC"} />
+      <TextField
+        name="time_zone"
+        label="Time zone"
+        required
+        list={zones}
+        defaultValue={schedule?.time_zone ?? "UTC"}
+      />
       <datalist id={zones}>
         <Options options={["UTC", ...Intl.supportedValuesOf("timeZone")]} />
       </datalist>

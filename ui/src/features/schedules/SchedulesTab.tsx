@@ -96,7 +96,11 @@ function Last({ schedule: { last } }: Props): ReactNode {
   if (!last) return <None />;
   return (
     <>
-      {last.run_id ? <Link href={path(`runs/${last.run_id}`)}>Started a run</Link> : <Status tone="warning">Skipped</Status>}{" "}
+      {last.run_id ? (
+        <Link href={path(`runs/${last.run_id}`)}>Started a run</Link>
+      ) : (
+        <Status tone="warning">Skipped</Status>
+      )}{" "}
       <Time at={last.due_at} />
       {last.refusal && <div className="muted small">{last.refusal}</div>}
     </>
@@ -112,14 +116,18 @@ function Actions({ schedule }: Props): ReactNode {
       <ActionButton
         label={toggle}
         aria-label={`${toggle} ${name}`}
-        onAction={() => api.patch("/api/v1/schedules/{id}", { path: { id }, body: { enabled: !enabled }, version })}
+        onAction={() =>
+          api.patch("/api/v1/schedules/{id}", { path: { id }, body: { enabled: !enabled }, version })
+        }
       />
       <Menu
         label={`Actions for ${name}`}
         entries={[
           {
             label: "Edit",
-            dialog: (close) => <ScheduleDialog workspaceId={schedule.workspace_id} schedule={schedule} onClose={close} />,
+            dialog: (close) => (
+              <ScheduleDialog workspaceId={schedule.workspace_id} schedule={schedule} onClose={close} />
+            ),
           },
           {
             label: "Delete",

@@ -15,7 +15,11 @@ interface Written {
 /** The run and the user that wrote a state. All rows share one request for the workspace's recent runs. */
 export function Author({ of: { workspace_id, run_id, created_by } }: { of: Written }): ReactNode {
   const { path } = useUnit();
-  const runs = useRead("/api/v1/runs", { query: { workspace_id, limit: RUNS_MAX } }, { enabled: Boolean(run_id) });
+  const runs = useRead(
+    "/api/v1/runs",
+    { query: { workspace_id, limit: RUNS_MAX } },
+    { enabled: Boolean(run_id) },
+  );
   if (!run_id) return <UserName id={created_by} />;
   const run = runs.data?.items.find(({ id }) => id === run_id);
   return (

@@ -51,23 +51,30 @@ export function Backend({ workspace }: { workspace: Schema<"Workspace"> }): Reac
           <Command text={block} label="Copy backend block" />
         </div>
       </details>
-{can("administer_state") && (<div className="row"><span className="muted">Replacing the state?</span><DialogButton label="Accept next lineage" small>
+      {can("administer_state") && (
+        <div className="row">
+          <span className="muted">Replacing the state?</span>
+          <DialogButton label="Accept next lineage" small>
             {(close) => (
               <FormDialog
                 title="Accept the next lineage?"
                 submit="Accept next lineage"
                 danger
-                onSubmit={() => api.post("/api/v1/workspaces/{id}/accept-next-lineage", { path: { id: workspace.id } })}
+                onSubmit={() =>
+                  api.post("/api/v1/workspaces/{id}/accept-next-lineage", { path: { id: workspace.id } })
+                }
                 result={() => <p role="status">The next state write may have a different lineage.</p>}
                 onClose={close}
               >
                 <p>
-                  The next write may replace the current state with an unrelated one, such as a state from another
-                  backend. This applies to one write and cannot be withdrawn. The history is kept.
+                  The next write may replace the current state with an unrelated one, such as a state from
+                  another backend. This applies to one write and cannot be withdrawn. The history is kept.
                 </p>
               </FormDialog>
             )}
-          </DialogButton></div>)}
+          </DialogButton>
+        </div>
+      )}
     </Section>
   );
 }

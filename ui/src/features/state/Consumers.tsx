@@ -15,7 +15,10 @@ export function Consumers({ id }: { id: string }): ReactNode {
   const query = useRead(ROUTE, { path: { id } });
   async function change(edit: (ids: string[]) => string[]): Promise<void> {
     const { items } = await api.get(ROUTE, { path: { id } });
-    await api.put(ROUTE, { path: { id }, body: { workspace_ids: edit(items.map((item) => item.workspace_id)) } });
+    await api.put(ROUTE, {
+      path: { id },
+      body: { workspace_ids: edit(items.map((item) => item.workspace_id)) },
+    });
   }
   const example = `data "terraform_remote_state" "upstream" {
   backend = "http"
@@ -24,7 +27,10 @@ export function Consumers({ id }: { id: string }): ReactNode {
   }
 }`;
   return (
-    <Section title="Shared outputs" description="Runs of these workspaces can read all outputs, including sensitive ones, but no resources.">
+    <Section
+      title="Shared outputs"
+      description="Runs of these workspaces can read all outputs, including sensitive ones, but no resources."
+    >
       <Await query={query}>
         {({ items }) => (
           <>

@@ -18,7 +18,11 @@ const KINDS = [
 /** What differs in version `id` from `against`, which defaults to the version before it. */
 export function StateDiff({ id, against }: { id: string; against?: string }): ReactNode {
   // Every comparison is audited, so it is loaded once.
-  const query = useRead("/api/v1/state-versions/{id}/diff", { path: { id }, query: { against } }, { immutable: true });
+  const query = useRead(
+    "/api/v1/state-versions/{id}/diff",
+    { path: { id }, query: { against } },
+    { immutable: true },
+  );
   const [limit, setLimit] = useState(PAGE_SIZE);
   return (
     <Await query={query}>
@@ -26,14 +30,16 @@ export function StateDiff({ id, against }: { id: string; against?: string }): Re
         const rows = KINDS.flatMap((kind) => diff[kind.list].map((address) => ({ ...kind, address })));
         return (
           <>
-            {diff.truncated && <Notice tone="warning">Only the first 10,000 changes of each kind are listed.</Notice>}
+            {diff.truncated && (
+              <Notice tone="warning">Only the first 10,000 changes of each kind are listed.</Notice>
+            )}
             <Table
               label="State changes"
               rows={rows.slice(0, limit)}
               rowKey={(row) => `${row.list} ${row.address}`}
               empty={<p className="muted">Both versions have the same resources and outputs.</p>}
               columns={[
-{ header: "Resource or output", cell: (row) => <code className="prose">{row.address}</code> },
+                { header: "Resource or output", cell: (row) => <code className="prose">{row.address}</code> },
                 {
                   header: "Change",
                   cell: (row) => (

@@ -16,7 +16,11 @@ const ROUTE = "/api/v1/workspaces/{id}/state-lock";
 
 export function StateLock({ id }: { id: string }): ReactNode {
   const { can, path } = useUnit();
-  const query = useRead(ROUTE, { path: { id } }, { poll: (lock) => (lock?.run_id ? POLL_ACTIVE_MS : POLL_LIST_MS) });
+  const query = useRead(
+    ROUTE,
+    { path: { id } },
+    { poll: (lock) => (lock?.run_id ? POLL_ACTIVE_MS : POLL_LIST_MS) },
+  );
   const held = query.data?.held ? query.data : undefined;
   return (
     <Section
@@ -35,7 +39,16 @@ export function StateLock({ id }: { id: string }): ReactNode {
         {(lock) => (
           <Facts
             items={[
-              ["Status", lock.held ? <Status tone="warning" icon="lock">Held</Status> : <Status>Not held</Status>],
+              [
+                "Status",
+                lock.held ? (
+                  <Status tone="warning" icon="lock">
+                    Held
+                  </Status>
+                ) : (
+                  <Status>Not held</Status>
+                ),
+              ],
               ["Holder", lock.run_id ? <Link href={path(`runs/${lock.run_id}`)}>View run</Link> : lock.who],
               ["Operation", lock.operation && words(lock.operation.replace("OperationType", ""))],
               ["Acquired", lock.locked_at && <Time at={lock.locked_at} />],
@@ -62,14 +75,21 @@ function ForceUnlockDialog({ id, lock, onClose }: { id: string; lock: Lock; onCl
   const [confirmed] = useState(lock);
   async function release(): Promise<void> {
     const { generation } = await api.get(ROUTE, { path: { id } });
-    if (generation !== confirmed.generation) throw new Error("The lock's holder has changed. Nothing was released.");
+    if (generation !== confirmed.generation)
+      throw new Error("The lock's holder has changed. Nothing was released.");
     await api.delete(ROUTE, { path: { id } });
   }
   return (
-    <FormDialog title="Force-unlock the state?" submit="Force-unlock" danger onSubmit={release} onClose={onClose}>
+    <FormDialog
+      title="Force-unlock the state?"
+      submit="Force-unlock"
+      danger
+      onSubmit={release}
+      onClose={onClose}
+    >
       <p>
-        First make sure that the Terraform of <strong>{confirmed.who ?? "the holder"}</strong> has stopped. If it is still
-        running, the state that it writes is quarantined.
+        First make sure that the Terraform of <strong>{confirmed.who ?? "the holder"}</strong> has stopped. If
+        it is still running, the state that it writes is quarantined.
       </p>
     </FormDialog>
   );

@@ -45,7 +45,10 @@ export function VersionDialog({ id, versions }: { id: string; versions: Version[
                 ["SHA-256", <code>{version.sha256}</code>],
               ]}
             />
-            <Comparison version={version} others={versions.filter((other) => other.id !== id && !other.opaque)} />
+            <Comparison
+              version={version}
+              others={versions.filter((other) => other.id !== id && !other.opaque)}
+            />
           </>
         )}
       </Await>
@@ -56,7 +59,8 @@ export function VersionDialog({ id, versions }: { id: string; versions: Version[
 function Comparison({ version, others }: { version: Version; others: Version[] }): ReactNode {
   const [{ against }] = useSearch();
   const { can } = useUnit();
-  if (version.opaque) return <Notice icon="lock">This state is encrypted by the client and cannot be compared.</Notice>;
+  if (version.opaque)
+    return <Notice icon="lock">This state is encrypted by the client and cannot be compared.</Notice>;
   if (!can("read_state")) return <Notice icon="lock">Comparing versions requires the operator role.</Notice>;
   return (
     <>
@@ -66,7 +70,9 @@ function Comparison({ version, others }: { version: Version; others: Version[] }
           name="against"
           label="Compare with"
           any="The previous version"
-          options={others.map((other) => [other.id, `Version ${other.serial}${other.is_current ? " (current)" : ""}`] as const)}
+          options={others.map(
+            (other) => [other.id, `Version ${other.serial}${other.is_current ? " (current)" : ""}`] as const,
+          )}
         />
       </div>
       <StateDiff id={version.id} against={against} />

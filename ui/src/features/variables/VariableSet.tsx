@@ -52,7 +52,9 @@ function Summary({ set }: Props): ReactNode {
       actions={
         useUnit().can("administer_variables") && (
           <>
-            <DialogButton label="Edit">{(close) => <VariableSetDialog set={set} onClose={close} />}</DialogButton>
+            <DialogButton label="Edit">
+              {(close) => <VariableSetDialog set={set} onClose={close} />}
+            </DialogButton>
             <DialogButton label="Delete" variant="danger">
               {(close) => (
                 <FormDialog
@@ -87,7 +89,10 @@ function SetVariables({ set: { id, name } }: Props): ReactNode {
   const query = useAll("/api/v1/variable-sets/{id}/variables", { path: { id } });
   const command = `plumb var set KEY VALUE --variable-set ${shellWord(name)}`;
   return (
-    <Section title="Variables in this set" actions={useUnit().can("administer_variables") && <AddVariable scope={scope} />}>
+    <Section
+      title="Variables in this set"
+      actions={useUnit().can("administer_variables") && <AddVariable scope={scope} />}
+    >
       <VariablesTable scope={scope} query={query} empty={<Empty title="No variables" command={command} />} />
     </Section>
   );
@@ -110,7 +115,9 @@ function Attachments({ set: { id, name, all_workspaces } }: Props): ReactNode {
               <FormDialog
                 title={`Attach ${name}`}
                 submit="Attach"
-                onSubmit={(values) => api.put(route, { path: { id, workspace_id: values.text("workspace_id") } })}
+                onSubmit={(values) =>
+                  api.put(route, { path: { id, workspace_id: values.text("workspace_id") } })
+                }
                 onClose={close}
               >
                 <WorkspacePicker name="workspace_id" label="Workspace" required />
@@ -124,12 +131,19 @@ function Attachments({ set: { id, name, all_workspaces } }: Props): ReactNode {
         label="Attached workspaces"
         query={query}
         rowKey={(row) => row.workspace_id}
-        empty={<Empty title="No attached workspaces" command={`plumb variable-set attach ${shellWord(name)} WORKSPACE`} />}
+        empty={
+          <Empty
+            title="No attached workspaces"
+            command={`plumb variable-set attach ${shellWord(name)} WORKSPACE`}
+          />
+        }
         columns={[
           {
             header: "Workspace",
             cell: (row) => (
-              <Link href={path(`workspaces/${row.workspace_id}`, { tab: "variables" })}>{row.workspace_name}</Link>
+              <Link href={path(`workspaces/${row.workspace_id}`, { tab: "variables" })}>
+                {row.workspace_name}
+              </Link>
             ),
           },
           { header: "Attached", cell: (row) => <Time at={row.created_at} /> },

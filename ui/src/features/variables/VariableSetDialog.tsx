@@ -6,7 +6,13 @@ import { FormDialog } from "@/components/Dialog";
 import { Checkbox, TextArea, TextField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
 
-export function VariableSetDialog({ set, onClose }: { set?: Schema<"VariableSet">; onClose(): void }): ReactNode {
+export function VariableSetDialog({
+  set,
+  onClose,
+}: {
+  set?: Schema<"VariableSet">;
+  onClose(): void;
+}): ReactNode {
   const api = useApi();
   const [, setSearch] = useSearch();
   async function save(values: FormValues): Promise<unknown> {
@@ -16,7 +22,8 @@ export function VariableSetDialog({ set, onClose }: { set?: Schema<"VariableSet"
       priority: values.number("priority"),
       all_workspaces: values.flag("all_workspaces"),
     };
-    if (set) return api.patch("/api/v1/variable-sets/{id}", { path: { id: set.id }, body, version: values.version });
+    if (set)
+      return api.patch("/api/v1/variable-sets/{id}", { path: { id: set.id }, body, version: values.version });
     const created = await api.post("/api/v1/variable-sets", { body });
     return setSearch({ set: created.id }, { push: true });
   }

@@ -30,7 +30,9 @@ export function VariablesTable({ scope, query, empty }: Props): ReactNode {
       {(variables) => (
         <Table
           label="Variables"
-          rows={variables.toSorted((a, b) => b.category.localeCompare(a.category) || a.key.localeCompare(b.key))}
+          rows={variables.toSorted(
+            (a, b) => b.category.localeCompare(a.category) || a.key.localeCompare(b.key),
+          )}
           rowKey={({ id }) => id}
           empty={empty}
           columns={[
@@ -70,7 +72,10 @@ export function VariableValue({ variable }: { variable: AnyVariable }): ReactNod
   if (variable.is_secret) {
     return (
       <span className="muted">
-        <span className="nowrap"><Icon name="lock" /> Secret</span> {masked_tail && <code className="nowrap">{masked_tail}</code>}
+        <span className="nowrap">
+          <Icon name="lock" /> Secret
+        </span>{" "}
+        {masked_tail && <code className="nowrap">{masked_tail}</code>}
       </span>
     );
   }

@@ -22,7 +22,8 @@ export function WorkspaceVariables({ workspace }: { workspace: Schema<"Workspace
   const canEdit = useUnit().can("write_workspace_variables");
   const effective = useRead("/api/v1/workspaces/{id}/variables/effective", { path: { id } });
   const own = useAll("/api/v1/workspaces/{id}/variables", { path: { id } });
-  const ownOf = (row: Effective) => own.data?.find(({ key, category }) => key === row.key && category === row.category);
+  const ownOf = (row: Effective) =>
+    own.data?.find(({ key, category }) => key === row.key && category === row.category);
 
   function actions(row: Effective): ReactNode {
     const variable = ownOf(row);
@@ -60,9 +61,17 @@ export function WorkspaceVariables({ workspace }: { workspace: Schema<"Workspace
               label="Variables"
               rows={items}
               rowKey={(row) => `${row.category} ${row.key}`}
-              empty={<Empty title="No variables" command={`plumb var set KEY VALUE --workspace ${commandName(workspace)}`} />}
+              empty={
+                <Empty
+                  title="No variables"
+                  command={`plumb var set KEY VALUE --workspace ${commandName(workspace)}`}
+                />
+              }
               columns={[
-                { header: "Key", cell: (row) => <VariableKey variable={row} description={ownOf(row)?.description} /> },
+                {
+                  header: "Key",
+                  cell: (row) => <VariableKey variable={row} description={ownOf(row)?.description} />,
+                },
                 { header: "Value", cell: (row) => <VariableValue variable={ownOf(row) ?? row} /> },
                 {
                   header: "Source",

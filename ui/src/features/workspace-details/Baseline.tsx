@@ -33,7 +33,9 @@ export function Baseline({ id }: { id: string }): ReactNode {
       actions={
         can("administer_gates") && (
           <>
-            <DialogButton label="Accept findings">{(close) => <AcceptDialog id={id} onClose={close} />}</DialogButton>
+            <DialogButton label="Accept findings">
+              {(close) => <AcceptDialog id={id} onClose={close} />}
+            </DialogButton>
             {Boolean(query.data?.length) && (
               <DialogButton label="Clear baseline">
                 {(close) => (
@@ -86,13 +88,18 @@ function AcceptDialog({ id, onClose }: { id: string; onClose(): void }): ReactNo
         {({ accepted, branch, not_acceptable, not_listed, run_id }) => (
           <>
             <p>
-              The newest scan of <code>{branch}</code> has {count(accepted.length, "blocking finding")} to accept.
+              The newest scan of <code>{branch}</code> has {count(accepted.length, "blocking finding")} to
+              accept.
             </p>
             {not_acceptable > 0 && (
-              <Notice tone="warning">{count(not_acceptable, "finding")} about unscanned code must be fixed or waived instead.</Notice>
+              <Notice tone="warning">
+                {count(not_acceptable, "finding")} about unscanned code must be fixed or waived instead.
+              </Notice>
             )}
             {not_listed > 0 && (
-              <Notice tone="warning">The run did not store {count(not_listed, "more finding")}. Plan and accept again afterwards.</Notice>
+              <Notice tone="warning">
+                The run did not store {count(not_listed, "more finding")}. Plan and accept again afterwards.
+              </Notice>
             )}
             {accepted.length > 0 && (
               <Form
@@ -102,7 +109,12 @@ function AcceptDialog({ id, onClose }: { id: string; onClose(): void }): ReactNo
                   onClose();
                 }}
               >
-                <Table label="Findings to accept" rows={accepted} rowKey={(_, index) => index} columns={FINDING_COLUMNS} />
+                <Table
+                  label="Findings to accept"
+                  rows={accepted}
+                  rowKey={(_, index) => index}
+                  columns={FINDING_COLUMNS}
+                />
                 <TextArea name="reason" label="Reason" required hint="Shown beside each accepted finding." />
               </Form>
             )}

@@ -37,7 +37,9 @@ export function GitSettings({ id }: { id: string }): ReactNode {
       actions={
         loaded &&
         can("apply_runs") && (
-          <DialogButton label="Edit triggers">{(close) => <GitDialog git={loaded} onClose={close} />}</DialogButton>
+          <DialogButton label="Edit triggers">
+            {(close) => <GitDialog git={loaded} onClose={close} />}
+          </DialogButton>
         )
       }
     >
@@ -51,10 +53,27 @@ export function GitSettings({ id }: { id: string }): ReactNode {
             ))}
             <Facts
               items={[
-                ["Runs from Git", git.webhook_enabled ? <Status tone="good">Enabled</Status> : <Status icon="dash">Disabled</Status>],
+                [
+                  "Runs from Git",
+                  git.webhook_enabled ? (
+                    <Status tone="good">Enabled</Status>
+                  ) : (
+                    <Status icon="dash">Disabled</Status>
+                  ),
+                ],
                 ["Apply mode", APPLY_MODES[git.apply_mode]],
-                ["Trigger paths", git.trigger_paths.length > 0 ? <code className="prose">{git.trigger_paths.join("\n")}</code> : "None"],
-                ["Latest push", git.push_run_id && <Link href={path(`runs/${git.push_run_id}`)}>View run</Link>],
+                [
+                  "Trigger paths",
+                  git.trigger_paths.length > 0 ? (
+                    <code className="prose">{git.trigger_paths.join("\n")}</code>
+                  ) : (
+                    "None"
+                  ),
+                ],
+                [
+                  "Latest push",
+                  git.push_run_id && <Link href={path(`runs/${git.push_run_id}`)}>View run</Link>,
+                ],
                 [
                   "Held by",
                   git.held_by_pull_request_id && (
@@ -88,7 +107,8 @@ function GitDialog({ git, onClose }: { git: Git; onClose(): void }): ReactNode {
   const isAdmin = useUnit().can("administer_workspaces");
   // These settings have no version, so only the fields that the user changed are sent.
   const [initial] = useState(git);
-  const changed = <T,>(value: T, before: T) => (JSON.stringify(value) === JSON.stringify(before) ? undefined : value);
+  const changed = <T,>(value: T, before: T) =>
+    JSON.stringify(value) === JSON.stringify(before) ? undefined : value;
   function save(values: FormValues): Promise<unknown> {
     const body = {
       webhook_enabled: changed(values.flag("webhook_enabled"), initial.webhook_enabled),
@@ -109,7 +129,12 @@ function GitDialog({ git, onClose }: { git: Git; onClose(): void }): ReactNode {
       />
       {isAdmin && (
         <>
-          <SelectField name="apply_mode" label="Apply mode" options={Object.entries(APPLY_MODES)} defaultValue={initial.apply_mode} />
+          <SelectField
+            name="apply_mode"
+            label="Apply mode"
+            options={Object.entries(APPLY_MODES)}
+            defaultValue={initial.apply_mode}
+          />
           <TextArea
             name="trigger_paths"
             label="Trigger paths"

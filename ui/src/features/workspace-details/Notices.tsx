@@ -30,9 +30,9 @@ export function Notices({ workspace }: Props): ReactNode {
             )
           }
         >
-          <code>{workspace.tf_working_dir}</code> no longer exists on <code>{workspace.repo_ref}</code>. Nothing was
-          destroyed. If the code moved, change the directory. Otherwise start a destroy run, which uses the commit that
-          was applied last.
+          <code>{workspace.tf_working_dir}</code> no longer exists on <code>{workspace.repo_ref}</code>.
+          Nothing was destroyed. If the code moved, change the directory. Otherwise start a destroy run, which
+          uses the commit that was applied last.
         </Notice>
       )}
     </>
@@ -47,10 +47,18 @@ export function LockButton({ workspace: { id, name } }: Props): ReactNode {
         <FormDialog
           title={`Lock ${name}`}
           submit="Lock workspace"
-          onSubmit={(values) => api.post("/api/v1/workspaces/{id}/lock", { path: { id }, body: { reason: values.text("reason") } })}
+          onSubmit={(values) =>
+            api.post("/api/v1/workspaces/{id}/lock", {
+              path: { id },
+              body: { reason: values.text("reason") },
+            })
+          }
           onClose={close}
         >
-          <p>Applies and destroys wait until you or an admin unlock it. Plans and an apply that has started continue.</p>
+          <p>
+            Applies and destroys wait until you or an admin unlock it. Plans and an apply that has started
+            continue.
+          </p>
           <TextArea name="reason" label="Reason" required autoFocus />
         </FormDialog>
       )}
@@ -125,15 +133,24 @@ function Blocked({ workspace: { id, name }, blocked }: Props & { blocked: Schema
                   submit="Unblock workspace"
                   danger
                   onSubmit={(values) =>
-                    api.post("/api/v1/workspaces/{id}/unblock", { path: { id }, body: { note: values.text("note") } })
+                    api.post("/api/v1/workspaces/{id}/unblock", {
+                      path: { id },
+                      body: { note: values.text("note") },
+                    })
                   }
                   onClose={close}
                 >
                   <p>
-                    Waiting runs start. First resolve quarantined states and import unrecorded resources, or the next
-                    apply creates them a second time.
+                    Waiting runs start. First resolve quarantined states and import unrecorded resources, or
+                    the next apply creates them a second time.
                   </p>
-                  <TextArea name="note" label="What you checked" required autoFocus hint="Recorded in the audit log." />
+                  <TextArea
+                    name="note"
+                    label="What you checked"
+                    required
+                    autoFocus
+                    hint="Recorded in the audit log."
+                  />
                 </FormDialog>
               )}
             </DialogButton>
@@ -142,7 +159,9 @@ function Blocked({ workspace: { id, name }, blocked }: Props & { blocked: Schema
       }
     >
       <p className="prose">{blocked.reason}</p>
-      <p className="muted">Plans still run. Applies and destroys wait until an admin unblocks the workspace.</p>
+      <p className="muted">
+        Plans still run. Applies and destroys wait until an admin unblocks the workspace.
+      </p>
     </Notice>
   );
 }

@@ -27,23 +27,34 @@ export function OutputsTab({ workspace }: { workspace: Schema<"Workspace"> }): R
         version && items.length > 0 ? (
           <>
             <p className="muted">
-              From <Link href={path(`workspaces/${id}`, { tab: "state", version })}>state version {serial}</Link>.
-              {items.some((output) => output.sensitive) && " Operators can reveal sensitive values, which is audited."}
+              From{" "}
+              <Link href={path(`workspaces/${id}`, { tab: "state", version })}>state version {serial}</Link>.
+              {items.some((output) => output.sensitive) &&
+                " Operators can reveal sensitive values, which is audited."}
             </p>
-            {truncated && <Notice tone="warning">Only the first 1,000 outputs are listed. The state file has all.</Notice>}
+            {truncated && (
+              <Notice tone="warning">Only the first 1,000 outputs are listed. The state file has all.</Notice>
+            )}
             <Table
               label="Outputs"
               rows={items}
               rowKey={({ name }) => `${version} ${name}`}
               columns={[
                 { header: "Name", cell: (row) => <code>{row.name}</code> },
-                { header: "Type", secondary: true, cell: (row) => <span className="muted">{typeName(row.type)}</span> },
+                {
+                  header: "Type",
+                  secondary: true,
+                  cell: (row) => <span className="muted">{typeName(row.type)}</span>,
+                },
                 { header: "Value", cell: (row) => <OutputValue output={row} versionId={version} /> },
               ]}
             />
           </>
         ) : (
-          <Empty title="No outputs" command={version ? undefined : `plumb run apply ${commandName(workspace)}`}>
+          <Empty
+            title="No outputs"
+            command={version ? undefined : `plumb run apply ${commandName(workspace)}`}
+          >
             The root module's outputs appear here after an apply.
           </Empty>
         )
@@ -64,19 +75,36 @@ function OutputValue({ output, versionId }: { output: Output; versionId: string 
   const { name, withheld, size_bytes } = revealed ?? output;
   const value: unknown = (revealed ?? output).value;
   if (withheld === "too_long") {
-    return <span className="muted">Too large to show{size_bytes ? ` (${bytes(size_bytes)})` : ""}. Download the state to read it.</span>;
+    return (
+      <span className="muted">
+        Too large to show{size_bytes ? ` (${bytes(size_bytes)})` : ""}. Download the state to read it.
+      </span>
+    );
   }
   return (
     <div className={styles.value}>
-      {withheld ? <span className="muted nowrap"><Icon name="lock" /> Sensitive</span> : <Value value={value} />}
+      {withheld ? (
+        <span className="muted nowrap">
+          <Icon name="lock" /> Sensitive
+        </span>
+      ) : (
+        <Value value={value} />
+      )}
       <div className="row">
-        {withheld && can("read_state") && <ActionButton label="Reveal" aria-label={`Reveal ${name}`} onAction={reveal} />}
+        {withheld && can("read_state") && (
+          <ActionButton label="Reveal" aria-label={`Reveal ${name}`} onAction={reveal} />
+        )}
         {revealed && (
           <Button autoFocus aria-label={`Hide ${name}`} onPress={() => setRevealed(undefined)}>
             Hide
           </Button>
         )}
-        {!withheld && <CopyButton text={typeof value === "string" ? value : JSON.stringify(value, null, 2)} label={`Copy ${name}`} />}
+        {!withheld && (
+          <CopyButton
+            text={typeof value === "string" ? value : JSON.stringify(value, null, 2)}
+            label={`Copy ${name}`}
+          />
+        )}
       </div>
     </div>
   );

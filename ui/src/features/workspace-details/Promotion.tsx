@@ -43,7 +43,8 @@ export function Promotion({ workspace }: Props): ReactNode {
         {() => (
           <p>
             The order is {chain.join(" → ")}.{" "}
-            {!next && `This workspace cannot be promoted, because ${workspace.environment} is ${position < 0 ? "not in it" : "the last"}.`}
+            {!next &&
+              `This workspace cannot be promoted, because ${workspace.environment} is ${position < 0 ? "not in it" : "the last"}.`}
           </p>
         )}
       </Await>
@@ -73,15 +74,17 @@ function PromotionDialog({ workspace, next, onClose }: Props & { next: string; o
       onClose={onClose}
     >
       <p>
-        The target is the {next} workspace with the same repository and directory. If there is none, this workspace is
-        copied without its state, secrets and variable sets. Enter what differs in the copy.
+        The target is the {next} workspace with the same repository and directory. If there is none, this
+        workspace is copied without its state, secrets and variable sets. Enter what differs in the copy.
       </p>
       {TARGET_FIELDS.filter(([name]) => workspace[name]).map(([name, label]) => (
         <TextField
           key={name}
           name={name}
           label={label}
-          {...(name === "terraform_workspace" ? { hint: "Required to create the target." } : { placeholder: workspace[name] ?? "" })}
+          {...(name === "terraform_workspace"
+            ? { hint: "Required to create the target." }
+            : { placeholder: workspace[name] ?? "" })}
         />
       ))}
       {hasCluster && (
@@ -93,9 +96,20 @@ function PromotionDialog({ workspace, next, onClose }: Props & { next: string; o
         />
       )}
       {Boolean(workspace.var_files?.length) && (
-        <TextArea name="var_files" label="Var files" mono rows={2} hint='Required to create the target. One path per line, or "none".' />
+        <TextArea
+          name="var_files"
+          label="Var files"
+          mono
+          rows={2}
+          hint='Required to create the target. One path per line, or "none".'
+        />
       )}
-      <TextField name="branch" label="Branch" mono hint="Plans this branch's latest commit instead of the applied commit." />
+      <TextField
+        name="branch"
+        label="Branch"
+        mono
+        hint="Plans this branch's latest commit instead of the applied commit."
+      />
       <TextField name="message" label="Message" />
     </FormDialog>
   );

@@ -44,10 +44,18 @@ function General({ workspace }: Props): ReactNode {
   const api = useApi();
   const { id, kind, cluster_id } = workspace;
   const isTerraform = kind === "terraform";
-  const cluster = useRead("/api/v1/clusters/{id}", { path: { id: cluster_id ?? "" } }, { enabled: Boolean(cluster_id) });
+  const cluster = useRead(
+    "/api/v1/clusters/{id}",
+    { path: { id: cluster_id ?? "" } },
+    { enabled: Boolean(cluster_id) },
+  );
   const code = (text?: string | null) => text && <code className="prose">{text}</code>;
   const save = (values: FormValues) =>
-    api.put("/api/v1/workspaces/{id}", { path: { id }, body: workspaceValues(values, kind), version: values.version });
+    api.put("/api/v1/workspaces/{id}", {
+      path: { id },
+      body: workspaceValues(values, kind),
+      version: values.version,
+    });
   return (
     <Section
       title="General"
@@ -55,7 +63,14 @@ function General({ workspace }: Props): ReactNode {
         useUnit().can("administer_workspaces") && (
           <DialogButton label="Edit settings">
             {(close) => (
-              <FormDialog title={`Edit ${workspace.name}`} wide submit="Save settings" version={workspace.version} onSubmit={save} onClose={close}>
+              <FormDialog
+                title={`Edit ${workspace.name}`}
+                wide
+                submit="Save settings"
+                version={workspace.version}
+                onSubmit={save}
+                onClose={close}
+              >
                 <WorkspaceFields kind={kind} workspace={workspace} />
               </FormDialog>
             )}
@@ -82,9 +97,18 @@ function General({ workspace }: Props): ReactNode {
           ["AWS credentials of", workspace.state_aws_account_id],
           ["Azure subscription", workspace.azure_subscription_id],
           ["GCP project", workspace.gcp_project_id],
-          ["Cluster", cluster_id ? (cluster.data?.name ?? cluster.error?.message) : !isTerraform && "None. Runs need one."],
+          [
+            "Cluster",
+            cluster_id
+              ? (cluster.data?.name ?? cluster.error?.message)
+              : !isTerraform && "None. Runs need one.",
+          ],
           ["State storage", isTerraform && STATE_STORES[workspace.state_backend]],
-          ["State writes", isTerraform && (workspace.state_writes === "runs_only" ? "Only runs" : "Runs, and users with Terraform")],
+          [
+            "State writes",
+            isTerraform &&
+              (workspace.state_writes === "runs_only" ? "Only runs" : "Runs, and users with Terraform"),
+          ],
           ["Created", <Time at={workspace.created_at} exact />],
         ]}
       />
@@ -108,15 +132,28 @@ function Deletion({ workspace: { id, name, kind, resource_count } }: Props): Rea
       actions={
         <DialogButton label="Delete workspace" variant="danger">
           {(close) => (
-            <FormDialog title={`Delete ${name}?`} submit="Delete workspace" danger confirmText={name} onSubmit={remove} onClose={close}>
+            <FormDialog
+              title={`Delete ${name}?`}
+              submit="Delete workspace"
+              danger
+              confirmText={name}
+              onSubmit={remove}
+              onClose={close}
+            >
               <p>
                 {isTerraform
                   ? "Its runs, variables, schedules and state history are deleted and cannot be restored."
                   : "Its runs and schedules are deleted and cannot be restored. An installed release stays in the cluster."}
               </p>
-              {resource_count ? <Notice tone="warning">The state still has {count(resource_count, "resource")}.</Notice> : null}
+              {resource_count ? (
+                <Notice tone="warning">The state still has {count(resource_count, "resource")}.</Notice>
+              ) : null}
               {isTerraform && (
-                <Checkbox name="force" label="Delete even if the state has resources" hint="They keep existing, but are no longer managed." />
+                <Checkbox
+                  name="force"
+                  label="Delete even if the state has resources"
+                  hint="They keep existing, but are no longer managed."
+                />
               )}
             </FormDialog>
           )}

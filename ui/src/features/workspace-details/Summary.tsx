@@ -19,13 +19,17 @@ export function Summary({ workspace }: { workspace: Schema<"Workspace"> }): Reac
       "Source",
       <>
         <div title={repo_url}>
-          <ExternalLink href={repo_url}>{repository}</ExternalLink> <span className="muted">on</span> {workspace.repo_ref}
+          <ExternalLink href={repo_url}>{repository}</ExternalLink> <span className="muted">on</span>{" "}
+          {workspace.repo_ref}
         </div>
         {workspace.tf_working_dir !== "." && <code>{workspace.tf_working_dir}</code>}
       </>,
     ],
     ["Tool", `${workspace.kind === "helm" ? "Helm" : TOOLS[workspace.tool]} ${workspace.tool_version ?? ""}`],
-    ["Location", [workspace.aws_account_id, workspace.region].filter((part) => part !== "global").join(" · ")],
+    [
+      "Location",
+      [workspace.aws_account_id, workspace.region].filter((part) => part !== "global").join(" · "),
+    ],
     [
       "Last run",
       last_run && (

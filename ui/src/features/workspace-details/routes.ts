@@ -1,3 +1,5 @@
 import type { PageRoute } from "@/app/location";
 
-export default [{ scope: "unit", path: "workspaces/$id", load: () => import("./WorkspacePage") }] satisfies PageRoute[];
+export default [
+  { scope: "unit", path: "workspaces/$id", load: () => import("./WorkspacePage") },
+] satisfies PageRoute[];
