@@ -1,4 +1,4 @@
-import { expect, signIn, test } from "./harness";
+import { data, expect, signIn, test } from "./harness";
 import { inspect } from "./inspect";
 
 const MARKUP = "<img src=x onerror=alert(1)>";
@@ -11,7 +11,10 @@ test("home lists what needs attention, and a viewer can filter the runs", async 
   const orders = rowOf("Awaiting approval", "orders-prod");
   await expect(orders).toContainText("+$32.41");
   await expect(orders).toContainText("±1 replace");
-  await expect(orders.getByRole("link").first()).toHaveAttribute("href", `/u/default/runs/${seeded.runs.flagship}`);
+  await expect(orders.getByRole("link").first()).toHaveAttribute(
+    "href",
+    `/u/default/runs/${seeded.runs.flagship}`,
+  );
   await expect(rowOf("Latest run failed", "cdn-prod")).toContainText("Failed");
   await expect(rowOf("Drifted workspaces", "storefront-staging")).toContainText("Drifted");
   await expect(page.getByRole("main").getByRole("button")).toHaveCount(0);
@@ -57,13 +60,36 @@ test("a new business unit shows a checklist until its first apply", async ({ pag
 
   const viewer = await pageAs(unit.viewer);
   await viewer.goto(unit.path());
-  await expect(viewer.getByRole("listitem").filter({ hasText: "Add a workspace" })).toContainText("Needs the admin role");
+  await expect(viewer.getByRole("listitem").filter({ hasText: "Add a workspace" })).toContainText(
+    "Needs the admin role",
+  );
   await expect(viewer.getByRole("main").getByRole("link")).toHaveCount(0);
 
-  await unit.run(await unit.workspace(), "applied", { message: MARKUP });
+  const workspace = await unit.workspace();
+  const run = await unit.run(workspace, "applied", { message: MARKUP });
   await page.reload();
   await expect(page.getByRole("heading", { name: "Nothing needs attention" })).toBeVisible();
-  await expect(page.getByRole("table", { name: "Recently applied" }).getByRole("link", { name: MARKUP })).toBeVisible();
+  await expect(
+    page.getByRole("table", { name: "Recently applied" }).getByRole("link", { name: MARKUP }),
+  ).toBeVisible();
   await expect(page.getByText("Apply your first change")).toHaveCount(0);
   await inspect(page, "home-clear", { filled: false });
+
+  // A real block needs a killed executor, and a real halt changes the catalog that all tests share.
+  const overview = await data(unit.admin.api.GET("/api/v1/overview"));
+  const blocked = { at: new Date().toISOString(), reason: MARKUP, run_id: run.id };
+  const json = {
+    ...overview,
+    blocked: { total: 12, items: [{ ...workspace, blocked }] },
+    active: { total: 1, items: [{ ...run, status: "applying", status_reason: null }] },
+    halted_rollouts: [{ service: "web" }],
+  };
+  await page.route("**/api/v1/overview", (route) => route.fulfill({ json }));
+  await page.reload();
+  await expect(page.getByText("The rollout of web has halted")).toBeVisible();
+  await expect(page.getByRole("table", { name: "Blocked workspaces" })).toContainText(MARKUP);
+  await expect(page.getByText("Showing the newest 1 of 12.")).toBeVisible();
+  await expect(page.getByRole("table", { name: "In progress" })).toContainText("Applying");
+  await expect(page.getByText("Nothing needs attention")).toHaveCount(0);
+  await inspect(page, "home-blocked", { filled: false });
 });

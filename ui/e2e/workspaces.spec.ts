@@ -35,8 +35,14 @@ test("a viewer finds workspaces by filter and by location", async ({ page, seede
   await expect(page.getByText("Only an admin of this business unit can add workspaces.")).toBeVisible();
 });
 
-test("an admin creates workspaces and starts a run with a secret variable", async ({ page, unit, seeded }) => {
-  const { url } = unit.repository({ "main.tf": `variable "key" {}\n${stacks.basic({ count: 2 })["main.tf"]}` });
+test("an admin creates workspaces and starts a run with a secret variable", async ({
+  page,
+  unit,
+  seeded,
+}) => {
+  const { url } = unit.repository({
+    "main.tf": `variable "key" {}\n${stacks.basic({ count: 2 })["main.tf"]}`,
+  });
   const cluster = await unit.cluster();
   await signIn(page, unit.admin);
   await page.goto(unit.path("workspaces"));
@@ -90,7 +96,9 @@ test("an admin creates workspaces and starts a run with a secret variable", asyn
   await dialog.getByText("More options").click();
   await dialog.getByLabel("Targets").fill("terraform_data.server[0]");
   await dialog.getByRole("button", { name: "Start plan" }).click();
-  await expect(dialog.getByRole("group", { name: "Variables for this run" }).getByRole("alert")).toBeVisible();
+  await expect(
+    dialog.getByRole("group", { name: "Variables for this run" }).getByRole("alert"),
+  ).toBeVisible();
   await inspect(page, "runs-start");
   await dialog.getByLabel("Name", { exact: true }).fill("key");
   await dialog.getByRole("button", { name: "Start plan" }).click();
@@ -119,7 +127,7 @@ test("an admin chooses among hundreds of directories and imports them", async ({
   await page.getByLabel("Repository URL").fill(repository.url);
   await page.getByLabel("Branch or tag").fill("missing");
   await page.getByRole("button", { name: "Scan repository" }).click();
-  await expect(page.getByRole("alert")).toContainText("missing");
+  await expect(page.getByRole("alert")).toContainText("no such branch");
   await inspect(page, "import-source", { filled: false });
   await page.getByLabel("Branch or tag").clear();
   await page.getByRole("button", { name: "Scan repository" }).click();
@@ -143,15 +151,15 @@ test("an admin chooses among hundreds of directories and imports them", async ({
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByLabel("Search by name or path").clear();
 
-  async function editBilling(field: string, value: string) {
+  async function importBillingAs(environment: string) {
     await page.getByRole("button", { name: "Edit billing" }).click();
-    await page.getByRole("dialog").getByLabel(field).fill(value);
+    await page.getByRole("dialog").getByLabel("Environment").fill(environment);
     await page.getByRole("button", { name: "Save" }).click();
     await page.getByRole("button", { name: "Import 13 workspaces" }).click();
   }
-  await editBilling("Environment", "not valid!");
+  await importBillingAs("not valid!");
   await expect(page.getByRole("alert")).toContainText("Correct billing (billing), environment");
-  await editBilling("Environment", "staging");
+  await importBillingAs("staging");
 
   await expect(page.getByText("Imported 13 workspaces")).toBeVisible();
   await expect(page.getByText(`plumb workspace adopt network --business-unit ${unit.slug}`)).toBeVisible();

@@ -6,7 +6,7 @@ import { Section } from "@/components/Page";
 import { Notice, Status } from "@/components/Status";
 import { type Column, Table } from "@/components/Table";
 import { None, Time } from "@/components/Time";
-import { RiskTag } from "./Risk";
+import { RISKS } from "@/features/review/changes/looks";
 import { ACTIVE_STATUSES } from "@/features/runs/activity";
 import { RUN_COLUMNS } from "@/features/runs/RunsTable";
 import { RunStatus } from "@/features/runs/RunStatus";
@@ -21,12 +21,26 @@ type Workspace = Schema<"Workspace">;
 
 const { run, workspace, status, changes, started } = RUN_COLUMNS;
 
-const risk: Column<Run> = { header: "Risk", cell: (run) => <RiskTag risk={run.risk} /> };
+const DANGERS: Schema<"RiskClass">[] = ["replace", "destroy", "iam_widening", "stateful_destroy"];
+
+const risk: Column<Run> = {
+  header: "Risk",
+  // A plan without a risk class could not be read, and may destroy data.
+  cell: ({ risk }) =>
+    risk && !DANGERS.includes(risk) ? (
+      <Status>{RISKS[risk]}</Status>
+    ) : (
+      <Status tone="danger" icon="warning">
+        {risk ? RISKS[risk] : "Unknown"}
+      </Status>
+    ),
+};
 
 const cost: Column<Run> = {
   header: "Monthly cost",
   secondary: true,
-  cell: ({ cost_change: change }) => (change ? money(change.monthly, change.currency, { signed: true }) : <None />),
+  cell: ({ cost_change: change }) =>
+    change ? money(change.monthly, change.currency, { signed: true }) : <None />,
 };
 
 const failure: Column<Run> = {
@@ -34,7 +48,8 @@ const failure: Column<Run> = {
   cell: (run) => (
     <>
       <RunStatus run={run} />
-      <div className={`muted small ${styles.reason}`}>{run.error}</div>
+      {/* What follows the first sentence is advice for the CLI. */}
+      <div className={`muted small ${styles.reason}`}>{run.error?.split(". ")[0]}</div>
     </>
   ),
 };
@@ -44,7 +59,11 @@ const name: Column<Workspace> = {
   cell: ({ id, name }) => <WorkspaceLink id={id} name={name} />,
 };
 
-const environment: Column<Workspace> = { header: "Environment", secondary: true, cell: (row) => row.environment };
+const environment: Column<Workspace> = {
+  header: "Environment",
+  secondary: true,
+  cell: (row) => row.environment,
+};
 
 export function needsAttention(overview: Overview): boolean {
   const { awaiting_approval, failed, blocked, drifted, halted_rollouts } = overview;
@@ -81,10 +100,12 @@ export function Attention({ overview }: { overview: Overview }): ReactNode {
             header: "Reason",
             cell: ({ blocked }) => (
               <>
-                <Status tone="danger" icon="blocked">
-                  Blocked
-                </Status>{" "}
-                {blocked?.run_id && <Link href={path(`runs/${blocked.run_id}`)}>View the run</Link>}
+                <div className="row">
+                  <Status tone="danger" icon="blocked">
+                    Blocked
+                  </Status>
+                  {blocked?.run_id && <Link href={path(`runs/${blocked.run_id}`)}>View the run</Link>}
+                </div>
                 <div className={`muted small ${styles.reason}`}>{blocked?.reason}</div>
               </>
             ),
@@ -114,10 +135,10 @@ export function Attention({ overview }: { overview: Overview }): ReactNode {
           {
             header: "Drift",
             cell: (row) => (
-              <>
-                <DriftStatus workspace={row} />{" "}
+              <div className="row">
+                <DriftStatus workspace={row} />
                 <Link href={path(`workspaces/${row.id}`, { tab: "drift" })}>View the differences</Link>
-              </>
+              </div>
             ),
           },
           { header: "Checked", secondary: true, cell: (row) => <Time at={row.drift_checked_at} /> },

@@ -62,7 +62,8 @@ export function Checklist({ overview }: { overview: Schema<"Overview"> }): React
     {
       title: "Connect a repository",
       text: "Pushes and pull requests then start runs.",
-      isDone: overview.repositories > 0,
+      // The overview also counts repositories that a workspace uses but that are not connected.
+      isDone: false,
       needs: ["administer_workspaces", "admin"],
       action: link("Repositories", "repositories"),
     },

@@ -18,7 +18,7 @@ import styles from "./Home.module.css";
 const RECENT_MAX = 5;
 
 export default function HomePage(): ReactNode {
-  const { name, path } = useUnit();
+  const { name } = useUnit();
   const query = useRead(
     "/api/v1/overview",
     {},
@@ -28,17 +28,7 @@ export default function HomePage(): ReactNode {
   return (
     <Page
       title="Home"
-      description={
-        <>
-          {name}
-          {data && data.workspaces > 0 && (
-            <>
-              {" · "}
-              <Link href={path("workspaces")}>{count(data.workspaces, "workspace")}</Link>
-            </>
-          )}
-        </>
-      }
+      description={data?.workspaces ? `${name} · ${count(data.workspaces, "workspace")}` : name}
       actions={data?.applied && <StartRunButton />}
     >
       <Await query={query}>
@@ -61,7 +51,9 @@ function AllClear(): ReactNode {
       <PlumbBob size={32} />
       <div className="stack tight">
         <h2>Nothing needs attention</h2>
-        <p className="muted">No run awaits approval, and no workspace is failing, blocked or known to have drifted.</p>
+        <p className="muted">
+          No run awaits approval, and no workspace is failing, blocked or known to have drifted.
+        </p>
       </div>
     </div>
   );

@@ -47,7 +47,14 @@ export function RunOptions({ command, isTerraform }: Props): ReactNode {
       )}
       {isTerraform && (
         <FieldRow>
-          <TextField name="parallelism" label="Parallelism" type="number" min={1} max={256} placeholder="10" />
+          <TextField
+            name="parallelism"
+            label="Parallelism"
+            type="number"
+            min={1}
+            max={256}
+            placeholder="10"
+          />
           {applies && (
             <TextField
               name="lock_timeout_seconds"

@@ -20,7 +20,7 @@ export function RunVariables(): ReactNode {
       ))}
       {error?.name === "variables" && (
         <p className={formStyles.error} role="alert">
-          {error.message}
+          {error.message.replace(/^Variables\./, "")}
         </p>
       )}
       <div className="row">
@@ -45,7 +45,12 @@ export function runVariables(values: FormValues): Schema<"RunVariable">[] {
 
 function Variable({ row, onRemove }: { row: number; onRemove(): void }): ReactNode {
   const [isSecret, setSecret] = useState(false);
-  const control = { className: formStyles.control, "data-mono": true, autoComplete: "off", spellCheck: false };
+  const control = {
+    className: formStyles.control,
+    "data-mono": true,
+    autoComplete: "off",
+    spellCheck: false,
+  };
   return (
     <div className={styles.variable} role="group" aria-label={`Variable ${row}`}>
       <input type="hidden" name="variable" value={row} />
@@ -60,7 +65,11 @@ function Variable({ row, onRemove }: { row: number; onRemove(): void }): ReactNo
       />
       <Button variant="quiet" icon="cross" aria-label="Remove variable" onPress={onRemove} />
       <div className="row">
-        <Checkbox name={`secret-${row}`} label="Secret" onChange={({ target }) => setSecret(target.checked)} />
+        <Checkbox
+          name={`secret-${row}`}
+          label="Secret"
+          onChange={({ target }) => setSecret(target.checked)}
+        />
         <Checkbox name={`hcl-${row}`} label="HCL" />
         <Checkbox name={`env-${row}`} label="Environment variable" />
       </div>

@@ -28,7 +28,10 @@ export default function RunsPage(): ReactNode {
   const runs = usePages(
     "/api/v1/runs",
     { query },
-    { poll: (items) => (items?.some((run) => ACTIVE_STATUSES.includes(run.status)) ? POLL_BUSY_MS : POLL_LIST_MS) },
+    {
+      poll: (items) =>
+        items?.some((run) => ACTIVE_STATUSES.includes(run.status)) ? POLL_BUSY_MS : POLL_LIST_MS,
+    },
   );
   const isFiltered = Object.values(query).some(Boolean);
   return (

@@ -13,6 +13,8 @@ import { RunStatus } from "./RunStatus";
 
 type Run = Schema<"Run">;
 
+const TITLE_MAX = 120;
+
 export const COMMANDS: Record<Schema<"RunCommand">, string> = {
   plan: "Plan",
   apply: "Apply",
@@ -87,18 +89,25 @@ export function RunsTable({ query, showWorkspace = false, empty }: Props): React
   );
 }
 
+function shorten(text: string): string {
+  const characters = [...text];
+  return characters.length > TITLE_MAX ? `${characters.slice(0, TITLE_MAX).join("")}…` : text;
+}
+
 function RunTitle({ run }: { run: Run }): ReactNode {
   const { path } = useUnit();
-  const title = run.message || run.pull_request?.title || run.commit_subject || COMMANDS[run.command];
+  const change = run.pull_request?.title || run.commit_subject;
+  // The message of a run that Git started only repeats its trigger.
+  const title = ["push", "pull_request"].includes(run.trigger_source)
+    ? change || run.message
+    : run.message || change;
   return (
     <div className={styles.title}>
-      <Link href={path(`runs/${run.id}`)}>
-        <span className={styles.clamped}>{title}</span>
-      </Link>
+      <Link href={path(`runs/${run.id}`)}>{title ? shorten(title) : COMMANDS[run.command]}</Link>
       <div className="muted small">
         <span className={styles.narrowOnly}>{run.workspace_name} · </span>
         {[
-          COMMANDS[run.command],
+          title && COMMANDS[run.command],
           run.pull_request ? `#${run.pull_request.number}` : run.branch !== run.commit_sha && run.branch,
           run.commit_sha && shortSha(run.commit_sha),
         ]

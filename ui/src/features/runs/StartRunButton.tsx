@@ -15,7 +15,11 @@ interface Props extends Pick<Appearance, "variant"> {
 export function StartRunButton({ variant, workspace, command }: Props): ReactNode {
   if (!useUnit().can("plan_runs")) return null;
   return (
-    <DialogButton label="Start run" aria-label={workspace && `Start run in ${workspace.name}`} variant={variant}>
+    <DialogButton
+      label="Start run"
+      aria-label={workspace && `Start run in ${workspace.name}`}
+      variant={variant}
+    >
       {(close) => (
         <Suspense>
           <StartRunDialog workspace={workspace} command={command} onClose={close} />

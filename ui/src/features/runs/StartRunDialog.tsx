@@ -68,7 +68,12 @@ export function StartRunDialog({ workspace: given, command: initial = "plan", on
       {!given && <WorkspacePicker name="workspace_id" label="Workspace" required onChange={setPickedId} />}
       <CommandField command={command} onChange={setCommand} />
       {workspace && changesResources(command) && <Obstacle workspace={workspace} />}
-      <TextField name="message" label="Message" maxLength={1000} placeholder="Why you are starting this run" />
+      <TextField
+        name="message"
+        label="Message"
+        maxLength={1000}
+        placeholder="Why you are starting this run"
+      />
       <BranchField workspace={workspace} />
       {isTerraform && <RunVariables />}
       <RunOptions command={command} isTerraform={isTerraform} />
@@ -133,18 +138,21 @@ function BranchField({ workspace }: { workspace?: Workspace }): ReactNode {
   const { data } = useLoad(
     ["branches", id],
     async (api) =>
-      taskResult<{ branches: string[] }>(api, await api.post("/api/v1/workspaces/{id}/branches", { path: { id } })),
+      taskResult<{ branches: string[] }>(
+        api,
+        await api.post("/api/v1/workspaces/{id}/branches", { path: { id } }),
+      ),
     { enabled: isWanted && id !== "", immutable: true },
   );
   return (
-      <SuggestingField
-        name="branch"
-        label="Branch"
-        hint="A branch, a tag as refs/tags/NAME, or a full commit ID."
-        placeholder={workspace?.repo_ref}
-        suggestions={data?.branches ?? []}
-        onFocus={() => setWanted(true)}
-        mono
-      />
+    <SuggestingField
+      name="branch"
+      label="Branch"
+      hint="A branch, a tag as refs/tags/NAME, or a full commit ID."
+      placeholder={workspace?.repo_ref}
+      suggestions={data?.branches ?? []}
+      onFocus={() => setWanted(true)}
+      mono
+    />
   );
 }

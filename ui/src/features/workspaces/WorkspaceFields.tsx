@@ -29,7 +29,11 @@ export function WorkspaceFields({ kind, workspace }: { kind: Kind; workspace?: W
   const cluster = (
     <SelectField
       {...field("cluster_id", "Kubernetes cluster")}
-      hint={isTerraform ? "For the Kubernetes and Helm providers." : "Runs need one. Register clusters in Settings."}
+      hint={
+        isTerraform
+          ? "For the Kubernetes and Helm providers."
+          : "Runs need one. Register clusters in Settings."
+      }
       options={[["", "None"], ...clusters.map(({ id, name }): Option => [id, name])]}
     />
   );
@@ -47,10 +51,19 @@ export function WorkspaceFields({ kind, workspace }: { kind: Kind; workspace?: W
         mono
       />
       <FieldRow>
-        <TextField {...field("repo_ref", "Branch", "main")} hint="Or a tag, as refs/tags/NAME." required mono />
+        <TextField
+          {...field("repo_ref", "Branch", "main")}
+          hint="Or a tag, as refs/tags/NAME."
+          required
+          mono
+        />
         <TextField
           {...field("tf_working_dir", "Directory", ".")}
-          hint={isTerraform ? "The root module. A dot is the top." : "It contains plumbline.yaml."}
+          hint={
+            isTerraform
+              ? "The root module; . is the top of the repository."
+              : "The directory with plumbline.yaml."
+          }
           required
           mono
         />
@@ -130,7 +143,9 @@ export function WorkspaceFields({ kind, workspace }: { kind: Kind; workspace?: W
   );
 }
 
-type TextKey = { [K in keyof Workspace]-?: Workspace[K] extends string | null | undefined ? K : never }[keyof Workspace];
+type TextKey = {
+  [K in keyof Workspace]-?: Workspace[K] extends string | null | undefined ? K : never;
+}[keyof Workspace];
 
 /** The body of a request that creates or updates a workspace. It has only the fields that the form shows. */
 export function workspaceValues(values: FormValues, kind: Kind): Omit<Schema<"NewWorkspace">, "kind"> {
@@ -159,7 +174,9 @@ export function workspaceValues(values: FormValues, kind: Kind): Omit<Schema<"Ne
   };
 }
 
-export function EnvironmentField(field: Pick<ComponentProps<"input">, "defaultValue" | "required" | "placeholder">): ReactNode {
+export function EnvironmentField(
+  field: Pick<ComponentProps<"input">, "defaultValue" | "required" | "placeholder">,
+): ReactNode {
   const inUse = useRead("/api/v1/workspaces/facets", {}).data?.environments ?? [];
   return (
     <SuggestingField

@@ -27,7 +27,12 @@ export function WorkspacePicker({ required, defaultValue, onChange, ...field }: 
       {(control) => (
         <>
           <input type="hidden" name={field.name} value={id} />
-          <Search {...{ id, control, required }} label={field.label} placeholder="Search by name" onChange={choose} />
+          <Search
+            {...{ id, control, required }}
+            label={field.label}
+            placeholder="Search by name"
+            onChange={choose}
+          />
         </>
       )}
     </Field>
@@ -90,7 +95,11 @@ function Search({ id, label, placeholder, required, control, onChange }: SearchP
         if (String(key ?? "") !== id) onChange(String(key ?? ""));
       }}
     >
-      <Input className={formStyles.control} placeholder={placeholder} aria-invalid={control?.["aria-invalid"]} />
+      <Input
+        className={formStyles.control}
+        placeholder={placeholder}
+        aria-invalid={control?.["aria-invalid"]}
+      />
       <FieldError className={formStyles.error}>Choose a workspace.</FieldError>
       <Popover className={menuStyles.popover} placement="bottom start" offset={4}>
         <ListBox<(typeof items)[number]>

@@ -54,8 +54,8 @@ export default function WorkspacesPage(): ReactNode {
               title="No workspaces yet"
               command={can("administer_workspaces") ? "plumb workspace import REPOSITORY_URL" : undefined}
             >
-              A workspace is one Terraform root module or Helm chart in a Git repository. An admin can import all
-              those of a repository at once.
+              A workspace is one Terraform root module or Helm chart in a Git repository. An admin can import
+              all those of a repository at once.
             </Empty>
           )
         }
@@ -66,22 +66,24 @@ export default function WorkspacesPage(): ReactNode {
     <Page
       title="Workspaces"
       description={total ? count(total, "workspace") : undefined}
-      actions={<AddWorkspaceButtons />}
+      actions={
+        <>
+          {total !== 0 && <ViewSwitch isTree={isTree} />}
+          <AddWorkspaceButtons />
+        </>
+      }
     >
       {(total !== 0 || isFiltered) && (
-        <div className="row spread">
-          <div className="row" role="search" aria-label="Filter workspaces">
-            <Filters facets={facets.data} />
-            {isFiltered && (
-              <Button variant="quiet" onPress={() => setSearch({ view: search.view }, { clear: true })}>
-                Clear filters
-              </Button>
-            )}
-          </div>
-          <div className="row">
-            <SelectFilter name="order" label="Order" any="By name" options={[["newest", "Newest first"]]} />
-            <ViewSwitch isTree={isTree} />
-          </div>
+        <div className="row" role="search" aria-label="Filter workspaces">
+          <Filters facets={facets.data} />
+          {isFiltered && (
+            <Button
+              variant="quiet"
+              onPress={() => setSearch({ view: search.view, order: search.order }, { clear: true })}
+            >
+              Clear filters
+            </Button>
+          )}
         </div>
       )}
       {facets.data?.truncated && (
@@ -107,9 +109,14 @@ function isBusy({ last_run }: Schema<"Workspace">): boolean {
 
 function Filters({ facets }: { facets?: Schema<"WorkspaceFacets"> }): ReactNode {
   const [search, setSearch] = useSearch();
-  const counted = (value: string, label: string, amount: number): Option => [value, `${label} (${number(amount)})`];
+  const counted = (value: string, label: string, amount: number): Option => [
+    value,
+    `${label} (${number(amount)})`,
+  ];
   const environments = facets?.environments.map(({ value, count }) => counted(value, value, count));
-  const tags = facets?.tags.map(({ key, value, count }) => counted(`${key}:${value}`, `${key}=${value}`, count));
+  const tags = facets?.tags.map(({ key, value, count }) =>
+    counted(`${key}:${value}`, `${key}=${value}`, count),
+  );
   return (
     <>
       <SearchFilter label="Search by name" />
@@ -121,6 +128,7 @@ function Filters({ facets }: { facets?: Schema<"WorkspaceFacets"> }): ReactNode 
         options={Object.entries(DRIFT).map(([value, [label]]) => [value, label])}
       />
       <SelectFilter name="kind" label="Kind" options={Object.entries(KINDS)} />
+      <SelectFilter name="order" label="Order" any="By name" options={[["newest", "Newest first"]]} />
       <Checkbox
         name="blocked"
         label="Blocked"
@@ -135,7 +143,10 @@ function ViewSwitch({ isTree }: { isTree: boolean }): ReactNode {
   const [, setSearch] = useSearch();
   return (
     <div className={styles.views} role="group" aria-label="View">
-      <Button aria-pressed={!isTree} onPress={() => setSearch({ view: "", account: "", region: "", folder: "" })}>
+      <Button
+        aria-pressed={!isTree}
+        onPress={() => setSearch({ view: "", account: "", region: "", folder: "" })}
+      >
         Table
       </Button>
       <Button aria-pressed={isTree} onPress={() => setSearch({ view: "tree" })}>

@@ -1,10 +1,8 @@
 import type { ReactNode } from "react";
 import { Empty } from "@/components/Await";
-import { Button } from "@/components/Button";
 import { DialogButton } from "@/components/Dialog";
 import formStyles from "@/components/Form.module.css";
 import { Status } from "@/components/Status";
-import { number } from "@/text/format";
 import { KINDS, TOOLS } from "../WorkspaceFields";
 import { EditDialog } from "./EditDialog";
 import styles from "./Import.module.css";
@@ -15,75 +13,63 @@ export type Row = Candidate & { key: number; isSelected: boolean };
 export type Change = (rows: Row[], changes: Partial<Row>) => void;
 
 export function CandidatesTable({ rows, onChange }: { rows: Row[]; onChange: Change }): ReactNode {
-  const available = rows.filter((row) => !row.already_imported);
   return (
-    <>
-      {available.length > 0 && (
-        <div className="row">
-          <Button small onPress={() => onChange(available, { isSelected: true })}>
-            Select all {number(available.length)}
-          </Button>
-          <Button small onPress={() => onChange(available, { isSelected: false })}>
-            Deselect all
-          </Button>
-        </div>
-      )}
-      <LongTable
-        label="Possible workspaces"
-        rows={rows}
-        rowKey={({ key }) => key}
-        empty={<Empty title="Nothing matches these filters" />}
-        columns={[
-          {
-            header: "Workspace",
-            cell: (row) => (
-              <div className={styles.candidate}>
-                <label className={formStyles.checkbox}>
-                  <input
-                    type="checkbox"
-                    checked={row.isSelected}
-                    disabled={row.already_imported}
-                    onChange={({ target }) => onChange([row], { isSelected: target.checked })}
-                  />
-                  {row.name}
-                </label>
-                <Directory root={row} />
-              </div>
+    <LongTable
+      label="Possible workspaces"
+      rows={rows}
+      rowKey={({ key }) => key}
+      empty={<Empty title="Nothing matches these filters" />}
+      columns={[
+        {
+          header: "Workspace",
+          cell: (row) => (
+            <div className={styles.candidate}>
+              <label className={formStyles.checkbox}>
+                <input
+                  type="checkbox"
+                  checked={row.isSelected}
+                  disabled={row.already_imported}
+                  onChange={({ target }) => onChange([row], { isSelected: target.checked })}
+                />
+                {row.name}
+              </label>
+              <Directory root={row} />
+            </div>
+          ),
+        },
+        // An existing workspace may have other values than those that were detected.
+        { header: "Environment", cell: (row) => !row.already_imported && <Environment root={row} /> },
+        {
+          header: "Location",
+          secondary: true,
+          cell: ({ already_imported, region, aws_account_id: account }) =>
+            !already_imported && (
+              <>
+                <span className="nowrap">{region}</span>
+                {account !== "global" && <div className="muted small">{account}</div>}
+              </>
             ),
-          },
-          // An existing workspace may have other values than those that were detected.
-          { header: "Environment", cell: (row) => !row.already_imported && <Environment root={row} /> },
-          {
-            header: "Location",
-            secondary: true,
-            cell: ({ already_imported, region, aws_account_id: account }) =>
-              !already_imported && (
-                <>
-                  <span className="nowrap">{region}</span>
-                  {account !== "global" && <div className="muted small">{account}</div>}
-                </>
-              ),
-          },
-          {
-            header: "Tool",
-            secondary: true,
-            cell: (row) => !row.already_imported && (row.kind === "helm" ? KINDS.helm : TOOLS[row.tool]),
-          },
-          {
-            header: "Notes",
-            cell: (row) => (row.already_imported ? <Status icon="check">Already imported</Status> : <Notes root={row} />),
-          },
-          {
-            header: "",
-            cell: (row) =>
-              !row.already_imported && (
-                <DialogButton label="Edit" aria-label={`Edit ${row.name}`} variant="quiet">
-                  {(close) => <EditDialog rows={[row]} onChange={onChange} onClose={close} />}
-                </DialogButton>
-              ),
-          },
-        ]}
-      />
-    </>
+        },
+        {
+          header: "Tool",
+          secondary: true,
+          cell: (row) => !row.already_imported && (row.kind === "helm" ? KINDS.helm : TOOLS[row.tool]),
+        },
+        {
+          header: "Notes",
+          cell: (row) =>
+            row.already_imported ? <Status icon="check">Already imported</Status> : <Notes root={row} />,
+        },
+        {
+          header: "",
+          cell: (row) =>
+            !row.already_imported && (
+              <DialogButton label="Edit" aria-label={`Edit ${row.name}`} variant="quiet">
+                {(close) => <EditDialog rows={[row]} onChange={onChange} onClose={close} />}
+              </DialogButton>
+            ),
+        },
+      ]}
+    />
   );
 }

@@ -41,13 +41,16 @@ export function ChooseStep({ found, login }: { found: Discovered; login: Login }
     (row) => `${row.name}\n${row.path}`.toLowerCase().includes(text) && (isInSubset?.(row) ?? true),
   );
   const selected = rows.filter((row) => row.isSelected);
+  const available = matching.filter((row) => !row.already_imported);
   const editable = matching.filter((row) => row.isSelected);
   const hidden = selected.length - editable.length;
 
   const start = useAction(async () => {
     const page = location.pathname;
     const task = await api
-      .post("/api/v1/workspaces/import", { body: { repo_url, ref, ...login, entries: selected.map(entryOf) } })
+      .post("/api/v1/workspaces/import", {
+        body: { repo_url, ref, ...login, entries: selected.map(entryOf) },
+      })
       .catch((error: unknown) => Promise.reject(withPath(error, selected)));
     await taskResult(api, task);
     // The user may have left the page in the meantime.
@@ -72,20 +75,33 @@ export function ChooseStep({ found, login }: { found: Discovered; login: Login }
         </Empty>
       ) : (
         <div className="stack">
-          <div className="row">
-            <SearchFilter label="Search by name or path" />
-            <SelectFilter
-              name="show"
-              label="Show"
-              any="All"
-              options={Object.entries(SUBSETS).map(([value, [label, test]]) => [
-                value,
-                `${label} (${number(rows.filter(test).length)})`,
-              ])}
-            />
-            <DialogButton label={`Edit ${number(editable.length)} selected`} isDisabled={editable.length === 0}>
-              {(close) => <EditDialog rows={editable} onChange={change} onClose={close} />}
-            </DialogButton>
+          <div className="row spread">
+            <div className="row">
+              <SearchFilter label="Search by name or path" />
+              <SelectFilter
+                name="show"
+                label="Show"
+                any="All"
+                options={Object.entries(SUBSETS).map(([value, [label, test]]) => [
+                  value,
+                  `${label} (${number(rows.filter(test).length)})`,
+                ])}
+              />
+            </div>
+            <div className="row">
+              <Button variant="quiet" onPress={() => change(available, { isSelected: true })}>
+                Select all {number(available.length)}
+              </Button>
+              <Button variant="quiet" onPress={() => change(available, { isSelected: false })}>
+                Deselect all
+              </Button>
+              <DialogButton
+                label={`Edit ${number(editable.length)} selected`}
+                isDisabled={editable.length === 0}
+              >
+                {(close) => <EditDialog rows={editable} onChange={change} onClose={close} />}
+              </DialogButton>
+            </div>
           </div>
           <CandidatesTable rows={matching} onChange={change} />
           <div className={`stack ${styles.footer}`}>
@@ -100,7 +116,9 @@ export function ChooseStep({ found, login }: { found: Discovered; login: Login }
                 Import {count(selected.length, "workspace")}
               </Button>
               <span className="muted" role="status">
-                {hidden > 0 ? `Includes ${number(hidden)} that the filters hide.` : "Importing starts no run."}
+                {hidden > 0
+                  ? `Includes ${number(hidden)} that the filters hide.`
+                  : "Importing starts no run."}
               </span>
             </div>
           </div>

@@ -25,8 +25,9 @@ export function ResultStep({ imported: { created, skipped } }: { imported: Impor
       >
         {created.length > 0 && (
           <p>
-            Open a workspace to start its first run; a Helm workspace first needs a cluster in its settings. For
-            runs on pushes and pull requests, <Link href={path("repositories")}>connect the repository</Link>.
+            Open a workspace to start its first run; a Helm workspace first needs a cluster in its settings.
+            For runs on pushes and pull requests,{" "}
+            <Link href={path("repositories")}>connect the repository</Link>.
           </p>
         )}
       </Notice>
@@ -34,14 +35,24 @@ export function ResultStep({ imported: { created, skipped } }: { imported: Impor
         <Notice tone="warning" title={`Adopt the existing state of ${count(toAdopt.length, "workspace")}`}>
           <div className="stack tight">
             <p>
-              Their code declares another backend, so their runs cannot be approved until Plumbline has that state.
-              Run this where you have credentials for the backend. For a workspace with nothing deployed yet, run{" "}
-              <code>plumb workspace adopt --start-empty NAME</code> instead.
+              The code declares another backend, so runs cannot be approved until Plumbline has that state.
+              Run this where you have credentials for the backend. For a workspace with nothing deployed yet,
+              run{" "}
+              <code>
+                plumb workspace adopt NAME <span className="nowrap">--start-empty</span>
+              </code>{" "}
+              instead.
             </p>
             <Command text={`plumb workspace adopt ${names} --business-unit ${shellWord(slug)}`} />
           </div>
         </Notice>
       )}
+      <div className="row">
+        <LinkButton variant="primary" href={path("workspaces", { order: "newest" })}>
+          View workspaces
+        </LinkButton>
+        <LinkButton href={path("workspaces/import")}>Import another repository</LinkButton>
+      </div>
       {created.length > 0 && (
         <LongTable
           label="Imported workspaces"
@@ -67,12 +78,6 @@ export function ResultStep({ imported: { created, skipped } }: { imported: Impor
           <SkippedTable label="Not imported" rows={skipped} />
         </Section>
       )}
-      <div className="row">
-        <LinkButton variant="primary" href={path("workspaces", { order: "newest" })}>
-          View workspaces
-        </LinkButton>
-        <LinkButton href={path("workspaces/import")}>Import another repository</LinkButton>
-      </div>
     </>
   );
 }

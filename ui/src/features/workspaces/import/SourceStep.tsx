@@ -22,7 +22,9 @@ export function SourceStep({ onLogin }: { onLogin(login: Login): void }): ReactN
       body: { repo_url: values.text("repo_url"), ref: values.optional("ref"), ...login },
     });
     // A repository that cannot be read is reported here, where its URL can be corrected.
-    await taskResult(api, task);
+    await taskResult(api, task).catch((error: Error) => {
+      throw new Error(`The scan failed: ${error.message}`);
+    });
     // The user may have left the page in the meantime.
     if (location.pathname !== page) return;
     onLogin(login);
@@ -41,11 +43,17 @@ export function SourceStep({ onLogin }: { onLogin(login: Login): void }): ReactN
         required
         mono
       />
-      <TextField name="ref" label="Branch or tag" placeholder="The default branch" defaultValue={search.ref} mono />
+      <TextField
+        name="ref"
+        label="Branch or tag"
+        placeholder="The default branch"
+        defaultValue={search.ref}
+        mono
+      />
       <Folded title="Private repository">
         <p className="muted">
-          Plumbline uses the matching <Link href={path("settings/git")}>Git credential</Link>, which runs need too.
-          A token entered here is used only for this import.
+          Plumbline uses the matching <Link href={path("settings/git")}>Git credential</Link>, which runs need
+          too. A token entered here is used only for this import.
         </p>
         <FieldRow>
           <TextField name="username" label="Username" placeholder="x-access-token" />

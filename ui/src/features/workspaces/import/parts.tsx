@@ -43,7 +43,7 @@ export function SkippedTable({ label, rows }: { label: string; rows: Skipped[] }
 
 export function Directory({ root: { path, var_files } }: { root: Root }): ReactNode {
   return (
-    <div className={`muted small ${styles.text}`}>
+    <div className={`muted small ${styles.directory}`}>
       {path === "." ? "Top of the repository" : path}
       {var_files.length > 0 && ` with ${var_files.join(", ")}`}
     </div>
