@@ -6,6 +6,7 @@ import { Await } from "@/components/Await";
 import { ActionButton } from "@/components/Dialog";
 import { downloadUrl } from "@/components/download";
 import { Section } from "@/components/Page";
+import { Tag } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { bytes } from "@/text/format";
 
@@ -25,14 +26,24 @@ export function Artifacts({ run }: { run: Schema<"Run"> }): ReactNode {
   const unit = useUnit();
   const api = useApi();
   const { id } = run;
-  const query = useRead("/api/v1/runs/{id}/artifacts", { path: { id } }, { poll: run.completed_at ? undefined : POLL_LIST_MS });
+  const query = useRead(
+    "/api/v1/runs/{id}/artifacts",
+    { path: { id } },
+    { poll: run.completed_at ? undefined : POLL_LIST_MS },
+  );
   const download = async (kind: string) =>
-    downloadUrl(await api.get("/api/v1/runs/{id}/artifacts/{kind}", { path: { id, kind }, query: { redirect: false } }));
+    downloadUrl(
+      await api.get("/api/v1/runs/{id}/artifacts/{kind}", { path: { id, kind }, query: { redirect: false } }),
+    );
   const canDownload = unit.can("read_logs");
   return (
     <Section
       title="Artifacts"
-      description={canDownload ? "Downloads are recorded in the audit log." : "Only operators and admins can download artifacts."}
+      description={
+        canDownload
+          ? "Downloads are recorded in the audit log."
+          : "Only operators and admins can download artifacts."
+      }
     >
       <Await query={query}>
         {({ items }) => (
@@ -44,7 +55,9 @@ export function Artifacts({ run }: { run: Schema<"Run"> }): ReactNode {
             rowKey={({ kind }) => kind}
             empty={
               <p className="muted">
-                {run.completed_at ? "The run produced no artifacts, or their retention period has ended." : "No artifacts yet."}
+                {run.completed_at
+                  ? "The run produced no artifacts, or their retention period has ended."
+                  : "No artifacts yet."}
               </p>
             }
             columns={[
@@ -52,16 +65,25 @@ export function Artifacts({ run }: { run: Schema<"Run"> }): ReactNode {
                 header: "Artifact",
                 cell: ({ label, permission }) => (
                   <>
-                    {label} {permission === "read_state" && <span className="muted small">Can contain sensitive values</span>}
+                    {label} {permission === "read_state" && <Tag>Not redacted</Tag>}
                   </>
                 ),
               },
-              { header: "Size", align: "end", cell: ({ size_bytes }) => <span className="nowrap">{bytes(size_bytes)}</span> },
+              {
+                header: "Size",
+                align: "end",
+                cell: ({ size_bytes }) => <span className="nowrap">{bytes(size_bytes)}</span>,
+              },
               canDownload && {
                 header: "",
                 cell: ({ kind, label, permission }) =>
                   unit.can(permission) && (
-                    <ActionButton variant="quiet" icon="download" label="Download" aria-label={`Download ${label}`} onAction={() => download(kind)} />
+                    <ActionButton
+                      variant="quiet"
+                      label="Download"
+                      aria-label={`Download ${label}`}
+                      onAction={() => download(kind)}
+                    />
                   ),
               },
             ]}

@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
 import { hasStatus } from "@/api/errors";
-import { useRead } from "@/api/queries";
+import { useLoad } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
@@ -11,8 +11,8 @@ import { Table } from "@/components/Table";
 import { None } from "@/components/Time";
 import { count, money, number } from "@/text/format";
 import styles from "./CostTab.module.css";
+import { type Run, useProgress } from "./queries";
 
-type Run = Schema<"Run">;
 type Resource = Schema<"RunResourceCost">;
 
 const PAGE_ROWS = 100;
@@ -20,7 +20,11 @@ const COST_STEP = "Cost Estimation";
 
 export function CostTab({ run }: { run: Run }): ReactNode {
   const { cost_change: change } = run;
-  const costs = useRead("/api/v1/runs/{id}/costs", { path: { id: run.id } }, { enabled: Boolean(change), immutable: true });
+  const costs = useLoad(
+    ["resource-costs", run.id, run.approval_digest],
+    (api, signal) => api.get("/api/v1/runs/{id}/costs", { path: { id: run.id }, signal }),
+    { enabled: Boolean(change), immutable: true },
+  );
   if (!change) return <NoEstimate run={run} />;
   if (hasStatus(costs.error, 404)) {
     return (
@@ -53,23 +57,39 @@ export function CostTab({ run }: { run: Run }): ReactNode {
           {resources ? (
             <Resources {...{ run, resources, currency }} />
           ) : (
-            <Notice icon="lock">The cost of a resource reveals its size, so only operators and admins can see it.</Notice>
+            <Notice icon="lock">
+              The cost of a resource reveals its size, so only operators and admins can see it.
+            </Notice>
           )}
-          <p className="muted small">Monthly estimate in {currency}. Source: {source}</p>
+          <p className="muted small">
+            Monthly estimate in {currency}. Source: {source}
+          </p>
         </>
       )}
     </Await>
   );
 }
 
-function Resources({ run, resources, currency }: { run: Run; resources: Resource[]; currency: string }): ReactNode {
+function Resources({
+  run,
+  resources,
+  currency,
+}: {
+  run: Run;
+  resources: Resource[];
+  currency: string;
+}): ReactNode {
   const unit = useUnit();
   const [limit, setLimit] = useState(PAGE_ROWS);
   // A change of unknown size could be the largest.
   const weight = ({ monthly_change }: Resource) => Math.abs(monthly_change ?? Number.MAX_VALUE);
-  const rows = resources.toSorted((a, b) => weight(b) - weight(a)).slice(0, limit);
+  const rows = resources
+    .toSorted((a, b) => weight(b) - weight(a) || (b.monthly_after ?? 0) - (a.monthly_after ?? 0))
+    .slice(0, limit);
   const amount = (value: number | null | undefined, signed = false) => (
-    <span className="nowrap">{typeof value === "number" ? money(value, currency, { signed }) : "Unknown"}</span>
+    <span className="nowrap">
+      {typeof value === "number" ? money(value, currency, { signed }) : "Unknown"}
+    </span>
   );
   return (
     <>
@@ -103,7 +123,8 @@ function Resources({ run, resources, currency }: { run: Run; resources: Resource
           {
             header: "Change",
             align: "end",
-            cell: (row) => (row.monthly_change === 0 ? <None /> : <strong>{amount(row.monthly_change, true)}</strong>),
+            cell: (row) =>
+              row.monthly_change === 0 ? <None /> : <strong>{amount(row.monthly_change, true)}</strong>,
           },
         ]}
       />
@@ -121,21 +142,22 @@ function Resources({ run, resources, currency }: { run: Run; resources: Resource
 
 function NoEstimate({ run }: { run: Run }): ReactNode {
   const unit = useUnit();
-  const steps = useRead("/api/v1/runs/{id}/steps", { path: { id: run.id } });
+  const progress = useProgress(run.id);
   const title = "No cost estimate";
-  if (run.workspace_kind === "helm") return <Empty title={title}>Costs are not estimated for Helm releases.</Empty>;
-  if (run.command === "drift") return <Empty title={title}>Costs are not estimated for drift checks.</Empty>;
   if (!run.planned_at && !run.completed_at) {
     return <Empty title={`${title} yet`}>Costs are estimated when the plan is ready.</Empty>;
   }
   return (
-    <Await query={steps}>
-      {({ items }) => {
-        const step = items.find(({ name }) => name === COST_STEP);
+    <Await query={progress}>
+      {({ steps }) => {
+        const step = steps.find(({ name }) => name === COST_STEP);
         if (step?.started_at) {
           const log = unit.path(`runs/${run.id}`, { tab: "logs", step: String(step.position) });
           return (
-            <Empty title={title} action={unit.can("read_logs") && <LinkButton href={log}>Open the log</LinkButton>}>
+            <Empty
+              title={title}
+              action={unit.can("read_logs") && <LinkButton href={log}>Open the log</LinkButton>}
+            >
               The estimate did not complete. The log of the {COST_STEP} step has the reason.
             </Empty>
           );
@@ -144,7 +166,11 @@ function NoEstimate({ run }: { run: Run }): ReactNode {
         return (
           <Empty
             title={title}
-            command={unit.can("administer_integrations") ? "plumb integration set infracost --secret api_key" : undefined}
+            command={
+              unit.can("administer_integrations")
+                ? "plumb integration set infracost --secret api_key"
+                : undefined
+            }
           >
             No source of prices was configured. An admin can add an Infracost API key or a price catalog.
           </Empty>

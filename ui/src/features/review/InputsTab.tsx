@@ -2,7 +2,6 @@ import type { ReactNode } from "react";
 import { POLL_ACTIVE_MS, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { Await } from "@/components/Await";
-import { CopyButton } from "@/components/Code";
 import { Facts, Section } from "@/components/Page";
 import { Notice, Status, Tag } from "@/components/Status";
 import { Table } from "@/components/Table";
@@ -13,7 +12,12 @@ import { Artifacts } from "./Artifacts";
 type Run = Schema<"Run">;
 
 const TOOLS: Partial<Record<string, string>> = { terraform: "Terraform", tofu: "OpenTofu", helm: "Helm" };
-const CLOUDS: Record<Schema<"Cloud">, string> = { aws: "AWS", azure: "Azure", gcp: "GCP", kubernetes: "Kubernetes" };
+const CLOUDS: Record<Schema<"Cloud">, string> = {
+  aws: "AWS",
+  azure: "Azure",
+  gcp: "GCP",
+  kubernetes: "Kubernetes",
+};
 const LONG_VALUE = 200;
 
 export function InputsTab({ run }: { run: Run }): ReactNode {
@@ -37,21 +41,16 @@ export function InputsTab({ run }: { run: Run }): ReactNode {
 
 function Options({ run }: { run: Run }): ReactNode {
   const { targets, replace, refresh, refresh_only, parallelism, lock_timeout_seconds } = run.options;
-  const code = (lines?: string[]) => lines?.[0] && <code className="prose">{lines.join("\n")}</code>;
-  const commit = (sha?: string | null) =>
-    sha && (
-      <>
-        <code>{sha}</code> <CopyButton text={sha} label="Copy commit ID" />
-      </>
-    );
+  const code = (lines?: (string | null | undefined)[]) =>
+    lines?.[0] && <code className="prose">{lines.join("\n")}</code>;
   return (
     <Facts
       items={[
         ["Command", words(run.command)],
         ["Branch", code([run.branch])],
-        ["Commit", commit(run.commit_sha)],
+        ["Commit", code([run.commit_sha])],
         ["Commit subject", run.commit_subject],
-        ["Merged into", commit(run.base_sha)],
+        ["Merged into", code([run.base_sha])],
         ["Tool", run.tool && `${TOOLS[run.tool] ?? run.tool} ${run.tool_version ?? ""}`],
         ["Based on state", typeof run.base_serial === "number" && `Serial ${run.base_serial}`],
         ["Targets", code(targets)],
@@ -62,7 +61,9 @@ function Options({ run }: { run: Run }): ReactNode {
         [
           "Without changes",
           run.auto_approve_if_no_changes &&
-            (run.auto_approve_skip_apply ? "Approve automatically and skip the apply" : "Approve automatically"),
+            (run.auto_approve_skip_apply
+              ? "Approve automatically and skip the apply"
+              : "Approve automatically"),
         ],
       ]}
     />
@@ -97,13 +98,15 @@ function Variables({ run }: { run: Run }): ReactNode {
                 header: "Name",
                 cell: ({ key, category, is_hcl }) => (
                   <>
-                    <code>{key}</code> {category === "env" && <Tag>Environment</Tag>} {is_hcl && <Tag>HCL</Tag>}
+                    <code className="prose">{key}</code> {category === "env" && <Tag>Environment</Tag>}{" "}
+                    {is_hcl && <Tag>HCL</Tag>}
                   </>
                 ),
               },
               {
                 header: "Value",
-                cell: (variable) => (removed_at ? <span className="muted">Deleted</span> : <VariableValue {...{ variable }} />),
+                cell: (variable) =>
+                  removed_at ? <span className="muted">Deleted</span> : <VariableValue {...{ variable }} />,
               },
               {
                 header: "Source",
@@ -165,9 +168,7 @@ function Credentials({ run }: { run: Run }): ReactNode {
           cell: ({ missing, role_arn }) => (
             <>
               <Status tone={missing ? "warning" : "good"}>{missing ? "Not provided" : "Provided"}</Status>
-              <div className="muted small prose">
-                {missing ? capitalize(missing) : role_arn}
-              </div>
+              <div className="muted small prose">{missing ? capitalize(missing) : role_arn}</div>
             </>
           ),
         },

@@ -1,6 +1,5 @@
 import type { ReactNode } from "react";
 import { POLL_LIST_MS, useAll, useApi, useRead } from "@/api/queries";
-import type { Schema } from "@/api/types";
 import { useGoTo } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { Await, ErrorNotice } from "@/components/Await";
@@ -10,9 +9,8 @@ import { ActionButton, DialogButton, FormDialog } from "@/components/Dialog";
 import { TextArea } from "@/components/Fields";
 import { Notice, Status } from "@/components/Status";
 import { count } from "@/text/format";
+import { type Run, useProgress } from "./queries";
 import styles from "./Recovery.module.css";
-
-type Run = Schema<"Run">;
 
 const INTERRUPTIONS: Run["status_reason"][] = ["lost", "cancelled", "timed_out"];
 
@@ -23,13 +21,17 @@ export function Recovery({ run }: { run: Run }): ReactNode {
 
 function FailedApply({ run }: { run: Run }): ReactNode {
   const unit = useUnit();
-  const workspace = useRead("/api/v1/workspaces/{id}", { path: { id: run.workspace_id } }, { poll: POLL_LIST_MS });
-  const steps = useRead("/api/v1/runs/{id}/steps", { path: { id: run.id } });
+  const workspace = useRead(
+    "/api/v1/workspaces/{id}",
+    { path: { id: run.workspace_id } },
+    { poll: POLL_LIST_MS },
+  );
+  const steps = useProgress(run.id).data?.steps;
   if (!workspace.data) return <ErrorNotice error={workspace.error} />;
   const { blocked } = workspace.data;
   if (blocked?.run_id === run.id) return <Checklist run={run} reason={blocked.reason} />;
 
-  const hasStarted = steps.data?.items.some(({ phase, started_at }) => phase === "apply" && started_at);
+  const hasStarted = steps?.some(({ phase, started_at }) => phase === "apply" && started_at);
   if (!hasStarted || !INTERRUPTIONS.includes(run.status_reason)) return null;
   return (
     <Notice tone="warning" title="The apply was interrupted">
@@ -51,14 +53,16 @@ function Checklist({ run, reason }: { run: Run; reason: string }): ReactNode {
   const quarantined = useAll("/api/v1/workspaces/{id}/quarantined-states", { path }, { poll: POLL_LIST_MS });
   const unresolved = quarantined.data?.filter(({ resolution }) => !resolution).length ?? 0;
   async function plan(): Promise<void> {
-    const { id } = await api.post("/api/v1/runs", { body: { command: "plan", workspace_id: run.workspace_id } });
+    const { id } = await api.post("/api/v1/runs", {
+      body: { command: "plan", workspace_id: run.workspace_id },
+    });
     goTo(unit.path(`runs/${id}`));
   }
   return (
     <section aria-label="Recovery">
       <Notice tone="danger" icon="blocked" title="This apply blocked the workspace">
-        {reason.charAt(0).toUpperCase() + reason.slice(1)}. Plans still run, but nothing can be applied until an admin
-        unblocks the workspace.
+        {reason.charAt(0).toUpperCase() + reason.slice(1)}. Plans still run, but nothing can be applied until
+        an admin unblocks the workspace.
       </Notice>
       <ol className={styles.steps}>
         {hasState(run) && (
@@ -86,13 +90,17 @@ function Checklist({ run, reason }: { run: Run; reason: string }): ReactNode {
         )}
         <Step title="Check with a plan">
           <div className="row spread">
-            <p>The plan must not create anything that already exists.</p>
+            <p>If the plan would create a resource that already exists, import that resource.</p>
             {unit.can("plan_runs") && <ActionButton small label="Start a plan" onAction={plan} />}
           </div>
         </Step>
         <Step title="Unblock the workspace">
           <div className="row spread">
-            <p>{unresolved > 0 ? "Resolve the quarantined state first." : "An admin records what was checked, and waiting runs start."}</p>
+            <p>
+              {unresolved > 0
+                ? "Resolve the quarantined state first."
+                : "An admin records what was checked, and waiting runs start."}
+            </p>
             {unit.can("administer_state") && (
               <DialogButton small label="Unblock" isDisabled={unresolved > 0}>
                 {(close) => (
@@ -100,10 +108,24 @@ function Checklist({ run, reason }: { run: Run; reason: string }): ReactNode {
                     title={`Unblock ${run.workspace_name}`}
                     submit="Unblock workspace"
                     onClose={close}
-                    onSubmit={(values) => api.post("/api/v1/workspaces/{id}/unblock", { path, body: { note: values.text("note") } })}
+                    onSubmit={(values) =>
+                      api.post("/api/v1/workspaces/{id}/unblock", {
+                        path,
+                        body: { note: values.text("note") },
+                      })
+                    }
                   >
-                    <p>Waiting runs start at once. The next apply creates any unrecorded resource a second time.</p>
-                    <TextArea name="note" label="What you checked" hint="Recorded in the audit log." required autoFocus />
+                    <p>
+                      Waiting runs start at once. The next apply creates any unrecorded resource a second
+                      time.
+                    </p>
+                    <TextArea
+                      name="note"
+                      label="What you checked"
+                      hint="Recorded in the audit log."
+                      required
+                      autoFocus
+                    />
                   </FormDialog>
                 )}
               </DialogButton>
@@ -130,26 +152,37 @@ function Unrecorded({ run }: { run: Run }): ReactNode {
     <Await query={query}>
       {({ items, truncated, is_state_readable }) => {
         if (items.length === 0) {
-          return <p>The state has every new resource that the apply reported. The log shows its last output.</p>;
+          return (
+            <p>The state has every new resource that the apply reported. The log shows its last output.</p>
+          );
         }
         const commands = items.flatMap(({ import_command }) => import_command ?? []);
-        const unfinished = items.filter(({ import_command }) => !import_command).map(({ address }) => address);
+        const unfinished = items
+          .filter(({ import_command }) => !import_command)
+          .map(({ address }) => address);
         return (
           <>
-            {!is_state_readable && <p>The state could not be read, so it may already have some of these resources.</p>}
+            {!is_state_readable && (
+              <p>The state could not be read, so it may already have some of these resources.</p>
+            )}
             {commands.length > 0 && (
               <>
-                <p>Import {count(commands.length, "resource")} that the apply created and the state lacks:</p>
+                <p>The state lacks {count(commands.length, "resource")} that the apply created:</p>
                 <Command text={commands.join("\n")} label="Copy import commands" />
               </>
             )}
             {unfinished.length > 0 && (
               <>
-                <p>Check in the provider for {count(unfinished.length, "resource")} that the apply was still creating:</p>
+                <p>
+                  The apply was still creating {count(unfinished.length, "resource")}, which may or may not
+                  exist:
+                </p>
                 <Command text={unfinished.join("\n")} label="Copy addresses" />
               </>
             )}
-            {truncated && <Status tone="warning">Only the first {count(items.length, "resource")} are listed</Status>}
+            {truncated && (
+              <Status tone="warning">Only the first {count(items.length, "resource")} are listed</Status>
+            )}
           </>
         );
       }}

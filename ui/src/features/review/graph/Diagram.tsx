@@ -1,10 +1,9 @@
 import { type PointerEvent, type ReactNode, useId, useLayoutEffect, useMemo, useRef, useState } from "react";
 import { Button } from "@/components/Button";
 import { Link } from "@/components/Link";
-import { ACTIONS } from "./actions";
 import styles from "./Graph.module.css";
 import { draw, type Drawing, NODE } from "./layout";
-import type { Selection } from "./select";
+import { actionOf, type Selection } from "./select";
 
 const ZOOMS = [0.25, 0.5, 0.75, 1, 1.5];
 /** The characters that fit into a node's first and second line. */
@@ -43,14 +42,23 @@ export function Diagram({ selection, linkTo }: Props): ReactNode {
             viewBox={`0 0 ${drawing.width} ${drawing.height}`}
             onPointerMove={pan}
           >
-            <marker id={arrow} viewBox="0 0 6 6" refX="6" refY="3" markerWidth="7" markerHeight="7" markerUnits="userSpaceOnUse">
+            <marker
+              id={arrow}
+              viewBox="0 0 6 6"
+              refX="6"
+              refY="3"
+              markerWidth="7"
+              markerHeight="7"
+              markerUnits="userSpaceOnUse"
+            >
               <path d="M0 0 6 3 0 6Z" />
             </marker>
-            {drawing.edges.map(({ from, to, path }) => (
+            {drawing.edges.map(({ from, to, kind, path }) => (
               <path
                 key={path}
                 className={styles.edge}
                 d={path}
+                strokeDasharray={kind === "module_in" ? "4 3" : undefined}
                 markerEnd={`url(#${arrow})`}
                 data-active={from === active || to === active || undefined}
               />
@@ -66,7 +74,7 @@ export function Diagram({ selection, linkTo }: Props): ReactNode {
                 {node.change === "no_op" ? (
                   <Box node={node} />
                 ) : (
-                  <Link href={linkTo(node.address)} aria-label={`${ACTIONS[node.change].label} ${node.id}`}>
+                  <Link href={linkTo(node.address)} aria-label={`${actionOf(node).word} ${node.id}`}>
                     <Box node={node} />
                   </Link>
                 )}
@@ -78,13 +86,27 @@ export function Diagram({ selection, linkTo }: Props): ReactNode {
       <div className="row spread">
         <span className="muted">
           {selection.edges.length > 0
-            ? "Arrows lead from a resource to the resources that depend on it."
+            ? "Arrows lead to dependent resources."
             : "The plan lists no dependencies for these resources."}
+          {selection.edges.some(({ kind }) => kind === "module_in") &&
+            " Dashed: through an output of the module."}
         </span>
         <div className="row">
-          <Button small icon="dash" aria-label="Zoom out" isDisabled={!smaller} onPress={() => setZoom(smaller ?? zoom)} />
+          <Button
+            small
+            icon="dash"
+            aria-label="Zoom out"
+            isDisabled={!smaller}
+            onPress={() => setZoom(smaller ?? zoom)}
+          />
           <span className="muted">{Math.round(zoom * 100)}%</span>
-          <Button small icon="plus" aria-label="Zoom in" isDisabled={!larger} onPress={() => setZoom(larger ?? zoom)} />
+          <Button
+            small
+            icon="plus"
+            aria-label="Zoom in"
+            isDisabled={!larger}
+            onPress={() => setZoom(larger ?? zoom)}
+          />
           <Button small onPress={fit}>
             Fit
           </Button>
@@ -95,11 +117,15 @@ export function Diagram({ selection, linkTo }: Props): ReactNode {
 }
 
 function Box({ node }: { node: Drawing["nodes"][number] }): ReactNode {
-  const { symbol, label, tone } = ACTIONS[node.change];
+  const { label: action, tone } = actionOf(node);
   const typeEnd = node.id.indexOf(node.type, node.module?.length) + node.type.length;
-  const action = `${symbol} ${label}`.trim();
   return (
-    <g className={styles.node} transform={`translate(${node.x} ${node.y})`} data-tone={tone} data-action={node.change}>
+    <g
+      className={styles.node}
+      transform={`translate(${node.x} ${node.y})`}
+      data-tone={tone}
+      data-action={node.change}
+    >
       <title>{node.id}</title>
       <rect {...NODE} rx="3" />
       <text className={styles.scope} x="10" y="18">

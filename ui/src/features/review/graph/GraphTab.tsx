@@ -1,6 +1,6 @@
 import { type ReactNode, useMemo } from "react";
 import { hasStatus } from "@/api/errors";
-import { useRead } from "@/api/queries";
+import { useLoad } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
 import { useUnit } from "@/app/user";
@@ -11,23 +11,22 @@ import { Notice, Tag } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { None } from "@/components/Time";
 import { count, number } from "@/text/format";
-import { ACTIONS } from "./actions";
 import { Diagram } from "./Diagram";
-import { selectChanges, type Selection } from "./select";
+import { actionOf, selectChanges, type Selection } from "./select";
 
 export default function GraphTab({ run }: { run: Schema<"Run"> }): ReactNode {
   const unit = useUnit();
-  const hasPlan = Boolean(run.planned_at ?? run.plan_summary);
-  const graph = useRead("/api/v1/runs/{id}/plan/graph", { path: { id: run.id } }, { enabled: hasPlan, immutable: true });
-  if (!hasPlan) {
-    return run.completed_at ? (
-      <Empty title="No graph">The run ended without a plan.</Empty>
-    ) : (
-      <Empty title="No graph yet">The graph appears when the plan is ready.</Empty>
-    );
-  }
+  const graph = useLoad(
+    ["plan-graph", run.id, run.approval_digest],
+    (api, signal) => api.get("/api/v1/runs/{id}/plan/graph", { path: { id: run.id }, signal }),
+    { immutable: true },
+  );
   if (hasStatus(graph.error, 404)) {
-    return <Empty title="The graph is not available">The plan could not be read, or its retention period has ended.</Empty>;
+    return (
+      <Empty title="The graph is not available">
+        The plan could not be read, or its retention period has ended.
+      </Empty>
+    );
   }
   const linkTo = (address: string) => unit.path(`runs/${run.id}`, { tab: "changes", q: address });
   return <Await query={graph}>{(data) => <Dependencies graph={data} linkTo={linkTo} />}</Await>;
@@ -54,17 +53,22 @@ function Dependencies({ graph, linkTo }: Links & { graph: Schema<"PlanGraph"> })
       </div>
       {graph.truncated && (
         <Notice tone="warning">
-          This plan is too large for a complete graph. Only its first 2,000 resources and 10,000 dependencies can appear
-          here. The Changes tab lists every change.
+          This plan is too large for a complete graph. Only its first 2,000 resources and 10,000 dependencies
+          can appear here. The Changes tab lists every change.
         </Notice>
       )}
       {!isComplete && (
-        <Notice>Some resources or dependencies are left out to keep the graph readable. Filter by address to see them.</Notice>
+        <Notice>
+          Some resources or dependencies are left out to keep the graph readable. Filter by address to see
+          them.
+        </Notice>
       )}
       {matching > 0 ? (
         <View selection={selection} linkTo={linkTo} />
       ) : (
-        <Empty title={resource ? "No changed resource in the graph matches" : "No changed resources in the graph"}>
+        <Empty
+          title={resource ? "No changed resource in the graph matches" : "No changed resources in the graph"}
+        >
           The graph shows resources that are created, updated or destroyed, with their direct dependencies.
         </Empty>
       )}
@@ -72,9 +76,14 @@ function Dependencies({ graph, linkTo }: Links & { graph: Schema<"PlanGraph"> })
   );
 }
 
-function DependencyTable({ selection: { nodes, edges }, linkTo }: Links & { selection: Selection }): ReactNode {
+function DependencyTable({
+  selection: { nodes, edges },
+  linkTo,
+}: Links & { selection: Selection }): ReactNode {
   const related = (id: string, own: "from" | "to", other: "from" | "to") => {
-    const ids = edges.filter((edge) => edge[own] === id).map((edge) => edge[other]);
+    const ids = edges
+      .filter((edge) => edge[own] === id)
+      .map((edge) => edge[other] + (edge.kind === "module_in" ? " (module output)" : ""));
     return ids.length > 0 ? <code className="prose">{ids.join("\n")}</code> : <None />;
   };
   return (
@@ -86,16 +95,16 @@ function DependencyTable({ selection: { nodes, edges }, linkTo }: Links & { sele
         {
           header: "Resource",
           cell: ({ id, address, change }) => (
-            <code className="prose">{change === "no_op" ? id : <Link href={linkTo(address)}>{id}</Link>}</code>
+            <code className="prose">
+              {change === "no_op" ? id : <Link href={linkTo(address)}>{id}</Link>}
+            </code>
           ),
         },
         {
           header: "Action",
-          cell: ({ change }) => (
+          cell: (node) => (
             <span className="nowrap">
-              <Tag tone={ACTIONS[change].tone}>
-                {ACTIONS[change].symbol} {ACTIONS[change].label}
-              </Tag>
+              <Tag tone={actionOf(node).tone}>{actionOf(node).label}</Tag>
             </span>
           ),
         },

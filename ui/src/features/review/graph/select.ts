@@ -1,4 +1,6 @@
 import type { Schema } from "@/api/types";
+import type { Tone } from "@/components/Status";
+import { ACTIONS } from "../changes/looks";
 
 type Node = Schema<"GraphNode">;
 
@@ -6,7 +8,16 @@ type Node = Schema<"GraphNode">;
 const NODES_MAX = 120;
 const EDGES_MAX = 300;
 /** The changes that are left out last come first. */
-const PRIORITY: Schema<"PlanAction">[] = ["delete", "replace", "unknown", "create_and_forget", "forget", "update", "create", "read"];
+const PRIORITY: Schema<"PlanAction">[] = [
+  "delete",
+  "replace",
+  "unknown",
+  "create_and_forget",
+  "forget",
+  "update",
+  "create",
+  "read",
+];
 
 export interface Selection {
   nodes: Node[];
@@ -17,10 +28,18 @@ export interface Selection {
   isComplete: boolean;
 }
 
+/** In the graph, `no_op` also stands for the resources that the plan does not touch. */
+export function actionOf({ change }: Node): { label: string; word: string; tone: Tone } {
+  const [sign, word, tone] = change === "no_op" ? ["", "No change", "neutral" as const] : ACTIONS[change];
+  return { label: `${sign} ${word}`.trim(), word, tone };
+}
+
 /** The changed resources whose address contains the query, each followed by its direct neighbours. */
 export function selectChanges(graph: Schema<"PlanGraph">, query: string): Selection {
   const changed = graph.nodes
-    .filter(({ change, address }) => change !== "no_op" && address.toLowerCase().includes(query.toLowerCase()))
+    .filter(
+      ({ change, address }) => change !== "no_op" && address.toLowerCase().includes(query.toLowerCase()),
+    )
     .sort((a, b) => PRIORITY.indexOf(a.change) - PRIORITY.indexOf(b.change));
   const neighbours = new Map(graph.nodes.map(({ id }) => [id, [] as string[]]));
   for (const { from, to } of graph.edges) {

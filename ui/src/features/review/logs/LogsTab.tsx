@@ -3,7 +3,6 @@ import { hasStatus } from "@/api/errors";
 import { useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
-import { useUnit } from "@/app/user";
 import { Empty } from "@/components/Await";
 import { ActionButton } from "@/components/Dialog";
 import { downloadText, downloadUrl } from "@/components/download";
@@ -19,7 +18,11 @@ type Step = Schema<"Step">;
 
 const STATUSES: Record<Step["status"], ReactNode> = {
   pending: <Status icon="clock">Not started</Status>,
-  running: <Status tone="info" icon="running">Running</Status>,
+  running: (
+    <Status tone="info" icon="running">
+      Running
+    </Status>
+  ),
   succeeded: <Status tone="good">Succeeded</Status>,
   failed: <Status tone="danger">Failed</Status>,
   skipped: <Status icon="dash">Skipped</Status>,
@@ -33,17 +36,10 @@ const WITHOUT_OUTPUT: Record<Step["status"], string> = {
   skipped: "This step was skipped",
 };
 
+/** Only for users who can read logs. */
 export function LogsTab({ run, steps }: { run: Schema<"Run">; steps: Step[] }): ReactNode {
-  const unit = useUnit();
   const api = useApi();
   const [search, setSearch] = useSearch();
-  if (!unit.can("read_logs")) {
-    return (
-      <Notice icon="lock" title="Your role cannot read logs">
-        Logs can contain sensitive values, so only operators and admins can read them.
-      </Notice>
-    );
-  }
   const step = steps.find(({ position }) => String(position) === search.step) ?? defaultStep(run, steps);
   if (!step) return <Empty title="No logs yet">Logs appear when the run starts.</Empty>;
   const choose = (position: string) => void setSearch({ tab: "logs", step: position });
@@ -61,8 +57,13 @@ export function LogsTab({ run, steps }: { run: Schema<"Run">; steps: Step[] }): 
   }
 
   const options = steps
-    .filter((other) => other === step || other.log_bytes > 0 || (other.started_at && other.phase !== "approval"))
-    .map(({ position, name, status }) => [String(position), status === "failed" ? `${name} (failed)` : name] as const);
+    .filter(
+      (other) => other === step || other.log_bytes > 0 || (other.started_at && other.phase !== "approval"),
+    )
+    .map(
+      ({ position, name, status }) =>
+        [String(position), status === "failed" ? `${name} (failed)` : name] as const,
+    );
   return (
     <>
       <div className="row spread">
@@ -77,15 +78,22 @@ export function LogsTab({ run, steps }: { run: Schema<"Run">; steps: Step[] }): 
           </select>
           {STATUSES[step.status]}
           <span className="muted">
-            {[step.duration_seconds && duration(step.duration_seconds), step.log_bytes && bytes(step.log_bytes)]
+            {[
+              step.duration_seconds && duration(step.duration_seconds),
+              step.log_bytes && bytes(step.log_bytes),
+            ]
               .filter(Boolean)
               .join(" · ")}
           </span>
         </div>
-        {step.log_bytes > 0 && <ActionButton icon="download" label="Download" onAction={() => download(step)} />}
+        {step.log_bytes > 0 && (
+          <ActionButton icon="download" label="Download" onAction={() => download(step)} />
+        )}
       </div>
       {step.attempt > 1 && (
-        <Notice role="status">This is attempt {step.attempt}. The logs of earlier attempts are not kept.</Notice>
+        <Notice role="status">
+          This is attempt {step.attempt}. The logs of earlier attempts are not kept.
+        </Notice>
       )}
       {step.log_bytes > 0 ? (
         <StepLog
@@ -95,7 +103,13 @@ export function LogsTab({ run, steps }: { run: Schema<"Run">; steps: Step[] }): 
           onRead={() => choose(String(step.position))}
         />
       ) : (
-        <Empty title={step.log_truncated ? "This log was deleted after its retention period" : WITHOUT_OUTPUT[step.status]} />
+        <Empty
+          title={
+            step.log_truncated
+              ? "This log was deleted after its retention period"
+              : WITHOUT_OUTPUT[step.status]
+          }
+        />
       )}
     </>
   );
