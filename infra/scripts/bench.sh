@@ -50,18 +50,25 @@ status=0
 [ "$*" = console ] || "$release/plumbline-emulator" with-postgres --fsync on -- \
   cargo bench -q "${packages[@]}" --bench budgets -- "$@" || status=$?
 
+# `write_section HEADING TEXT` replaces a section of the document with the part of the text from its heading on.
+write_section() {
+  local document=docs/reference/benchmarks.md section rest
+  section=$(sed -n "/^## $1\$/,\$p" <<<"$2")
+  [ -n "$section" ] || return 0
+  rest=$(awk -v heading="## $1" '/^## / { skip = ($0 == heading) } !skip' "$document")
+  printf '%s\n\n%s\n' "$rest" "$section" >"$document"
+}
+
+# Only a whole run updates the document.
 if [ $# -eq 0 ] || [[ " $* " == *" console "* ]]; then
-  PLUMBLINE_BIN=$release infra/scripts/ui.sh bench || status=1
+  output=$(PLUMBLINE_BIN=$release infra/scripts/ui.sh bench) || status=1
+  say "$output"
+  [ $# -gt 0 ] || write_section "Web console" "$output"
 fi
 
 if [ $# -eq 0 ] || [[ " $* " == *" lambda "* ]]; then
-  section=$(bench_lambda) || status=1
-  say "$section"
-  # Only a whole run updates the document, whose last section this is.
-  if [ $# -eq 0 ] && [ -n "$section" ]; then
-    document=docs/reference/benchmarks.md
-    rest=$(sed '/^## Lambda packages$/,$d' "$document")
-    printf '%s\n\n%s\n' "$rest" "$section" >"$document"
-  fi
+  output=$(bench_lambda) || status=1
+  say "$output"
+  [ $# -gt 0 ] || write_section "Lambda packages" "$output"
 fi
 exit "$status"
