@@ -76,6 +76,7 @@ migrations! {
     1101 "operations";
     1102 "run_lists";
     1103 "workspace_names";
+    1104 "pull_request_runs";
 }
 
 const CREATE_TABLE: &str = "
