@@ -146,7 +146,11 @@ impl Log {
 
     /// The warnings for the step's summary.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        self.text().warnings.clone()
+        let text = self.text();
+        // The note in the log itself is far from its end, where readers start.
+        let cut = (text.left_out > 0)
+            .then(|| "the log exceeded its size limit; its middle was left out".to_owned());
+        text.warnings.iter().cloned().chain(cut).collect()
     }
 
     fn close(&self) {

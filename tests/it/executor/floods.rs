@@ -38,6 +38,8 @@ async fn a_log_of_200_mb_and_one_line_of_20_mb_are_cut_to_head_and_tail() {
     assert!(log.len() <= 2 << 20, "{} bytes", log.len());
     assert!(log.starts_with("the-head") && log.trim_end().ends_with("the-tail"));
     assert!(log.contains("bytes of this log were left out") && !log.contains("hunter2"));
+    let summaries = format!("{:?}", fake.told().steps);
+    assert!(summaries.contains("the log exceeded its size limit"), "{summaries}");
 }
 
 #[tokio::test]
