@@ -9,6 +9,8 @@ use axum::Router;
 use axum::http::header;
 use axum::routing::get;
 use plumbline_core::Deps;
+use plumbline_core::targets::discovery::{Discovered, ImportResult};
+use utoipa::OpenApi as _;
 use utoipa::PartialSchema as _;
 use utoipa::ToSchema as _;
 use utoipa::openapi::path::{Operation, ParameterBuilder, ParameterIn, PathItem};
@@ -30,6 +32,10 @@ const HEADERS: [(&str, &str); 3] = [
     ("If-Match", "The ETag of the version being changed, or `*` to match any version."),
     ("If-None-Match", "The ETag of a cached response."),
 ];
+
+#[derive(utoipa::OpenApi)]
+#[openapi(components(schemas(Discovered, ImportResult)))]
+struct TaskResults;
 
 /// The whole document.
 pub fn document() -> OpenApi {
@@ -74,6 +80,10 @@ fn complete(document: &mut OpenApi) {
         SecurityScheme::Http(HttpBuilder::new().scheme(HttpAuthScheme::Bearer).bearer_format("JWT").build()),
     );
     components.schemas.insert(Problem::name().into_owned(), Problem::schema());
+    // No response refers to them: the type of a task's `result` depends on its kind.
+    components
+        .schemas
+        .extend(TaskResults::openapi().components.into_iter().flat_map(|results| results.schemas));
     for (path, item) in &mut document.paths.paths {
         if let Some(operation) = item.get.as_mut().filter(|_| etag::POLLED.contains(&path.as_str())) {
             let cached = ParameterBuilder::new()

@@ -47,7 +47,7 @@ async fn a_name_cursor_that_the_caller_cannot_see_is_refused() {
 async fn workspaces_are_filtered_by_folder_kind_drift_and_block() {
     let world = World::new().await;
     world.add_workspace(json!({"name": "a", "tf_working_dir": "live"})).await;
-    world.add_workspace(json!({"name": "b", "tf_working_dir": "live/db"})).await;
+    let b = world.add_workspace(json!({"name": "b", "tf_working_dir": "live/db"})).await;
     world.add_workspace(json!({"name": "c", "tf_working_dir": "live-old"})).await;
     world
         .run_sql(
@@ -69,7 +69,11 @@ async fn workspaces_are_filtered_by_folder_kind_drift_and_block() {
     ] {
         assert_eq!(names(&world, query).await, expected, "{query}");
     }
-    for query in ["folder=../live", "drift=maybe", "order=oldest"] {
+    let both = format!("ids={b},{}", world.workspace);
+    assert_eq!(names(&world, &both).await, ["b", "net"]);
+    let scoped = world.read_as(&world.scoped_key(&b).await, &format!("workspaces?{both}")).await;
+    assert_eq!(scoped["items"].as_array().map(Vec::len), Some(1), "{scoped}");
+    for query in ["ids=b", "folder=../live", "drift=maybe", "order=oldest"] {
         assert_eq!(
             world.get(&format!("workspaces?{query}")).await.0,
             StatusCode::UNPROCESSABLE_ENTITY,

@@ -16,5 +16,6 @@ pub mod service;
 mod store;
 
 pub use model::{
-    DriftCounts, DriftFinding, DriftFleetCounts, DriftReport, DriftSummary, FleetDriftScan, WorkspaceDrift,
+    CountedDrift, DriftCounts, DriftFilter, DriftFinding, DriftFleetCounts, DriftReport, DriftSummary,
+    FleetDriftScan, WorkspaceDrift,
 };

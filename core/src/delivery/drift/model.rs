@@ -8,6 +8,27 @@ use crate::formats::ids::{RunId, WorkspaceId};
 use crate::formats::plans::DriftType;
 use crate::targets::workspaces::DriftStatus;
 
+/// Which workspaces a summary lists. A workspace must meet every condition.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct DriftFilter {
+    /// Exactly this status.
+    pub status: Option<DriftStatus>,
+    /// Only workspaces whose status may be outdated, or only the others.
+    pub stale: Option<bool>,
+    /// At least one resource has this kind of drift.
+    pub drift_type: Option<CountedDrift>,
+}
+
+/// The kinds of drift that make a workspace drifted.
+#[derive(Clone, Copy, Debug, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[expect(missing_docs, reason = "the variants are fields of DriftCounts")]
+pub enum CountedDrift {
+    Modified,
+    Deleted,
+    Mismatch,
+}
+
 /// Number of resources by kind of drift.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct DriftCounts {

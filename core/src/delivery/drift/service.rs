@@ -19,14 +19,14 @@ use crate::targets::workspaces::DriftStatus;
 pub async fn summary(
     deps: &Deps,
     ctx: &Ctx,
-    status: Option<DriftStatus>,
+    filter: super::DriftFilter,
     page: PageRequest,
 ) -> Result<DriftSummary, RunError> {
     ctx.require(Permission::Read)?;
     let (conn, unit) = (deps.db.conn().await?, ctx.scope.unit());
     // Totals first: once they show that no check is in progress, the page has every result.
     let mut summary = store::fleet::totals(&conn, unit, ctx.workspaces_param()).await?;
-    let rows = store::fleet::list(&conn, unit, ctx.workspaces_param(), status, page).await?;
+    let rows = store::fleet::list(&conn, unit, ctx.workspaces_param(), filter, page).await?;
     let page = Page::from_rows(rows, page.limit, |row| row.workspace_id.0);
     (summary.by_workspace, summary.next_cursor) = (page.items, page.next_cursor);
     // Workspace-scoped keys cannot read the inventory.

@@ -276,6 +276,8 @@ pub struct RunSearch {
     pub trigger: Option<String>,
     /// Started by this user.
     pub triggered_by: Option<UserId>,
+    /// For the head of this pull request.
+    pub pull_request_id: Option<PullRequestId>,
 }
 
 /// The run phase that a step belongs to.

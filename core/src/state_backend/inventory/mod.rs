@@ -12,6 +12,8 @@ mod model;
 mod rules;
 
 #[cfg(feature = "store")]
+pub mod breakdown;
+#[cfg(feature = "store")]
 pub mod classification;
 #[cfg(feature = "store")]
 mod classifier;

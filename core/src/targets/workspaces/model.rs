@@ -373,6 +373,8 @@ pub struct WorkspaceSearch {
     pub blocked: Option<bool>,
     /// The working directory is this directory or is below it.
     pub folder: Option<String>,
+    /// One of these workspaces.
+    pub ids: Option<Vec<WorkspaceId>>,
     /// Sort order.
     pub order: WorkspaceOrder,
 }

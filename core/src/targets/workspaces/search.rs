@@ -28,6 +28,10 @@ pub async fn list(
         }
         (WorkspaceOrder::Name, None) | (WorkspaceOrder::Newest, _) => String::new(),
     };
-    let rows = store::list(&conn, ctx.scope, ctx.workspaces_param(), &search, page, &after_name).await?;
+    let only = match &search.ids {
+        Some(ids) => Some(ids.iter().filter(|id| ctx.reaches(**id)).map(|id| id.0).collect()),
+        None => ctx.workspaces_param(),
+    };
+    let rows = store::list(&conn, ctx.scope, only, &search, page, &after_name).await?;
     Ok(Page::from_rows(rows, page.limit, |workspace| workspace.id.into()))
 }

@@ -273,6 +273,7 @@ pub const RULES: &[Rule] = &[
     delete("/integrations/webhook",                   May(AdministerIntegrations),Unit),
     get   ("/integrations/webhook/history",                           May(ReadIntegrations),          Unit),
     get   ("/inventory/assets",                                       May(Read),                      Unit),
+    get   ("/inventory/breakdown",                                    May(Read),                      Unit),
     get   ("/inventory/ignore-rules",                                 May(Read),                      Unit),
     post  ("/inventory/ignore-rules",                                 May(AdministerCloudAccounts),   Unit),
     post  ("/inventory/ignore-rules/dry-run",                         May(AdministerCloudAccounts),   Unit),

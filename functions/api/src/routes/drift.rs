@@ -5,7 +5,9 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
-use plumbline_core::delivery::drift::{DriftReport, DriftSummary, FleetDriftScan, service};
+use plumbline_core::delivery::drift::{
+    CountedDrift, DriftFilter, DriftReport, DriftSummary, FleetDriftScan, service,
+};
 use plumbline_core::delivery::runs::{RunView, views};
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::page::PageRequest;
@@ -37,6 +39,11 @@ struct DriftSummaryQuery {
     /// List only workspaces with this status. The totals always cover all workspaces.
     #[param(inline)]
     drift_status: Option<DriftStatus>,
+    /// List only workspaces whose status may be outdated, or only the others.
+    stale: Option<bool>,
+    /// List only workspaces with this kind of drift.
+    #[param(inline)]
+    drift_type: Option<CountedDrift>,
     /// Maximum number of items per page.
     limit: Option<i64>,
     /// The `next_cursor` value from the previous page.
@@ -52,7 +59,8 @@ async fn get_drift_summary(
     Query(query): Query<DriftSummaryQuery>,
 ) -> Result<Json<DriftSummary>, Problem> {
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(service::summary(&deps, &ctx, query.drift_status, page).await?))
+    let filter = DriftFilter { status: query.drift_status, stale: query.stale, drift_type: query.drift_type };
+    Ok(Json(service::summary(&deps, &ctx, filter, page).await?))
 }
 
 /// Check all workspaces for drift in the background. Poll `GET /drift/summary` until none of `workspace_ids` has `is_checking`.

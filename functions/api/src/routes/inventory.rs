@@ -9,6 +9,7 @@ use plumbline_core::formats::assets::AssetProvider;
 use plumbline_core::formats::assets::imports::ImportBlocks;
 use plumbline_core::formats::ids::{IgnoreRuleId, WorkspaceId};
 use plumbline_core::platform::page::{Page, PageRequest};
+use plumbline_core::state_backend::inventory::breakdown::{self, InventoryDimension, InventoryGroup};
 use plumbline_core::state_backend::inventory::{
     AssetFilter, CloudAsset, IacStatus, IgnoreRule, IgnoreRuleDryRun, ImportSelection, InventoryScanRequest,
     InventoryScope, InventorySummary, NewIgnoreRule, ignore_rules, service,
@@ -28,6 +29,7 @@ use crate::problem::Problem;
 pub(super) fn routes() -> OpenApiRouter<Deps> {
     OpenApiRouter::new()
         .routes(routes!(get_inventory_summary))
+        .routes(routes!(get_inventory_breakdown))
         .routes(routes!(list_inventory_assets))
         .routes(routes!(list_inventory_scans, start_inventory_scan))
         .routes(routes!(list_ignore_rules, create_ignore_rule))
@@ -91,6 +93,27 @@ async fn get_inventory_summary(
     Query(query): Query<SummaryQuery>,
 ) -> Result<Json<InventorySummary>, Problem> {
     Ok(Json(service::summary(&deps, &ctx, &query.into()).await?))
+}
+
+#[derive(Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct BreakdownQuery {
+    /// What to group by. Default: `asset_type`.
+    #[param(inline)]
+    by: Option<InventoryDimension>,
+}
+
+/// Count cloud assets by account, region or type, largest group first.
+#[utoipa::path(get, path = "/inventory/breakdown", tag = "inventory", params(BreakdownQuery),
+    responses((status = 200, body = Items<InventoryGroup>)))]
+async fn get_inventory_breakdown(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Query(query): Query<BreakdownQuery>,
+) -> Result<Json<Items<InventoryGroup>>, Problem> {
+    let by = query.by.unwrap_or(InventoryDimension::AssetType);
+    Ok(Json(Items { items: breakdown::list(&deps, &ctx, by).await? }))
 }
 
 /// List cloud assets, most recently discovered first.

@@ -131,6 +131,8 @@ struct ListRuns {
     trigger: Option<String>,
     /// Filter by the user who started the run.
     triggered_by: Option<UserId>,
+    /// Filter by pull request.
+    pull_request_id: Option<Uuid>,
     /// Filter by command.
     command: Option<RunCommand>,
     /// Maximum number of items per page.
@@ -152,6 +154,7 @@ async fn list_runs(
         statuses: query.status.unwrap_or_default().0,
         trigger: query.trigger,
         triggered_by: query.triggered_by,
+        pull_request_id: query.pull_request_id.map(Into::into),
     };
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
     let Page { items, next_cursor } = runs::service::search(&deps, &ctx, &search, page).await?;

@@ -22,7 +22,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 use uuid::Uuid;
 
-use crate::body::{Body, Path, Query};
+use crate::body::{Body, Path, Query, invalid_field};
 use crate::caller::Caller;
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once, OnceByPath};
@@ -65,6 +65,8 @@ struct ListWorkspaces {
     blocked: Option<bool>,
     /// Filter by directory: `tf_working_dir` equals it or is below it.
     folder: Option<String>,
+    /// Filter by workspace IDs, separated by commas.
+    ids: Option<String>,
     /// Sort order. Default: `newest`.
     #[param(inline)]
     order: Option<WorkspaceOrder>,
@@ -90,12 +92,14 @@ async fn list_workspaces(
         tag: query.tag.as_deref().map(TagFilter::parse).transpose()?,
     };
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
+    let ids = query.ids.map(|list| list.split(',').map(|id| Uuid::parse_str(id).map(WorkspaceId)).collect());
     let search = WorkspaceSearch {
         filter,
         drift: query.drift,
         kind: query.kind,
         blocked: query.blocked,
         folder: query.folder,
+        ids: ids.transpose().map_err(|_| invalid_field("ids", "must be UUIDs separated by commas"))?,
         order: query.order.unwrap_or_default(),
     };
     let Page { items, next_cursor } = workspaces::search::list(&deps, &ctx, search, page).await?;

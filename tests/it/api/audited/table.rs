@@ -242,6 +242,7 @@ rows! {
     "DELETE /api/v1/integrations/webhook"                              unit ConfigDelete;
     "GET /api/v1/integrations/webhook/history"                         nothing NAMES;
     "GET /api/v1/inventory/assets"                                     nothing FINDINGS;
+    "GET /api/v1/inventory/breakdown"                                  nothing FINDINGS;
     "GET /api/v1/inventory/ignore-rules"                               nothing NAMES;
     "POST /api/v1/inventory/ignore-rules"                              unit InventoryIgnoreRuleCreate;
     "POST /api/v1/inventory/ignore-rules/dry-run"                      nothing LOOKS;

@@ -59,6 +59,12 @@ async fn every_class_is_counted_filtered_and_paged_within_its_unit() {
     for (field, value) in expected.as_object().unwrap() {
         assert_eq!(&summary[field], value, "{field}");
     }
+    let by_type = estate.ok("GET", "inventory/breakdown", None).await;
+    let queues = json!({ "value": summary["facets"]["asset_types"][0], "total": 9, "counts": expected["counts"],
+                         "codification_pct": 57 });
+    assert_eq!(by_type["items"], json!([queues]));
+    let by_region = estate.ok("GET", "inventory/breakdown?by=region", None).await;
+    assert_eq!(json!([by_region["items"][0]["total"], by_region["items"][1]["total"]]), json!([8, 1]));
     let assets = estate.assets("").await;
     let (edited, kind) = (&assets["edited"], text(&assets["jobs"]["asset_type"]));
     assert_eq!([&edited["workspace_name"], &edited["address"]], ["net", "aws_sqs_queue.edited"]);

@@ -84,6 +84,7 @@ async fn runs_are_filtered_by_statuses_trigger_and_user() {
     assert_eq!(listed(&world, "trigger=repetition").await, [repeated]);
     assert_eq!(listed(&world, &format!("triggered_by={user}")).await, [repeated]);
     assert_eq!(listed(&world, "status=awaiting_approval%2Cpending&trigger=user").await, [awaiting.as_str()]);
+    assert!(listed(&world, &format!("pull_request_id={}", uuid::Uuid::now_v7())).await.is_empty());
     for query in ["status=pending,done", "status=pending,", "status=", "trigger=cron", "triggered_by=me"] {
         assert_eq!(world.get(&format!("runs?{query}")).await.0, StatusCode::UNPROCESSABLE_ENTITY, "{query}");
     }

@@ -110,6 +110,12 @@ async fn checks_use_a_quarter_of_the_slots_follow_user_runs_and_start_once_per_i
         (&json!("w1"), None)
     );
     assert_eq!((&drifted["workspaces_total"], &drifted["workspaces_checking"]), (&json!(6), &json!(1)));
+    for (query, expected) in
+        [("stale=true", 1), ("stale=false", 5), ("drift_type=modified", 1), ("drift_type=deleted", 0)]
+    {
+        let (_, summary) = world.get(&format!("drift/summary?{query}")).await;
+        assert_eq!(summary["by_workspace"].as_array().map(Vec::len), Some(expected), "{query}: {summary}");
+    }
 }
 
 #[tokio::test]

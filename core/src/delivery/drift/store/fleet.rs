@@ -2,7 +2,9 @@
 
 use uuid::Uuid;
 
-use crate::delivery::drift::{DriftCounts, DriftFleetCounts, DriftSummary, FleetDriftScan, WorkspaceDrift};
+use crate::delivery::drift::{
+    CountedDrift, DriftCounts, DriftFilter, DriftFleetCounts, DriftSummary, FleetDriftScan, WorkspaceDrift,
+};
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, Tx, word};
 use crate::platform::page::PageRequest;
@@ -63,6 +65,8 @@ pub(crate) async fn find(
 const LIST: &str = views!(
     "(SELECT * FROM fleet
       WHERE is_listed AND ($3::text IS NULL OR drift_status = $3) AND ($4::uuid IS NULL OR id < $4)
+        AND ($6::boolean IS NULL OR (stale_reason IS NOT NULL) = $6)
+        AND ($7::text IS NULL OR CASE $7 WHEN 'modified' THEN modified WHEN 'deleted' THEN deleted ELSE mismatch END > 0)
       ORDER BY id DESC LIMIT $5) f ORDER BY id DESC"
 );
 
@@ -70,12 +74,17 @@ pub(crate) async fn list(
     query: &impl Query,
     unit: Option<BusinessUnitId>,
     only: Option<Vec<Uuid>>,
-    status: Option<DriftStatus>,
+    filter: DriftFilter,
     page: PageRequest,
 ) -> Result<Vec<WorkspaceDrift>, DbError> {
-    let status = status.map(DriftStatus::as_str);
+    let status = filter.status.map(DriftStatus::as_str);
+    let kind = filter.drift_type.map(|kind| match kind {
+        CountedDrift::Modified => "modified",
+        CountedDrift::Deleted => "deleted",
+        CountedDrift::Mismatch => "mismatch",
+    });
     query
-        .query(LIST, &[&unit, &only, &status, &page.cursor, &(page.limit + 1)])
+        .query(LIST, &[&unit, &only, &status, &page.cursor, &(page.limit + 1), &filter.stale, &kind])
         .await?
         .iter()
         .map(view)

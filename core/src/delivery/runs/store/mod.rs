@@ -108,6 +108,7 @@ const LIST: &str = concat!(
         AND ($8::text[] IS NULL OR r.status = ANY ($8))
         AND ($9::text IS NULL OR r.trigger_source = $9)
         AND ($10::uuid IS NULL OR r.triggered_by = $10)
+        AND ($11::uuid IS NULL OR r.pull_request_id = $11)
       ORDER BY r.id DESC LIMIT $7"
 );
 
@@ -309,7 +310,7 @@ pub(super) async fn list(
     };
     let command = search.filter.command.map(RunCommand::as_str);
     let limit = page.limit + 1;
-    let params: [&dyn Param; 10] = [
+    let params: [&dyn Param; 11] = [
         &unit,
         &search.filter.workspace_id,
         &status,
@@ -320,6 +321,7 @@ pub(super) async fn list(
         &statuses,
         &search.trigger,
         &search.triggered_by,
+        &search.pull_request_id,
     ];
     let rows = query.query(LIST, &params).await?;
     rows.iter().map(|row| stored_run(row).map(|stored| stored.run)).collect()

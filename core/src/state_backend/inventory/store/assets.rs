@@ -9,6 +9,7 @@ use crate::formats::assets::AssetProvider;
 use crate::formats::ids::{BusinessUnitId, CloudAssetId, InventoryScopeId};
 use crate::platform::db::{DbError, Param, Query, Row, word};
 use crate::platform::page::PageRequest;
+use crate::state_backend::inventory::breakdown::InventoryDimension;
 use crate::state_backend::inventory::{AssetFilter, CloudAsset, IacCounts, IacStatus, InventoryFacets};
 
 /// An asset without the fields that come from its scope.
@@ -129,6 +130,27 @@ pub(crate) async fn count(
         }
     }
     Ok((all, listed))
+}
+
+const COUNT_BY: &str = "
+    SELECT CASE $2::text WHEN 'account_id' THEN account_id WHEN 'region' THEN region ELSE asset_type END AS value,
+           iac_status, sum(assets)::bigint AS assets
+    FROM inventory_counts WHERE $1::uuid IS NULL OR business_unit_id = $1 GROUP BY 1, 2";
+
+/// The number of assets for each value and class.
+pub(crate) async fn count_by(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+    by: InventoryDimension,
+) -> Result<Vec<(Option<String>, IacStatus, i64)>, DbError> {
+    let column = match by {
+        InventoryDimension::AccountId => "account_id",
+        InventoryDimension::Region => "region",
+        InventoryDimension::AssetType => "asset_type",
+    };
+    let count =
+        |row: &Row| Ok((row.get("value"), word(row, "iac_status", IacStatus::parse)?, row.get("assets")));
+    query.query(COUNT_BY, &[&unit, &column]).await?.iter().map(count).collect()
 }
 
 const FACETS: &str = "
