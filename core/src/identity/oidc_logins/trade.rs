@@ -17,6 +17,8 @@ use crate::platform::secrets::SecretText;
 /// Request to exchange a single-use sign-in code for tokens.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
+// The API's `CodeTrade` also has the fields for browsers.
+#[schema(as = CliCodeTrade)]
 pub struct CodeTrade {
     /// The sign-in code that was delivered to the browser or the CLI.
     #[schema(format = Password, value_type = String)]

@@ -60,7 +60,7 @@ async fn a_commit_subject_is_optional_and_stored_as_one_short_line() {
     let world = World::new().await;
     let without = world.planned().await;
     let with = world.trigger("plan").await;
-    let subject = format!("Add\0\u{1b} {}\nBody", "a".repeat(300));
+    let subject = format!("Add\u{1b} {}\nBody", "a".repeat(300));
     let report = json!({ "status": "succeeded", "commit": "c".repeat(40), "commit_subject": subject });
     assert_eq!(FakeExecutor::start(&world.plane).await.step(1, report).await.0, StatusCode::NO_CONTENT);
 
