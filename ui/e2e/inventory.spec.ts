@@ -36,7 +36,7 @@ const test = base.extend<{ aws: Awaited<ReturnType<typeof startFakeAws>> }>({
 async function createShop(url: string, api: Api, repositoryUrl: string): Promise<void> {
   const place = { aws_account_id: ACCOUNT, region: "eu-west-1" };
   const body = { name: "shop", environment: "dev", repo_url: repositoryUrl, ...place };
-  const { id } = await data(api.POST("/api/v1/workspaces", { body }));
+  const { id } = await data(api.POST("/api/v1/workspaces", { body: { ...body, state_writes: "runs_and_people" } }));
   const key = await data(api.POST("/api/v1/api-keys", { body: { name: "state", capability: "admin" } }));
   const resources = ["orders", "refunds"].map((name) => ({
     mode: "managed",

@@ -35,7 +35,7 @@ test("an admin connects a repository, and a delivery signed with the secret star
   }
 
   const { repository } = await unit.workspace({ kind: "helm" });
-  const other = await unit.workspace({ kind: "helm", name: "other", repository });
+  const other = await unit.workspace({ kind: "helm", name: "other", environment: "prod", repository });
   await page.getByRole("button", { name: "Connect repository" }).click();
   await dialog.getByLabel("Repository URL").fill(repository.url);
   await dialog.getByLabel("Workspaces to opt in").selectOption("Only those that I select");
