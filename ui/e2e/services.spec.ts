@@ -167,7 +167,7 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
       ["Catalog", "catalog", "The catalog has no services"],
       ["Fleet", "fleet", "No services to roll out"],
       ["Previews", "previews", "No previews"],
-      ["Catalog history", "history", "No catalog has been applied"],
+      ["History", "history", "No catalog has been applied"],
     ] as const) {
       await openTab(page, tab);
       await expect(page.getByText(text)).toBeVisible();
@@ -264,8 +264,8 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
     await page.goto(`${own.url}/u/default/services?tab=previews`);
     await expect(page.getByText("ConfigMap {namespace}/{release}: data.version")).toBeVisible();
     await inspect(page, "services-previews");
-    await openTab(page, "Catalog history");
-    await expect(page.getByRole("region", { name: "Version 4" })).toContainText("2.0.1");
+    await openTab(page, "History");
+    await expect(page.getByRole("region", { name: "Catalog version 4" })).toContainText("2.0.1");
     await inspect(page, "services-history");
     await page.getByRole("link", { name: "Version 2" }).click();
     await page.getByRole("link", { name: "Restore…" }).click();

@@ -91,12 +91,16 @@ function Rollouts({ fleet }: { fleet: Schema<"Fleet"> }): ReactNode {
               ),
             },
             {
+              header: "Catalog version",
+              secondary: true,
+              cell: (row) => <code>{versionOf(row.service)}</code>,
+            },
+            {
               header: "Instances by version",
               cell: (row) => <VersionBar fleet={row} target={versionOf(row.service)} sample={instances} />,
             },
             {
               header: "In flight",
-              align: "end",
               secondary: true,
               cell: ({ in_flight, service }) => (
                 <span className="nowrap">
@@ -104,10 +108,9 @@ function Rollouts({ fleet }: { fleet: Schema<"Fleet"> }): ReactNode {
                 </span>
               ),
             },
-            { header: "Outdated", align: "end", secondary: true, cell: (row) => number(row.behind) },
+            { header: "Outdated", secondary: true, cell: (row) => number(row.behind) },
             {
               header: "Failed",
-              align: "end",
               secondary: true,
               cell: ({ service_type, instances: { failed } }) =>
                 failed ? (

@@ -62,13 +62,13 @@ function Versions({ rows, selected, current }: Props & { rows: Schema<"CatalogVe
             header: "Version",
             cell: ({ version }) => (
               <span className="row">
-                {version === selected.version ? (
-                  <strong aria-current>Version {version}</strong>
-                ) : (
-                  <Link href={unit.path("services", { tab: "history", before, version: String(version) })}>
-                    Version {version}
-                  </Link>
-                )}
+                <Link
+                  className={styles.choice}
+                  aria-current={version === selected.version}
+                  href={unit.path("services", { tab: "history", before, version: String(version) })}
+                >
+                  Version {version}
+                </Link>
                 {version === current && <Tag>Current</Tag>}
               </span>
             ),
@@ -99,7 +99,7 @@ function Version({
   const showsDiff = previous && search.view !== "file";
   return (
     <Section
-      title={`Version ${selected.version}`}
+      title={`Catalog version ${selected.version}`}
       description={showsDiff && `Changes from version ${previous.version}`}
       actions={
         <>

@@ -10,6 +10,7 @@ import { Time } from "@/components/Time";
 import { dateTime, number } from "@/text/format";
 import { UserName } from "./names";
 import { PreviewResults } from "./PreviewResults";
+import styles from "./services.module.css";
 
 const PAGE_SIZE = 20;
 
@@ -31,16 +32,15 @@ export function PreviewsTab(): ReactNode {
       columns={[
         {
           header: "Started",
-          cell: (row) =>
-            row === entry ? (
-              <strong aria-current>
-                <Time at={row.created_at} exact />
-              </strong>
-            ) : (
-              <Link href={unit.path("services", { tab: "previews", preview: detailsOf(row).preview_id })}>
-                <Time at={row.created_at} exact />
-              </Link>
-            ),
+          cell: (row) => (
+            <Link
+              className={styles.choice}
+              aria-current={row === entry}
+              href={unit.path("services", { tab: "previews", preview: detailsOf(row).preview_id })}
+            >
+              <Time at={row.created_at} exact />
+            </Link>
+          ),
         },
         { header: "Started by", secondary: true, cell: (row) => <UserName id={row.user_id} /> },
         { header: "Instances", align: "end", cell: (row) => number(detailsOf(row).instances) },

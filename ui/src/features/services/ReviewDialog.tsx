@@ -66,7 +66,8 @@ export function ReviewDialog({ review, onApplied, onClose }: Props): ReactNode {
         <Section title="File">
           <LineDiff before={current?.catalog ?? ""} after={catalog} />
         </Section>
-        {hasUpgrades && (
+        {/* An unchanged file is previewed again if an upgrade differed from its preview. */}
+        {(hasUpgrades || (current && services.length === 0)) && (
           <Section
             title="Fleet preview"
             description="Renders each upgrade against the live instance, and changes nothing. After a preview, an upgrade with any other changes halts the rollout."
@@ -96,7 +97,7 @@ function Effects({ services }: Pick<Review, "services">): ReactNode {
       label="Changed services"
       rows={services}
       rowKey={({ name }) => name}
-      empty={<p>No service changes, so no instance is upgraded.</p>}
+      empty={<p>The file changes no service.</p>}
       columns={[
         { header: "Service", cell: ({ name }) => <strong>{name}</strong> },
         {

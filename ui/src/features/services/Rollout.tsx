@@ -40,7 +40,8 @@ export function RolloutNotice({ fleet: { service_type, rollout } }: Props): Reac
         {instance_id && (
           <p>
             The upgrade of <FleetInstanceLink id={instance_id} /> failed. Fix the catalog or restore an
-            earlier version, then resume. Until then, new orders get the version that failed.
+            earlier version, then resume. A halt does not stop new orders, which get the version in the
+            catalog.
           </p>
         )}
       </div>

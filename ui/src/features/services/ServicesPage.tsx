@@ -28,7 +28,7 @@ export default function ServicesPage(): ReactNode {
           { id: "instances", label: "Instances", content: <InstancesTab /> },
           acrossUnits("fleet", "Fleet", <FleetTab />),
           acrossUnits("previews", "Previews", <PreviewsTab />),
-          acrossUnits("history", "Catalog history", <HistoryTab />),
+          acrossUnits("history", "History", <HistoryTab />),
         ]}
       />
     </Page>

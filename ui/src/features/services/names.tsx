@@ -11,8 +11,12 @@ import { None } from "@/components/Time";
 const PAGE_SIZE_MAX = 200;
 
 /** The newest ready instances, in one request that all callers share. Use it across business units. */
-export function useReadyInstances(poll = POLL_LIST_MS): UseQueryResult<Schema<"Page_Instance">> {
-  return useRead("/api/v1/instances", { query: { status: "ready", limit: PAGE_SIZE_MAX } }, { poll });
+export function useReadyInstances(): UseQueryResult<Schema<"Page_Instance">> {
+  return useRead(
+    "/api/v1/instances",
+    { query: { status: "ready", limit: PAGE_SIZE_MAX } },
+    { poll: POLL_LIST_MS },
+  );
 }
 
 /** A link to an instance of any business unit. A release name ends with the last eight digits of the ID. */
