@@ -261,7 +261,7 @@ test("an operator schedules a run, and locks and unlocks the workspace", async (
   await expect(field(page, "Cron expression")).toHaveAttribute("aria-invalid", "true");
   await field(page, "Cron expression").fill("0 3 1 1 *");
   await submit(page, "Save schedule");
-  await expect(row(page, "yearly")).toContainText(/Jan 1, 03:00\sAM GMT\+9/);
+  await expect(row(page, "yearly")).toContainText(/Jan 1, \d{4}, 03:00\sAM GMT\+9/);
 
   await button(page, "Lock").click();
   await field(page, "Reason").fill(`Moving records ${MARKUP}`);

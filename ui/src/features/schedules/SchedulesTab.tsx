@@ -63,6 +63,7 @@ function Next({ schedule: { enabled, next_times, time_zone } }: Props): ReactNod
   if (!enabled) return <Status icon="dash">Paused</Status>;
   const format = new Intl.DateTimeFormat(undefined, {
     weekday: "short",
+    year: "numeric",
     month: "short",
     day: "numeric",
     hour: "2-digit",
