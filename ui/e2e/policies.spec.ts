@@ -66,6 +66,8 @@ test("an admin writes, checks, edits, restores and deletes a policy", async ({ p
 
   await planned;
   await press("Dry run…");
+  await expect(dialog.getByRole("row", { name: /app/ })).toBeVisible();
+  await inspect(page, "policies-dry-run-plans", { filled: false });
   await press("Use plan");
   await expect(checks).toContainText("The policy would block this plan");
   await expect(checks.getByRole("listitem")).toContainText(`Too large ${MARKUP}`);
@@ -76,7 +78,7 @@ test("an admin writes, checks, edits, restores and deletes a policy", async ({ p
   await page.getByLabel("Severity").selectOption("warn");
   await press("Save");
   await expect(page.getByText("Version 2", { exact: true })).toBeVisible();
-  await press("Repeat");
+  await press("Repeat dry run");
   await expect(checks).toContainText("The policy would let this plan pass");
   await press("Changes in version 2");
   await expect(dialog).toContainText("Block → Warn");
@@ -99,7 +101,9 @@ test("an admin writes, checks, edits, restores and deletes a policy", async ({ p
   await press("Restore");
   await expect(code).toHaveValue(/t3\.large/);
 
+  await code.fill("another unsaved edit");
   await page.getByRole("navigation", { name: "Breadcrumbs" }).getByRole("link").click();
+  await press("Discard");
   await press(`Disable sizes ${MARKUP}`);
   await expect(page.getByRole("row", { name: /sizes/ })).toContainText("Disabled");
 });
@@ -141,7 +145,7 @@ test("an admin creates and removes a waiver and an approval rule", async ({ page
   await dialog.getByLabel("Fri").uncheck();
   await dialog.getByLabel("Time zone").fill("Europe/Nowhere");
   await press("Create rule");
-  await expect(dialog.getByLabel("Time zone")).toHaveAttribute("aria-invalid", "true");
+  await expect(dialog.getByLabel("Time zone")).toHaveAccessibleDescription(/^Must be an IANA time zone/);
   await inspect(page, "policies-rule-dialog", { filled: false });
   await dialog.getByLabel("Time zone").fill("Europe/Vienna");
   await press("Create rule");

@@ -1,7 +1,7 @@
 import { type ReactNode, useEffect, useState } from "react";
-import { usePages } from "@/api/queries";
+import { useAll, usePages } from "@/api/queries";
 import { useSearch } from "@/app/location";
-import { useUnit } from "@/app/user";
+import { useUnit, useUser } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { Button } from "@/components/Button";
 import { SelectFilter } from "@/components/Filters";
@@ -13,12 +13,10 @@ import { ACTIONS } from "./actions";
 import styles from "./Audit.module.css";
 import { Entries } from "./Entries";
 import { ExportButton } from "./Export";
-import { useUserNames } from "./UserName";
 import { VerifyButton } from "./Verification";
 
 export default function AuditPage(): ReactNode {
   const canAdminister = useUnit().can("read_audit");
-  const names = useUserNames();
   const [{ action, user_id, workspace, workspace_id, run_id, resource_id, from, to }, setSearch] =
     useSearch();
   // Links use the API's name for this filter, and the shared control has its own.
@@ -50,11 +48,7 @@ export default function AuditPage(): ReactNode {
     >
       <div className="row" role="search" aria-label="Filters">
         <SelectFilter name="action" label="Action" options={[...ACTIONS]} />
-        <SelectFilter
-          name="user_id"
-          label="User"
-          options={[...names].sort(([, a], [, b]) => a.localeCompare(b))}
-        />
+        <UserFilter />
         <WorkspaceFilter />
         <div className="row">
           <TimeFilter name="from" label="From" />
@@ -71,7 +65,7 @@ export default function AuditPage(): ReactNode {
       <Await query={entries}>
         {(rows) =>
           rows.length > 0 ? (
-            <Entries entries={rows} names={names} />
+            <Entries entries={rows} />
           ) : (
             <Empty title={isFiltered ? "No entries match these filters" : "No entries"} />
           )
@@ -79,6 +73,21 @@ export default function AuditPage(): ReactNode {
       </Await>
       <LoadMore query={entries} />
     </Page>
+  );
+}
+
+/** Only admins can list the members. */
+function UserFilter(): ReactNode {
+  const { me } = useUser();
+  const unit = useUnit();
+  const { data = [] } = useAll(
+    "/api/v1/users",
+    { query: { business_unit_id: unit.id } },
+    { enabled: unit.can("administer_users") },
+  );
+  const options = [me, ...data].map(({ id, display_name, email }) => [id, display_name ?? email] as const);
+  return (
+    <SelectFilter name="user_id" label="User" options={options.sort(([, a], [, b]) => a.localeCompare(b))} />
   );
 }
 

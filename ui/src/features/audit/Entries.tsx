@@ -7,20 +7,19 @@ import { Link } from "@/components/Link";
 import { Facts } from "@/components/Page";
 import tableStyles from "@/components/Table.module.css";
 import { Time } from "@/components/Time";
+import { UserName } from "@/features/users/UserName";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { dateTime, words } from "@/text/format";
 import { actionLabel } from "./actions";
 import styles from "./Audit.module.css";
 import { factsOf, isRecord } from "./details";
-import { UserName } from "./UserName";
 
 type Entry = Schema<"EntryView">;
-type Names = Map<string, string>;
 
 /** The pages of the resource types that have no column. */
 const PAGES: Partial<Record<string, string>> = { policy: "policies", instance: "services/instances" };
 
-export function Entries({ entries, names }: { entries: Entry[]; names: Names }): ReactNode {
+export function Entries({ entries }: { entries: Entry[] }): ReactNode {
   return (
     <table className={`${tableStyles.table} ${styles.log}`} aria-label="Audit log">
       <thead>
@@ -40,14 +39,14 @@ export function Entries({ entries, names }: { entries: Entry[]; names: Names }):
       </thead>
       <tbody>
         {entries.map((entry) => (
-          <Row key={entry.sequence} entry={entry} names={names} />
+          <Row key={entry.sequence} entry={entry} />
         ))}
       </tbody>
     </table>
   );
 }
 
-function Row({ entry, names }: { entry: Entry; names: Names }): ReactNode {
+function Row({ entry }: { entry: Entry }): ReactNode {
   const [isOpen, setOpen] = useState(false);
   return (
     <>
@@ -61,12 +60,12 @@ function Row({ entry, names }: { entry: Entry; names: Names }): ReactNode {
           >
             <Icon name={isOpen ? "down" : "right"} />
             <span>
-              {actionLabel(entry.action)} <span className="muted">{subjectOf(entry, names)}</span>
+              {actionLabel(entry.action)} <span className="muted">{subjectOf(entry)}</span>
             </span>
           </button>
         </td>
         <td>
-          <UserName id={entry.user_id} names={names} />
+          <UserName id={entry.user_id} />
         </td>
         <td data-secondary>{entry.workspace_id && <WorkspaceLink id={entry.workspace_id} />}</td>
         <td data-secondary>{entry.run_id && <RunLink id={entry.run_id} />}</td>
@@ -77,7 +76,7 @@ function Row({ entry, names }: { entry: Entry; names: Names }): ReactNode {
       {isOpen && (
         <tr data-open>
           <td colSpan={5}>
-            <Details entry={entry} names={names} />
+            <Details entry={entry} />
           </td>
         </tr>
       )}
@@ -93,11 +92,11 @@ function RunLink({ id }: { id: string }): ReactNode {
   );
 }
 
-function Details({ entry, names }: { entry: Entry; names: Names }): ReactNode {
+function Details({ entry }: { entry: Entry }): ReactNode {
   const unit = useUnit();
   const { action, resource_type, resource_id, workspace_id, run_id, user_id, hash } = entry;
   const page = PAGES[resource_type];
-  const facts = factsOf(entry.details, names);
+  const facts = factsOf(entry.details);
   const object = <code>{resource_id}</code>;
   return (
     <div className={styles.details}>
@@ -107,7 +106,7 @@ function Details({ entry, names }: { entry: Entry; names: Names }): ReactNode {
           items={[
             ["Time", dateTime(entry.created_at)],
             ["Action", <code>{action}</code>],
-            ["User ID", user_id && !names.has(user_id) && <code>{user_id}</code>],
+            ["User ID", user_id && <code>{user_id}</code>],
             ["Workspace", workspace_id && <WorkspaceLink id={workspace_id} />],
             ["Run", run_id && <RunLink id={run_id} />],
             [
@@ -135,18 +134,12 @@ function Details({ entry, names }: { entry: Entry; names: Names }): ReactNode {
 }
 
 /** The few words that tell an entry from others with the same action. */
-function subjectOf({ action, details, resource_type, resource_id }: Entry, names: Names): string | undefined {
+function subjectOf({ action, details, resource_type, resource_id }: Entry): ReactNode {
   if (resource_type === "config") return resource_id;
   if (!isRecord(details)) return undefined;
   if (action === "run.end" && typeof details.to === "string") return `as ${details.to}`;
-  const user = names.get(String(details.user_id));
-  return [
-    details.name,
-    details.key,
-    details.rule,
-    details.email,
-    user,
-    details.command,
-    details.service_type,
-  ].find((value) => typeof value === "string");
+  if (resource_type === "membership") return <UserName id={String(details.user_id)} />;
+  return [details.name, details.key, details.rule, details.email, details.command, details.service_type].find(
+    (value) => typeof value === "string",
+  );
 }

@@ -1,5 +1,8 @@
 import type { ReactNode } from "react";
+import type { Schema } from "@/api/types";
 import { Facts } from "@/components/Page";
+import { ChangeCounts } from "@/features/runs/ChangeCounts";
+import { UserName } from "@/features/users/UserName";
 import { dateTime, words } from "@/text/format";
 
 const LABELS = new Map([
@@ -9,6 +12,7 @@ const LABELS = new Map([
   ["tf_working_dir", "Directory"],
 ]);
 const ACRONYMS = /\b(api|arn|aws|hcl|id|sha256|url)\b/gi;
+const DIGEST = /^[0-9a-f-]{32,64}$/;
 const TIME = /^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)$/;
 
 export function isRecord(value: unknown): value is Record<string, unknown> {
@@ -16,7 +20,7 @@ export function isRecord(value: unknown): value is Record<string, unknown> {
 }
 
 /** An entry's details as labels and values, without the empty ones. */
-export function factsOf(details: unknown, names: Map<string, string>): [string, ReactNode][] {
+export function factsOf(details: unknown): [string, ReactNode][] {
   function show(key: string, value: unknown): ReactNode {
     if (typeof value === "boolean") return value ? "Yes" : "No";
     if (Array.isArray(value)) {
@@ -29,12 +33,13 @@ export function factsOf(details: unknown, names: Map<string, string>): [string, 
       );
     }
     if (isRecord(value)) {
-      // A plan summary counts a dozen kinds of change, most of which do not occur.
-      const entries = Object.entries(value).filter(([, item]) => key !== "summary" || item);
-      return <Facts items={factsOf(Object.fromEntries(entries), names)} />;
+      if (key === "summary" && "replace" in value)
+        return <ChangeCounts summary={value as Schema<"PlanSummary">} />;
+      return <Facts items={factsOf(value)} />;
     }
     const text = String(value);
-    if (key === "user_id" || key === "approvers") return names.get(text) ?? text;
+    if (key === "user_id" || key === "approvers") return <UserName id={text} />;
+    if (DIGEST.test(text)) return <code>{text}</code>;
     return <span className="prose">{key.endsWith("_at") && TIME.test(text) ? dateTime(text) : text}</span>;
   }
   return Object.entries(isRecord(details) ? details : {})

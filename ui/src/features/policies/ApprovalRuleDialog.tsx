@@ -40,8 +40,8 @@ export function ApprovalRuleDialog({ onClose }: { onClose(): void }): ReactNode 
   );
 
   function create(values: FormValues): Promise<unknown> {
-    const days = values.all<Schema<"Weekday">>("days");
-    if (hasWindow && days.length === 0) throw invalidField("days", "Choose at least one day.");
+    const days = values.all<Schema<"Weekday">>("window.days");
+    if (hasWindow && days.length === 0) throw invalidField("window.days", "Choose at least one day.");
     return api.post("/api/v1/approval-rules", {
       body: {
         name: values.text("name"),
@@ -52,7 +52,12 @@ export function ApprovalRuleDialog({ onClose }: { onClose(): void }): ReactNode 
         not_author: values.flag("not_author"),
         approvers: values.all("approvers"),
         window: hasWindow
-          ? { days, from: values.text("from"), to: values.text("to"), zone: values.text("zone") }
+          ? {
+              days,
+              from: values.text("window.from"),
+              to: values.text("window.to"),
+              zone: values.text("window.zone"),
+            }
           : undefined,
       },
     });
@@ -101,17 +106,17 @@ export function ApprovalRuleDialog({ onClose }: { onClose(): void }): ReactNode 
       {hasWindow && (
         <>
           <Choices
-            name="days"
+            name="window.days"
             label="Days"
             options={DAYS.map((day) => [day, words(day)])}
             initial={DAYS.slice(0, 5)}
           />
           <div className={styles.pair}>
-            <TextField name="from" label="From" type="time" defaultValue="09:00" required />
-            <TextField name="to" label="Until" type="time" defaultValue="17:00" required />
+            <TextField name="window.from" label="From" type="time" defaultValue="09:00" required />
+            <TextField name="window.to" label="Until" type="time" defaultValue="17:00" required />
           </div>
           <TextField
-            name="zone"
+            name="window.zone"
             label="Time zone"
             list={`${listId}-zones`}
             defaultValue={Intl.DateTimeFormat().resolvedOptions().timeZone}

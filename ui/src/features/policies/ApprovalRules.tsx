@@ -6,7 +6,7 @@ import { Empty } from "@/components/Await";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Section } from "@/components/Page";
 import { PagedTable } from "@/components/Table";
-import { UserName, useUserNames } from "@/features/audit/UserName";
+import { UserName } from "@/features/users/UserName";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { count, words } from "@/text/format";
 import { ApprovalRuleDialog, DAYS, RISKS } from "./ApprovalRuleDialog";
@@ -14,7 +14,6 @@ import { ApprovalRuleDialog, DAYS, RISKS } from "./ApprovalRuleDialog";
 export function ApprovalRules(): ReactNode {
   const api = useApi();
   const canEdit = useUnit().can("administer_gates");
-  const names = useUserNames();
   return (
     <Section
       title="Approval rules"
@@ -42,8 +41,7 @@ export function ApprovalRules(): ReactNode {
           </Empty>
         }
         columns={[
-          { header: "Name", cell: ({ name }) => <strong>{name}</strong> },
-          { header: "Rule", cell: (rule) => <Sentences rule={rule} names={names} /> },
+          { header: "Rule", cell: (rule) => <Sentences rule={rule} /> },
           canEdit && {
             header: "",
             cell: ({ id, name }) => (
@@ -68,21 +66,22 @@ export function ApprovalRules(): ReactNode {
   );
 }
 
-function Sentences({ rule, names }: { rule: Schema<"ApprovalRule">; names: Map<string, string> }): ReactNode {
+function Sentences({ rule }: { rule: Schema<"ApprovalRule"> }): ReactNode {
   const { workspace_id, environment, risk_min, approvers_min = 1, approvers = [], not_author, window } = rule;
   const days = DAYS.filter((day) => window?.days.includes(day)).map(words);
   return (
     <>
+      <strong className="prose">{rule.name}</strong>
       <p>
         In {workspace_id ? <WorkspaceLink id={workspace_id} /> : "every workspace"}
         {environment && ` of the ${environment} environment`}, {RISKS[risk_min]} needs{" "}
-        <strong>{count(approvers_min, "approval")}</strong>.
+        {count(approvers_min, "approval")}.
       </p>
       <p className="muted">
         {approvers.map((id, index) => (
           <Fragment key={id}>
             {index === 0 ? "Only " : index === approvers.length - 1 ? " and " : ", "}
-            <UserName id={id} names={names} />
+            <UserName id={id} />
           </Fragment>
         ))}
         {approvers.length > 0 && " can approve. "}

@@ -40,7 +40,7 @@ export function CheckPanel({ outcome, isStale, check }: Props): ReactNode {
   });
   const isPending = (kind: Outcome["kind"]) => action.isPending && running === kind;
   return (
-    <Section title="Check" description="Checks use the code in the editor and save nothing.">
+    <Section title="Check" description="Uses the code in the editor and saves nothing.">
       <div className="row">
         <Button isPending={isPending("validation")} onPress={() => action.run("validation")}>
           Validate
@@ -59,19 +59,15 @@ export function CheckPanel({ outcome, isStale, check }: Props): ReactNode {
             />
           )}
         </DialogButton>
+        {run && <Button onPress={() => action.run("dry-run", run)}>Repeat dry run</Button>}
       </div>
       <ErrorNotice error={action.error} />
       <div className="stack" role="status">
         {outcome?.kind === "dry-run" && run && (
-          <div className="row spread">
-            <span>
-              Plan of <Link href={unit.path(`runs/${run.id}`)}>{run.workspace_name}</Link>,{" "}
-              <Time at={run.planned_at ?? run.created_at} />
-            </span>
-            <Button small onPress={() => action.run("dry-run", run)}>
-              Repeat
-            </Button>
-          </div>
+          <p>
+            Plan of <Link href={unit.path(`runs/${run.id}`)}>{run.workspace_name}</Link>,{" "}
+            <Time at={run.planned_at ?? run.created_at} />
+          </p>
         )}
         {outcome && isStale && <p className="muted small">The code has changed since this result.</p>}
         {outcome && <Result outcome={outcome} />}

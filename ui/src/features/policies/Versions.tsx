@@ -11,7 +11,7 @@ import { LineDiff } from "@/components/LineDiff";
 import { Facts, Section } from "@/components/Page";
 import { Table } from "@/components/Table";
 import { Time } from "@/components/Time";
-import { UserName, useUserNames } from "@/features/audit/UserName";
+import { UserName } from "@/features/users/UserName";
 import { CheckStatus, SEVERITIES } from "./PolicyStatus";
 
 type Version = Schema<"PolicyVersion">;
@@ -35,7 +35,6 @@ interface Props {
 export function Versions({ id, query, isDeleted, onRestore }: Props): ReactNode {
   const unit = useUnit();
   const api = useApi();
-  const names = useUserNames();
   const [search, setSearch] = useSearch();
   const shown = Number(search.version);
   const latest = query.data?.[0]?.version ?? 0;
@@ -103,7 +102,7 @@ export function Versions({ id, query, isDeleted, onRestore }: Props): ReactNode 
                 {
                   header: "Saved by",
                   secondary: true,
-                  cell: ({ changed_by }) => <UserName id={changed_by} names={names} />,
+                  cell: ({ changed_by }) => <UserName id={changed_by} />,
                 },
                 { header: "Saved", secondary: true, cell: ({ changed_at }) => <Time at={changed_at} /> },
                 { header: "", cell: actions },

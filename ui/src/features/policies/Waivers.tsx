@@ -6,14 +6,13 @@ import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Section } from "@/components/Page";
 import { PagedTable } from "@/components/Table";
 import { Time } from "@/components/Time";
-import { UserName, useUserNames } from "@/features/audit/UserName";
+import { UserName } from "@/features/users/UserName";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { WaiverDialog } from "./WaiverDialog";
 
 export function Waivers(): ReactNode {
   const api = useApi();
   const canEdit = useUnit().can("administer_gates");
-  const names = useUserNames();
   return (
     <Section
       title="Active waivers"
@@ -38,10 +37,13 @@ export function Waivers(): ReactNode {
         }
         columns={[
           {
-            header: "Rule and reason",
-            cell: ({ rule, reason }) => (
+            header: "Findings and reason",
+            cell: ({ rule, resource, workspace_id, reason }) => (
               <>
-                <code>{rule}</code>
+                <div className="prose">
+                  <code>{rule}</code> on {resource ? <code>{resource}</code> : "every resource"} in{" "}
+                  {workspace_id ? <WorkspaceLink id={workspace_id} /> : "every workspace"}
+                </div>
                 <p className="muted small prose">{reason}</p>
               </>
             ),
@@ -51,12 +53,10 @@ export function Waivers(): ReactNode {
             secondary: true,
             cell: ({ gate }) => (gate === "scan" ? "Security scan" : "Policies"),
           },
-          { header: "Resource", cell: ({ resource }) => (resource ? <code>{resource}</code> : "All") },
-          { header: "Workspace", cell: ({ workspace_id: id }) => (id ? <WorkspaceLink id={id} /> : "All") },
           {
             header: "Created by",
             secondary: true,
-            cell: ({ created_by }) => <UserName id={created_by} names={names} />,
+            cell: ({ created_by }) => <UserName id={created_by} />,
           },
           { header: "Expires", cell: ({ expires_at }) => <Time at={expires_at} /> },
           canEdit && {
