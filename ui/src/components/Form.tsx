@@ -124,6 +124,7 @@ function fieldErrorOf(error: unknown, form: HTMLFormElement): { name: string; me
   );
   const name = [field, ...field.split(/[.[\]]/)].find((part) => names.includes(part));
   if (!name) return undefined;
-  const reason = name === field ? message.replace(`\`${field}\`: `, "") : message;
+  const prefix = [`${name}: `, `\`${name}\`: `].find((prefix) => message.startsWith(prefix));
+  const reason = message.slice(prefix?.length);
   return { name, message: reason.charAt(0).toUpperCase() + reason.slice(1) };
 }
