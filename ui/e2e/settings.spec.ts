@@ -217,7 +217,7 @@ test("a webhook is set up and tested, and a failed delivery is replayed", async 
   await open(page, "Integrations");
   await choose(page, "Notification webhook", "Reset");
   await finish(page, "Reset");
-  await expect(webhook).toContainText("Not set up");
+  await expect(webhook).toContainText("Not configured");
 });
 
 test("an invited member sets a password, signs in and is managed", async ({
@@ -358,13 +358,13 @@ test("an admin freezes changes and records that in the changelog", async ({ page
 // Registering an account starts a scan, so this needs an installation whose AWS endpoints are local. The account always
 // has keys: without them, an executor would look for the machine's own credentials.
 test("an AWS account is registered, tested and edited", async ({ page, startEmpty, endpoint }) => {
-  test.slow();
   const user = "arn:aws:iam::123456789012:user/plumbline";
   const identity = `<GetCallerIdentityResponse><GetCallerIdentityResult><Arn>${user}</Arn><UserId>x</UserId><Account>123456789012</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`;
   const denied =
     "<ErrorResponse><Error><Code>AccessDenied</Code><Message>not authorized</Message></Error></ErrorResponse>";
   endpoint.respond = ({ body }) => (body.includes("GetCallerIdentity") ? [200, identity] : [403, denied]);
   const own = await startEmpty({
+    env: { PLUMBLINE_INSTALL_TOOLS: "off" },
     args: ["--sts-endpoint", endpoint.url, "--aws-inventory-endpoint", endpoint.url],
   });
   await signIn(page, own.superadmin, own.url);

@@ -17,8 +17,6 @@ import { TestDialog } from "./TestDialog";
 
 interface Props {
   name: IntegrationName;
-  /** Shown below the settings, unless the integration is not set up. */
-  children?: ReactNode;
 }
 
 /** All integrations have the same routes, so one of them provides the types. */
@@ -29,7 +27,7 @@ export function IntegrationSection(props: Props): ReactNode {
   return useUnit().can("read_integrations") && <Settings {...props} />;
 }
 
-function Settings({ name, children }: Props): ReactNode {
+function Settings({ name }: Props): ReactNode {
   const api = useApi();
   const canEdit = useUnit().can("administer_integrations");
   const { title, description, fields, tested, state: stateOf } = INTEGRATIONS[name] as Integration;
@@ -44,7 +42,14 @@ function Settings({ name, children }: Props): ReactNode {
       {state && <Status tone={state.tone}>{state.label}</Status>}
       {canEdit && tested && !state?.isUnset && (
         <DialogButton label="Test">
-          {(close) => <TestDialog title={`Test: ${title}`} start={(api) => api.post(`${path}/test`)} success={tested} onClose={close} />}
+          {(close) => (
+            <TestDialog
+              title={`Test: ${title}`}
+              start={(api) => api.post(`${path}/test`)}
+              success={tested}
+              onClose={close}
+            />
+          )}
         </DialogButton>
       )}
       {canEdit && (
@@ -55,7 +60,12 @@ function Settings({ name, children }: Props): ReactNode {
               submit="Save"
               version={version}
               onClose={close}
-              onSubmit={(values) => api.put(path, { body: bodyOf<Schema<"SlackChange">>(fields, values, view), version: values.version })}
+              onSubmit={(values) =>
+                api.put(path, {
+                  body: bodyOf<Schema<"SlackChange">>(fields, values, view),
+                  version: values.version,
+                })
+              }
             >
               <SpecFields fields={fields} current={view} />
             </FormDialog>
@@ -66,17 +76,26 @@ function Settings({ name, children }: Props): ReactNode {
         label={`Actions for ${title}`}
         entries={[
           { label: "History", dialog: (close) => <History name={name} onClose={close} /> },
-          canEdit && Boolean(view.updated_at) && {
-            label: "Reset",
-            dialog: (close) => (
-              <FormDialog title={`Reset: ${title}`} submit="Reset" danger version={version} onClose={close} onSubmit={({ version }) => api.delete(path, { version })}>
-                <p>
-                  Every setting returns to its default.
-                  {fields.some(({ type }) => type === "secret") && " The stored secrets are deleted and cannot be recovered."}
-                </p>
-              </FormDialog>
-            ),
-          },
+          canEdit &&
+            Boolean(view.updated_at) && {
+              label: "Reset",
+              dialog: (close) => (
+                <FormDialog
+                  title={`Reset: ${title}`}
+                  submit="Reset"
+                  danger
+                  version={version}
+                  onClose={close}
+                  onSubmit={({ version }) => api.delete(path, { version })}
+                >
+                  <p>
+                    Every setting returns to its default.
+                    {fields.some(({ type }) => type === "secret") &&
+                      " The stored secrets are deleted and cannot be recovered."}
+                  </p>
+                </FormDialog>
+              ),
+            },
         ]}
       />
     </>
@@ -86,10 +105,12 @@ function Settings({ name, children }: Props): ReactNode {
       <Await query={query}>
         {({ data }) =>
           !state?.isUnset && (
-            <>
-              <Facts items={[...specFacts(fields, data), ["Last changed", data.updated_at && <Time at={data.updated_at} />]]} />
-              {children}
-            </>
+            <Facts
+              items={[
+                ...specFacts(fields, data),
+                ["Last changed", data.updated_at && <Time at={data.updated_at} />],
+              ]}
+            />
           )
         }
       </Await>
@@ -102,8 +123,12 @@ function History({ name, onClose }: { name: IntegrationName; onClose(): void }):
   const query = usePages(`${pathOf(name)}/history`, {});
   // The keys are like `slack.bot_token` and `github.org`.
   const fieldOf = (key: string): AnyField =>
-    fields.find((field) => key.endsWith(`.${field.name}`) || key.replace(".", "_") === field.name) ?? { name: key, label: key };
-  const shown = (key: string, value: unknown) => specValue(fieldOf(key), value ?? null) ?? <span className="muted">Default</span>;
+    fields.find((field) => key.endsWith(`.${field.name}`) || key.replace(".", "_") === field.name) ?? {
+      name: key,
+      label: key,
+    };
+  const shown = (key: string, value: unknown) =>
+    specValue(fieldOf(key), value ?? null) ?? <span className="muted">Default</span>;
   const isSecret = (key: string) => fieldOf(key).type === "secret";
   return (
     <Dialog title={`History: ${title}`} wide onClose={onClose}>
@@ -114,8 +139,15 @@ function History({ name, onClose }: { name: IntegrationName; onClose(): void }):
         empty={<Empty title="No changes">These settings have their defaults.</Empty>}
         columns={[
           { header: "Setting", cell: ({ key }) => fieldOf(key).label },
-          { header: "Before", cell: ({ key, old_value }) => (isSecret(key) ? <None /> : shown(key, old_value)) },
-          { header: "After", cell: ({ key, new_value, change }) => (isSecret(key) ? `Secret ${change}` : shown(key, new_value)) },
+          {
+            header: "Before",
+            cell: ({ key, old_value }) => (isSecret(key) ? <None /> : shown(key, old_value)),
+          },
+          {
+            header: "After",
+            cell: ({ key, new_value, change }) =>
+              isSecret(key) ? `Secret ${change}` : shown(key, new_value),
+          },
           { header: "By", cell: (entry) => <UserName id={entry.changed_by} />, secondary: true },
           { header: "When", cell: (entry) => <Time at={entry.changed_at} /> },
         ]}

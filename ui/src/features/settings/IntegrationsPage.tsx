@@ -1,21 +1,21 @@
 import type { ReactNode } from "react";
 import { useUnit } from "@/app/user";
 import { Link } from "@/components/Link";
-import { Facts, Page } from "@/components/Page";
+import { Page } from "@/components/Page";
 import { IntegrationSection } from "./IntegrationSection";
 import styles from "./Settings.module.css";
 
 export function Integrations(): ReactNode {
-  const { path, slug } = useUnit();
+  const { path } = useUnit();
   return (
     <Page
       title="Integrations"
       description={
         <p>
-          The services that this business unit is connected to.{" "}
-          <Link href={path("policies", { tab: "gates" })}>Gates</Link>,{" "}
-          <Link href={path("drift")}>drift checks</Link> and{" "}
-          <Link href={path("inventory")}>inventory scans</Link> have their settings on their own pages.
+          See also the settings of <Link href={path("policies", { tab: "gates" })}>gates</Link>,{" "}
+          <Link href={path("drift", { tab: "settings" })}>drift checks</Link> and{" "}
+          <Link href={path("inventory", { tab: "settings" })}>inventory scans</Link>, and the{" "}
+          <Link href={path("repositories", { tab: "webhook" })}>Git webhook URLs</Link>.
         </p>
       }
     >
@@ -24,19 +24,7 @@ export function Integrations(): ReactNode {
         <IntegrationSection name="teams" />
         <IntegrationSection name="smtp" />
         <IntegrationSection name="notification" />
-        <IntegrationSection name="webhook">
-          <Facts
-            items={[
-              [
-                "Delivery URL",
-                <>
-                  <code>{`${location.origin}/api/v1/webhooks/FORGE/${slug}`}</code>
-                  <p className="muted small">Replace FORGE with github, gitlab, forgejo or gitea.</p>
-                </>,
-              ],
-            ]}
-          />
-        </IntegrationSection>
+        <IntegrationSection name="webhook" />
         <IntegrationSection name="infracost" />
         <IntegrationSection name="infra-repo" />
         <IntegrationSection name="promotion" />

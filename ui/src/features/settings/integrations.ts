@@ -4,11 +4,14 @@ import type { Tone } from "@/components/Status";
 import { count } from "@/text/format";
 import type { AnyField, FieldOf } from "./fieldSpecs";
 
-type NamesOf<Path, Suffix extends string> = Path extends `/api/v1/integrations/${infer Name}${Suffix}` ? Name : never;
+type NamesOf<Path, Suffix extends string> = Path extends `/api/v1/integrations/${infer Name}${Suffix}`
+  ? Name
+  : never;
 export type IntegrationName = NamesOf<keyof paths, "/history">;
 type Testable = NamesOf<keyof paths, "/test">;
 type PathOf<Name extends IntegrationName> = `/api/v1/integrations/${Name}`;
-type ChangeOf<Name extends IntegrationName> = paths[PathOf<Name>]["put"]["requestBody"]["content"]["application/json"];
+type ChangeOf<Name extends IntegrationName> =
+  paths[PathOf<Name>]["put"]["requestBody"]["content"]["application/json"];
 
 /** With `isUnset`, the settings are hidden, because they are only defaults without an effect. */
 interface State {
@@ -26,12 +29,12 @@ export interface Integration<View = object, Field = AnyField> {
   tested?: string;
 }
 
-const NOT_SET_UP: State = { label: "Not set up", tone: "neutral", isUnset: true };
+const UNSET: State = { label: "Not configured", tone: "neutral", isUnset: true };
 const OFF: State = { label: "Off", tone: "neutral" };
 
-function setUp(isComplete: unknown, isStarted?: unknown): State {
-  if (isComplete) return { label: "Set up", tone: "good" };
-  return isStarted ? { label: "Incomplete", tone: "warning" } : NOT_SET_UP;
+function configured(isComplete: unknown, isStarted?: unknown): State {
+  if (isComplete) return { label: "Configured", tone: "good" };
+  return isStarted ? { label: "Incomplete", tone: "warning" } : UNSET;
 }
 
 function gateState({ mode }: { mode: string | null }): State {
@@ -85,8 +88,17 @@ export const INTEGRATIONS: {
       MODE,
       { name: "use_bundled", label: "Use bundled policies", type: "flag" },
       { name: "bundled_severity", label: "Bundled policy severity", options: SEVERITIES },
-      { name: "required_tags", label: "Required tags", hint: "Comma-separated tags that the bundled policies require." },
-      { name: "repo_url", label: "Policy repository", hint: "A Git repository with more policies.", mono: true },
+      {
+        name: "required_tags",
+        label: "Required tags",
+        hint: "Comma-separated tags that the bundled policies require.",
+      },
+      {
+        name: "repo_url",
+        label: "Policy repository",
+        hint: "A Git repository with more policies.",
+        mono: true,
+      },
       { name: "repo_ref", label: "Repository branch or tag", placeholder: "main", mono: true },
       { name: "repo_dir", label: "Repository directory", placeholder: ".", mono: true },
       { name: "git_severity", label: "Repository policy severity", options: SEVERITIES },
@@ -104,7 +116,13 @@ export const INTEGRATIONS: {
     state: gateState,
     fields: [
       MODE,
-      { name: "monthly_increase_max", label: "Maximum monthly increase", type: "number", required: true, hint: "In whole units of the cost estimate's currency." },
+      {
+        name: "monthly_increase_max",
+        label: "Maximum monthly increase",
+        type: "number",
+        required: true,
+        hint: "In whole units of the cost estimate's currency.",
+      },
     ],
   },
   drift: {
@@ -112,7 +130,13 @@ export const INTEGRATIONS: {
     description: "Checks every workspace for changes that were made outside Plumbline.",
     state: (view) => every(view.interval_hours, "hour"),
     fields: [
-      { name: "interval_hours", label: "Hours between checks", type: "number", required: true, hint: "Up to 720; 0 turns the checks off. Each check uses an executor." },
+      {
+        name: "interval_hours",
+        label: "Hours between checks",
+        type: "number",
+        required: true,
+        hint: "Up to 720; 0 turns the checks off. Each check uses an executor.",
+      },
     ],
   },
   inventory: {
@@ -120,19 +144,38 @@ export const INTEGRATIONS: {
     description: "Lists the resources of every registered cloud account.",
     state: (view) => every(view.interval_minutes, "minute"),
     fields: [
-      { name: "interval_minutes", label: "Minutes between scans", type: "number", required: true, hint: "Up to 10080; 0 turns the scans off. Accounts without stored credentials are scanned at most daily." },
+      {
+        name: "interval_minutes",
+        label: "Minutes between scans",
+        type: "number",
+        required: true,
+        hint: "Up to 10080; 0 turns the scans off. Accounts without stored credentials are scanned at most daily.",
+      },
     ],
   },
   slack: {
     title: "Slack",
     description: "Posts run events to a channel, with a bot or an incoming webhook.",
     state: (view) =>
-      setUp((view.bot_token.configured && view.channel_id) || view.webhook_url.configured, view.bot_token.configured || view.channel_id),
+      configured(
+        (view.bot_token.configured && view.channel_id) || view.webhook_url.configured,
+        view.bot_token.configured || view.channel_id,
+      ),
     tested: "Slack accepted the request.",
     fields: [
-      { name: "bot_token", label: "Bot token", type: "secret", hint: "The bot needs the chat:write scope and must be a member of the channel." },
+      {
+        name: "bot_token",
+        label: "Bot token",
+        type: "secret",
+        hint: "The bot needs the chat:write scope and must be a member of the channel.",
+      },
       { name: "channel_id", label: "Channel ID", placeholder: "C0123456789", mono: true },
-      { name: "webhook_url", label: "Incoming webhook URL", type: "secret", hint: "Used if no bot is set up." },
+      {
+        name: "webhook_url",
+        label: "Incoming webhook URL",
+        type: "secret",
+        hint: "Used if no bot is set up.",
+      },
       { name: "channel_name", label: "Channel name", hint: "For display only." },
       { name: "team_name", label: "Slack workspace name", hint: "For display only." },
       EVENTS,
@@ -141,53 +184,83 @@ export const INTEGRATIONS: {
   teams: {
     title: "Microsoft Teams",
     description: "Posts run events to a channel through a Teams workflow.",
-    state: (view) => setUp(view.webhook_url.configured),
+    state: (view) => configured(view.webhook_url.configured),
     tested: "Teams accepted the test message.",
     fields: [
-      { name: "webhook_url", label: "Workflow URL", type: "secret", hint: "From a workflow with the trigger “When a Teams webhook request is received”." },
+      {
+        name: "webhook_url",
+        label: "Workflow URL",
+        required: true,
+        type: "secret",
+        hint: "From a workflow with the trigger “When a Teams webhook request is received”.",
+      },
       EVENTS,
     ],
   },
   smtp: {
     title: "Email",
     description: "Sends run events through your SMTP server.",
-    state: ({ host, from, to }) => setUp(host && from && to, host ?? from ?? to),
+    state: ({ host, from, to }) => configured(host && from && to, host ?? from ?? to),
     tested: "The mail server accepted the test message.",
     fields: [
       { name: "host", label: "SMTP host", mono: true },
-      { name: "port", label: "Port", type: "number", hint: "465 uses implicit TLS, 25 uses STARTTLS if offered, and other ports require STARTTLS." },
+      {
+        name: "port",
+        label: "Port",
+        type: "number",
+        hint: "465 uses implicit TLS, 25 uses STARTTLS if offered, and other ports require STARTTLS.",
+      },
       { name: "from", label: "Sender address" },
       { name: "to", label: "Recipients", hint: "Comma-separated email addresses." },
       { name: "username", label: "Username" },
       { name: "password", label: "Password", type: "secret" },
-      { name: "authorities", label: "CA certificates", multiline: true, hint: "PEM certificates to trust in addition to the public CAs." },
+      {
+        name: "authorities",
+        label: "CA certificates",
+        multiline: true,
+        hint: "PEM certificates to trust in addition to the public CAs.",
+      },
       EVENTS,
     ],
   },
   notification: {
     title: "Notification webhook",
     description: "Sends run events to your own endpoint as JSON POST requests.",
-    state: (view) => setUp(view.webhook_url.configured, view.secret.configured),
+    state: (view) => configured(view.webhook_url.configured, view.secret.configured),
     tested: "The endpoint accepted the test event.",
     fields: [
-      { name: "webhook_url", label: "Endpoint URL", type: "secret" },
-      { name: "secret", label: "Signing secret", type: "secret", hint: "At least 16 characters. Without it, requests are not signed." },
+      { name: "webhook_url", label: "Endpoint URL", required: true, type: "secret" },
+      {
+        name: "secret",
+        label: "Signing secret",
+        type: "secret",
+        hint: "At least 16 characters. Without it, requests are not signed.",
+      },
       EVENTS,
     ],
   },
   webhook: {
     title: "Git webhook",
     description: "Verifies the push and pull request events that your Git host sends.",
-    state: (view) => setUp(view.secret.configured, view.github_org),
+    state: (view) => configured(view.secret.configured, view.github_org),
     fields: [
-      { name: "secret", label: "Secret", type: "secret", hint: "At least 16 characters. Every connected repository must sign its deliveries with it." },
-      { name: "github_org", label: "GitHub organisation", hint: "Deliveries from other organisations are ignored." },
+      {
+        name: "secret",
+        label: "Secret",
+        type: "secret",
+        hint: "At least 16 characters. Every connected repository must sign its deliveries with it.",
+      },
+      {
+        name: "github_org",
+        label: "GitHub organisation",
+        hint: "Deliveries from other organisations are ignored.",
+      },
     ],
   },
   infracost: {
     title: "Infracost",
     description: "Estimates the cost of each plan with Infracost's prices.",
-    state: (view) => setUp(view.api_key.configured),
+    state: (view) => configured(view.api_key.configured),
     tested: "Infracost accepted the API key.",
     fields: [
       { name: "api_key", label: "API key", type: "secret" },
@@ -197,14 +270,20 @@ export const INTEGRATIONS: {
   "infra-repo": {
     title: "Infrastructure repository",
     description: "Records the main repository of this business unit. It does not affect runs.",
-    state: (view) => setUp(view.repo_url),
+    state: (view) => configured(view.repo_url),
     fields: [{ name: "repo_url", label: "Repository URL", mono: true }],
   },
   promotion: {
     title: "Promotion order",
     description: "The order in which changes are promoted from one environment to the next.",
     fields: [
-      { name: "environments", label: "Environments", placeholder: "dev,staging,prod", hint: "Two or more, comma-separated.", mono: true },
+      {
+        name: "environments",
+        label: "Environments",
+        placeholder: "dev,staging,prod",
+        hint: "Two or more, comma-separated.",
+        mono: true,
+      },
     ],
   },
 };

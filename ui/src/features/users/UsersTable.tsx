@@ -95,7 +95,7 @@ function UserStatus({ user }: { user: User }): ReactNode {
     user.must_change_password && "Temporary password"
   );
   return (
-    <NameCell note={note}>
+    <>
       {canSignIn ? (
         <Status tone="good">Active</Status>
       ) : hasLink ? (
@@ -105,6 +105,7 @@ function UserStatus({ user }: { user: User }): ReactNode {
       ) : (
         <Status tone="warning">Needs a link</Status>
       )}
-    </NameCell>
+      {note && <div className="muted small">{note}</div>}
+    </>
   );
 }

@@ -51,6 +51,7 @@ export function AccountDetails({ kind, account }: { kind: Kind; account: Account
           ...specFacts([...(kind.identifier ? [kind.identifier] : []), ...kind.fields], account),
           ["Authentication", Object.keys(kind.methods).length > 1 && method?.label],
           ...specFacts([...derived, ...methodFields, ...groups.flatMap(({ fields }) => fields)], account),
+          ["External ID", typeof externalId === "string" && <code>{externalId}</code>],
           ["Last changed", <Time at={account.updated_at} />],
         ]}
       />

@@ -29,8 +29,12 @@ export function AccountDialog({
   const method = kind.methods[methodId];
   const methodFields = method?.fields ?? [];
   const general = !account && kind.identifier ? [kind.identifier, ...kind.fields] : kind.fields;
+  // The API keeps the session duration, which is the only number.
   const dropped = (kind.methods[storedMethod]?.fields ?? []).filter(
-    ({ name }) => valueOf(account, name) !== null && !methodFields.some((field) => field.name === name),
+    ({ name, type }) =>
+      type !== "number" &&
+      valueOf(account, name) !== null &&
+      !methodFields.some((field) => field.name === name),
   );
 
   function save(values: FormValues): Promise<Account> {
@@ -74,7 +78,8 @@ export function AccountDialog({
       )}
       {dropped.length > 0 && (
         <Notice tone="warning">
-          Saving removes the {dropped.map(({ label }) => inSentence(label)).join(", ")}.
+          Saving removes the {new Intl.ListFormat("en").format(dropped.map(({ label }) => inSentence(label)))}
+          .
         </Notice>
       )}
       <SpecFields fields={methodFields} current={account} />

@@ -78,13 +78,18 @@ function AccountsTable({ kind }: { kind: Kind }): ReactNode {
                 <Link href={location.pathname + queryString({ [kind.route]: account.id })}>
                   {account.name}
                 </Link>
+                {isUnreadable(kind, account) && (
+                  <div>
+                    <Status tone="danger">Secret cannot be decrypted</Status>
+                  </div>
+                )}
               </NameCell>
             ),
           },
-          {
+          Object.keys(kind.methods).length > 1 && {
             header: "Authentication",
             secondary: true,
-            cell: (account) => <Authentication {...{ kind, account }} />,
+            cell: (account) => kind.methods[kind.methodOf(account)]?.label,
           },
           ...kind.columns.map((column) => ({
             header: column.header,
@@ -108,12 +113,9 @@ function AccountsTable({ kind }: { kind: Kind }): ReactNode {
   );
 }
 
-function Authentication({ kind, account }: { kind: Kind; account: Account }): ReactNode {
-  const method = kind.methods[kind.methodOf(account)];
-  const isUnreadable = method?.fields.some(
-    ({ name, type }) => type === "secret" && (valueOf(account, name) as Masked).unreadable,
-  );
-  return isUnreadable ? <Status tone="danger">Secret cannot be decrypted</Status> : method?.label;
+function isUnreadable(kind: Kind, account: Account): boolean {
+  const fields = kind.methods[kind.methodOf(account)]?.fields ?? [];
+  return fields.some(({ name, type }) => type === "secret" && (valueOf(account, name) as Masked).unreadable);
 }
 
 function Actions({ kind, account }: { kind: Kind; account: Account }): ReactNode {

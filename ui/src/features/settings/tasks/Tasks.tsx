@@ -48,7 +48,7 @@ export function Tasks(): ReactNode {
   return (
     <Page
       title="Tasks"
-      description="The background work of this business unit. A task that fails for good becomes a dead letter, which keeps its error."
+      description="The background work of this business unit. A task that fails permanently becomes a dead letter, which keeps its error."
     >
       <div className="row">
         <SelectFilter name="status" label="Status" options={optionsOf(STATUSES)} />
