@@ -38,6 +38,7 @@ test("an operator finds a manual change, and sees when the result becomes stale"
   const modified = page.getByRole("region", { name: "Modified" });
   await expect(modified).toContainText("data.version");
   await expect(modified).toContainText(MARKUP);
+  await expect(page.getByText("No drift", { exact: true })).toHaveCount(0);
   await inspect(page, "drift-report");
   await page.getByRole("link", { name: "View the run" }).click();
   await expect(page).toHaveURL(/\/runs\/[\da-f-]{36}/);

@@ -54,7 +54,7 @@ test("an admin connects a repository, and a delivery signed with the secret star
   expect(webhookUrl).toContain(`/api/v1/webhooks/forgejo/${unit.slug}`);
   await inspect(page, "repositories-connected");
   await dialog.getByRole("button", { name: "Done" }).click();
-  await expect(page.getByRole("row", { name: "Sync failed" })).toBeVisible();
+  await expect(page.getByRole("row", { name: "Sync error" })).toBeVisible();
   await inspect(page, "repositories-list");
 
   await choose(page, "Connect again");
@@ -94,7 +94,7 @@ test("an admin connects a repository, and a delivery signed with the secret star
     expect((await fetch(webhookUrl, { method: "POST", headers, body })).ok).toBe(true);
   }
   await choose(page, "Deliveries");
-  await expect(page.getByRole("row", { name: `main @ ${after.slice(0, 7)}` })).toContainText("Started a run");
+  await expect(page.getByRole("row", { name: `main @ ${after.slice(0, 7)}` })).toContainText("Started 1 run");
   await expect(page.getByRole("row", { name: "onerror" })).toContainText(/Ignored.*tracks the branch/);
   await inspect(page, "repositories-deliveries");
 });
@@ -122,14 +122,18 @@ test("a viewer follows a real pull request from its commit status to its runs", 
     await unit.workspace({ repo_url: url });
 
     const admin = await pageAs(unit.admin);
+    await waitFor(
+      "the workspace's repository to be recorded",
+      async () => (await data(unit.admin.api.GET("/api/v1/repositories"))).items[0],
+    );
     await admin.goto(unit.path("repositories"));
-    await admin.getByRole("button", { name: "Connect repository" }).click();
+    await choose(admin, "Connect");
     const dialog = admin.getByRole("dialog");
-    await dialog.getByLabel("Repository URL").fill(url);
     await dialog.getByLabel("Forge", { exact: true }).selectOption("Forgejo or Gitea");
     await dialog.getByRole("button", { name: "Connect" }).click();
     await expect(dialog).toContainText("The webhook is registered");
     await expect(dialog).toContainText("Synced.");
+    await expect(dialog).toContainText("Copy the webhook secret now");
 
     await addFile("cache", { branch: "main", new_branch: "cache" });
     const title = `Add a cache ${MARKUP}`;

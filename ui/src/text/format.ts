@@ -15,6 +15,11 @@ export function words(identifier: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
+/** Gives a message of the server a capital letter and a full stop. */
+export function sentence(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".");
+}
+
 export function money(amount: number, currency: string, { signed = false } = {}): string {
   const options = { signDisplay: signed ? "exceptZero" : "auto" } as const;
   // A price list can name any currency, and Intl accepts only three letters.

@@ -51,7 +51,7 @@ export function DriftCharts({ summary }: { summary: Schema<"DriftSummary"> }): R
             },
             { ...part("Deleted", totals.deleted, "deleted", "Deleted outside Plumbline"), tone: "danger" },
             {
-              ...part("Mismatch", totals.mismatch, "mismatch", "Code that is not applied yet"),
+              ...part("Mismatch", totals.mismatch, "mismatch", "Other planned changes"),
               tone: "info",
             },
             {

@@ -11,7 +11,7 @@ import { Link } from "@/components/Link";
 import { Section } from "@/components/Page";
 import { type Column, Table } from "@/components/Table";
 import { None, Time } from "@/components/Time";
-import { number, words } from "@/text/format";
+import { number, sentence, words } from "@/text/format";
 import { COUNTED_KINDS, DriftResult } from "./DriftResult";
 import { useDriftSummary } from "./summary";
 
@@ -102,7 +102,7 @@ function useColumns(): (Column<Row> | false)[] {
       cell: (row) => (
         <>
           <DriftResult drift={row} />
-          {row.stale_reason && <p className="muted small prose">{row.stale_reason}</p>}
+          {row.stale_reason && <p className="muted small prose">{sentence(row.stale_reason)}</p>}
         </>
       ),
     },

@@ -1,5 +1,5 @@
-import type { ReactNode } from "react";
-import { POLL_ACTIVE_MS, POLL_LIST_MS, useApi, useRead } from "@/api/queries";
+import { type ReactNode, useEffect } from "react";
+import { POLL_ACTIVE_MS, POLL_LIST_MS, queryClient, useApi, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
@@ -9,7 +9,7 @@ import { Facts } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
 import { StartRunDialog } from "@/features/runs/StartRunDialog";
-import { count, number } from "@/text/format";
+import { count, number, sentence } from "@/text/format";
 import { COUNTED_KINDS, DriftResult } from "./DriftResult";
 import { Findings } from "./Findings";
 
@@ -23,6 +23,11 @@ export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }
     { path },
     { poll: (report) => (report?.is_checking ? POLL_ACTIVE_MS : POLL_LIST_MS) },
   );
+  // The page around the report shows the workspace's status too, and must not contradict it.
+  const differs = query.data !== undefined && query.data.drift_status !== workspace.drift_status;
+  useEffect(() => {
+    if (differs) void queryClient.invalidateQueries();
+  }, [differs]);
   return (
     <Await query={query}>
       {(report) => (
@@ -51,7 +56,7 @@ export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }
               tone="warning"
               title={report.drift_status === "unknown" ? "There is no result" : "This result may be outdated"}
             >
-              Reason: {report.stale_reason}
+              {sentence(report.stale_reason)}
             </Notice>
           )}
           {report.drift_status === "unknown" ? (

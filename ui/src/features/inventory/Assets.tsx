@@ -100,7 +100,7 @@ export function Assets({ summary }: { summary: Summary }): ReactNode {
             header: "Asset",
             cell: (asset) => <AssetName asset={asset} isChecked={checked.has(asset.id)} onToggle={toggle} />,
           },
-          { header: "Class", cell: (asset) => <AssetClass asset={asset} /> },
+          { header: "Class", secondary: true, cell: (asset) => <AssetClass asset={asset} /> },
           { header: "Type", secondary: true, cell: (asset) => asset.asset_type },
           {
             header: "Location",
@@ -156,9 +156,9 @@ export function Assets({ summary }: { summary: Summary }): ReactNode {
 function Filters({ facets, isFiltered }: { facets: Summary["facets"]; isFiltered: boolean }): ReactNode {
   const [search, setSearch] = useSearch();
   return (
-    <div className="row" role="search">
+    <div className={`row ${styles.filters}`} role="search">
       <SearchFilter label="Search ID, name or address" />
-      <SearchFilter name="tag" label="Tag: key or key=value" />
+      <SearchFilter name="tag" label="Tag or tag=value" />
       <SelectFilter
         name="iac_status"
         label="Class"
@@ -204,6 +204,9 @@ function AssetName({ asset, isChecked, onToggle }: NameProps): ReactNode {
         <p className="muted small">
           {[asset.tags.Name, asset.drift_summary, asset.reason].filter(Boolean).join(" · ")}
         </p>
+        <div className={styles.narrowOnly}>
+          <AssetClass asset={asset} />
+        </div>
       </div>
     </div>
   );

@@ -7,6 +7,7 @@ import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Section } from "@/components/Page";
 import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
+import { UserName } from "@/features/users/UserName";
 import { IgnoreRuleDialog, MATCHES } from "./IgnoreRuleDialog";
 
 export function IgnoreRules(): ReactNode {
@@ -49,6 +50,11 @@ export function IgnoreRules(): ReactNode {
             header: "Note",
             secondary: true,
             cell: (rule) => <span className="prose">{rule.note ?? <None />}</span>,
+          },
+          {
+            header: "Created by",
+            secondary: true,
+            cell: (rule) => (rule.created_by ? <UserName id={rule.created_by} /> : <None />),
           },
           { header: "Created", secondary: true, cell: (rule) => <Time at={rule.created_at} /> },
           canEdit && {

@@ -10,7 +10,7 @@ import { Section } from "@/components/Page";
 import { Status, Tag } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { None, Time } from "@/components/Time";
-import { number } from "@/text/format";
+import { number, sentence } from "@/text/format";
 import { PROVIDERS, SOURCES } from "./labels";
 
 type Scope = Schema<"InventoryScope">;
@@ -34,11 +34,13 @@ export function Scans({ scopes }: { scopes: Scope[] }): ReactNode {
             header: "Scope",
             cell: (scope) => (
               <>
-                <Link href={assets(scope)}>
-                  {PROVIDERS[scope.provider]} {scope.account_id}
-                  {scope.region !== "all" && <span className="nowrap"> {scope.region}</span>}
+                <Link className="nowrap" href={assets(scope)}>
+                  {scope.region === "all" ? "All regions" : scope.region}
                 </Link>{" "}
                 {scope.is_keyless && <Tag>Keyless</Tag>}
+                <p className="muted small">
+                  {PROVIDERS[scope.provider]}&nbsp;{scope.account_id}
+                </p>
               </>
             ),
           },
@@ -47,7 +49,7 @@ export function Scans({ scopes }: { scopes: Scope[] }): ReactNode {
             cell: (scope) => (
               <>
                 <ScopeStatus scope={scope} />
-                <p className="muted small prose">{scope.stale_reason}</p>
+                {scope.stale_reason && <p className="muted small prose">{sentence(scope.stale_reason)}</p>}
               </>
             ),
           },

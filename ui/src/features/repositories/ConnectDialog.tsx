@@ -10,7 +10,7 @@ import { Checkbox, SelectField, TextField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
 import { Facts } from "@/components/Page";
 import { Notice } from "@/components/Status";
-import { count } from "@/text/format";
+import { count, sentence } from "@/text/format";
 import { type Forge, FORGES, isConnected, keyOf, type Repository, WEBHOOK_EVENTS } from "./repositories";
 import { CredentialField } from "./SettingsDialog";
 import { SyncOutcome } from "./SyncOutcome";
@@ -162,7 +162,7 @@ function Connected({
       {secret && <OneTimeSecret name="webhook secret" value={secret} />}
       {warnings.map((warning) => (
         <Notice key={warning} tone="warning">
-          {warning.charAt(0).toUpperCase() + warning.slice(1)}
+          {sentence(warning)}
         </Notice>
       ))}
       <SyncOutcome

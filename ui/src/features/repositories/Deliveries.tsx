@@ -8,11 +8,11 @@ import type { IconName } from "@/components/Icon";
 import { Status, type Tone } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
-import { shortSha } from "@/text/format";
+import { sentence, shortSha } from "@/text/format";
 import { useRepositoryNames } from "./repositories";
 
 const VERDICTS: Record<Schema<"DeliveryVerdict">, [label: string, tone: Tone, icon?: IconName]> = {
-  started: ["Started a run", "good"],
+  started: ["Started", "good"],
   no_run: ["No run", "neutral"],
   ignored: ["Ignored", "neutral", "dash"],
   queued: ["Queued", "info", "clock"],
@@ -62,7 +62,7 @@ export function Deliveries(): ReactNode {
               return (
                 <>
                   <Status {...{ tone, icon }}>{label}</Status>
-                  <p className="prose">{reason}</p>
+                  <p className="prose">{reason && sentence(reason)}</p>
                 </>
               );
             },

@@ -7,7 +7,7 @@ import { Menu } from "@/components/Menu";
 import { Status, Tag } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
-import { count } from "@/text/format";
+import { count, sentence } from "@/text/format";
 import { ConnectDialog } from "./ConnectDialog";
 import { FORGES, isConnected, type Repository } from "./repositories";
 import { SettingsDialog } from "./SettingsDialog";
@@ -51,8 +51,8 @@ function SyncStatus({ repository }: { repository: Repository }): ReactNode {
   if (repository.last_error) {
     return (
       <>
-        <Status tone="danger">Sync failed</Status>
-        <p className="muted small prose">{repository.last_error}</p>
+        <Status tone="danger">Sync error</Status>
+        <p className="muted small prose">{sentence(repository.last_error)}</p>
       </>
     );
   }

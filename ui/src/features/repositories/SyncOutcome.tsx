@@ -3,7 +3,7 @@ import { queryClient, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { Await } from "@/components/Await";
 import { Notice, Status } from "@/components/Status";
-import { count } from "@/text/format";
+import { count, sentence } from "@/text/format";
 
 const POLL_MS = 1_000;
 
@@ -65,15 +65,15 @@ function Result({ result, manualSetup }: { result: SyncResult; manualSetup: Reac
     <>
       {result.webhook_error ? (
         <Notice tone="warning" title="The webhook could not be registered">
-          <p className="prose">{result.webhook_error}</p>
+          <p className="prose">{sentence(result.webhook_error)}</p>
           {manualSetup}
         </Notice>
       ) : (
         manualSetup && <Notice tone="good">The webhook is registered.</Notice>
       )}
       {result.error ? (
-        <Notice tone="danger" title="The sync failed">
-          <p className="prose">{result.error}</p>
+        <Notice tone="danger" title="The sync failed or was incomplete">
+          <p className="prose">{sentence(result.error)}</p>
           <p>{started}</p>
         </Notice>
       ) : (
