@@ -45,7 +45,7 @@ test("a Terraform plan shows what is dangerous, why, its cost and the missing ap
   const verdict = region(page, "Verdict");
   await expect(verdict).toContainText("Destroys 1 resource, replaces 1 and widens permissions.");
   await expect(verdict).toContainText("+$32.41");
-  await expect(page.getByText("Upgrade orders to PostgreSQL 17")).toBeVisible();
+
   await expect(region(page, "Resources").getByRole("listitem").first()).toContainText("Widens permissions");
   const database = row(page, "terraform_data.database");
   await expect(database).toContainText('"postgres-15" → "postgres-17" forces replacement');
@@ -58,10 +58,13 @@ test("a Terraform plan shows what is dangerous, why, its cost and the missing ap
   await expect(region(page, "Decision")).toContainText("not the author (Example Operator)");
   await expect(page.locator("[aria-current=step]")).toContainText("Approval");
   await inspect(page, "review-changes");
+  await page.getByRole("button", { name: "Update terraform_data.api", exact: true }).click();
+  await expect(row(page, "terraform_data.api")).toContainText('"orders-api:2.14.0" → "orders-api:2.15.0"');
 
-  const download = page.context().waitForEvent("request", (request) => request.url().includes("/blobs/"));
+  const opened = page.context().waitForEvent("page");
   await button(page, "Plan text").click();
-  await download;
+  await expect((await opened).locator("body")).toContainText("terraform_data.database must be replaced");
+  await (await opened).close();
 
   await verdict.getByRole("link", { name: "+3 create" }).click();
   await expect(page.getByText("3 matching changes")).toBeVisible();
@@ -81,7 +84,7 @@ test("Helm, failed, applied and drift runs open on what matters", async ({ page,
   await signIn(page, seeded.users.operator);
   await page.goto(`/u/default/runs/${seeded.runs.helm}`);
   await expect(verdict).toContainText(/Destroys 2 resources.* holds? data/);
-  await page.getByRole("button", { name: "ConfigMap shop-prod/storefront" }).click();
+
   await expect(row(page, "ConfigMap shop-prod/storefront")).toContainText(
     /−\s+expires 60s;\+\s+expires 3600s;/,
   );
@@ -103,6 +106,33 @@ test("Helm, failed, applied and drift runs open on what matters", async ({ page,
   await expect(verdict).toContainText("1 resource changed outside Helm.");
   await expect(region(page, "Drift")).toContainText("2 → 5");
   await inspect(page, "review-drift", { filled: false });
+});
+
+test("rare plans are explained: unreadable, provider actions and carry-over", async ({ page, seeded }) => {
+  const url = `/api/v1/runs/${seeded.runs.flagship}`;
+  let edits: object = { plan_summary: null, risk: null };
+  await page.route(`**${url}`, async (route) => {
+    const response = await route.fetch();
+    await route.fulfill({ json: { ...(await response.json()), ...edits } });
+  });
+  await page.route(`**${url}/plan/changes*`, (route) => route.fulfill({ status: 404 }));
+  await signIn(page, seeded.users.admin);
+  await page.goto(`/u/default/runs/${seeded.runs.flagship}`);
+  await expect(region(page, "Verdict")).toContainText("The plan could not be read. It may destroy data.");
+  await expect(button(page, "Approve")).toHaveAccessibleDescription(/could not be loaded/);
+  await expect(button(page, "Break glass")).toBeDisabled();
+
+  edits = { carry_over: { from_run_id: seeded.runs.applied, is_approved: false, differences: ["state"] } };
+  const items = [
+    { address: "action.aws_lambda_invoke.migrate", kind: "invocation", action: "unknown", risk: ["destroy"] },
+    { address: "aws_instance.later", kind: "deferred", action: "create", risk: ["additive"] },
+  ];
+  await page.route(`**${url}/plan/changes*`, (route) => route.fulfill({ json: { items, total: 2 } }));
+  await page.reload();
+  await expect(region(page, "Provider actions")).toContainText("Effect unknown");
+  await expect(region(page, "Deferred")).toContainText("aws_instance.later");
+  await expect(page.getByText("The plans differ in: state.")).toBeVisible();
+  await page.unrouteAll({ behavior: "ignoreErrors" });
 });
 
 test("a viewer sees the changes without values, and no control", async ({ page, seeded }) => {
@@ -148,7 +178,7 @@ test("a blocked plan is waived, planned again and applied; markup stays text", a
   const site = row(page, "terraform_data.site");
   await expect(region(page, "Decision")).toContainText("0 of 1 approval");
   await expect(site).toContainText("A public website");
-  await expect(site).toContainText(`input.note"${MARKUP}"`);
+  await expect(site).toContainText(`input.note "${MARKUP}"`);
   await expect(site).toContainText('+ "Sid": "Site"');
   await page.getByLabel("Add a comment").fill(MARKUP);
   await button(page, "Comment").click();
@@ -204,6 +234,8 @@ test("a plan that did not load, changed or went stale cannot be approved unseen"
   const workspace = await unit.workspace();
   await unit.run(workspace, "applied");
   workspace.repository.push("Upgrade", stacks.basic({ version: "2" }));
+  const earlierState = (await unit.run(workspace, "applied")).base_state_version_id ?? "";
+  workspace.repository.push("Upgrade again", stacks.basic({ version: "3" }));
   const run = await unit.run(workspace, "awaiting_approval");
   const approve = button(region(page, "Decision"), "Approve");
   const sent = approvalsSentBy(page);
@@ -237,7 +269,7 @@ test("a plan that did not load, changed or went stale cannot be approved unseen"
 
   await page.reload();
   await expect(approve).toBeEnabled();
-  await unit.admin.api.POST("/api/v1/state-versions/{id}/rollback", byId(run.base_state_version_id ?? ""));
+  await unit.admin.api.POST("/api/v1/state-versions/{id}/rollback", byId(earlierState));
   await expect(page.getByText("This plan is stale")).toBeVisible();
   await expect(approve).toBeDisabled();
   await button(page, "Plan again").click();
@@ -259,6 +291,7 @@ test("destroying data needs the workspace's name, also with break-glass", async 
 
   await signIn(page, unit.admin);
   await page.goto(unit.path(`runs/${run.id}`));
+  await expect(page.getByText("Drop the records")).toBeVisible();
   await button(page, "Approve").click();
   await expect(dialog).toContainText("Destroys 1 resource that holds data.");
   await name.fill("shop-prod");

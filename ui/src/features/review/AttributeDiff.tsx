@@ -7,6 +7,9 @@ import { documentText, revealHidden } from "@/text/diff";
 import { count } from "@/text/format";
 import styles from "./AttributeDiff.module.css";
 
+/** Longer old and new values are easier to compare one above the other. */
+const INLINE_CHARS_MAX = 28;
+
 type Attribute = Schema<"AttributeChange">;
 
 /** Changed attributes with their old and new values. Those beyond `limit` are shown on request. */
@@ -47,6 +50,8 @@ function Row({ attribute }: { attribute: Attribute }): ReactNode {
   ) : (
     isDocument && oldText !== newText && <LineDiff before={oldText ?? ""} after={newText ?? ""} />
   );
+  const isStacked =
+    !diff && after !== undefined && hadValue && JSON.stringify(before).length > INLINE_CHARS_MAX;
   const forces = attribute.forces_replacement && <Tag tone="danger">forces replacement</Tag>;
   const value = (shown: unknown) =>
     sensitive && typeof shown === "string" && shown.startsWith("(sensitive value") ? (
@@ -55,7 +60,7 @@ function Row({ attribute }: { attribute: Attribute }): ReactNode {
       revealHidden(JSON.stringify(shown))
     );
   return (
-    <div className={styles.row} data-wide={diff ? true : undefined}>
+    <div className={styles.row} data-wide={Boolean(diff) || isStacked || undefined}>
       <dt>
         <span className="toned" data-tone={tone}>
           {sign}
@@ -77,6 +82,7 @@ function Row({ attribute }: { attribute: Attribute }): ReactNode {
             <>
               {hadValue && <del data-replaced={after !== undefined || undefined}>{value(before)}</del>}
               {hadValue && hasValue && " → "}
+              {isStacked && <br />}
               {isUnknown ? (
                 <Tag>known after apply</Tag>
               ) : (

@@ -54,8 +54,6 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
         </div>
         <div className={styles.tabs}>
           <Tabs
-            // Everything that a tab has loaded or expanded belongs to one plan.
-            key={seen.hasChanged ? run.approval_digest : seen.digest}
             label="Run details"
             initial={initial}
             tabs={[

@@ -77,10 +77,8 @@ function Waiting({ run, waiting }: { run: Run; waiting: Schema<"Waiting"> }): Re
         </LinkButton>
       }
     >
-      {/* The verdict of a queued run already has the reason. */}
-      {run.status !== "pending" && `${asSentence(waiting.reason)} `}
-      {waiting.position > 0 && `${count(waiting.position, "run")} ahead. `}
-      This run continues automatically when it is no longer held.
+      {asSentence(waiting.reason)}
+      {waiting.position > 0 && ` ${count(waiting.position, "run")} ahead of this run.`}
     </Notice>
   );
 }

@@ -63,10 +63,9 @@ export function StepRail({ run, steps }: { run: Run; steps: Step[] }): ReactNode
               data-status={status}
               data-passed={index < bob || undefined}
             >
-              <span className={styles.mark} data-tone={tone}>
-                {index === bob ? <PlumbBob size={24} /> : <Icon name={icon} />}
-              </span>
-              <div className={styles.line}>
+              <span className={styles.cord}>{index === bob && <PlumbBob size={24} />}</span>
+              <div className={styles.line} data-tone={tone}>
+                <Icon name={status === "running" && steps[0]?.phase === "approval" ? "clock" : icon} />
                 {label(name, mainStep(steps))}
                 <span className="visually-hidden">{status}</span>
                 <Duration steps={steps} />
@@ -86,7 +85,7 @@ export function StepRail({ run, steps }: { run: Run; steps: Step[] }): ReactNode
         })}
         {run.completed_at && (
           <li aria-current="step">
-            <span className={styles.mark}>
+            <span className={styles.cord}>
               <PlumbBob size={24} />
             </span>
             <div className={styles.line}>

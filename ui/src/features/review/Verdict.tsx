@@ -8,8 +8,8 @@ import { Tag, type Tone } from "@/components/Status";
 import { count, money, number } from "@/text/format";
 import { GATES, isBlocking } from "./checks/gates";
 import { approvalsMissing } from "./decision/Approvals";
-import { hasPlan, type Progress, type Run } from "./queries";
-import { asSentence, planSentence, type Sentence } from "./sentences";
+import { hasPlan, type Progress, type Run, useCosts } from "./queries";
+import { planSentence, type Sentence } from "./sentences";
 import styles from "./Verdict.module.css";
 
 const ICONS: Record<Tone, IconName> = {
@@ -19,6 +19,8 @@ const ICONS: Record<Tone, IconName> = {
   warning: "warning",
   danger: "warning",
 };
+
+const APPLY_STEPS = ["Terraform Apply", "Helm Upgrade"];
 
 const ENDINGS: Partial<Record<Schema<"EndReason">, string>> = {
   rejected: "The plan was rejected.",
@@ -40,6 +42,7 @@ export function Verdict({
   plan,
 }: Progress & { plan?: Schema<"PlanView"> }): ReactNode {
   const outcome = outcomeOf(run, steps);
+  const unpriced = useCosts(run).data?.unpriced ?? 0;
   const effect = planSentence(run, plan);
   const { tone, text } = outcome ?? effect;
   const missing = run.status === "awaiting_approval" && approvals ? approvalsMissing(approvals) : 0;
@@ -53,13 +56,16 @@ export function Verdict({
           {text}
         </p>
         {error && <p className="prose">{error}</p>}
-        {outcome && hasPlan(run) && <p className="muted">The plan: {effect.text}</p>}
+        {outcome && hasPlan(run) && <p className="muted">Plan: {effect.text}</p>}
         {run.plan_summary && <Counts run={run} summary={run.plan_summary} />}
       </div>
       <dl className={styles.figures}>
         {run.cost_change && (
           <div>
-            <dt>per month</dt>
+            <dt>
+              {run.cost_change.monthly === 0 ? "cost change" : "per month"}
+              {unpriced > 0 && `, ${number(unpriced)} unpriced`}
+            </dt>
             <dd>{money(run.cost_change.monthly, run.cost_change.currency, { signed: true })}</dd>
           </div>
         )}
@@ -82,12 +88,19 @@ function outcomeOf(run: Run, steps: Schema<"Step">[]): Sentence | undefined {
       run.status_reason === "gate_closed"
         ? `Blocked by ${gates.length > 0 ? `the ${gates.join(" and the ").toLowerCase()} check` : "a check"}. Nothing was applied.`
         : ((run.status_reason && ENDINGS[run.status_reason]) ?? `${step("failed") ?? "The run"} failed.`);
-    return { tone: run.status === "failed" ? "danger" : "neutral", text };
+    const hasBegun = steps.some(
+      ({ name, status }) => APPLY_STEPS.includes(name) && ["failed", "succeeded"].includes(status),
+    );
+    return {
+      tone: run.status === "failed" ? "danger" : "neutral",
+      text:
+        hasBegun && run.status_reason !== "stale_plan" ? `${text} Some changes may have been applied.` : text,
+    };
   }
   if (run.status === "applying") return { tone: "info", text: "Applying the approved plan…" };
   if (hasPlan(run)) return undefined;
   if (run.status !== "pending") return { tone: "info", text: `${step("running") ?? "Planning"}…` };
-  return { tone: "neutral", text: run.waiting ? asSentence(run.waiting.reason) : "Waiting for an executor." };
+  return { tone: "neutral", text: run.waiting ? "This run is queued." : "Waiting for an executor." };
 }
 
 /** Each count links to its changes. */

@@ -81,10 +81,10 @@ export function useFindings(run: Run): UseQueryResult<Schema<"GateReport">[]> {
   );
 }
 
-export function useResourceCosts(run: Run): UseQueryResult<Schema<"RunCosts">> {
+export function useCosts(run: Run): UseQueryResult<Schema<"RunCosts">> {
   return useLoad(
     ["resource-costs", run.id, run.approval_digest],
     (api, signal) => api.get("/api/v1/runs/{id}/costs", { path: { id: run.id }, signal }),
-    { enabled: useUnit().can("read_logs") && Boolean(run.cost_change), immutable: true },
+    { enabled: Boolean(run.cost_change), immutable: true },
   );
 }

@@ -3,7 +3,7 @@ import type { Schema } from "@/api/types";
 import { ErrorNotice } from "@/components/Await";
 import { Button } from "@/components/Button";
 import { number } from "@/text/format";
-import { type Changes, type Run, useFindings, useResourceCosts } from "../queries";
+import { type Changes, type Run, useFindings, useCosts } from "../queries";
 import { type Annotations, ChangeRow } from "./ChangeRow";
 import styles from "./Changes.module.css";
 
@@ -34,7 +34,7 @@ interface Props {
 
 /** The loaded changes by group, each in the server's order. */
 export function ChangeList({ run, changes, items, startsOpen }: Props): ReactNode {
-  const [reports, costs] = [useFindings(run), useResourceCosts(run)];
+  const [reports, costs] = [useFindings(run), useCosts(run)];
   const annotations = useMemo(() => annotationsOf(reports.data, costs.data), [reports.data, costs.data]);
   const groups = (run.command === "drift" ? DRIFT_CHECK_GROUPS : GROUPS)
     .map(([id, title, note]) => ({ id, title, note, rows: items.filter((item) => groupOf(item) === id) }))

@@ -21,8 +21,8 @@ export function Severity({ finding }: { finding: Finding }): ReactNode {
 export function FindingLine({ finding }: { finding: Finding }): ReactNode {
   return (
     <p>
-      <Severity finding={finding} /> {finding.message}{" "}
-      <span className="muted">· {finding.waived?.reason ?? finding.rule}</span>
+      <Severity finding={finding} />
+      &ensp;{finding.message} <span className="muted">· {finding.waived?.reason ?? finding.rule}</span>
     </p>
   );
 }

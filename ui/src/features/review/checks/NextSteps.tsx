@@ -18,7 +18,7 @@ export function NextSteps({ run, gates }: { run: Run; gates: Schema<"GateResult"
   const isAdmin = can("administer_gates");
   const settings = <Link href={path("policies", { tab: "gates" })}>gate settings</Link>;
   return (
-    <Notice tone="danger" icon="blocked" title="To continue, do one of these and plan again">
+    <Notice title="To continue, do one of these and plan again">
       <ul className={styles.steps}>
         {gates.some(({ verdict }) => verdict === "broken") && (
           <li>Fix the cause of the incomplete check. The log of its step has the error.</li>

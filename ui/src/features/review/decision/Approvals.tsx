@@ -27,12 +27,12 @@ export function Approvals({ run, approvals }: { run: Run; approvals: Schema<"App
   const vote = (name: string, at: string) => (
     <li key={name + at} data-tone="good">
       <Icon name="check" />
-      <span>
-        {name}{" "}
-        <span className="muted small">
-          approved <Time at={at} />
-        </span>
-      </span>
+      <div>
+        {name}
+        <div className="muted small">
+          Approved <Time at={at} />
+        </div>
+      </div>
     </li>
   );
   return (

@@ -34,7 +34,8 @@ export function DecisionPanel(decision: Decision): ReactNode {
           <Approvals run={run} approvals={approvals} />
           {run.status === "awaiting_approval" && run.plan_expires_at && (
             <p className="muted small">
-              Plan expiry: <Time at={run.plan_expires_at} />
+              The plan {Date.parse(run.plan_expires_at) > Date.now() ? "expires" : "expired"}{" "}
+              <Time at={run.plan_expires_at} />
             </p>
           )}
         </div>
