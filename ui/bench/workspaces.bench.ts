@@ -39,15 +39,15 @@ test("many workspaces", async ({ browser, installation, seeded, unit: large }) =
   await fill(large, MANY);
   await fill(small, FEW);
   for (const [view, path, content] of VIEWS) {
-    const requests = await compare(large, small, (unit) =>
+    const countRequests = (unit: Unit) =>
       withPage(browser, unit.operator, async (page) => {
         let count = 0;
         page.on("request", (request) => request.url().includes("/api/") && count++);
         await page.goto(unit.path(path), { waitUntil: "networkidle" });
         await timeUntil(page, "main", content);
         return count;
-      }),
-    );
+      });
+    const requests = { measured: await countRequests(large), baseline: await countRequests(small) };
     const time = await compare(large, small, (unit) =>
       withPage(browser, unit.operator, async (page) => {
         await page.goto(unit.path(path), { waitUntil: "commit" });
