@@ -1964,6 +1964,8 @@ CREATE INDEX run_comments_of_run ON public.run_comments USING btree (run_id, id)
 
 CREATE INDEX run_steps_to_compact ON public.run_steps USING btree (run_id) WHERE ((log_bytes > 0) AND (log_blob_id IS NULL));
 
+CREATE INDEX runs_by_pull_request ON public.runs USING btree (pull_request_id, id DESC) WHERE (pull_request_id IS NOT NULL);
+
 CREATE INDEX runs_by_status ON public.runs USING btree (business_unit_id, status, id DESC);
 
 CREATE INDEX runs_by_trigger ON public.runs USING btree (business_unit_id, trigger_source, id DESC);
