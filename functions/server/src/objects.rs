@@ -19,8 +19,13 @@ pub(crate) const PATH: &str = "/objects";
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Bounds a whole transfer, so that a stalled client does not hold a connection to the store forever.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3600);
-const RETURNED_HEADERS: [HeaderName; 4] =
-    [header::CONTENT_TYPE, header::CONTENT_LENGTH, header::CONTENT_RANGE, header::ETAG];
+const RETURNED_HEADERS: [HeaderName; 5] = [
+    header::CONTENT_TYPE,
+    header::CONTENT_DISPOSITION,
+    header::CONTENT_LENGTH,
+    header::CONTENT_RANGE,
+    header::ETAG,
+];
 
 #[derive(Clone)]
 struct Relay {

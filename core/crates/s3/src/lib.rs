@@ -252,7 +252,13 @@ impl BlobStore for S3Store {
 
     async fn presign_get(&self, key: &str, age: Duration) -> Result<Presigned, BlobError> {
         let full = self.prefix.full(key)?;
-        let request = self.client.get_object().bucket(&self.bucket).key(&full);
+        // A browser would otherwise display a state, with its secrets, instead of saving it.
+        let request = self
+            .client
+            .get_object()
+            .bucket(&self.bucket)
+            .key(&full)
+            .response_content_disposition("attachment");
         let signed = request.presigned(terms_of(age)?).await.map_err(|error| self.error(key, &error))?;
         Ok(self.presigned("GET", &full, &signed))
     }
