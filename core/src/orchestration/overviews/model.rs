@@ -45,7 +45,7 @@ pub struct OverviewCounts {
     pub workspaces: i64,
     /// Number of runs, counted up to 100.
     pub runs: i64,
-    /// Number of repositories. 0 for a workspace-scoped API key.
+    /// Number of connected repositories. 0 for a workspace-scoped API key.
     pub repositories: i64,
     /// Number of AWS accounts, Azure subscriptions and GCP projects. 0 for a workspace-scoped API key.
     pub cloud_accounts: i64,

@@ -62,8 +62,7 @@ export function Checklist({ overview }: { overview: Schema<"Overview"> }): React
     {
       title: "Connect a repository",
       text: "Pushes and pull requests then start runs.",
-      // The overview also counts repositories that a workspace uses but that are not connected.
-      isDone: false,
+      isDone: overview.repositories > 0,
       needs: ["administer_workspaces", "admin"],
       action: link("Repositories", "repositories"),
     },

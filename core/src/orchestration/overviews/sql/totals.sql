@@ -9,7 +9,8 @@ SELECT w.*,
         WHERE business_unit_id = ANY (units.ids) AND status = 'applied' AND ($2 IS NULL OR workspace_id = ANY ($2))
         -- Without the order, here and above, the planner expects an early match and scans the runs of all units.
         ORDER BY business_unit_id LIMIT 1) IS NOT NULL AS applied,
-       (SELECT count(*) FROM repositories JOIN whole_units USING (business_unit_id)) AS repositories,
+       -- At version 1, a repository was only recorded for a workspace.
+       (SELECT count(*) FROM repositories JOIN whole_units USING (business_unit_id) WHERE version > 1) AS repositories,
        (SELECT count(*) FROM aws_accounts JOIN whole_units USING (business_unit_id))
          + (SELECT count(*) FROM azure_subscriptions JOIN whole_units USING (business_unit_id))
          + (SELECT count(*) FROM gcp_projects JOIN whole_units USING (business_unit_id)) AS cloud_accounts,
