@@ -1,0 +1,106 @@
+import { apiAs, expect, signIn, test } from "./harness";
+import { inspect } from "./inspect";
+
+const MARKUP = "<img src=x onerror=alert(1)>";
+
+test("a superadmin manages units, settings, keys and a pause", async ({ page, startEmpty }) => {
+  const { url, superadmin } = await startEmpty();
+  const dialog = page.getByRole("dialog");
+  const press = (name: string) => page.getByRole("button", { name, exact: true }).last().click();
+  const choose = async (subject: string, action: string) => {
+    await press(`Actions for ${subject}`);
+    await page.getByRole("menuitem", { name: action }).click();
+  };
+  await signIn(page, superadmin, url);
+  await page.goto(`${url}/admin`);
+
+  await press("New business unit");
+  await dialog.getByLabel("Name").fill(MARKUP);
+  await dialog.getByLabel("Slug").fill("Not a slug");
+  await press("Create");
+  await expect(dialog.getByLabel("Slug")).toHaveAttribute("aria-invalid", "true");
+  await expect(dialog.getByLabel("Name")).toHaveValue(MARKUP);
+  await dialog.getByLabel("Slug").fill("research");
+  await press("Create");
+  await expect(page.getByRole("link", { name: MARKUP })).toBeVisible();
+  await inspect(page, "admin-units");
+  await choose(MARKUP, "Archive");
+  await dialog.getByLabel("Type research to confirm").fill("research");
+  await press("Archive");
+  await expect(page.getByRole("link", { name: MARKUP })).toBeHidden();
+  await page.getByLabel("Status").selectOption("Archived");
+  await page.getByRole("link", { name: MARKUP }).click();
+  await expect(page.getByText("archived and read-only")).toBeVisible();
+  await page.goBack();
+
+  await page.getByRole("tab", { name: "Users" }).click();
+  await expect(page.getByRole("cell", { name: superadmin.email }).first()).toBeVisible();
+  await inspect(page, "admin-users");
+
+  const key = "auth.oidc.role_claim";
+  await page.getByRole("tab", { name: "Runtime configuration" }).click();
+  await choose(key, "Edit");
+  await dialog.getByLabel("Value").fill("teams");
+  await press("Save");
+  await expect(page.getByRole("row", { name: key })).toContainText("teams");
+  await inspect(page, "admin-config");
+  await choose(key, "Reset to default");
+  await press("Reset");
+  await expect(page.getByRole("row", { name: key })).toContainText("Default");
+  await choose(key, "History");
+  await expect(dialog.getByRole("cell", { name: "teams" })).toHaveCount(2);
+  await page.keyboard.press("Escape");
+
+  await page.getByRole("tab", { name: "Keys" }).click();
+  await expect(page.getByText("No re-encryption has run")).toBeVisible();
+  await inspect(page, "admin-keys-empty", { filled: false });
+  await press("Rotate secret");
+  await dialog.getByLabel("Overlap in minutes").fill("0");
+  await press("Rotate");
+  await expect(page.getByRole("table", { name: "Access token secrets" })).toContainText("Retired");
+  await press("Re-encrypt");
+  await press("Start");
+  await expect(page.getByRole("region", { name: "Root key" })).toContainText("Done");
+  await inspect(page, "admin-keys");
+
+  await page.getByRole("tab", { name: "Maintenance" }).click();
+  await press("Pause");
+  await dialog.getByLabel("Reason").fill("Database upgrade");
+  await press("Pause");
+  await expect(page.getByText("Database upgrade")).toBeVisible();
+  await inspect(page, "admin-maintenance");
+  await press("Resume");
+  await expect(page.getByText("Accepting work")).toBeVisible();
+});
+
+test("a user ends another session and starts a forge link", async ({ page, unit, installation }) => {
+  const other = await apiAs(installation.url, unit.operator);
+  await signIn(page, unit.operator);
+  await page.goto("/account");
+  await expect(page.getByText("No linked accounts")).toBeVisible();
+  await inspect(page, "account-empty", { filled: false });
+
+  await page.getByRole("button", { name: "Link account" }).click();
+  await page.getByLabel("Host").fill("forge.example.com");
+  await page.getByLabel("Login").fill(unit.slug);
+  await page.getByRole("button", { name: "Get code" }).click();
+  await expect(page.getByRole("dialog")).toContainText("plumb link ");
+  await page.getByRole("button", { name: "Done" }).click();
+  await expect(page.getByText("Awaiting your comment")).toBeVisible();
+  await inspect(page, "account");
+
+  const end = page.getByRole("button", { name: "End session" });
+  await end.first().click();
+  await expect(end).toHaveCount(1);
+  await expect(other.GET("/api/v1/me")).rejects.toMatchObject({ status: 401 });
+});
+
+test("the API reference needs no session", async ({ page }) => {
+  await page.goto("/api-reference");
+  await page.getByLabel("Search operations").fill("post approve");
+  await page.getByText("/api/v1/approvals/{run_id}/approve", { exact: true }).click();
+  await expect(page.getByRole("listitem").filter({ hasText: /^digest/ })).toContainText("the plan you reviewed");
+  await page.getByText("Fields of gates").click();
+  await expect(page.getByRole("listitem").filter({ hasText: /^verdict/ })).toBeVisible();
+  await inspect(page, "api-reference");
+});

@@ -1,0 +1,79 @@
+import { randomBytes } from "node:crypto";
+import { data, expect, signIn, submitSignIn, test } from "./harness";
+import { inspect } from "./inspect";
+
+test("a link leads through sign-in to its run, and no token is stored", async ({ page, seeded }) => {
+  await page.goto(`/runs/${seeded.runs.applied}?tab=inputs`);
+  await expect(page.getByLabel("Email", { exact: true })).toBeVisible();
+  await inspect(page, "signin");
+
+  await submitSignIn(page, { ...seeded.users.viewer, password: "not the password" });
+  await expect(page.getByRole("alert")).toContainText("Request ID");
+  await expect(page.getByLabel("Email", { exact: true })).toHaveValue(seeded.users.viewer.email);
+
+  await submitSignIn(page, seeded.users.viewer);
+  await expect(page).toHaveURL(`/u/default/runs/${seeded.runs.applied}?tab=inputs`);
+  await page.reload();
+  await expect(page.getByRole("heading", { level: 1 })).toContainText("search-staging");
+
+  const readable = await page.evaluate(() => JSON.stringify([document.cookie, localStorage, sessionStorage]));
+  const cookies = await page.context().cookies();
+  expect(cookies).toEqual([expect.objectContaining({ httpOnly: true, sameSite: "Strict", path: "/api/v1/auth" })]);
+  expect(readable).not.toContain(cookies[0]?.value);
+  expect(readable).not.toContain("eyJ");
+});
+
+test("a return path cannot leave the console", async ({ page, unit }) => {
+  await page.goto("/login?next=//127.0.0.1:9/elsewhere");
+  await submitSignIn(page, unit.viewer);
+  await expect(page).toHaveURL(`/u/${unit.slug}`);
+});
+
+test("an ended session returns to the same page after sign-in", async ({ page, unit }) => {
+  await signIn(page, unit.operator);
+  await page.goto(unit.path("workspaces"));
+  await expect(page.getByRole("heading", { name: "Workspaces", level: 1 })).toBeVisible();
+
+  await unit.operator.api.POST("/api/v1/auth/logout-all");
+  await page.getByRole("link", { name: "Runs", exact: true }).click();
+  await expect(page.getByText("Your session has ended")).toBeVisible();
+  await submitSignIn(page, unit.operator);
+  await expect(page).toHaveURL(unit.path("runs"));
+});
+
+test("tabs share a session, and signing out ends it in all of them", async ({ page, context, unit }) => {
+  await signIn(page, unit.viewer);
+  const tabs = [page, await context.newPage(), await context.newPage()];
+  await Promise.all(tabs.map((tab) => tab.goto(unit.path("runs"))));
+  for (const tab of tabs) await expect(tab.getByRole("heading", { name: "Runs", level: 1 })).toBeVisible();
+
+  await page.getByRole("button", { name: /^Signed in as/ }).click();
+  await page.getByRole("menuitem", { name: "Sign out" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Sign out" }).click();
+  for (const tab of tabs) await expect(tab.getByRole("heading", { name: "Sign in" })).toBeVisible();
+  expect(await context.cookies()).toEqual([]);
+});
+
+test("a temporary password must be changed first", async ({ page, unit }) => {
+  const secret = () => randomBytes(12).toString("hex");
+  const [user, chosen] = [{ email: `new@${unit.slug}.example.com`, password: secret() }, secret()];
+  const memberships = [{ business_unit_id: unit.id, role: "viewer" as const }];
+  await data(unit.admin.api.POST("/api/v1/users", { body: { ...user, memberships } }));
+  await page.goto(unit.path("runs"));
+  await submitSignIn(page, user);
+  await expect(page.getByRole("heading", { name: "Choose a new password" })).toBeVisible();
+  await inspect(page, "signin-forced-change", { filled: false });
+
+  const change = async (password: string, repeated: string) => {
+    await page.getByLabel("New password", { exact: true }).fill(password);
+    await page.getByLabel("Repeat the new password").fill(repeated);
+    await page.getByRole("button", { name: "Change password" }).click();
+  };
+  await page.getByLabel("Current password").fill(user.password);
+  await change(chosen, secret());
+  await expect(page.getByLabel("Repeat the new password")).toHaveAccessibleDescription(/passwords differ/);
+  await change("short", "short");
+  await expect(page.getByLabel("New password", { exact: true })).toHaveAttribute("aria-invalid", "true");
+  await change(chosen, chosen);
+  await expect(page.getByRole("heading", { name: "Runs", level: 1 })).toBeVisible();
+});

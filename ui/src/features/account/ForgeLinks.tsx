@@ -1,0 +1,54 @@
+import type { ReactNode } from "react";
+import { useAll, useApi } from "@/api/queries";
+import { useUser } from "@/app/user";
+import { Await, Empty } from "@/components/Await";
+import { Command } from "@/components/Code";
+import { ActionButton, DialogButton, FormDialog } from "@/components/Dialog";
+import { TextField } from "@/components/Fields";
+import { Section } from "@/components/Page";
+import { Status } from "@/components/Status";
+import { Table } from "@/components/Table";
+
+export function ForgeLinks(): ReactNode {
+  const api = useApi();
+  const { me } = useUser();
+  const links = useAll("/api/v1/forge-identities", {});
+  const link = (close: () => void) => (
+    <FormDialog
+      title="Link a forge account"
+      submit="Get code"
+      onClose={close}
+      onSubmit={(values) => api.post("/api/v1/forge-identities", { body: { host: values.text("host"), login: values.text("login") } })}
+      result={({ code, identity }) => (
+        <>
+          <p>Within an hour, post this comment as {identity.login} in any pull request of a connected repository.</p>
+          <Command text={`plumb link ${code}`} label="Copy comment" />
+        </>
+      )}
+    >
+      <TextField name="host" label="Host" placeholder="github.com" required autoFocus />
+      <TextField name="login" label="Login" required />
+    </FormDialog>
+  );
+  return (
+    <Section title="Forge accounts" description="A linked account can plan, approve and apply with pull request comments, with your permissions." actions={<DialogButton label="Link account">{link}</DialogButton>}>
+      <Await query={links}>
+        {(links) => (
+          <Table
+            label="Forge accounts"
+            // Admins receive the links of all users.
+            rows={links.filter(({ user_id }) => user_id === me.id)}
+            rowKey={({ id }) => id}
+            empty={<Empty title="No linked accounts" command="plumb forge link HOST LOGIN" />}
+            columns={[
+              { header: "Host", cell: ({ host }) => host },
+              { header: "Login", cell: ({ login }) => login },
+              { header: "Status", cell: ({ is_confirmed }) => (is_confirmed ? <Status tone="good">Confirmed</Status> : <Status tone="warning" icon="clock">Awaiting your comment</Status>) },
+              { header: "", cell: ({ id }) => <ActionButton label="Unlink" onAction={() => api.delete("/api/v1/forge-identities/{id}", { path: { id } })} /> },
+            ]}
+          />
+        )}
+      </Await>
+    </Section>
+  );
+}
