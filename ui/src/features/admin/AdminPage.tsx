@@ -4,6 +4,7 @@ import { useUser } from "@/app/user";
 import { Page } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { Tabs } from "@/components/Tabs";
+import { AddUserButton } from "@/features/users/AddUserButton";
 import { UsersTable } from "@/features/users/UsersTable";
 import { Keys } from "./Keys";
 import { Maintenance } from "./Maintenance";
@@ -20,7 +21,7 @@ export default function AdminPage(): ReactNode {
             label="Administration"
             tabs={[
               { id: "units", label: "Business units", content: <Units /> },
-              { id: "users", label: "Users", content: <UsersTable /> },
+              { id: "users", label: "Users", content: <UsersTable actions={<AddUserButton />} /> },
               { id: "config", label: "Runtime configuration", content: <RuntimeConfig /> },
               { id: "keys", label: "Keys", content: <Keys /> },
               { id: "maintenance", label: "Maintenance", content: <Maintenance /> },

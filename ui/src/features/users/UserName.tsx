@@ -1,17 +1,15 @@
 import type { ReactNode } from "react";
-import { useRead } from "@/api/queries";
-import { useUnit, useUser } from "@/app/user";
+import { useAll } from "@/api/queries";
+import type { Schema } from "@/api/types";
 
-/** A user's name. Only admins can list users, so others see no name but their own. */
+/** The unit's members and the superadmins. All callers share one request. */
+export function useUserNames(): Schema<"UserName">[] | undefined {
+  return useAll("/api/v1/user-names", { query: { limit: 200 } }).data;
+}
+
 export function UserName({ id }: { id: string | null | undefined }): ReactNode {
-  const { me } = useUser();
-  const unit = useUnit();
-  const members = useRead(
-    "/api/v1/users",
-    { query: { business_unit_id: unit.id, limit: 200 } },
-    { enabled: Boolean(id) && id !== me.id && unit.can("administer_users") },
-  );
+  const users = useUserNames();
   if (!id) return "Plumbline";
-  const user = id === me.id ? me : members.data?.items.find((member) => member.id === id);
-  return user ? (user.display_name ?? user.email) : <span className="muted" title={id}>Another user</span>;
+  const name = users?.find((user) => user.id === id)?.name;
+  return name ?? <span className="muted" title={id}>{users ? "Former member" : "…"}</span>;
 }

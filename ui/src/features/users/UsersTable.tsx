@@ -13,14 +13,15 @@ import { membershipIn, nameOf, type UnitRef, type User } from "./roles";
 import { UserActions } from "./UserActions";
 
 /** The members of the unit, or without a unit all users, with their actions. The URL's `email` filters them. */
-export function UsersTable({ unit }: { unit?: UnitRef }): ReactNode {
+export function UsersTable({ unit, actions }: { unit?: UnitRef; actions?: ReactNode }): ReactNode {
   const { me } = useUser();
   const email = useSearch()[0].email?.trim() || undefined;
   const users = usePages("/api/v1/users", { query: { business_unit_id: unit?.id, email } });
   return (
     <>
-      <div className="row">
+      <div className="row spread">
         <SearchFilter name="email" label="Find by full email address" />
+        {actions}
       </div>
       <PagedTable
         label={unit ? "Members" : "Users"}
