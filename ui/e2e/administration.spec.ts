@@ -99,7 +99,9 @@ test("the API reference needs no session", async ({ page }) => {
   await page.goto("/api-reference");
   await page.getByLabel("Search operations").fill("post approve");
   await page.getByText("/api/v1/approvals/{run_id}/approve", { exact: true }).click();
-  await expect(page.getByRole("listitem").filter({ hasText: /^digest/ })).toContainText("the plan you reviewed");
+  await expect(page.getByRole("listitem").filter({ hasText: /^digest/ })).toContainText(
+    "the plan you reviewed",
+  );
   await page.getByText("Fields of gates").click();
   await expect(page.getByRole("listitem").filter({ hasText: /^verdict/ })).toBeVisible();
   await inspect(page, "api-reference");

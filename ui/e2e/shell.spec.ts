@@ -57,7 +57,8 @@ test("two units never show each other's data", async ({ page, pageAs, seeded }) 
   await signIn(page, seeded.users.admin);
   await page.goto("/u/default/workspaces");
   await expect(page.getByRole("link", { name: "orders-prod" })).toBeVisible();
-  const visit = (label: string) => page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: label, exact: true }).click();
+  const visit = (label: string) =>
+    page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: label, exact: true }).click();
   // Fills the cache with this unit's data.
   for (const { label } of PAGES) {
     await visit(label);
@@ -88,7 +89,11 @@ test("two units never show each other's data", async ({ page, pageAs, seeded }) 
   await expect(page).toHaveURL(`/u/payments/workspaces/${seeded.payments.workspace}`);
 
   const outsider = await pageAs(seeded.users.viewer);
-  for (const path of ["/u/payments/workspaces", `/workspaces/${seeded.payments.workspace}`, "/no/such/page"]) {
+  for (const path of [
+    "/u/payments/workspaces",
+    `/workspaces/${seeded.payments.workspace}`,
+    "/no/such/page",
+  ]) {
     await outsider.goto(path);
     await expect(outsider.getByRole("heading", { name: "Not found" })).toBeVisible();
   }

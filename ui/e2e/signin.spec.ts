@@ -18,7 +18,9 @@ test("a link leads through sign-in to its run, and no token is stored", async ({
 
   const readable = await page.evaluate(() => JSON.stringify([document.cookie, localStorage, sessionStorage]));
   const cookies = await page.context().cookies();
-  expect(cookies).toEqual([expect.objectContaining({ httpOnly: true, sameSite: "Strict", path: "/api/v1/auth" })]);
+  expect(cookies).toEqual([
+    expect.objectContaining({ httpOnly: true, sameSite: "Strict", path: "/api/v1/auth" }),
+  ]);
   expect(readable).not.toContain(cookies[0]?.value);
   expect(readable).not.toContain("eyJ");
 });

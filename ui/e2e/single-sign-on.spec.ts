@@ -30,7 +30,10 @@ async function startProvider(callback: string, secret: string) {
   return { issuer, stop: () => server.close().closeAllConnections() };
 }
 
-test("single sign-on returns to the page, and its code works only in the tab that began it", async ({ page, startEmpty }) => {
+test("single sign-on returns to the page, and its code works only in the tab that began it", async ({
+  page,
+  startEmpty,
+}) => {
   const { url, superadmin } = await startEmpty();
   const secret = randomBytes(16).toString("hex");
   const provider = await startProvider(`${url}/api/v1/auth/oidc/callback`, secret);
@@ -43,7 +46,10 @@ test("single sign-on returns to the page, and its code works only in the tab tha
       "auth.oidc.default_business_unit": "default",
       "auth.provider": "oidc",
     })) {
-      await api.PUT("/api/v1/runtime-config/{key}", { params: { path: { key }, header: anyVersion }, body: { value } });
+      await api.PUT("/api/v1/runtime-config/{key}", {
+        params: { path: { key }, header: anyVersion },
+        body: { value },
+      });
     }
 
     // Another user's valid code arrives as a link while this tab has a sign-in of its own pending.

@@ -31,7 +31,10 @@ export default function AccountPage(): ReactNode {
             ["Business units", roles.length > 0 && <div className="stack tight">{roles}</div>],
           ]}
         />
-        <Section title="Password" description="Changing it ends your other sessions. Users of single sign-on change it at their identity provider.">
+        <Section
+          title="Password"
+          description="Changing it ends your other sessions. Users of single sign-on change it at their identity provider."
+        >
           <ChangePasswordForm />
         </Section>
         <Sessions />
@@ -55,15 +58,30 @@ function Sessions(): ReactNode {
         query={sessions}
         rowKey={({ id }) => id}
         columns={[
-          { header: "Client", cell: ({ user_agent }) => (user_agent ? <span title={user_agent}>{clientName(user_agent)}</span> : <None />) },
+          {
+            header: "Client",
+            cell: ({ user_agent }) =>
+              user_agent ? <span title={user_agent}>{clientName(user_agent)}</span> : <None />,
+          },
           { header: "Address", cell: ({ address }) => address ?? <None />, secondary: true },
           { header: "Signed in", cell: (session) => <Time at={session.created_at} /> },
-          { header: "Last refreshed", cell: (session) => <Time at={session.refreshed_at} />, secondary: true },
+          {
+            header: "Last refreshed",
+            cell: (session) => <Time at={session.refreshed_at} />,
+            secondary: true,
+          },
           { header: "Expires", cell: (session) => <Time at={session.expires_at} />, secondary: true },
           {
             header: "",
             cell: ({ id, current }) =>
-              current ? <Tag tone="info">This browser</Tag> : <ActionButton label="End session" onAction={() => api.delete("/api/v1/sessions/{id}", { path: { id } })} />,
+              current ? (
+                <Tag tone="info">This browser</Tag>
+              ) : (
+                <ActionButton
+                  label="End session"
+                  onAction={() => api.delete("/api/v1/sessions/{id}", { path: { id } })}
+                />
+              ),
           },
         ]}
       />
@@ -72,7 +90,12 @@ function Sessions(): ReactNode {
 }
 
 /** Browsers also name the browsers that they derive from, so the order matters. */
-const BROWSERS = Object.entries({ "Edg/": "Edge", "Firefox/": "Firefox", "Chrome/": "Chrome", "Safari/": "Safari" });
+const BROWSERS = Object.entries({
+  "Edg/": "Edge",
+  "Firefox/": "Firefox",
+  "Chrome/": "Chrome",
+  "Safari/": "Safari",
+});
 
 function clientName(userAgent: string): string {
   return BROWSERS.find(([token]) => userAgent.includes(token))?.[1] ?? userAgent.split(" ")[0] ?? userAgent;

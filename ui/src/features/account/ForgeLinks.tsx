@@ -18,10 +18,17 @@ export function ForgeLinks(): ReactNode {
       title="Link a forge account"
       submit="Get code"
       onClose={close}
-      onSubmit={(values) => api.post("/api/v1/forge-identities", { body: { host: values.text("host"), login: values.text("login") } })}
+      onSubmit={(values) =>
+        api.post("/api/v1/forge-identities", {
+          body: { host: values.text("host"), login: values.text("login") },
+        })
+      }
       result={({ code, identity }) => (
         <>
-          <p>Within an hour, post this comment as {identity.login} in any pull request of a connected repository.</p>
+          <p>
+            Within an hour, post this comment as {identity.login} in any pull request of a connected
+            repository.
+          </p>
           <Command text={`plumb link ${code}`} label="Copy comment" />
         </>
       )}
@@ -31,7 +38,11 @@ export function ForgeLinks(): ReactNode {
     </FormDialog>
   );
   return (
-    <Section title="Forge accounts" description="A linked account can plan, approve and apply with pull request comments, with your permissions." actions={<DialogButton label="Link account">{link}</DialogButton>}>
+    <Section
+      title="Forge accounts"
+      description="A linked account can plan, approve and apply with pull request comments, with your permissions."
+      actions={<DialogButton label="Link account">{link}</DialogButton>}
+    >
       <Await query={links}>
         {(links) => (
           <Table
@@ -43,8 +54,26 @@ export function ForgeLinks(): ReactNode {
             columns={[
               { header: "Host", cell: ({ host }) => host },
               { header: "Login", cell: ({ login }) => login },
-              { header: "Status", cell: ({ is_confirmed }) => (is_confirmed ? <Status tone="good">Confirmed</Status> : <Status tone="warning" icon="clock">Awaiting your comment</Status>) },
-              { header: "", cell: ({ id }) => <ActionButton label="Unlink" onAction={() => api.delete("/api/v1/forge-identities/{id}", { path: { id } })} /> },
+              {
+                header: "Status",
+                cell: ({ is_confirmed }) =>
+                  is_confirmed ? (
+                    <Status tone="good">Confirmed</Status>
+                  ) : (
+                    <Status tone="warning" icon="clock">
+                      Awaiting your comment
+                    </Status>
+                  ),
+              },
+              {
+                header: "",
+                cell: ({ id }) => (
+                  <ActionButton
+                    label="Unlink"
+                    onAction={() => api.delete("/api/v1/forge-identities/{id}", { path: { id } })}
+                  />
+                ),
+              },
             ]}
           />
         )}

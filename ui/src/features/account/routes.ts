@@ -1,3 +1,5 @@
 import type { PageRoute } from "@/app/location";
 
-export default [{ scope: "user", path: "/account", load: () => import("./AccountPage") }] satisfies PageRoute[];
+export default [
+  { scope: "user", path: "/account", load: () => import("./AccountPage") },
+] satisfies PageRoute[];

@@ -29,7 +29,9 @@ export default function AdminPage(): ReactNode {
           />
         </UnitSlug>
       ) : (
-        <Notice tone="warning" icon="lock">Only superadmins can administer the installation.</Notice>
+        <Notice tone="warning" icon="lock">
+          Only superadmins can administer the installation.
+        </Notice>
       )}
     </Page>
   );

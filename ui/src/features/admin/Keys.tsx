@@ -29,20 +29,35 @@ function SigningSecrets(): ReactNode {
       title="Rotate the signing secret"
       submit="Rotate"
       onClose={close}
-      onSubmit={(values) => api.post("/api/v1/auth/jwt-secrets", { body: { overlap_minutes: values.number("overlap_minutes") } })}
+      onSubmit={(values) =>
+        api.post("/api/v1/auth/jwt-secrets", { body: { overlap_minutes: values.number("overlap_minutes") } })
+      }
     >
       <p>Users stay signed in.</p>
-      <TextField name="overlap_minutes" label="Overlap in minutes" inputMode="numeric" hint="How long existing access tokens stay valid. Default: their lifetime. Use 0 if the secret has leaked." />
+      <TextField
+        name="overlap_minutes"
+        label="Overlap in minutes"
+        inputMode="numeric"
+        hint="How long existing access tokens stay valid. Default: their lifetime. Use 0 if the secret has leaked."
+      />
     </FormDialog>
   );
   return (
-    <Section title="Access token secrets" description="They sign the access tokens of users." actions={<DialogButton label="Rotate secret">{rotate}</DialogButton>}>
+    <Section
+      title="Access token secrets"
+      description="They sign the access tokens of users."
+      actions={<DialogButton label="Rotate secret">{rotate}</DialogButton>}
+    >
       <PagedTable
         label="Access token secrets"
         query={secrets}
         rowKey={({ kid }) => kid}
         columns={[
-          { header: "Status", cell: ({ retired_at }) => (retired_at ? <Status icon="dash">Retired</Status> : <Status tone="good">Signing</Status>) },
+          {
+            header: "Status",
+            cell: ({ retired_at }) =>
+              retired_at ? <Status icon="dash">Retired</Status> : <Status tone="good">Signing</Status>,
+          },
           { header: "Key ID", cell: ({ kid }) => <code>{kid}</code>, secondary: true },
           { header: "Created", cell: (secret) => <Time at={secret.created_at} /> },
           { header: "Accepted until", cell: (secret) => <Time at={secret.accepted_until} /> },
@@ -56,21 +71,47 @@ function IssuerKeys(): ReactNode {
   const api = useApi();
   const keys = usePages("/api/v1/auth/issuer-keys", {});
   const rotate = (close: () => void) => (
-    <FormDialog title="Rotate the issuer key" submit="Rotate" onClose={close} onSubmit={(values) => api.post("/api/v1/auth/issuer-keys", { body: { at_once: values.flag("at_once") } })}>
+    <FormDialog
+      title="Rotate the issuer key"
+      submit="Rotate"
+      onClose={close}
+      onSubmit={(values) =>
+        api.post("/api/v1/auth/issuer-keys", { body: { at_once: values.flag("at_once") } })
+      }
+    >
       <p>The current key stays published until its tokens expire.</p>
-      <Checkbox name="at_once" label="The current key has leaked" hint="Unpublishes it immediately. Running runs can lose their cloud access." />
+      <Checkbox
+        name="at_once"
+        label="The current key has leaked"
+        hint="Unpublishes it immediately. Running runs can lose their cloud access."
+      />
     </FormDialog>
   );
   return (
-    <Section title="Workload identity keys" description="They sign the OIDC tokens that runs exchange for cloud credentials." actions={<DialogButton label="Rotate key">{rotate}</DialogButton>}>
+    <Section
+      title="Workload identity keys"
+      description="They sign the OIDC tokens that runs exchange for cloud credentials."
+      actions={<DialogButton label="Rotate key">{rotate}</DialogButton>}
+    >
       <PagedTable
         label="Workload identity keys"
         query={keys}
         rowKey={({ kid }) => kid}
         empty={<Empty title="No keys yet">The first key is created when a run needs a token.</Empty>}
         columns={[
-          { header: "Status", cell: ({ status }) => <Status tone={status === "signing" ? "good" : "neutral"}>{words(status)}</Status> },
-          { header: "Key ID", cell: ({ kid, kms_key }) => <code className="prose">{kms_key ? `${kid} (${kms_key})` : kid}</code>, secondary: true },
+          {
+            header: "Status",
+            cell: ({ status }) => (
+              <Status tone={status === "signing" ? "good" : "neutral"}>{words(status)}</Status>
+            ),
+          },
+          {
+            header: "Key ID",
+            cell: ({ kid, kms_key }) => (
+              <code className="prose">{kms_key ? `${kid} (${kms_key})` : kid}</code>
+            ),
+            secondary: true,
+          },
           { header: "Created", cell: (key) => <Time at={key.created_at} /> },
           { header: "Published until", cell: (key) => <Time at={key.published_until} /> },
         ]}
@@ -79,7 +120,12 @@ function IssuerKeys(): ReactNode {
   );
 }
 
-const REKEY_TONES: Record<Schema<"RekeyStatus">, Tone> = { running: "info", done: "good", failed: "danger", superseded: "neutral" };
+const REKEY_TONES: Record<Schema<"RekeyStatus">, Tone> = {
+  running: "info",
+  done: "good",
+  failed: "danger",
+  superseded: "neutral",
+};
 
 function RootKey(): ReactNode {
   const api = useApi();
@@ -93,19 +139,32 @@ function RootKey(): ReactNode {
     { poll: (job) => job?.status === "running" && POLL_ACTIVE_MS },
   );
   const start = (close: () => void) => (
-    <FormDialog title="Re-encrypt all secrets" submit="Start" onClose={close} onSubmit={() => api.post("/api/v1/admin/rekey")}>
+    <FormDialog
+      title="Re-encrypt all secrets"
+      submit="Start"
+      onClose={close}
+      onSubmit={() => api.post("/api/v1/admin/rekey")}
+    >
       <p>Deploy the new root key first. Keep the previous key until the job is done. There is no downtime.</p>
     </FormDialog>
   );
   return (
-    <Section title="Root key" description="After you deploy a new root key, re-encrypt the stored secrets with it." actions={<DialogButton label="Re-encrypt">{start}</DialogButton>}>
-      <Await query={job}>{(job) => (job ? <RekeyProgress job={job} /> : <p className="muted">No re-encryption has run.</p>)}</Await>
+    <Section
+      title="Root key"
+      description="After you deploy a new root key, re-encrypt the stored secrets with it."
+      actions={<DialogButton label="Re-encrypt">{start}</DialogButton>}
+    >
+      <Await query={job}>
+        {(job) => (job ? <RekeyProgress job={job} /> : <p className="muted">No re-encryption has run.</p>)}
+      </Await>
     </Section>
   );
 }
 
 function RekeyProgress({ job }: { job: Schema<"Rekey"> }): ReactNode {
-  const columns = job.columns.filter(({ resealed, remaining, unreadable }) => resealed || remaining || unreadable);
+  const columns = job.columns.filter(
+    ({ resealed, remaining, unreadable }) => resealed || remaining || unreadable,
+  );
   return (
     <>
       <Facts
@@ -122,10 +181,26 @@ function RekeyProgress({ job }: { job: Schema<"Rekey"> }): ReactNode {
           rows={columns}
           rowKey={({ table, column }) => `${table}.${column}`}
           columns={[
-            { header: "Column", cell: ({ table, column }) => <code>{table}.{column}</code> },
+            {
+              header: "Column",
+              cell: ({ table, column }) => (
+                <code>
+                  {table}.{column}
+                </code>
+              ),
+            },
             { header: "Re-encrypted", cell: ({ resealed }) => number(resealed), align: "end" },
-            { header: "Remaining", cell: ({ remaining }) => (typeof remaining === "number" ? number(remaining) : "Not counted"), align: "end" },
-            { header: "Unreadable", cell: ({ unreadable }) => (unreadable ? <Status tone="danger">{number(unreadable)}</Status> : 0), align: "end" },
+            {
+              header: "Remaining",
+              cell: ({ remaining }) => (typeof remaining === "number" ? number(remaining) : "Not counted"),
+              align: "end",
+            },
+            {
+              header: "Unreadable",
+              cell: ({ unreadable }) =>
+                unreadable ? <Status tone="danger">{number(unreadable)}</Status> : 0,
+              align: "end",
+            },
           ]}
         />
       )}

@@ -10,10 +10,19 @@ import { number } from "@/text/format";
 
 export function Maintenance(): ReactNode {
   const api = useApi();
-  const status = useRead("/api/v1/admin/status", {}, { poll: (status) => (status?.paused ? POLL_ACTIVE_MS : POLL_LIST_MS) });
+  const status = useRead(
+    "/api/v1/admin/status",
+    {},
+    { poll: (status) => (status?.paused ? POLL_ACTIVE_MS : POLL_LIST_MS) },
+  );
   const server = useRead("/api/v1/server-info", {});
   const pause = (close: () => void) => (
-    <FormDialog title="Pause the installation" submit="Pause" onClose={close} onSubmit={(values) => api.post("/api/v1/admin/pause", { body: { reason: values.text("reason") } })}>
+    <FormDialog
+      title="Pause the installation"
+      submit="Pause"
+      onClose={close}
+      onSubmit={(values) => api.post("/api/v1/admin/pause", { body: { reason: values.text("reason") } })}
+    >
       <TextField name="reason" label="Reason" hint="Users see it on the runs that wait." required autoFocus />
     </FormDialog>
   );
@@ -23,11 +32,24 @@ export function Maintenance(): ReactNode {
         <Section
           title="Executors"
           description="A pause lets running executors finish and queues new work in every business unit."
-          actions={paused ? <ActionButton label="Resume" variant="primary" onAction={() => api.post("/api/v1/admin/resume")} /> : <DialogButton label="Pause">{pause}</DialogButton>}
+          actions={
+            paused ? (
+              <ActionButton
+                label="Resume"
+                variant="primary"
+                onAction={() => api.post("/api/v1/admin/resume")}
+              />
+            ) : (
+              <DialogButton label="Pause">{pause}</DialogButton>
+            )
+          }
         >
           <Facts
             items={[
-              ["Status", paused ? <Status tone="warning">Paused</Status> : <Status tone="good">Accepting work</Status>],
+              [
+                "Status",
+                paused ? <Status tone="warning">Paused</Status> : <Status tone="good">Accepting work</Status>,
+              ],
               ["Since", paused && <Time at={paused.at} />],
               ["Paused by", paused?.by],
               ["Reason", paused?.reason],

@@ -19,7 +19,8 @@ type DialogProps = { setting: Setting; onClose(): void };
 export function RuntimeConfig(): ReactNode {
   const [{ q = "" }] = useSearch();
   const config = useRead("/api/v1/runtime-config", {});
-  const matches = ({ key, description }: Setting) => `${key} ${description}`.toLowerCase().includes(q.trim().toLowerCase());
+  const matches = ({ key, description }: Setting) =>
+    `${key} ${description}`.toLowerCase().includes(q.trim().toLowerCase());
   return (
     <>
       <div className="row">
@@ -30,7 +31,9 @@ export function RuntimeConfig(): ReactNode {
         {(settings) => (
           <Table
             label="Settings"
-            rows={Object.entries(settings).map(([key, setting]) => ({ ...setting, key })).filter(matches)}
+            rows={Object.entries(settings)
+              .map(([key, setting]) => ({ ...setting, key }))
+              .filter(matches)}
             rowKey={({ key }) => key}
             empty={<Empty title="No setting matches" />}
             columns={[
@@ -43,8 +46,16 @@ export function RuntimeConfig(): ReactNode {
                   </div>
                 ),
               },
-              { header: "Value", cell: (setting) => <SettingValue value={setting.masked_tail ?? setting.value} /> },
-              { header: "Source", cell: ({ configured }) => (configured ? <Tag tone="info">Set</Tag> : <span className="muted">Default</span>), secondary: true },
+              {
+                header: "Value",
+                cell: (setting) => <SettingValue value={setting.masked_tail ?? setting.value} />,
+              },
+              {
+                header: "Source",
+                cell: ({ configured }) =>
+                  configured ? <Tag tone="info">Set</Tag> : <span className="muted">Default</span>,
+                secondary: true,
+              },
               {
                 header: "",
                 cell: (setting) => (
@@ -52,8 +63,14 @@ export function RuntimeConfig(): ReactNode {
                     label={`Actions for ${setting.key}`}
                     entries={[
                       { label: "Edit", dialog: (close) => <EditDialog setting={setting} onClose={close} /> },
-                      setting.configured && { label: "Reset to default", dialog: (close) => <ResetDialog setting={setting} onClose={close} /> },
-                      { label: "History", dialog: (close) => <HistoryDialog setting={setting} onClose={close} /> },
+                      setting.configured && {
+                        label: "Reset to default",
+                        dialog: (close) => <ResetDialog setting={setting} onClose={close} />,
+                      },
+                      {
+                        label: "History",
+                        dialog: (close) => <HistoryDialog setting={setting} onClose={close} />,
+                      },
                     ]}
                   />
                 ),
@@ -74,8 +91,16 @@ function EditDialog({ setting, onClose }: DialogProps): ReactNode {
   const api = useApi();
   function save(values: FormValues): Promise<unknown> {
     const value =
-      setting.type === "bool" ? values.text("value") === "true" : typeof setting.max === "number" ? values.number("value") : values.raw("value");
-    return api.put("/api/v1/runtime-config/{key}", { path: { key: setting.key }, body: { value }, version: values.version });
+      setting.type === "bool"
+        ? values.text("value") === "true"
+        : typeof setting.max === "number"
+          ? values.number("value")
+          : values.raw("value");
+    return api.put("/api/v1/runtime-config/{key}", {
+      path: { key: setting.key },
+      body: { value },
+      version: values.version,
+    });
   }
   return (
     <FormDialog title={setting.key} submit="Save" version={setting.version} onSubmit={save} onClose={onClose}>
@@ -86,11 +111,20 @@ function EditDialog({ setting, onClose }: DialogProps): ReactNode {
 }
 
 function ValueField({ setting: { type, value, min, max, words } }: { setting: Setting }): ReactNode {
-  const field = { name: "value", label: "Value", defaultValue: String(value ?? ""), required: true, autoFocus: true };
-  if (type === "bool" || type === "word") return <SelectField {...field} options={words ?? ["true", "false"]} />;
+  const field = {
+    name: "value",
+    label: "Value",
+    defaultValue: String(value ?? ""),
+    required: true,
+    autoFocus: true,
+  };
+  if (type === "bool" || type === "word")
+    return <SelectField {...field} options={words ?? ["true", "false"]} />;
   if (type === "secret") return <TextField {...field} type="password" autoComplete="new-password" />;
   if (type === "text") return <TextArea {...field} mono />;
-  const hint = words ? `Any of ${words.join(", ")}, separated by commas.` : typeof max === "number" && `From ${min} to ${max}.`;
+  const hint = words
+    ? `Any of ${words.join(", ")}, separated by commas.`
+    : typeof max === "number" && `From ${min} to ${max}.`;
   return <TextField {...field} hint={hint} mono />;
 }
 
@@ -101,10 +135,20 @@ function ResetDialog({ setting, onClose }: DialogProps): ReactNode {
       title={`Reset ${setting.key}`}
       submit="Reset"
       version={setting.version}
-      onSubmit={({ version }) => api.delete("/api/v1/runtime-config/{key}", { path: { key: setting.key }, version })}
+      onSubmit={({ version }) =>
+        api.delete("/api/v1/runtime-config/{key}", { path: { key: setting.key }, version })
+      }
       onClose={onClose}
     >
-      <p>{(setting.default ?? null) === null ? "The setting will have no value." : <>The value becomes <SettingValue value={setting.default} />.</>}</p>
+      <p>
+        {(setting.default ?? null) === null ? (
+          "The setting will have no value."
+        ) : (
+          <>
+            The value becomes <SettingValue value={setting.default} />.
+          </>
+        )}
+      </p>
     </FormDialog>
   );
 }

@@ -30,10 +30,20 @@ export function Units(): ReactNode {
               title="New business unit"
               submit="Create"
               onClose={close}
-              onSubmit={(values) => api.post("/api/v1/business-units", { body: { name: values.text("name"), slug: values.text("slug") } })}
+              onSubmit={(values) =>
+                api.post("/api/v1/business-units", {
+                  body: { name: values.text("name"), slug: values.text("slug") },
+                })
+              }
             >
               <TextField name="name" label="Name" required autoFocus />
-              <TextField name="slug" label="Slug" hint="Lowercase letters, digits and hyphens. It appears in URLs and cannot be changed." mono required />
+              <TextField
+                name="slug"
+                label="Slug"
+                hint="Lowercase letters, digits and hyphens. It appears in URLs and cannot be changed."
+                mono
+                required
+              />
             </FormDialog>
           )}
         </DialogButton>
@@ -46,7 +56,9 @@ export function Units(): ReactNode {
           archived ? (
             <Empty title="No archived business units" />
           ) : (
-            <Empty title="No business units">A business unit has its own workspaces, credentials and members.</Empty>
+            <Empty title="No business units">
+              A business unit has its own workspaces, credentials and members.
+            </Empty>
           )
         }
         columns={[
@@ -63,7 +75,13 @@ export function Units(): ReactNode {
 
 function UnitStatus({ unit }: { unit: Unit }): ReactNode {
   if (unit.archived_at) return <Status icon="dash">Archived</Status>;
-  return unit.frozen ? <Status tone="warning" icon="lock">Frozen</Status> : <Status tone="good">Active</Status>;
+  return unit.frozen ? (
+    <Status tone="warning" icon="lock">
+      Frozen
+    </Status>
+  ) : (
+    <Status tone="good">Active</Status>
+  );
 }
 
 function UnitActions({ unit }: { unit: Unit }): ReactNode {
@@ -74,18 +92,35 @@ function UnitActions({ unit }: { unit: Unit }): ReactNode {
       title={`Rename ${unit.name}`}
       submit="Rename"
       onClose={close}
-      onSubmit={(values) => api.put("/api/v1/business-units/{id}", { path, body: { name: values.text("name") } })}
+      onSubmit={(values) =>
+        api.put("/api/v1/business-units/{id}", { path, body: { name: values.text("name") } })
+      }
     >
       <TextField name="name" label="Name" defaultValue={unit.name} required autoFocus />
     </FormDialog>
   );
   const archive = (close: () => void) => (
-    <FormDialog title={`Archive ${unit.name}`} submit="Archive" danger confirmText={unit.slug} onClose={close} onSubmit={() => api.post("/api/v1/business-units/{id}/archive", { path })}>
-      <p>Its members lose access, and its waiting and planning runs are cancelled. Running applies finish. Nothing is deleted, and you can restore it.</p>
+    <FormDialog
+      title={`Archive ${unit.name}`}
+      submit="Archive"
+      danger
+      confirmText={unit.slug}
+      onClose={close}
+      onSubmit={() => api.post("/api/v1/business-units/{id}/archive", { path })}
+    >
+      <p>
+        Its members lose access, and its waiting and planning runs are cancelled. Running applies finish.
+        Nothing is deleted, and you can restore it.
+      </p>
     </FormDialog>
   );
   const restore = (close: () => void) => (
-    <FormDialog title={`Restore ${unit.name}`} submit="Restore" onClose={close} onSubmit={() => api.post("/api/v1/business-units/{id}/unarchive", { path })}>
+    <FormDialog
+      title={`Restore ${unit.name}`}
+      submit="Restore"
+      onClose={close}
+      onSubmit={() => api.post("/api/v1/business-units/{id}/unarchive", { path })}
+    >
       <p>Its members and API keys regain access.</p>
     </FormDialog>
   );

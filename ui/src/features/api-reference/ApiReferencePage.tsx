@@ -15,7 +15,11 @@ import { OperationDetails } from "./OperationDetails";
 const DOCUMENT = "/api/v1/openapi.json";
 
 export default function ApiReferencePage(): ReactNode {
-  const document = useLoad([DOCUMENT], async () => (await send({ method: "get", path: DOCUMENT, options: {} })).data as Document, { immutable: true });
+  const document = useLoad(
+    [DOCUMENT],
+    async () => (await send({ method: "get", path: DOCUMENT, options: {} })).data as Document,
+    { immutable: true },
+  );
   return (
     <main className={styles.page}>
       <Page
@@ -23,7 +27,8 @@ export default function ApiReferencePage(): ReactNode {
         crumbs={[["Plumbline", "/"]]}
         description={
           <p>
-            Send an API key or access token as <code>Authorization: Bearer</code>. Errors are RFC 9457 problem documents. Generate a client from the <a href={DOCUMENT}>OpenAPI document</a>.
+            Send an API key or access token as <code>Authorization: Bearer</code>. Errors are RFC 9457 problem
+            documents. Generate a client from the <a href={DOCUMENT}>OpenAPI document</a>.
           </p>
         }
         actions={<SearchFilter label="Search operations" />}
@@ -41,20 +46,31 @@ function Operations({ document }: { document: Document }): ReactNode {
   const all = operationsOf(document);
   const terms = q.toLowerCase().split(/\s+/).filter(Boolean);
   const shown = all.filter((operation) => {
-    const text = `${operation.method} ${operation.path} ${operation.summary} ${operation.operationId}`.toLowerCase();
+    const text =
+      `${operation.method} ${operation.path} ${operation.summary} ${operation.operationId}`.toLowerCase();
     return terms.length > 0 ? terms.every((term) => text.includes(term)) : groupOf(operation) === group;
   });
   return (
     <div className={styles.columns}>
       <nav aria-label="Groups">
         {[...new Set(all.map(groupOf))].sort().map((name) => (
-          <Link key={name} href={`/api-reference${queryString({ group: name })}`} aria-current={terms.length === 0 && name === group ? "page" : undefined}>
+          <Link
+            key={name}
+            href={`/api-reference${queryString({ group: name })}`}
+            aria-current={terms.length === 0 && name === group ? "page" : undefined}
+          >
             {words(name).replace(/^(Api|Aws|Ci|Gcp)\b/, (acronym) => acronym.toUpperCase())}
           </Link>
         ))}
       </nav>
       <div>
-        {shown.map((operation) => <OperationDetails key={operation.operationId} operation={operation} schemas={document.components.schemas} />)}
+        {shown.map((operation) => (
+          <OperationDetails
+            key={operation.operationId}
+            operation={operation}
+            schemas={document.components.schemas}
+          />
+        ))}
         {shown.length === 0 && <Empty title="No operation matches" />}
       </div>
     </div>

@@ -6,8 +6,23 @@ import { Tag } from "@/components/Status";
 import styles from "./ApiReference.module.css";
 import { type Content, type Operation, propertiesOf, type Property, type Schemas, typeOf } from "./document";
 
-export function OperationDetails({ operation, schemas }: { operation: Operation; schemas: Schemas }): ReactNode {
-  const { method, path, operationId, summary, description, parameters = [], requestBody, responses } = operation;
+export function OperationDetails({
+  operation,
+  schemas,
+}: {
+  operation: Operation;
+  schemas: Schemas;
+}): ReactNode {
+  const {
+    method,
+    path,
+    operationId,
+    summary,
+    description,
+    parameters = [],
+    requestBody,
+    responses,
+  } = operation;
   const [search, setSearch] = useSearch();
   const isOpen = search.operation === operationId;
   const toggle: ComponentProps<"summary">["onClick"] = (event) => {
@@ -20,21 +35,42 @@ export function OperationDetails({ operation, schemas }: { operation: Operation;
       <summary onClick={toggle}>
         <b>{method}</b>
         <code>{path}</code>
-        <span><Text text={summary} /></span>
+        <span>
+          <Text text={summary} />
+        </span>
       </summary>
       {isOpen && (
         <div className="stack">
-          {description && <p><Text text={description} /></p>}
+          {description && (
+            <p>
+              <Text text={description} />
+            </p>
+          )}
           <Command text={curlOf(operation)} />
           {parameters.length > 0 && <h2>Parameters</h2>}
           <Fields
             schemas={schemas}
-            fields={parameters.map(({ name, required = false, schema = {}, description = "", in: place }) => ({ name, required, schema, description: `In the ${place}. ${description}` }))}
+            fields={parameters.map(
+              ({ name, required = false, schema = {}, description = "", in: place }) => ({
+                name,
+                required,
+                schema,
+                description: `In the ${place}. ${description}`,
+              }),
+            )}
           />
           {requestBody && <Body title="Request body" body={requestBody} schemas={schemas} />}
-          {statuses.filter(([status]) => status < "400").map(([status, body]) => <Body key={status} title={`Response ${status}`} body={body} schemas={schemas} />)}
+          {statuses
+            .filter(([status]) => status < "400")
+            .map(([status, body]) => (
+              <Body key={status} title={`Response ${status}`} body={body} schemas={schemas} />
+            ))}
           <h2>Errors</h2>
-          <Facts items={statuses.filter(([status]) => status >= "400").map(([status, { description }]) => [status, <Text text={description} />])} />
+          <Facts
+            items={statuses
+              .filter(([status]) => status >= "400")
+              .map(([status, { description }]) => [status, <Text text={description} />])}
+          />
         </div>
       )}
     </details>
@@ -56,10 +92,16 @@ function Body({ title, body, schemas }: { title: string; body: Content; schemas:
   return (
     <div className="stack tight">
       <h2>{title}</h2>
-      {body.description && <p><Text text={body.description} /></p>}
+      {body.description && (
+        <p>
+          <Text text={body.description} />
+        </p>
+      )}
       {Object.entries(body.content ?? {}).map(([mediaType, { schema = {} }]) => (
         <Fragment key={mediaType}>
-          <code className="muted">{mediaType}: {typeOf(schema, schemas)}</code>
+          <code className="muted">
+            {mediaType}: {typeOf(schema, schemas)}
+          </code>
           <Fields fields={propertiesOf(schema, schemas)} schemas={schemas} />
         </Fragment>
       ))}
@@ -69,7 +111,13 @@ function Body({ title, body, schemas }: { title: string; body: Content; schemas:
 
 function Fields({ fields, schemas }: { fields: Property[]; schemas: Schemas }): ReactNode {
   if (fields.length === 0) return null;
-  return <ul className={styles.fields}>{fields.map((field) => <Field key={field.name} field={field} schemas={schemas} />)}</ul>;
+  return (
+    <ul className={styles.fields}>
+      {fields.map((field) => (
+        <Field key={field.name} field={field} schemas={schemas} />
+      ))}
+    </ul>
+  );
 }
 
 /** Nested fields are rendered on request, because schemas can contain themselves. */
@@ -78,8 +126,13 @@ function Field({ field, schemas }: { field: Property; schemas: Schemas }): React
   const nested = propertiesOf(field.schema, schemas);
   return (
     <li>
-      <code><strong>{field.name}</strong> <span className="muted">{typeOf(field.schema, schemas)}</span></code> {field.required && <Tag>required</Tag>}
-      <p><Text text={field.description} /></p>
+      <code>
+        <strong>{field.name}</strong> <span className="muted">{typeOf(field.schema, schemas)}</span>
+      </code>{" "}
+      {field.required && <Tag>required</Tag>}
+      <p>
+        <Text text={field.description} />
+      </p>
       {nested.length > 0 && (
         <details onToggle={(event) => setOpen(event.currentTarget.open)}>
           <summary>Fields of {field.name}</summary>

@@ -2,7 +2,9 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { type Document, propertiesOf, typeOf } from "./document";
 
-const document: Document = JSON.parse(readFileSync(new URL("../../../../docs/openapi.json", import.meta.url), "utf8"));
+const document: Document = JSON.parse(
+  readFileSync(new URL("../../../../docs/openapi.json", import.meta.url), "utf8"),
+);
 const { schemas } = document.components;
 
 test("a composed schema has the fields of all its parts", () => {

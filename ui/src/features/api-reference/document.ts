@@ -49,7 +49,11 @@ export interface Property {
 
 export function operationsOf({ paths }: Document): Operation[] {
   return Object.entries(paths).flatMap(([path, methods]) =>
-    Object.entries(methods).map(([method, operation]) => ({ ...operation, method: method.toUpperCase(), path })),
+    Object.entries(methods).map(([method, operation]) => ({
+      ...operation,
+      method: method.toUpperCase(),
+      path,
+    })),
   );
 }
 
@@ -86,10 +90,13 @@ export function propertiesOf(schema: JsonSchema, schemas: Schemas): Property[] {
     return [...new Set(alternatives.flat().map(({ name }) => name))].flatMap((name) => {
       const found = alternatives.flat().filter((property) => property.name === name);
       const required = found.length === alternatives.length && found.every((property) => property.required);
-      return found.slice(0, 1).map((first) => ({ ...first, required, schema: { oneOf: found.map(({ schema }) => schema) } }));
+      return found
+        .slice(0, 1)
+        .map((first) => ({ ...first, required, schema: { oneOf: found.map(({ schema }) => schema) } }));
     });
   }
-  if (!schema.properties && typeof schema.additionalProperties === "object") return nested(schema.additionalProperties);
+  if (!schema.properties && typeof schema.additionalProperties === "object")
+    return nested(schema.additionalProperties);
   return Object.entries(schema.properties ?? {}).map(([name, property]) => ({
     name,
     required: schema.required?.includes(name) ?? false,

@@ -1,3 +1,5 @@
 import type { PageRoute } from "@/app/location";
 
-export default [{ scope: "public", path: "/api-reference", load: () => import("./ApiReferencePage") }] satisfies PageRoute[];
+export default [
+  { scope: "public", path: "/api-reference", load: () => import("./ApiReferencePage") },
+] satisfies PageRoute[];

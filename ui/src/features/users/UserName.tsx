@@ -11,5 +11,11 @@ export function UserName({ id }: { id: string | null | undefined }): ReactNode {
   const users = useUserNames();
   if (!id) return "Plumbline";
   const name = users?.find((user) => user.id === id)?.name;
-  return name ?? <span className="muted" title={id}>{users ? "Former member" : "…"}</span>;
+  return (
+    name ?? (
+      <span className="muted" title={id}>
+        {users ? "Former member" : "…"}
+      </span>
+    )
+  );
 }
