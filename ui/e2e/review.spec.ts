@@ -344,3 +344,20 @@ test("a long plan is paged, promoted and rejected; a queued run links to its blo
   await button(page, "Reject plan").click();
   await expect(region(page, "Verdict")).toContainText("The plan was rejected.Too many servers");
 });
+
+test("values that differ never look equal", async ({ page, unit }) => {
+  const stack = (id: string, space: string) => ({
+    "main.tf": `resource "terraform_data" "disguised" {
+      input = { id = ${id}, script = "${"x".repeat(3000)}${id}", user = "site${space}admin" }
+    }`,
+  });
+  const workspace = await unit.workspace({ files: stack("9007199254740992", " ") });
+  await unit.run(workspace, "applied");
+  workspace.repository.push("Disguise three changes", stack("9007199254740993", "\u00a0"));
+  const run = await unit.run(workspace, "awaiting_approval");
+
+  await signIn(page, unit.reviewer);
+  await page.goto(unit.path(`runs/${run.id}`));
+  const added = row(page, "terraform_data.disguised").getByRole("insertion");
+  await expect(added).toHaveText(["9007199254740993", /x9007199254740993"$/, '"site\\u{a0}admin"']);
+});

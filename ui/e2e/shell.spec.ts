@@ -6,7 +6,7 @@ import { inspect } from "./inspect";
 const PAGES = NAVIGATION.flat();
 /** The verbs of controls that change something. */
 const CHANGES =
-  /^(accept|add|apply|approve|archive|break|cancel|check (all|now)|comment|connect|create|delete|disable|discard|edit|extend|force|freeze|ignore|import|invite|lock|new|order|pause|plan again|promote|reject|release|remove|replay|reset|restore|resume|retry|revoke|roll back|rotate|save|scan|set up|start|sync|unblock|unlock|waive|actions for|more actions)\b/i;
+  /^(accept|add|apply|approve|archive|break|cancel|check (all|now)|comment|connect|create|delete|disable|discard|edit|extend|force|freeze|ignore|import|invite|lock|new|order|pause|plan again|promote|reject|release|remove|replay|reset|restore|resume|retry|revoke|roll back|rotate|save|scan|set up|start|sync|unblock|unlock|waive)\b/i;
 
 async function settle(page: Page): Promise<void> {
   await expect(page.locator("h1")).toBeVisible();
@@ -46,6 +46,17 @@ test("a viewer is offered no change and is refused no request", async ({ page, s
     await eachTab(page, async () => {
       const offered = page.getByRole("main").getByRole("button", { name: CHANGES, disabled: false });
       expect.soft(await offered.allInnerTexts(), page.url()).toEqual([]);
+      for (const menu of await page
+        .getByRole("main")
+        .getByRole("button", { name: /actions/i })
+        .all()) {
+        await menu.click();
+        await expect(page.getByRole("menu")).toBeVisible();
+        expect
+          .soft(await page.getByRole("menuitem", { name: CHANGES }).allInnerTexts(), page.url())
+          .toEqual([]);
+        await page.keyboard.press("Escape");
+      }
     });
   }
   await page.goto("/admin");
@@ -84,7 +95,7 @@ test("two units never show each other's data", async ({ page, pageAs, seeded }) 
   expect(await page.locator("body").getAttribute("data-leak")).toBeNull();
 
   await page.goto(`/u/payments/runs/${seeded.runs.flagship}`);
-  await expect(page.getByRole("alert")).toContainText("not found");
+  await expect(page.getByText("This run does not exist in this business unit")).toBeVisible();
   await page.goto(`/workspaces/${seeded.payments.workspace}`);
   await expect(page).toHaveURL(`/u/payments/workspaces/${seeded.payments.workspace}`);
 

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { data, expect, signIn, submitSignIn, test } from "./harness";
+import { apiAs, data, expect, signIn, submitSignIn, test } from "./harness";
 import { inspect } from "./inspect";
 
 test("a link leads through sign-in to its run, and no token is stored", async ({ page, seeded }) => {
@@ -31,16 +31,28 @@ test("a return path cannot leave the console", async ({ page, unit }) => {
   await expect(page).toHaveURL(`/u/${unit.slug}`);
 });
 
-test("an ended session returns to the same page after sign-in", async ({ page, unit }) => {
-  await signIn(page, unit.operator);
-  await page.goto(unit.path("workspaces"));
-  await expect(page.getByRole("heading", { name: "Workspaces", level: 1 })).toBeVisible();
+test("an ended session returns to the same page, with its input", async ({ page, unit, installation }) => {
+  await signIn(page, unit.admin);
+  await page.goto(unit.path("workspaces/new"));
+  const name = page.getByLabel("Name", { exact: true });
+  await name.fill("half-written");
+  const endSessions = async () => (await apiAs(installation.url, unit.admin)).POST("/api/v1/auth/logout-all");
 
-  await unit.operator.api.POST("/api/v1/auth/logout-all");
-  await page.getByRole("link", { name: "Runs", exact: true }).click();
-  await expect(page.getByText("Your session has ended")).toBeVisible();
-  await submitSignIn(page, unit.operator);
-  await expect(page).toHaveURL(unit.path("runs"));
+  await endSessions();
+  await page.getByRole("button", { name: "Jump to" }).click();
+  await page.getByLabel("Page, workspace or run ID").fill("web");
+  const dialog = page.getByRole("dialog", { name: "Your session has ended" });
+  await dialog.getByLabel("Password", { exact: true }).fill(unit.admin.password);
+  await inspect(page, "signin-again", { filled: false });
+  await dialog.getByRole("button", { name: "Sign in", exact: true }).click();
+  await expect(dialog).toBeHidden();
+  await expect(page.getByText("Nothing matches.")).toBeVisible();
+  await expect(name).toHaveValue("half-written");
+
+  await endSessions();
+  await page.reload();
+  await submitSignIn(page, unit.admin);
+  await expect(page).toHaveURL(unit.path("workspaces/new"));
 });
 
 test("tabs share a session, and signing out ends it in all of them", async ({ page, context, unit }) => {

@@ -3,6 +3,7 @@ import { accessToken } from "./session";
 import { type Api, type Call, type Reply, send, typed } from "./transport";
 
 const REMEMBERED_REPLIES_MAX = 50;
+const RETRY_WINDOW_MS = 300_000;
 /** The objects that pages poll. Nothing here contains a secret. */
 const POLLED = /\/(runs|instances)\/\{id\}(\/steps)?$/;
 
@@ -35,6 +36,11 @@ type Headers = Record<string, string | undefined>;
 async function sendOnce(call: Call, identity: string, headers: Headers): Promise<Reply> {
   const key = idempotencyKeys.get(identity) ?? randomHex();
   idempotencyKeys.set(identity, key);
+  // Much later, the same request is a new intention and not a retry.
+  setTimeout(
+    () => idempotencyKeys.get(identity) === key && idempotencyKeys.delete(identity),
+    RETRY_WINDOW_MS,
+  );
   try {
     const reply = await sendAsUser(call, { ...headers, "Idempotency-Key": key });
     idempotencyKeys.delete(identity);

@@ -32,7 +32,7 @@ export const queryClient = new QueryClient({
 });
 
 sessionStatus.subscribe(() => {
-  if (sessionStatus.get() !== "active") queryClient.removeQueries();
+  if (sessionStatus.get() === "signed-out") queryClient.removeQueries();
 });
 
 /** The slug that is sent as `X-Business-Unit`. It is the first element of every query key. */

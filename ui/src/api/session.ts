@@ -22,6 +22,7 @@ otherTabs.onmessage = () => location.reload();
 /** A token for the next request. Pass a token that the API rejected to get another. */
 export async function accessToken(rejected?: string): Promise<string> {
   if (access && access.token !== rejected && Date.now() < access.refreshAt) return access.token;
+  if (sessionStatus.get() === "expired") throw sessionEnded();
   // Using a refresh token twice ends the session, so tabs take turns. Browsers offer no locks over plain HTTP.
   refreshing ??= Promise.resolve(navigator.locks?.request("refresh", () => refresh()) ?? refresh()).finally(
     () => {
@@ -36,7 +37,7 @@ export function startSession(tokens: Schema<"TokenPair">): void {
   otherTabs.postMessage("changed");
 }
 
-/** Call this after the API has ended the session. */
+/** Call this once the API has ended the session. It discards everything that was loaded. */
 export function endSession(): void {
   access = undefined;
   sessionStatus.set("signed-out");
@@ -55,8 +56,12 @@ async function refresh(mayRetry = true): Promise<string> {
     access = undefined;
     if (sessionStatus.get() === "active") sessionStatus.set("expired");
     if (sessionStatus.get() === "unknown") sessionStatus.set("signed-out");
-    throw new ApiError(401, { detail: "Your session has ended. Sign in again." });
+    throw sessionEnded();
   }
+}
+
+function sessionEnded(): ApiError {
+  return new ApiError(401, { detail: "Your session has ended. Sign in again." });
 }
 
 function keep({ access_token, expires_in }: Schema<"TokenPair">): string {

@@ -1,4 +1,5 @@
 import createClient from "openapi-fetch";
+import { parseJson } from "@/text/json";
 import { ApiError } from "./errors";
 import type { paths } from "./schema";
 import { createSignal } from "./signal";
@@ -52,7 +53,7 @@ const request = createClient<paths>().request as (
   method: Method,
   path: string,
   init: object,
-) => Promise<{ data?: unknown; error?: unknown; response: Response }>;
+) => Promise<{ data?: string; error?: unknown; response: Response }>;
 
 /** Sends one request with the given headers, and nothing else. */
 export async function send(
@@ -67,6 +68,7 @@ export async function send(
     headers: { ...headers, "If-Match": typeof version === "number" ? `"v${version}"` : version },
     signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
     cache: "no-store",
+    parseAs: "text",
   }).catch((cause: unknown) => {
     if (signal?.aborted) throw cause;
     isReachable.set(false);
@@ -76,7 +78,11 @@ export async function send(
   const failure = response.ok || isNotModified ? undefined : ApiError.of(response, error);
   isReachable.set(!failure?.isOutage);
   if (failure) throw failure;
-  return { data, etag: response.headers.get("etag") ?? undefined, isNotModified };
+  return {
+    data: data ? parseJson(data) : undefined,
+    etag: response.headers.get("etag") ?? undefined,
+    isNotModified,
+  };
 }
 
 /** For the routes that need no access token. */

@@ -17,14 +17,19 @@ interface DialogProps {
 }
 
 /** Open while it is mounted. A click outside does not close it, because that would lose the input. */
-export function Dialog({ title, wide, onClose, children }: DialogProps): ReactNode {
+export function Dialog({
+  title,
+  wide,
+  onClose,
+  children,
+}: Omit<DialogProps, "onClose"> & { onClose?(): void }): ReactNode {
   return (
     <ModalOverlay className={styles.overlay} isOpen onOpenChange={onClose}>
       <Modal className={styles.modal} data-wide={wide || undefined}>
         <AriaDialog className={`stack ${styles.dialog}`}>
           <div className={styles.header}>
             <Heading slot="title">{title}</Heading>
-            <Button variant="quiet" small icon="cross" aria-label="Close" onPress={onClose} />
+            {onClose && <Button variant="quiet" small icon="cross" aria-label="Close" onPress={onClose} />}
           </div>
           {children}
         </AriaDialog>
@@ -57,16 +62,19 @@ export function FormDialog<T>({
   ...form
 }: FormDialogProps<T>): ReactNode {
   const [done, setDone] = useState<{ value: T }>();
+  // Closing would not stop the request, and would lose its error or a secret that is shown only once.
+  const [isPending, setPending] = useState(false);
   async function submit(values: FormValues): Promise<void> {
     if (confirmText && values.text("confirmation") !== confirmText.trim()) {
       throw invalidField("confirmation", "The text does not match.");
     }
-    const value = await onSubmit(values);
+    setPending(true);
+    const value = await (async () => onSubmit(values))().finally(() => setPending(false));
     if (result) setDone({ value });
     else onClose();
   }
   return (
-    <Dialog {...{ title, wide, onClose }}>
+    <Dialog {...{ title, wide }} onClose={isPending ? undefined : onClose}>
       {done ? (
         <>
           {result?.(done.value)}
@@ -83,7 +91,9 @@ export function FormDialog<T>({
           actions={
             <>
               {actions}
-              <Button onPress={onClose}>{dismiss}</Button>
+              <Button isDisabled={isPending} onPress={onClose}>
+                {dismiss}
+              </Button>
             </>
           }
         >

@@ -50,6 +50,9 @@ export function Form({
   const action = useAction(async (element: HTMLFormElement) => {
     setFieldError(undefined);
     setSaved(false);
+    // What is typed during a submission would be replaced by the saved values.
+    const refuse = (event: Event) => event.preventDefault();
+    element.addEventListener("beforeinput", refuse);
     try {
       await onSubmit(new FormValues(new FormData(element), edit?.overwrites ?? shownVersion ?? "*"));
     } catch (error) {
@@ -59,6 +62,8 @@ export function Form({
       const field = fieldErrorOf(error, element);
       if (!field) throw error;
       return setFieldError(field);
+    } finally {
+      element.removeEventListener("beforeinput", refuse);
     }
     setEdit(undefined);
     setSaved(true);

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { diffLines, documentText, revealHidden } from "./diff";
 
-const numbered = (length: number, prefix = "") => Array.from({ length }, (_, n) => `${prefix}${n}\n`).join("");
+const numbered = (length: number, prefix = "") =>
+  Array.from({ length }, (_, n) => `${prefix}${n}\n`).join("");
 
 test("a diff has context and marks the gaps", () => {
   const before = numbered(10);
@@ -26,4 +27,5 @@ test("JSON is indented only if that loses nothing", () => {
 
 test("invisible characters are escaped", () => {
   expect(revealHidden("a\u202eb")).toBe("a\\u{202e}b");
+  expect(revealHidden("a b\u00a0c\u3164\n")).toBe("a b\\u{a0}c\\u{3164}\n");
 });

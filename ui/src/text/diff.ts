@@ -1,5 +1,7 @@
 import { structuredPatch } from "diff";
+import { isCollection } from "./json";
 
+const HIDDEN = /(?![ \t\n\r])[\p{Cf}\p{Cc}\p{Z}\p{Default_Ignorable_Code_Point}]/gu;
 const LIMITS = { context: 3, maxEditLength: 2_000, timeout: 200 };
 
 /** The lines of a diff as the API writes them: removed (`- `), added (`+ `), context, and `…` for a gap. */
@@ -21,7 +23,7 @@ export function diffLines(before: string, after: string): string[] {
 
 /** A list, an object, a JSON document or a multi-line string as indented text. Undefined for other values. */
 export function documentText(value: unknown): string | undefined {
-  if (typeof value === "object" && value !== null) {
+  if (isCollection(value)) {
     return Object.keys(value).length > 0 ? JSON.stringify(value, null, 2) : undefined;
   }
   if (typeof value !== "string") return undefined;
@@ -30,7 +32,7 @@ export function documentText(value: unknown): string | undefined {
 
 /** Escapes the characters that are invisible or reorder text, which could disguise a change. */
 export function revealHidden(text: string): string {
-  return text.replaceAll(/\p{Cf}/gu, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);
+  return text.replaceAll(HIDDEN, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);
 }
 
 function prettyJson(text: string): string | undefined {

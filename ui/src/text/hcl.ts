@@ -1,10 +1,12 @@
+import { isCollection } from "./json";
+
 const IDENTIFIER = /^[A-Za-z_][\w-]*$/;
 const INLINE_LIST_MAX = 60;
 
 /** A JSON value in the notation of `terraform output`. */
 export function hcl(value: unknown, indent = ""): string {
   if (typeof value === "string") return JSON.stringify(value).replaceAll(/([$%])\{/g, "$1$1{");
-  if (typeof value !== "object" || value === null) return String(value ?? null);
+  if (!isCollection(value)) return JSON.stringify(value ?? null);
   const inner = `${indent}  `;
   if (Array.isArray(value)) {
     const items = value.map((item) => hcl(item, inner));

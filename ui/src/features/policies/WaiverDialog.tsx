@@ -1,8 +1,8 @@
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import { useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { FormDialog } from "@/components/Dialog";
-import { SelectField, TextArea, TextField } from "@/components/Fields";
+import { Checkbox, SelectField, TextArea, TextField } from "@/components/Fields";
 import { WorkspacePicker } from "@/features/workspaces/WorkspacePicker";
 
 const DAYS_DEFAULT = 30;
@@ -17,6 +17,7 @@ interface Props {
 
 export function WaiverDialog({ workspaceId, gate = "policy", rule, address, onClose }: Props): ReactNode {
   const api = useApi();
+  const [isEverywhere, setEverywhere] = useState(false);
   return (
     <FormDialog
       title="Waive findings"
@@ -28,7 +29,7 @@ export function WaiverDialog({ workspaceId, gate = "policy", rule, address, onCl
             gate: values.text<Schema<"GateKind">>("gate"),
             rule: values.text("rule"),
             resource: values.optional("resource"),
-            workspace_id: values.optional("workspace_id"),
+            workspace_id: isEverywhere ? undefined : values.text("workspace_id"),
             reason: values.text("reason"),
             days: values.number("days") ?? DAYS_DEFAULT,
           },
@@ -62,11 +63,13 @@ export function WaiverDialog({ workspaceId, gate = "policy", rule, address, onCl
         defaultValue={address ?? undefined}
         mono
       />
-      <WorkspacePicker
-        name="workspace_id"
-        label="Workspace"
-        hint="Leave empty for every workspace."
-        defaultValue={workspaceId}
+      {!isEverywhere && (
+        <WorkspacePicker name="workspace_id" label="Workspace" defaultValue={workspaceId} required />
+      )}
+      <Checkbox
+        name="everywhere"
+        label="Apply to all workspaces"
+        onChange={(event) => setEverywhere(event.target.checked)}
       />
       <TextArea name="reason" label="Reason" hint="Shown beside the finding." rows={2} required />
       <TextField

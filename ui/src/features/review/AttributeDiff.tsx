@@ -2,13 +2,16 @@ import { type ReactNode, useState } from "react";
 import type { Schema } from "@/api/types";
 import { Button } from "@/components/Button";
 import { DiffLines, LineDiff } from "@/components/LineDiff";
-import { Tag } from "@/components/Status";
+import { Status, Tag } from "@/components/Status";
 import { documentText, revealHidden } from "@/text/diff";
 import { count } from "@/text/format";
 import styles from "./AttributeDiff.module.css";
 
 /** Longer old and new values are easier to compare one above the other. */
 const INLINE_CHARS_MAX = 28;
+
+/** How the API ends a value or a diff that is too long. */
+const CUT = /… \(cut: \d+ (characters|lines)\)$/;
 
 type Attribute = Schema<"AttributeChange">;
 
@@ -53,6 +56,7 @@ function Row({ attribute }: { attribute: Attribute }): ReactNode {
   const isStacked =
     !diff && after !== undefined && hadValue && JSON.stringify(before).length > INLINE_CHARS_MAX;
   const forces = attribute.forces_replacement && <Tag tone="danger">forces replacement</Tag>;
+  const isCut = [before, after, ...(lines ?? [])].some((text) => typeof text === "string" && CUT.test(text));
   const value = (shown: unknown) =>
     sensitive && typeof shown === "string" && shown.startsWith("(sensitive value") ? (
       <Tag>{shown.includes("changed") ? "sensitive, changed" : "sensitive"}</Tag>
@@ -91,6 +95,7 @@ function Row({ attribute }: { attribute: Attribute }): ReactNode {
               {!hadValue && !hasValue && <Tag>changed</Tag>} {forces}
             </>
           ))}
+        {isCut && <Status tone="warning">Cut: the plan text has the rest</Status>}
       </dd>
     </div>
   );

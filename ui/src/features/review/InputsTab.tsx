@@ -6,6 +6,7 @@ import { Facts, Section } from "@/components/Page";
 import { Notice, Status, Tag } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { Time } from "@/components/Time";
+import { revealHidden } from "@/text/diff";
 import { count, duration, words } from "@/text/format";
 import { Artifacts } from "./Artifacts";
 
@@ -137,7 +138,7 @@ function VariableValue({ variable }: { variable: Schema<"EffectiveVariable"> }):
   if (!is_readable) return <Status tone="danger">Cannot be decrypted</Status>;
   if (is_secret) return <Status icon="lock">Secret {masked_tail}</Status>;
   if (!value) return <span className="muted">{value === "" ? "Empty" : "Too large to show"}</span>;
-  const text = <code className="prose">{value}</code>;
+  const text = <code className="prose">{revealHidden(value)}</code>;
   if (value.length <= LONG_VALUE) return text;
   return (
     <details>

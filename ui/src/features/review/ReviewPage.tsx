@@ -37,9 +37,10 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
   const [search] = useSearch();
   const initial = openingTab(run, search, can("read_logs") && steps.some(({ started_at }) => started_at));
   const filters = (search.tab ?? initial) === "changes" ? changeFilters(search) : {};
-  const plan = usePlan(run).data;
+  const planQuery = usePlan(run);
+  const plan = planQuery.data;
   const changes = useChanges(run, filters);
-  const seen = useSeenPlan(run, changes);
+  const seen = useSeenPlan(run, planQuery, changes);
   const total = plan?.changes.reduce((sum, { changes }) => sum + changes, 0);
   const findings = run.gates.reduce((sum, { counts }) => sum + counts.block + counts.warn, 0);
   return (

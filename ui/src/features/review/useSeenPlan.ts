@@ -1,4 +1,5 @@
 import { useState } from "react";
+import type { Loadable } from "@/components/Await";
 import type { Changes, Run } from "./queries";
 
 export interface SeenPlan {
@@ -10,15 +11,19 @@ export interface SeenPlan {
   objection?: string;
 }
 
-export function useSeenPlan(run: Run, changes: Changes): SeenPlan {
+export function useSeenPlan(run: Run, plan: Loadable<unknown>, changes: Changes): SeenPlan {
   const current = (run.planned_at && run.approval_digest) || undefined;
   const [digest, setDigest] = useState(current);
   if (current && !digest) setDigest(current);
   const hasChanged = Boolean(current && digest) && current !== digest;
   const objection = () => {
-    if (changes.error) return "The changes could not be loaded, so they cannot be approved here.";
+    if (changes.error ?? plan.error)
+      return "The changes could not be loaded, so they cannot be approved here.";
     if (hasChanged) return "The plan has changed. Review it and acknowledge the new plan first.";
-    return changes.data && digest ? undefined : "The changes have not loaded yet.";
+    // While a filter changes, the previous filter's rows stay on screen.
+    return plan.data && changes.data && !changes.isPlaceholderData && digest
+      ? undefined
+      : "The changes have not loaded yet.";
   };
   return { digest, hasChanged, acknowledge: () => setDigest(current), objection: objection() };
 }

@@ -109,8 +109,9 @@ function InputField({
     const choices = choicesOf(schema).map((value) => [JSON.stringify(value), choiceLabel(value)] as const);
     return <SelectField {...field} options={[["", required ? "Choose…" : unset], ...choices]} />;
   }
-  const Control = kind === "lines" || kind === "json" ? TextArea : TextField;
-  return <Control {...field} mono placeholder={textOf(input, preset)} />;
+  if (kind === "number") return <TextField {...field} mono placeholder={textOf(input, preset)} />;
+  // A single-line input would drop the line breaks of a pasted certificate.
+  return <TextArea {...field} rows={kind === "text" ? 1 : 3} mono placeholder={textOf(input, preset)} />;
 }
 
 function choiceLabel(value: unknown): string {

@@ -15,6 +15,9 @@ const FINDINGS_MAX = 3;
 /** The attributes of a destroyed resource only identify it. */
 const DESTROYED_ATTRIBUTES_MAX = 3;
 
+const rank = ({ severity, waived }: Schema<"Finding">): number =>
+  waived ? 3 : { block: 0, warn: 1, info: 2 }[severity];
+
 export interface Annotations {
   findings: Map<string, Schema<"Finding">[]>;
   costs: Map<string, number | null | undefined>;
@@ -44,9 +47,14 @@ export const ChangeRow = memo(function ChangeRow({
   const cost = isResource && annotations.costs.get(address);
   // A scan names a resource without its instance keys.
   const names = isResource ? new Set([address, address.replaceAll(/\[("(\\.|[^"\\])*"|\d+)\]/g, "")]) : [];
-  const findings = [...names].flatMap((name) => annotations.findings.get(name) ?? []);
+  const findings = [...names]
+    .flatMap((name) => annotations.findings.get(name) ?? [])
+    .sort((a, b) => rank(a) - rank(b));
   const notes = notesOf(change);
-  const changed = attributes.filter(({ known_after_apply }) => !known_after_apply).map(({ path }) => path);
+  const changed = [
+    ...attributes.map(({ path }) => path),
+    ...(leftOut > 0 && can("read_logs") ? [`${leftOut} more`] : []),
+  ];
   const heading = (
     <>
       <span className={styles.action}>
@@ -88,16 +96,16 @@ export const ChangeRow = memo(function ChangeRow({
         </Link>
       </div>
       <div className={styles.body}>
-        {notes.length > 0 && <p className="muted">{notes.join(" · ")}</p>}
+        {notes.length > 0 && <p className="muted">{revealHidden(notes.join(" · "))}</p>}
         {!isOpen && action === "update" && changed.length > 0 && (
-          <p className={styles.preview}>{changed.join(", ")}</p>
+          <p className={styles.preview}>{revealHidden(changed.join(", "))}</p>
         )}
         {findings.slice(0, FINDINGS_MAX).map((finding, index) => (
           <FindingLine key={index} finding={finding} />
         ))}
         {findings.length > FINDINGS_MAX && (
           <p>
-            <Link href={path(`runs/${runId}`, { tab: "checks", finding: findings[0]?.resource ?? "" })}>
+            <Link href={path(`runs/${runId}`, { tab: "checks" })}>
               {count(findings.length - FINDINGS_MAX, "more finding")}
             </Link>
           </p>

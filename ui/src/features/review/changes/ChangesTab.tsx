@@ -64,7 +64,8 @@ export function ChangesTab({ run, plan, changes, filters }: Props): ReactNode {
           />
           <SelectFilter
             name="risk"
-            label="Risk"
+            label="Highest risk"
+            any="Any risk"
             options={(plan?.changes ?? []).map(({ risk, changes }) => [
               risk,
               `${RISKS[risk]} (${number(changes)})`,
@@ -75,7 +76,9 @@ export function ChangesTab({ run, plan, changes, filters }: Props): ReactNode {
         <div className="row spread">
           <div className="row">
             <span className="muted small" role="status">
-              {data && (isFiltered ? count(data.total, "matching change") : "Highest risk first")}
+              {changes.isPlaceholderData
+                ? "Updating…"
+                : data && (isFiltered ? count(data.total, "matching change") : "Highest risk first")}
             </span>
             {isFiltered && (
               <Button variant="quiet" small onPress={() => setSearch({ tab: "changes" }, { clear: true })}>

@@ -6,7 +6,7 @@ import { DialogButton, FormDialog } from "@/components/Dialog";
 import { TextField } from "@/components/Fields";
 import { Link } from "@/components/Link";
 import { Notice } from "@/components/Status";
-import { count, shellWord } from "@/text/format";
+import { count } from "@/text/format";
 import type { Run } from "../queries";
 import styles from "./Checks.module.css";
 
@@ -44,11 +44,8 @@ export function NextSteps({ run, gates }: { run: Run; gates: Schema<"GateResult"
         )}
         {can("break_glass") && run.command !== "plan" && gates.every(({ gate }) => gate !== "scan") && (
           <li>
-            In an emergency, override the check for one run:{" "}
-            <code>
-              plumb run {run.command} {shellWord(run.workspace_name)} --branch {shellWord(run.branch)}{" "}
-              <span className="nowrap">--break-glass REASON</span>
-            </code>
+            In an emergency, start this run again with <code>plumb</code>, with the same options and
+            variables, and add <code className="nowrap">--break-glass REASON</code>.
           </li>
         )}
       </ul>
