@@ -53,6 +53,20 @@ pub(super) fn cut(text: &str, chars_max: usize) -> String {
     }
 }
 
+/// Cuts two texts so that their first difference stays visible.
+fn cut_around_difference(before: &str, after: &str) -> [String; 2] {
+    const CONTEXT_CHARS: usize = 40;
+    let equal = before.chars().zip(after.chars()).take_while(|(old, new)| old == new).count();
+    [before, after].map(|text| {
+        if equal + CONTEXT_CHARS <= VALUE_CHARS_MAX {
+            return cut(text, VALUE_CHARS_MAX);
+        }
+        let skipped = equal - CONTEXT_CHARS;
+        let rest: String = text.chars().skip(skipped).collect();
+        format!("({skipped} equal characters) …{}", cut(&rest, VALUE_CHARS_MAX))
+    })
+}
+
 /// A value as it is shown. Only scalars and small leftovers come here, and long texts are cut.
 fn shown(value: &Value) -> Value {
     match value {
@@ -145,9 +159,10 @@ impl<'a> Walk<'a> {
             let lines = diff_lines(before, after);
             self.add(AttributeChange { lines, ..AttributeChange::default() });
         } else {
+            let [shown_before, shown_after] = cut_around_difference(before, after);
             self.add(AttributeChange {
-                before: Some(cut(before, VALUE_CHARS_MAX).into()),
-                after: Some(cut(after, VALUE_CHARS_MAX).into()),
+                before: Some(shown_before.into()),
+                after: Some(shown_after.into()),
                 sensitive: [before, after].iter().any(|text| is_mask(text)),
                 ..AttributeChange::default()
             });

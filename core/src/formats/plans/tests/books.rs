@@ -88,3 +88,18 @@ fn the_graph_is_read_alone() {
     let graph = PlanIndex::read_graph(&piece(&book, &book.index.graph_range())).unwrap();
     assert_eq!((graph.nodes.len(), graph.truncated), (CHANGES, false));
 }
+
+#[test]
+fn long_values_that_differ_only_near_their_end_show_the_difference() {
+    let side = |account: &str| serde_json::json!({ "user_data": format!("{}{account}", "é".repeat(3_000)) });
+    let change = serde_json::json!({ "actions": ["update"], "before": side("111"), "after": side("222") });
+    let plan = serde_json::json!({ "format_version": "1.2", "resource_changes": [
+        { "address": "aws_instance.web", "mode": "managed", "type": "aws_instance", "name": "web", "change": change },
+    ] });
+
+    let book = store(&serde_json::to_vec(&plan).unwrap()).unwrap().book;
+
+    let attribute = &page(&book, &book.index.page(None, None, 1))[0].attributes[0];
+    let shown = |account: &str| Some(format!("(2960 equal characters) …{}{account}", "é".repeat(40)).into());
+    assert_eq!((&attribute.before, &attribute.after), (&shown("111"), &shown("222")));
+}
