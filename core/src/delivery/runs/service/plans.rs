@@ -102,10 +102,9 @@ pub struct PlanChanges {
     /// Pass as `cursor` to get the next page. Omitted on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_cursor: Option<String>,
-    /// Number of changes that match the filters, on all pages.
-    #[serde(default)]
-    #[schema(required = true)]
-    pub total: usize,
+    /// Number of changes that match the filters, on all pages. Only the first page has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub total: Option<usize>,
 }
 
 /// The plan of a run.
@@ -196,7 +195,7 @@ impl Views {
     ) -> Result<PlanChanges, RunError> {
         let (risk, scans) = (wanted.filter.risk, wanted.scans());
         // The one change beyond the limit is where the next page starts.
-        let (mut from, at_a_time) = if scans { (0, SEARCHED) } else { (cursor, limit + 1) };
+        let (mut from, at_a_time) = (cursor, if scans { SEARCHED } else { limit + 1 });
         let (mut items, mut next, mut matches, mut page_bytes) = (Vec::<PlanChange>::new(), None, 0, 0);
         loop {
             let part = self.index.page(risk, Some(from), at_a_time);
@@ -206,7 +205,7 @@ impl Views {
                     continue;
                 }
                 matches += 1;
-                if at < cursor || next.is_some() {
+                if next.is_some() {
                     continue;
                 }
                 page_bytes += line.len();
@@ -217,11 +216,12 @@ impl Views {
                 }
             }
             match part.next_cursor {
-                Some(rest) if scans => from = rest,
+                // Only the first page reads on to count the matches.
+                Some(rest) if scans && (cursor == 0 || next.is_none()) => from = rest,
                 _ => break,
             }
         }
-        let total = if scans { matches } else { self.count(risk) };
+        let total = (cursor == 0).then(|| if scans { matches } else { self.count(risk) });
         Ok(PlanChanges { items, next_cursor: next.map(|at| at.to_string()), total })
     }
 
