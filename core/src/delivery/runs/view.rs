@@ -45,6 +45,8 @@ pub struct CostChange {
     pub monthly: f64,
     /// Currency, such as `USD`.
     pub currency: String,
+    /// Number of changed resources without a price, which `monthly` leaves out.
+    pub unpriced: u64,
 }
 
 /// The pull request of a run.

@@ -34,7 +34,10 @@ async fn viewers_get_the_totals_and_operators_the_resources_too() {
                          "source": "a price catalog", "unpriced": 1 });
     assert_eq!(as_viewer(&format!("/api/v1/runs/{id}/costs")).await, totals);
     let listed = as_viewer("/api/v1/runs").await;
-    assert_eq!(listed["items"][0]["cost_change"], json!({ "monthly": -7.5, "currency": "USD" }));
+    assert_eq!(
+        listed["items"][0]["cost_change"],
+        json!({ "monthly": -7.5, "currency": "USD", "unpriced": 1 })
+    );
 
     let (_, costs) = world.get(&format!("runs/{id}/costs")).await;
     let (priced, unpriced) = (&costs["resources"][0], &costs["resources"][1]);

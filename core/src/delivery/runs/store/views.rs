@@ -13,7 +13,8 @@ const VIEWS: &str = "
         coalesce(nullif(t.display_name, ''), t.email) AS triggered_by_name,
         coalesce(nullif(a.display_name, ''), a.email) AS approved_by_name,
         p.id AS pull_request_id, p.number, p.title, nullif(p.url, '') AS url,
-        cost.summary ->> 'delta' AS cost_delta, cost.summary ->> 'currency' AS cost_currency
+        cost.summary ->> 'delta' AS cost_delta, cost.summary ->> 'currency' AS cost_currency,
+        cost.summary ->> 'unpriced' AS cost_unpriced
     FROM runs r JOIN workspaces w ON w.id = r.workspace_id
     LEFT JOIN users t ON t.id = r.triggered_by
     LEFT JOIN users a ON a.id = r.approved_by
@@ -54,7 +55,13 @@ fn view(run: Run, row: &Row) -> Result<RunView, DbError> {
 /// A step's summary is free-form, so one without these fields means that there is no estimate.
 fn cost_change(row: &Row) -> Option<CostChange> {
     let delta: Decimal = row.get::<_, Option<&str>>("cost_delta")?.parse().ok()?;
-    Some(CostChange { monthly: delta.to_f64(), currency: row.get::<_, Option<String>>("cost_currency")? })
+    let unpriced =
+        row.get::<_, Option<&str>>("cost_unpriced").and_then(|count| count.parse().ok()).unwrap_or(0);
+    Some(CostChange {
+        monthly: delta.to_f64(),
+        currency: row.get::<_, Option<String>>("cost_currency")?,
+        unpriced,
+    })
 }
 
 const USER_NAMES: &str =
