@@ -14,7 +14,7 @@ FROM ${NODE_IMAGE} AS console
 WORKDIR /source/ui
 COPY ui/package.json ui/package-lock.json ./
 ARG NPM_CONFIG_REGISTRY
-RUN npm ci --no-audit --no-fund
+RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY docs/openapi.json /source/docs/
 COPY ui ./
 RUN npm run build

@@ -1,7 +1,7 @@
 //! API Gateway stages. `lambda_http` puts a named stage before the request's path, where no route would match it.
 
 use axum::Router;
-use http::Uri;
+use axum::http::Uri;
 use lambda_http::Request;
 use lambda_http::request::RequestContext;
 use lambda_http::tower::util::MapRequest;
