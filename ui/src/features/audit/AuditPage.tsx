@@ -1,13 +1,14 @@
 import { type ReactNode, useEffect, useState } from "react";
-import { useAll, usePages } from "@/api/queries";
+import { usePages } from "@/api/queries";
 import { useSearch } from "@/app/location";
-import { useUnit, useUser } from "@/app/user";
+import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { Button } from "@/components/Button";
 import { SelectFilter } from "@/components/Filters";
 import formStyles from "@/components/Form.module.css";
 import { Page } from "@/components/Page";
 import { LoadMore } from "@/components/Table";
+import { useUserNames } from "@/features/users/UserName";
 import { WorkspaceFilter } from "@/features/workspaces/WorkspacePicker";
 import { ACTIONS } from "./actions";
 import styles from "./Audit.module.css";
@@ -76,16 +77,8 @@ export default function AuditPage(): ReactNode {
   );
 }
 
-/** Only admins can list the members. */
 function UserFilter(): ReactNode {
-  const { me } = useUser();
-  const unit = useUnit();
-  const { data = [] } = useAll(
-    "/api/v1/users",
-    { query: { business_unit_id: unit.id } },
-    { enabled: unit.can("administer_users") },
-  );
-  const options = [me, ...data].map(({ id, display_name, email }) => [id, display_name ?? email] as const);
+  const options = (useUserNames() ?? []).map(({ id, name }) => [id, name] as const);
   return (
     <SelectFilter name="user_id" label="User" options={options.sort(([, a], [, b]) => a.localeCompare(b))} />
   );

@@ -12,9 +12,9 @@ import { Section } from "@/components/Page";
 import { Tag } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { Time } from "@/components/Time";
+import { UserName } from "@/features/users/UserName";
 import { useCatalog } from "./catalog";
 import { EmptyCatalog } from "./CatalogTab";
-import { UserName } from "./names";
 import styles from "./services.module.css";
 
 export function HistoryTab(): ReactNode {

@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import { POLL_ACTIVE_MS, POLL_LIST_MS, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useParam } from "@/app/location";
-import { useUnit, useUser } from "@/app/user";
+import { useUnit } from "@/app/user";
 import { Await } from "@/components/Await";
 import { CopyButton } from "@/components/Code";
 import { Link } from "@/components/Link";
@@ -10,12 +10,12 @@ import { Facts, Page, Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
 import { Value } from "@/components/Value";
+import { UserName } from "@/features/users/UserName";
 import { findService, useCatalog, versionOf, windowText } from "./catalog";
 import { Connection } from "./Connection";
 import { Events, WithRunLinks } from "./Events";
 import { leavesOf } from "./inputs";
 import { InstanceActions } from "./InstanceActions";
-import { UserName } from "./names";
 import styles from "./services.module.css";
 import { INSTANCE_STATUSES, InstanceVersion, isChanging, LookStatus } from "./statuses";
 
@@ -107,10 +107,8 @@ function UpgradeNotice({ instance, service }: Props): ReactNode {
 
 function Details({ instance, service }: Props): ReactNode {
   const unit = useUnit();
-  const { me } = useUser();
   const { id, service_type, requested_by, expires_at } = instance;
   const isLive = instance.status !== "deleted";
-  const knowsOrderer = requested_by && (requested_by === me.id || unit.can("administer_users"));
   return (
     <Section title="Details">
       <Facts
@@ -129,7 +127,7 @@ function Details({ instance, service }: Props): ReactNode {
           ["Upgrades", isLive && service && windowText(service.definition)],
           ["Namespace", instance.namespace && <code>{instance.namespace}</code>],
           ["Ordered", <Time at={instance.created_at} />],
-          ["Ordered by", knowsOrderer && <UserName id={requested_by} />],
+          ["Ordered by", requested_by && <UserName id={requested_by} />],
           [
             "Expires",
             isLive &&

@@ -7,8 +7,8 @@ import { Link } from "@/components/Link";
 import { Section } from "@/components/Page";
 import { PagedTable } from "@/components/Table";
 import { Time } from "@/components/Time";
+import { UserName } from "@/features/users/UserName";
 import { dateTime, number } from "@/text/format";
-import { UserName } from "./names";
 import { PreviewResults } from "./PreviewResults";
 import styles from "./services.module.css";
 

@@ -7,10 +7,16 @@ export function useUserNames(): Schema<"UserName">[] | undefined {
   return useAll("/api/v1/user-names", { query: { limit: 200 } }).data;
 }
 
-export function UserName({ id }: { id: string | null | undefined }): ReactNode {
+interface Props {
+  id: string | null | undefined;
+  /** A name that was recorded with the object, for when the user is not a member. */
+  fallback?: string;
+}
+
+export function UserName({ id, fallback }: Props): ReactNode {
   const users = useUserNames();
-  if (!id) return "Plumbline";
-  const name = users?.find((user) => user.id === id)?.name;
+  if (!id) return fallback ?? "Plumbline";
+  const name = users?.find((user) => user.id === id)?.name ?? fallback;
   return (
     name ?? (
       <span className="muted" title={id}>

@@ -8,6 +8,7 @@ import { Form } from "@/components/Form";
 import { Status } from "@/components/Status";
 import { LoadMore } from "@/components/Table";
 import { Time } from "@/components/Time";
+import { UserName } from "@/features/users/UserName";
 import type { Run } from "../queries";
 import styles from "./Decision.module.css";
 
@@ -31,7 +32,7 @@ export function Comments({ run }: { run: Run }): ReactNode {
                 <li key={id}>
                   <div className={styles.byline}>
                     <span>
-                      <strong>{author}</strong> <Time at={created_at} />
+                      <strong><UserName id={user_id} fallback={author} /></strong> <Time at={created_at} />
                     </span>
                     {canComment && !decision && (user_id === me.id || role === "admin") && (
                       <DialogButton variant="quiet" small icon="cross" label="" aria-label="Delete comment">
