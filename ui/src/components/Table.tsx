@@ -5,6 +5,8 @@ import { Await } from "./Await";
 import { Button } from "./Button";
 import styles from "./Table.module.css";
 
+const ROWS_PER_PAGE = 50;
+
 export interface Column<Row> {
   /** Empty for the column of a row's actions. */
   header: string;
@@ -61,6 +63,24 @@ export function Table<Row>({
         </tbody>
       </table>
     </Scroller>
+  );
+}
+
+/** A table of rows that are all loaded, but too many to show at once. */
+export function LongTable<Row>({ rows, ...table }: TableProps<Row> & { rows: Row[] }): ReactNode {
+  const [limit, setLimit] = useState(ROWS_PER_PAGE);
+  return (
+    <>
+      <Table {...table} rows={rows.slice(0, limit)} />
+      {rows.length > limit && (
+        <div className="row">
+          <Button onPress={() => setLimit(limit * 2)}>Show more</Button>
+          <span className="muted">
+            Showing {number(limit)} of {number(rows.length)}.
+          </span>
+        </div>
+      )}
+    </>
   );
 }
 

@@ -13,34 +13,25 @@ import { type Column, Table } from "@/components/Table";
 import { None, Time } from "@/components/Time";
 import { number, sentence, words } from "@/text/format";
 import { COUNTED_KINDS, DriftResult } from "./DriftResult";
-import { useDriftSummary } from "./summary";
+import { type DriftFilter, useDriftSummary } from "./summary";
 
 type Row = Schema<"WorkspaceDrift">;
 
-interface Filter {
-  label: string;
-  status?: Schema<"DriftStatus">;
-  /** What the API cannot filter by. */
-  matches?(row: Row): boolean;
-}
+type Filter = [id: string, label: string, query: DriftFilter];
 
-const FILTERS = new Map<string, Filter>([
-  ["drifted", { label: "Drifted", status: "drifted" }],
-  ["clean", { label: "No drift", status: "clean" }],
-  ["unknown", { label: "Not checked", status: "unknown" }],
-  ["stale", { label: "Stale", matches: (row) => Boolean(row.stale_reason) }],
-  ...COUNTED_KINDS.map((kind): [string, Filter] => [
-    kind,
-    { label: `With ${kind} resources`, status: "drifted", matches: (row) => row.counts[kind] > 0 },
-  ]),
-]);
+const FILTERS: Filter[] = [
+  ["drifted", "Drifted", { drift_status: "drifted" }],
+  ["clean", "No drift", { drift_status: "clean" }],
+  ["unknown", "Not checked", { drift_status: "unknown" }],
+  ["stale", "Stale", { stale: true }],
+  ...COUNTED_KINDS.map((kind): Filter => [kind, `With ${kind} resources`, { drift_type: kind }]),
+];
 
 const urgency = (row: Row) => (row.drift_status === "drifted" ? 0 : row.stale_reason ? 1 : 2);
 
 export function DriftTable(): ReactNode {
   const [search] = useSearch();
-  const filter = FILTERS.get(search.status ?? "");
-  const query = useDriftSummary(filter?.status);
+  const query = useDriftSummary(FILTERS.find(([id]) => id === search.status)?.[2]);
   const columns = useColumns();
   return (
     <Section
@@ -49,15 +40,13 @@ export function DriftTable(): ReactNode {
         <SelectFilter
           name="status"
           label="Result"
-          options={Array.from(FILTERS, ([id, { label }]) => [id, label])}
+          options={FILTERS.map(([id, label]) => [id, label])}
         />
       }
     >
       <Await query={query}>
         {({ pages }) => {
-          const loaded = pages.flatMap((page) => page.by_workspace);
-          const rows = loaded
-            .filter((row) => filter?.matches?.(row) ?? true)
+          const rows = pages.flatMap((page) => page.by_workspace)
             .sort((a, b) => urgency(a) - urgency(b) || a.workspace_name.localeCompare(b.workspace_name));
           return (
             <>
@@ -74,7 +63,7 @@ export function DriftTable(): ReactNode {
                     Load more
                   </Button>
                   <span className="muted">
-                    This list covers only the {number(loaded.length)} newest workspaces.
+                    Showing the newest {number(rows.length)}.
                   </span>
                 </div>
               )}

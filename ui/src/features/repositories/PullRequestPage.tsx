@@ -1,14 +1,14 @@
-import { type ReactNode, useState } from "react";
-import { POLL_ACTIVE_MS, POLL_LIST_MS, useRead } from "@/api/queries";
+import type { ReactNode } from "react";
+import { POLL_LIST_MS, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useParam } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
-import { Button } from "@/components/Button";
 import { ExternalLink, Link } from "@/components/Link";
 import { Facts, Page, Section } from "@/components/Page";
 import { Notice, Tag } from "@/components/Status";
-import { Table } from "@/components/Table";
+import { LongTable } from "@/components/Table";
+import { pollRuns } from "@/features/runs/activity";
 import { ChangeCounts } from "@/features/runs/ChangeCounts";
 import { RunStatus } from "@/features/runs/RunStatus";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
@@ -18,8 +18,7 @@ import { PullRequestStatus } from "./PullRequests";
 type PullRequest = Schema<"PullRequest">;
 type Affected = Schema<"PullRequestWorkspace">;
 
-/** A pull request has only the IDs of its runs, so each run is a request. */
-const WORKSPACES_PER_PAGE = 10;
+const RUNS_MAX = 200;
 
 const NOTES = [
   ["is_outdated", "Outdated", "The target branch or the state has changed since the plan."],
@@ -86,7 +85,14 @@ function Details({ pull }: { pull: PullRequest }): ReactNode {
 }
 
 function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
-  const [limit, setLimit] = useState(WORKSPACES_PER_PAGE);
+  const runs = useRead(
+    "/api/v1/runs",
+    { query: { pull_request_id: pull.id, limit: RUNS_MAX } },
+    { poll: (page) => pollRuns(page?.items) },
+  );
+  const summary = (id: string) => (
+    <RunSummary id={id} listed={runs.data?.items.find((run) => run.id === id)} isListLoading={runs.isPending} />
+  );
   const isOpen = pull.status === "open";
   return (
     <Section
@@ -97,9 +103,9 @@ function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
         "Open a plan to review it. Its approval carries over the merge if the merged code gives an equivalent plan."
       }
     >
-      <Table
+      <LongTable
         label="Affected workspaces"
-        rows={pull.workspaces.slice(0, limit)}
+        rows={pull.workspaces}
         rowKey={(workspace) => workspace.workspace_id}
         empty={<Empty title="No opted-in workspace is affected" />}
         columns={[
@@ -122,41 +128,38 @@ function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
           {
             header: "Plan",
             cell: ({ plan_run_id: id }) =>
-              id ? <RunSummary id={id} /> : <span className="muted">Not planned</span>,
+              id ? summary(id) : <span className="muted">Not planned</span>,
           },
           {
             header: "Apply",
             cell: ({ apply_run_id: id, apply_mode: mode }) =>
               id ? (
-                <RunSummary id={id} />
+                summary(id)
               ) : (
                 <span className="muted">{isOpen ? APPLY_MODES[mode] : "No run"}</span>
               ),
           },
         ]}
       />
-      {pull.workspaces.length > limit && (
-        <div className="row">
-          <Button onPress={() => setLimit(limit + WORKSPACES_PER_PAGE)}>Show more</Button>
-          <span className="muted">
-            Showing {number(limit)} of {number(pull.workspaces.length)}.
-          </span>
-        </div>
-      )}
     </Section>
   );
 }
 
-function RunSummary({ id }: { id: string }): ReactNode {
+interface SummaryProps {
+  id: string;
+  listed?: Schema<"Run">;
+  isListLoading: boolean;
+}
+
+/** Loads the run itself only if the pull request's list of runs lacks it. */
+function RunSummary({ id, listed, isListLoading }: SummaryProps): ReactNode {
   const unit = useUnit();
-  const { data: run, error } = useRead(
+  const { data, error } = useRead(
     "/api/v1/runs/{id}",
     { path: { id } },
-    {
-      poll: (run) =>
-        !run?.completed_at && (run?.status === "awaiting_approval" ? POLL_LIST_MS : POLL_ACTIVE_MS),
-    },
+    { enabled: !listed && !isListLoading, poll: (run) => !run?.completed_at && pollRuns([run]) },
   );
+  const run = listed ?? data;
   const cost = run?.cost_change;
   return (
     <>

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { POLL_LIST_MS, usePages } from "@/api/queries";
+import { usePages } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
 import { useUnit, useUser } from "@/app/user";
@@ -9,7 +9,7 @@ import { Checkbox } from "@/components/Fields";
 import { SelectFilter } from "@/components/Filters";
 import { Page } from "@/components/Page";
 import { WorkspaceFilter } from "@/features/workspaces/WorkspacePicker";
-import { ACTIVE_STATUSES, POLL_BUSY_MS } from "./activity";
+import { pollRuns } from "./activity";
 import { COMMANDS, RunsTable, TRIGGERS } from "./RunsTable";
 import { StartRunButton } from "./StartRunButton";
 import { StatusFilter } from "./StatusFilter";
@@ -29,8 +29,7 @@ export default function RunsPage(): ReactNode {
     "/api/v1/runs",
     { query },
     {
-      poll: (items) =>
-        items?.some((run) => ACTIVE_STATUSES.includes(run.status)) ? POLL_BUSY_MS : POLL_LIST_MS,
+      poll: pollRuns,
     },
   );
   const isFiltered = Object.values(query).some(Boolean);

@@ -1,15 +1,16 @@
 import type { ReactNode } from "react";
+import type { Schema } from "@/api/types";
 import { Empty } from "@/components/Await";
 import { DialogButton } from "@/components/Dialog";
 import formStyles from "@/components/Form.module.css";
 import { Status } from "@/components/Status";
+import { LongTable } from "@/components/Table";
 import { KINDS, TOOLS } from "../WorkspaceFields";
 import { EditDialog } from "./EditDialog";
 import styles from "./Import.module.css";
-import { Directory, Environment, LongTable, Notes } from "./parts";
-import type { Candidate } from "./results";
+import { Directory, Environment, Notes } from "./parts";
 
-export type Row = Candidate & { key: number; isSelected: boolean };
+export type Row = Schema<"Candidate"> & { key: number; isSelected: boolean };
 export type Change = (rows: Row[], changes: Partial<Row>) => void;
 
 export function CandidatesTable({ rows, onChange }: { rows: Row[]; onChange: Change }): ReactNode {
@@ -53,7 +54,7 @@ export function CandidatesTable({ rows, onChange }: { rows: Row[]; onChange: Cha
         {
           header: "Tool",
           secondary: true,
-          cell: (row) => !row.already_imported && (row.kind === "helm" ? KINDS.helm : TOOLS[row.tool]),
+          cell: (row) => !row.already_imported && (row.kind === "helm" ? KINDS.helm : TOOLS[row.tool ?? "terraform"]),
         },
         {
           header: "Notes",

@@ -16,7 +16,7 @@ import { CandidatesTable, type Change, type Row } from "./CandidatesTable";
 import { EditDialog } from "./EditDialog";
 import styles from "./Import.module.css";
 import { hasNotes, SkippedTable } from "./parts";
-import type { Discovered, Login } from "./results";
+import type { Login } from "./types";
 
 const SUBSETS: Record<string, [label: string, test: (row: Row) => boolean]> = {
   review: ["To review", (row) => !row.already_imported && (row.environment_guessed || hasNotes(row))],
@@ -24,9 +24,9 @@ const SUBSETS: Record<string, [label: string, test: (row: Row) => boolean]> = {
   imported: ["Already imported", (row) => row.already_imported],
 };
 
-export function ChooseStep({ found, login }: { found: Discovered; login: Login }): ReactNode {
+export function ChooseStep({ found, login }: { found: Schema<"Discovered">; login: Login }): ReactNode {
   const [api, { path }, [search, setSearch]] = [useApi(), useUnit(), useSearch()];
-  const { repo_url, ref, candidates, errors, skipped } = found;
+  const { repo_url, ref, candidates, errors, skipped = [] } = found;
   const [rows, setRows] = useState<Row[]>(() =>
     candidates.map((candidate, key) => ({ ...candidate, key, isSelected: !candidate.already_imported })),
   );

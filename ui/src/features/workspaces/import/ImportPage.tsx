@@ -1,12 +1,15 @@
 import { type ReactNode, useState } from "react";
+import { taskResult } from "@/api/actions";
+import { useLoad } from "@/api/queries";
+import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
 import { Await } from "@/components/Await";
 import { AdminPage } from "../AdminPage";
 import { ChooseStep } from "./ChooseStep";
 import styles from "./Import.module.css";
 import { ResultStep } from "./ResultStep";
-import { type Discovered, type Imported, type Login, useTaskResult } from "./results";
 import { SourceStep } from "./SourceStep";
+import type { Login } from "./types";
 
 const STEPS = ["Repository", "Choose", "Result"];
 
@@ -28,9 +31,9 @@ export default function ImportPage(): ReactNode {
         ))}
       </ol>
       {result ? (
-        <Task<Imported> id={result}>{(imported) => <ResultStep imported={imported} />}</Task>
+        <Task<Schema<"ImportResult">> id={result}>{(imported) => <ResultStep imported={imported} />}</Task>
       ) : discovery ? (
-        <Task<Discovered> id={discovery}>
+        <Task<Schema<"Discovered">> id={discovery}>
           {(found) => <ChooseStep key={discovery} found={found} login={login} />}
         </Task>
       ) : (
@@ -41,5 +44,6 @@ export default function ImportPage(): ReactNode {
 }
 
 function Task<T>({ id, children }: { id: string; children(result: T): ReactNode }): ReactNode {
-  return <Await query={useTaskResult<T>(id)}>{children}</Await>;
+  const query = useLoad(["task result", id], (api) => taskResult<T>(api, { task_id: id }), { immutable: true });
+  return <Await query={query}>{children}</Await>;
 }

@@ -1,18 +1,19 @@
 import type { ReactNode } from "react";
+import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { LinkButton } from "@/components/Button";
 import { Command } from "@/components/Code";
 import { Link } from "@/components/Link";
 import { Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
+import { LongTable } from "@/components/Table";
 import { count, shellWord } from "@/text/format";
 import { WorkspaceLink } from "../WorkspaceLink";
-import { Directory, Environment, LongTable, Notes, SkippedTable } from "./parts";
-import type { Imported } from "./results";
+import { Directory, Environment, Notes, SkippedTable } from "./parts";
 
 const NAMES_IN_COMMAND_MAX = 10;
 
-export function ResultStep({ imported: { created, skipped } }: { imported: Imported }): ReactNode {
+export function ResultStep({ imported: { created, skipped } }: { imported: Schema<"ImportResult"> }): ReactNode {
   const { path, slug } = useUnit();
   const toAdopt = created.filter(({ backend }) => backend?.is_foreign).map(({ name }) => shellWord(name));
   const names = toAdopt.length > NAMES_IN_COMMAND_MAX ? "--all" : toAdopt.join(" ");

@@ -9,7 +9,7 @@ import { Form } from "@/components/Form";
 import type { FormValues } from "@/components/formValues";
 import { Link } from "@/components/Link";
 import { SuggestingField } from "../WorkspaceFields";
-import type { Login } from "./results";
+import type { Login } from "./types";
 
 export function SourceStep({ onLogin }: { onLogin(login: Login): void }): ReactNode {
   const [api, { path }, [search, setSearch]] = [useApi(), useUnit(), useSearch()];

@@ -1,33 +1,12 @@
-import { type ComponentProps, type ReactNode, useState } from "react";
-import { Button } from "@/components/Button";
+import type { ReactNode } from "react";
+import type { Schema } from "@/api/types";
 import { Status } from "@/components/Status";
-import { Table } from "@/components/Table";
+import { LongTable } from "@/components/Table";
 import { None } from "@/components/Time";
-import { number } from "@/text/format";
 import styles from "./Import.module.css";
-import type { Root, Skipped } from "./results";
+import type { Root } from "./types";
 
-const ROWS_PER_PAGE = 50;
-
-/** A table of rows that are all loaded, but too many to show at once. */
-export function LongTable<Row>({ rows, ...table }: ComponentProps<typeof Table<Row>>): ReactNode {
-  const [limit, setLimit] = useState(ROWS_PER_PAGE);
-  return (
-    <>
-      <Table {...table} rows={rows.slice(0, limit)} />
-      {rows.length > limit && (
-        <div className="row">
-          <Button onPress={() => setLimit(limit * 2)}>Show more</Button>
-          <span className="muted">
-            Showing {number(limit)} of {number(rows.length)}.
-          </span>
-        </div>
-      )}
-    </>
-  );
-}
-
-export function SkippedTable({ label, rows }: { label: string; rows: Skipped[] }): ReactNode {
+export function SkippedTable({ label, rows }: { label: string; rows: Schema<"SkippedEntry" | "Oddity">[] }): ReactNode {
   return (
     <LongTable
       label={label}
@@ -41,7 +20,7 @@ export function SkippedTable({ label, rows }: { label: string; rows: Skipped[] }
   );
 }
 
-export function Directory({ root: { path, var_files } }: { root: Root }): ReactNode {
+export function Directory({ root: { path, var_files = [] } }: { root: Root }): ReactNode {
   return (
     <div className={`muted small ${styles.directory}`}>
       {path === "." ? "Top of the repository" : path}
@@ -58,7 +37,7 @@ export function Environment({ root }: { root: Root }): ReactNode {
   );
 }
 
-export function hasNotes({ backend, warnings }: Root): boolean {
+export function hasNotes({ backend, warnings = [] }: Root): boolean {
   return Boolean(backend?.is_foreign) || warnings.length > 0;
 }
 
@@ -71,7 +50,7 @@ export function Notes({ root }: { root: Root }): ReactNode {
           <Status tone="warning">Existing state</Status> {root.backend.location}
         </div>
       )}
-      {root.warnings.map((warning) => (
+      {root.warnings?.map((warning) => (
         <div key={warning}>
           <Status tone="warning">Warning</Status> {warning}
         </div>
