@@ -106,12 +106,13 @@ test("a new attempt replaces the log of the previous one", async ({ page, unit }
   const text = "start\n[… 70000000 bytes of this log were left out …]\nend\n";
   const size = Buffer.byteLength(text);
   const { items } = await data(unit.operator.api.GET("/api/v1/runs/{id}/steps", byId(run.id)));
-  const retried: Schemas["Step"][] = items.map((step) => ({ ...step, attempt: 2, log_bytes: size }));
+  const summary = { warnings: ["the log exceeded its size limit; its middle was left out"] };
+  const retried: Schemas["Step"][] = items.map((step) => ({ ...step, attempt: 2, log_bytes: size, summary }));
   await page.route(/\/logs\?/, (route) => route.fulfill({ json: { offset: 0, next_offset: size, text } }));
   await page.route(/\/steps$/, (route) => route.fulfill({ json: { items: retried } }));
   await expect(page.getByRole("log")).toHaveText(text);
   await expect(panel(page)).toContainText("This is attempt 2");
-  await expect(panel(page)).toContainText("This log exceeded the size limit");
+  await expect(panel(page)).toContainText("The log exceeded its size limit");
   await unit.operator.api.POST("/api/v1/runs/{id}/cancel", { ...byId(run.id), body: {} });
 });
 
@@ -134,9 +135,9 @@ test("an operator reads a plan's logs, graph, cost and inputs", async ({ page, s
   await expect(page.getByRole("row", { name: "database_password" })).toContainText("Secret");
   await expect(page.getByRole("table", { name: "Credentials" })).toContainText("not registered");
   await inspect(page, "run-inputs");
-  const download = page.context().waitForEvent("request", (request) => request.isNavigationRequest());
+  const download = page.waitForEvent("download");
   await page.getByRole("button", { name: "Download Plan as text" }).click();
-  expect(await (await fetch((await download).url())).text()).toContain("terraform_data.read_replica");
+  expect(await readFile(await (await download).path(), "utf8")).toContain("terraform_data.read_replica");
 
   await openTab(page, "Graph");
   const graph = page.getByRole("group", { name: "Dependency graph" });

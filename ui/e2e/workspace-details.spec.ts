@@ -1,3 +1,4 @@
+import { readFile } from "node:fs/promises";
 import type { Locator, Page } from "@playwright/test";
 import { anyVersion, byId, data, expect, signIn, stacks, test } from "./harness";
 import { inspect } from "./inspect";
@@ -115,9 +116,9 @@ test("an admin compares, downloads and rolls back the state", async ({ page, uni
   await inspect(page, "workspace-state-diff", { filled: false });
   await submit(page, "Close");
 
-  const download = page.context().waitForEvent("request", (request) => request.isNavigationRequest());
+  const download = page.waitForEvent("download");
   await button(page, `Download version ${first}`).click();
-  expect(await (await page.request.get((await download).url())).json()).toMatchObject({ serial: first });
+  expect(JSON.parse(await readFile(await (await download).path(), "utf8"))).toMatchObject({ serial: first });
 
   await button(page, `Roll back to version ${first}`).click();
   await expect(row(page, "server[1]")).toContainText("Removed");

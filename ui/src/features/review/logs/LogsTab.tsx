@@ -9,7 +9,7 @@ import { downloadText, downloadUrl } from "@/components/download";
 import { Options } from "@/components/Fields";
 import form from "@/components/Form.module.css";
 import { Notice, Status } from "@/components/Status";
-import { bytes, duration } from "@/text/format";
+import { bytes, duration, sentence } from "@/text/format";
 import { readChunk } from "./log";
 import { StepLog } from "./StepLog";
 import { pageReader } from "./useLog";
@@ -95,6 +95,11 @@ export function LogsTab({ run, steps }: { run: Schema<"Run">; steps: Step[] }): 
           This is attempt {step.attempt}. The logs of earlier attempts are not kept.
         </Notice>
       )}
+      {warningsOf(step).map((warning, index) => (
+        <Notice key={index} tone="warning">
+          {sentence(warning)}
+        </Notice>
+      ))}
       {step.log_bytes > 0 ? (
         <StepLog
           key={`${run.id}/${step.position}/${step.attempt}`}
@@ -113,6 +118,11 @@ export function LogsTab({ run, steps }: { run: Schema<"Run">; steps: Step[] }): 
       )}
     </>
   );
+}
+
+function warningsOf({ summary }: Step): string[] {
+  const warnings = (summary as { warnings?: unknown } | null | undefined)?.warnings;
+  return Array.isArray(warnings) ? warnings.filter((warning) => typeof warning === "string") : [];
 }
 
 function defaultStep(run: Schema<"Run">, steps: Step[]): Step | undefined {

@@ -4,9 +4,8 @@ import type { Schema } from "@/api/types";
 import { ErrorNotice, Loading } from "@/components/Await";
 import { Button } from "@/components/Button";
 import { SearchFilter } from "@/components/Filters";
-import { Notice } from "@/components/Status";
 import { bytes, count, number } from "@/text/format";
-import { isOmissionNote, type Log, PAGE_BYTES } from "./log";
+import { type Log, PAGE_BYTES } from "./log";
 import { LogRows } from "./LogRows";
 import styles from "./Logs.module.css";
 import { findMatches, type Match, MATCHES_MAX } from "./search";
@@ -24,7 +23,6 @@ export function StepLog({ runId, step, onRead }: Props): ReactNode {
   const [{ find: query = "" }] = useSearch();
   const { log, isLoadingEarlier, loadFrom, error, retry } = useLog(runId, step);
   const { matches, current, index, move } = useMatches(log, query);
-  const hasOmission = useMemo(() => log.lines.some(isOmissionNote), [log]);
   const stay = useEffectEvent(onRead);
   useEffect(() => {
     if (query) stay();
@@ -56,11 +54,6 @@ export function StepLog({ runId, step, onRead }: Props): ReactNode {
           {query && isPartial && " in the loaded part"}
         </span>
       </div>
-      {(step.log_truncated || hasOmission) && (
-        <Notice tone="warning">
-          This log exceeded the size limit. Its start and end were kept, and a note marks the gap.
-        </Notice>
-      )}
       <ErrorNotice error={error} onRetry={retry} />
       <LogRows
         label={`Log of ${step.name}`}
