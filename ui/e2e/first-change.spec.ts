@@ -12,7 +12,7 @@ test("an empty installation gets to an applied change in the browser alone", asy
   const repository = createRepository(installation, randomUUID(), {
     "dev/web/main.tf": stacks.basic()["main.tf"] ?? "",
   });
-  const empty = await startEmpty();
+  const empty = await startEmpty({ env: { PLUMBLINE_INSTALL_TOOLS: "on" } });
   const button = (name: string) => page.getByRole("button", { name, exact: true });
   const goHome = () => page.getByRole("link", { name: "Home", exact: true }).click();
   const step = (title: string) => page.getByRole("listitem").filter({ hasText: title });

@@ -150,7 +150,7 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
   startEmpty,
   chartsUrl,
 }) => {
-  const own = await startEmpty();
+  const own = await startEmpty({ env: { PLUMBLINE_INSTALL_TOOLS: "on" } });
   const api = await apiAs(own.url, own.superadmin, "default");
   await api.POST("/api/v1/clusters", { body: { name: "local", kubeconfig: own.kubeconfig } });
   await signIn(page, own.superadmin, own.url);

@@ -364,7 +364,6 @@ test("an AWS account is registered, tested and edited", async ({ page, startEmpt
     "<ErrorResponse><Error><Code>AccessDenied</Code><Message>not authorized</Message></Error></ErrorResponse>";
   endpoint.respond = ({ body }) => (body.includes("GetCallerIdentity") ? [200, identity] : [403, denied]);
   const own = await startEmpty({
-    env: { PLUMBLINE_INSTALL_TOOLS: "off" },
     args: ["--sts-endpoint", endpoint.url, "--aws-inventory-endpoint", endpoint.url],
   });
   await signIn(page, own.superadmin, own.url);

@@ -23,7 +23,10 @@ type TestFixtures = {
   unit: Unit;
   /** Opens a page in a separate browser context, signed in as the user. */
   pageAs: (user: Credentials) => Promise<Page>;
-  /** Starts an installation without data, for changes that would affect other tests. */
+  /**
+   * Starts an installation without data, for changes that would affect other tests.
+   * A test that needs Terraform or Helm sets `PLUMBLINE_INSTALL_TOOLS` to `on`.
+   */
   startEmpty: (options?: EmulatorOptions) => Promise<Installation>;
   /** CSP violations and uncaught errors in any page; the test fails unless there are none. */
   pageProblems: string[];
@@ -60,7 +63,8 @@ export const test = base.extend<TestFixtures, WorkerFixtures>({
 
   startEmpty: async ({}, provide, testInfo) => {
     const started: Emulator[] = [];
-    await provide(async (options) => {
+    await provide(async ({ args, env } = {}) => {
+      const options = { args, env: { PLUMBLINE_INSTALL_TOOLS: "off", ...env } };
       const emulator = await startEmulator(testInfo.outputPath(`emulator-${started.length}.log`), options);
       started.push(emulator);
       return emulator;

@@ -9,15 +9,23 @@ export function count(value: number, singular: string, plural = `${singular}s`):
   return `${number(value)} ${value === 1 ? singular : plural}`;
 }
 
+export function capitalize(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
 /** `awaiting_approval` becomes `Awaiting approval`. */
 export function words(identifier: string): string {
-  const text = identifier.replaceAll(/[_-]/g, " ");
-  return text.charAt(0).toUpperCase() + text.slice(1);
+  return capitalize(identifier.replaceAll(/[_-]/g, " "));
 }
 
 /** Gives a message of the server a capital letter and a full stop. */
 export function sentence(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".");
+  return capitalize(text) + (/[.!?]$/.test(text) ? "" : ".");
+}
+
+/** A message of the server without what follows its first sentence, which is usually advice for the CLI. */
+export function firstSentence(text: string | null | undefined): string | undefined {
+  return text ? capitalize(text.split(/\. |\n|; (?=[^.;]*`plumb )/, 1).join("")) : undefined;
 }
 
 export function money(amount: number, currency: string, { signed = false } = {}): string {

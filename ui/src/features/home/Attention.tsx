@@ -6,13 +6,13 @@ import { Section } from "@/components/Page";
 import { Notice, Status } from "@/components/Status";
 import { type Column, Table } from "@/components/Table";
 import { None, Time } from "@/components/Time";
-import { RISKS } from "@/features/review/changes/looks";
 import { ACTIVE_STATUSES } from "@/features/runs/activity";
+import { DANGEROUS_RISKS, RISKS } from "@/features/runs/labels";
 import { RUN_COLUMNS } from "@/features/runs/RunsTable";
 import { RunStatus } from "@/features/runs/RunStatus";
 import { DriftStatus } from "@/features/workspaces/DriftStatus";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
-import { money, number } from "@/text/format";
+import { firstSentence, money, number } from "@/text/format";
 import styles from "./Home.module.css";
 
 type Overview = Schema<"Overview">;
@@ -21,13 +21,11 @@ type Workspace = Schema<"Workspace">;
 
 const { run, workspace, status, changes, started } = RUN_COLUMNS;
 
-const DANGERS: Schema<"RiskClass">[] = ["replace", "destroy", "iam_widening", "stateful_destroy"];
-
 const risk: Column<Run> = {
   header: "Risk",
   // A plan without a risk class could not be read, and may destroy data.
   cell: ({ risk }) =>
-    risk && !DANGERS.includes(risk) ? (
+    risk && !DANGEROUS_RISKS.includes(risk) ? (
       <Status>{RISKS[risk]}</Status>
     ) : (
       <Status tone="danger" icon="warning">
@@ -48,8 +46,7 @@ const failure: Column<Run> = {
   cell: (run) => (
     <>
       <RunStatus run={run} />
-      {/* What follows the first sentence is advice for the CLI. */}
-      <div className={`muted small ${styles.reason}`}>{run.error?.split(". ")[0]}</div>
+      <div className={`muted small ${styles.reason}`}>{firstSentence(run.error)}</div>
     </>
   ),
 };
@@ -106,7 +103,7 @@ export function Attention({ overview }: { overview: Overview }): ReactNode {
                   </Status>
                   {blocked?.run_id && <Link href={path(`runs/${blocked.run_id}`)}>View the run</Link>}
                 </div>
-                <div className={`muted small ${styles.reason}`}>{blocked?.reason}</div>
+                <div className={`muted small ${styles.reason}`}>{firstSentence(blocked?.reason)}</div>
               </>
             ),
           },

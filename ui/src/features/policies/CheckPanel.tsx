@@ -11,6 +11,7 @@ import { Link } from "@/components/Link";
 import { Section } from "@/components/Page";
 import { PagedTable } from "@/components/Table";
 import { Time } from "@/components/Time";
+import { runTitle } from "@/features/runs/labels";
 import { RunStatus } from "@/features/runs/RunStatus";
 import { WorkspaceFilter } from "@/features/workspaces/WorkspacePicker";
 import { type Draft, evaluate, runUnitTests } from "./checks";
@@ -101,7 +102,7 @@ function RunChooser({
         }
         columns={[
           { header: "Workspace", cell: (run) => run.workspace_name },
-          { header: "Change", secondary: true, cell: (run) => run.message ?? run.commit_subject },
+          { header: "Change", secondary: true, cell: runTitle },
           { header: "Status", secondary: true, cell: (run) => <RunStatus run={run} /> },
           { header: "Started", cell: (run) => <Time at={run.created_at} /> },
           {

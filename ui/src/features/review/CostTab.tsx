@@ -1,6 +1,5 @@
 import { type ReactNode, useState } from "react";
 import { hasStatus } from "@/api/errors";
-import { useLoad } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
@@ -11,7 +10,7 @@ import { Table } from "@/components/Table";
 import { None } from "@/components/Time";
 import { count, money, number } from "@/text/format";
 import styles from "./CostTab.module.css";
-import { type Run, useProgress } from "./queries";
+import { type Run, useCosts, useProgress } from "./queries";
 
 type Resource = Schema<"RunResourceCost">;
 
@@ -20,11 +19,7 @@ const COST_STEP = "Cost Estimation";
 
 export function CostTab({ run }: { run: Run }): ReactNode {
   const { cost_change: change } = run;
-  const costs = useLoad(
-    ["resource-costs", run.id, run.approval_digest],
-    (api, signal) => api.get("/api/v1/runs/{id}/costs", { path: { id: run.id }, signal }),
-    { enabled: Boolean(change), immutable: true },
-  );
+  const costs = useCosts(run);
   if (!change) return <NoEstimate run={run} />;
   if (hasStatus(costs.error, 404)) {
     return (

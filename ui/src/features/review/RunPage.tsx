@@ -4,6 +4,7 @@ import { Link } from "@/components/Link";
 import { Page } from "@/components/Page";
 import { Tag } from "@/components/Status";
 import { Time } from "@/components/Time";
+import { COMMANDS, runMessage } from "@/features/runs/labels";
 import { RunStatus } from "@/features/runs/RunStatus";
 import { shortSha, words } from "@/text/format";
 import type { Run } from "./queries";
@@ -24,9 +25,10 @@ const TRIGGERS: Partial<Record<string, string>> = {
 export function RunPage({ run, children }: { run: Run; children: ReactNode }): ReactNode {
   const { path, can } = useUnit();
   const { pull_request: pullRequest, commit_sha: sha } = run;
+  const message = runMessage(run);
   return (
     <Page
-      title={`${run.workspace_name} · ${run.command === "drift" ? "drift check" : run.command}`}
+      title={`${run.workspace_name} · ${COMMANDS[run.command].toLowerCase()}`}
       crumbs={[
         ["Runs", path("runs")],
         [run.workspace_name, path(`workspaces/${run.workspace_id}`)],
@@ -64,7 +66,7 @@ export function RunPage({ run, children }: { run: Run; children: ReactNode }): R
           <p className="prose">
             {TRIGGERS[run.trigger_source] ?? words(run.trigger_source)}
             {run.triggered_by_name && ` by ${run.triggered_by_name}`} <Time at={run.created_at} />
-            {run.message && ` · ${run.message}`}
+            {message && ` · ${message}`}
           </p>
         </div>
       }

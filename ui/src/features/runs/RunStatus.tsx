@@ -3,10 +3,10 @@ import type { Schema } from "@/api/types";
 import type { IconName } from "@/components/Icon";
 import { Status, type Tone } from "@/components/Status";
 
-type Run = Pick<Schema<"Run">, "status" | "status_reason">;
+type Run = Pick<Schema<"Run">, "command" | "status" | "status_reason" | "has_changes">;
 type Look = [label: string, tone: Tone, icon?: IconName];
 
-const STATUSES: Record<Schema<"RunStatus">, Look> = {
+export const STATUSES: Record<Schema<"RunStatus">, Look> = {
   pending: ["Queued", "neutral", "clock"],
   running: ["Running", "info", "running"],
   planning: ["Planning", "info", "running"],
@@ -30,8 +30,16 @@ const REASONS: Partial<Record<Schema<"EndReason">, Look>> = {
   timed_out: ["Timed out", "danger"],
 };
 
+function lookOf({ command, status, status_reason: reason, has_changes }: Run): Look {
+  if (command === "drift" && reason === "no_changes") return ["No drift", "good"];
+  if (command === "drift" && status === "planned" && typeof has_changes === "boolean") {
+    return has_changes ? ["Drift found", "warning"] : ["No drift", "good"];
+  }
+  return (reason && REASONS[reason]) ?? STATUSES[status];
+}
+
 export function RunStatus({ run }: { run: Run }): ReactNode {
-  const [label, tone, icon] = (run.status_reason && REASONS[run.status_reason]) ?? STATUSES[run.status];
+  const [label, tone, icon] = lookOf(run);
   return (
     <Status tone={tone} icon={icon}>
       {label}

@@ -10,7 +10,8 @@ import { SelectFilter } from "@/components/Filters";
 import { Page } from "@/components/Page";
 import { WorkspaceFilter } from "@/features/workspaces/WorkspacePicker";
 import { pollRuns } from "./activity";
-import { COMMANDS, RunsTable, TRIGGERS } from "./RunsTable";
+import { COMMANDS, TRIGGERS } from "./labels";
+import { RunsTable } from "./RunsTable";
 import { StartRunButton } from "./StartRunButton";
 import { StatusFilter } from "./StatusFilter";
 

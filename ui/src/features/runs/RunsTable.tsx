@@ -8,31 +8,13 @@ import { Time } from "@/components/Time";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { shortSha, words } from "@/text/format";
 import { ChangeCounts } from "./ChangeCounts";
+import { COMMANDS, runTitle, TRIGGERS } from "./labels";
 import styles from "./Runs.module.css";
 import { RunStatus } from "./RunStatus";
 
 type Run = Schema<"Run">;
 
 const TITLE_MAX = 120;
-
-export const COMMANDS: Record<Schema<"RunCommand">, string> = {
-  plan: "Plan",
-  apply: "Apply",
-  destroy: "Destroy",
-  drift: "Drift check",
-};
-
-export const TRIGGERS: Record<string, string> = {
-  user: "Manual",
-  push: "Push",
-  pull_request: "Pull request",
-  schedule: "Schedule",
-  drift_scan: "Drift scan",
-  dependency: "Upstream workspace",
-  instance: "Service instance",
-  promotion: "Promotion",
-  repetition: "Repeated run",
-};
 
 export const RUN_COLUMNS = {
   run: { header: "Run", cell: (run) => <RunTitle run={run} /> },
@@ -96,11 +78,7 @@ function shorten(text: string): string {
 
 function RunTitle({ run }: { run: Run }): ReactNode {
   const { path } = useUnit();
-  const change = run.pull_request?.title || run.commit_subject;
-  // The message of a run that Git started only repeats its trigger.
-  const title = ["push", "pull_request"].includes(run.trigger_source)
-    ? change || run.message
-    : run.message || change;
+  const title = runTitle(run);
   return (
     <div className={styles.title}>
       <Link href={path(`runs/${run.id}`)}>{title ? shorten(title) : COMMANDS[run.command]}</Link>

@@ -11,9 +11,9 @@ import type { FormValues } from "@/components/formValues";
 import { Notice } from "@/components/Status";
 import { SuggestingField } from "@/features/workspaces/WorkspaceFields";
 import { WorkspacePicker } from "@/features/workspaces/WorkspacePicker";
+import { COMMANDS } from "./labels";
 import { RunOptions, runOptions } from "./RunOptions";
 import styles from "./Runs.module.css";
-import { COMMANDS } from "./RunsTable";
 import { RunVariables, runVariables } from "./RunVariables";
 
 type Command = Schema<"RunCommand">;

@@ -1,29 +1,17 @@
 import type { ReactNode } from "react";
 import { Button, Menu, MenuItem, MenuTrigger, Popover } from "react-aria-components";
-import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
 import menuStyles from "@/components/Dialog.module.css";
 import formStyles from "@/components/Form.module.css";
 import { Icon } from "@/components/Icon";
 import styles from "./Runs.module.css";
-
-const STATUSES: Record<Schema<"RunStatus">, string> = {
-  awaiting_approval: "Awaiting approval",
-  pending: "Queued",
-  running: "Running",
-  planning: "Planning",
-  applying: "Applying",
-  planned: "Planned",
-  applied: "Applied",
-  failed: "Failed",
-  cancelled: "Cancelled",
-};
+import { STATUSES } from "./RunStatus";
 
 /** Sets the URL's `status` parameter to a comma-separated list. */
 export function StatusFilter(): ReactNode {
   const [search, setSearch] = useSearch();
   const chosen = search.status?.split(",") ?? [];
-  const entries = Object.entries(STATUSES);
+  const entries = Object.entries(STATUSES).map(([status, [label]]) => [status, label] as const);
   const labels = entries.filter(([status]) => chosen.includes(status)).map(([, label]) => label);
   const text = labels.length > 2 ? `${labels.length} statuses` : labels.join(", ") || "Any status";
   return (

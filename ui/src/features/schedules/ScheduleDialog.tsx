@@ -4,14 +4,11 @@ import type { Schema } from "@/api/types";
 import { FormDialog } from "@/components/Dialog";
 import { Options, SelectField, TextField } from "@/components/Fields";
 import type { FormValues } from "@/components/formValues";
+import { COMMANDS } from "@/features/runs/labels";
 
 type Command = Schema<"ScheduledCommand">;
 
-export const COMMANDS: Record<Command, string> = {
-  drift: "Drift check",
-  plan: "Plan only",
-  destroy: "Destroy",
-};
+const SCHEDULED: Command[] = ["drift", "plan", "destroy"];
 
 interface Props {
   workspaceId: string;
@@ -45,7 +42,7 @@ export function ScheduleDialog({ workspaceId, schedule, onClose }: Props): React
       <SelectField
         name="command"
         label="Run"
-        options={Object.entries(COMMANDS)}
+        options={SCHEDULED.map((command) => [command, COMMANDS[command]])}
         defaultValue={schedule?.command}
         hint="Drift checks replace the business unit's drift interval. A destroy waits for approval."
       />

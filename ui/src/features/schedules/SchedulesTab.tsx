@@ -10,8 +10,9 @@ import { Section } from "@/components/Page";
 import { Status } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
+import { COMMANDS } from "@/features/runs/labels";
 import { commandName } from "@/features/workspace-details/commandName";
-import { COMMANDS, ScheduleDialog } from "./ScheduleDialog";
+import { ScheduleDialog } from "./ScheduleDialog";
 
 type Props = { schedule: Schema<"Schedule"> };
 

@@ -2,6 +2,7 @@ import type { ReactNode } from "react";
 import { useRead } from "@/api/queries";
 import { useUnit } from "@/app/user";
 import { Link } from "@/components/Link";
+import { runTitle } from "@/features/runs/labels";
 import { UserName } from "@/features/users/UserName";
 
 const RUNS_MAX = 100;
@@ -22,10 +23,11 @@ export function Author({ of: { workspace_id, run_id, created_by } }: { of: Writt
   );
   if (!run_id) return <UserName id={created_by} />;
   const run = runs.data?.items.find(({ id }) => id === run_id);
+  const author = created_by ?? run?.triggered_by;
   return (
     <>
-      <Link href={path(`runs/${run_id}`)}>{run?.message || run?.commit_subject || "View run"}</Link>
-      <div className="muted small">{created_by ? <UserName id={created_by} /> : run?.triggered_by_name}</div>
+      <Link href={path(`runs/${run_id}`)}>{(run && runTitle(run)) ?? "View run"}</Link>
+      <div className="muted small">{author && <UserName id={author} />}</div>
     </>
   );
 }

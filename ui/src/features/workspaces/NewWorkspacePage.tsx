@@ -8,7 +8,7 @@ import { SelectField } from "@/components/Fields";
 import { Form } from "@/components/Form";
 import type { FormValues } from "@/components/formValues";
 import { Link } from "@/components/Link";
-import { AdminPage } from "./AdminPage";
+import { AddWorkspacesPage } from "./AddWorkspacesPage";
 import { WorkspaceFields, workspaceValues } from "./WorkspaceFields";
 
 type Kind = Schema<"WorkspaceKind">;
@@ -23,7 +23,7 @@ export default function NewWorkspacePage(): ReactNode {
   }
 
   return (
-    <AdminPage
+    <AddWorkspacesPage
       title="New workspace"
       description={
         <p>
@@ -50,6 +50,6 @@ export default function NewWorkspacePage(): ReactNode {
         />
         <WorkspaceFields kind={kind} />
       </Form>
-    </AdminPage>
+    </AddWorkspacesPage>
   );
 }

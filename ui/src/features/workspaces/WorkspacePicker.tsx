@@ -1,10 +1,12 @@
 import { type ReactNode, useState } from "react";
 import { ComboBox, FieldError, Input, ListBox, ListBoxItem, Popover } from "react-aria-components";
 import { useRead } from "@/api/queries";
+import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
 import menuStyles from "@/components/Dialog.module.css";
 import { type ControlProps, Field, type FieldProps } from "@/components/Fields";
 import formStyles from "@/components/Form.module.css";
+import { useWorkspaceName } from "./names";
 
 const MATCHES_MAX = 20;
 
@@ -64,15 +66,18 @@ interface SearchProps {
 function Search({ id, label, placeholder, required, control, onChange }: SearchProps): ReactNode {
   // What the user has typed since the last choice.
   const [draft, setDraft] = useState<string>();
+  // The list reopens if the text changes after a choice, so the name must not wait for a request.
+  const [picked, setPicked] = useState<Schema<"Workspace">>();
   const [isFocused, setFocused] = useState(false);
   const matches = useRead(
     "/api/v1/workspaces",
     { query: { q: draft?.trim() || undefined, order: "name", limit: MATCHES_MAX } },
     { enabled: isFocused },
   );
-  const chosen = useRead("/api/v1/workspaces/{id}", { path: { id } }, { enabled: id !== "" });
+  const isPicked = picked?.id === id;
+  const found = useWorkspaceName(id, id !== "" && !isPicked);
   const items = matches.data?.items ?? [];
-  const name = (chosen.data ?? items.find((item) => item.id === id))?.name ?? (chosen.isError ? id : "");
+  const name = isPicked ? picked.name : (found.data ?? (found.isPending ? "" : id));
   return (
     <ComboBox
       className={formStyles.field}
@@ -92,6 +97,7 @@ function Search({ id, label, placeholder, required, control, onChange }: SearchP
       }}
       onSelectionChange={(key) => {
         setDraft(undefined);
+        setPicked(items.find((item) => item.id === key) ?? picked);
         if (String(key ?? "") !== id) onChange(String(key ?? ""));
       }}
     >

@@ -6,7 +6,7 @@ import { Link } from "@/components/Link";
 import { Status, Tag } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
-import { COMMANDS } from "@/features/runs/RunsTable";
+import { COMMANDS } from "@/features/runs/labels";
 import { RunStatus } from "@/features/runs/RunStatus";
 import { StartRunButton } from "@/features/runs/StartRunButton";
 import { number } from "@/text/format";

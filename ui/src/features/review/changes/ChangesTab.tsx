@@ -9,11 +9,12 @@ import { ActionButton } from "@/components/Dialog";
 import { downloadUrl } from "@/components/download";
 import { SearchFilter, SelectFilter } from "@/components/Filters";
 import { Notice } from "@/components/Status";
+import { RISKS } from "@/features/runs/labels";
 import { count, number } from "@/text/format";
 import { type Changes, hasPlan, type Run } from "../queries";
 import { ChangeList } from "./ChangeList";
 import styles from "./Changes.module.css";
-import { ACTIONS, RISKS } from "./looks";
+import { ACTIONS } from "./looks";
 
 /** A list this short starts with every row open. */
 const SHORT_LIST = 5;

@@ -1,5 +1,6 @@
 import type { Schema } from "@/api/types";
 import type { Tone } from "@/components/Status";
+import { DANGEROUS_RISKS, RISKS } from "@/features/runs/labels";
 import { words } from "@/text/format";
 
 type Change = Schema<"PlanChange">;
@@ -15,17 +16,6 @@ export const ACTIONS: Record<Schema<"PlanAction">, Look> = {
   read: ["←", "Read", "neutral"],
   no_op: ["→", "Import or move only", "neutral"],
   unknown: ["?", "Unrecognized", "danger"],
-};
-
-export const RISKS: Record<Schema<"RiskClass">, string> = {
-  stateful_destroy: "Destroys data",
-  iam_widening: "Widens permissions",
-  destroy: "Destroys",
-  replace: "Replaces",
-  in_place: "In place",
-  additive: "Additive",
-  tag_only: "Tags only",
-  no_op: "No effect",
 };
 
 const REASONS: Partial<Record<string, string>> = {
@@ -61,7 +51,7 @@ export function dangersOf({ action, risk }: Change): string[] {
 }
 
 export function isDangerous({ risk }: Change): boolean {
-  return risk.some((name) => ["stateful_destroy", "iam_widening", "destroy", "replace"].includes(name));
+  return risk.some((name) => DANGEROUS_RISKS.includes(name));
 }
 
 export function notesOf({ reason, import_id, previous_address, deposed, action }: Change): string[] {

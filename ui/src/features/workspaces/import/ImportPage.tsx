@@ -4,7 +4,7 @@ import { useLoad } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
 import { Await } from "@/components/Await";
-import { AdminPage } from "../AdminPage";
+import { AddWorkspacesPage } from "../AddWorkspacesPage";
 import { ChooseStep } from "./ChooseStep";
 import styles from "./Import.module.css";
 import { ResultStep } from "./ResultStep";
@@ -19,7 +19,7 @@ export default function ImportPage(): ReactNode {
   const [login, setLogin] = useState<Login>({});
   const step = result ? 2 : discovery ? 1 : 0;
   return (
-    <AdminPage
+    <AddWorkspacesPage
       title="Import from Git"
       description="Creates a workspace for each Terraform root module and Helm chart that you choose."
     >
@@ -39,7 +39,7 @@ export default function ImportPage(): ReactNode {
       ) : (
         <SourceStep onLogin={setLogin} />
       )}
-    </AdminPage>
+    </AddWorkspacesPage>
   );
 }
 

@@ -10,7 +10,7 @@ interface Props {
 }
 
 /** A page that adds workspaces, which only admins can do. */
-export function AdminPage({ title, description, children }: Props): ReactNode {
+export function AddWorkspacesPage({ title, description, children }: Props): ReactNode {
   const { can, path } = useUnit();
   return (
     <Page title={title} description={description} crumbs={[["Workspaces", path("workspaces")]]}>

@@ -1,0 +1,50 @@
+// The words for runs, shared by all pages.
+
+import type { Schema } from "@/api/types";
+import { capitalize } from "@/text/format";
+
+type Run = Pick<Schema<"Run">, "trigger_source" | "message" | "commit_subject" | "pull_request">;
+
+export const COMMANDS: Record<Schema<"RunCommand">, string> = {
+  plan: "Plan",
+  apply: "Apply",
+  destroy: "Destroy",
+  drift: "Drift check",
+};
+
+export const TRIGGERS: Record<string, string> = {
+  user: "Manual",
+  push: "Push",
+  pull_request: "Pull request",
+  schedule: "Schedule",
+  drift_scan: "Drift scan",
+  dependency: "Upstream workspace",
+  instance: "Service instance",
+  promotion: "Promotion",
+  repetition: "Repeated run",
+};
+
+export const RISKS: Record<Schema<"RiskClass">, string> = {
+  stateful_destroy: "Destroys data",
+  iam_widening: "Widens permissions",
+  destroy: "Destroys",
+  replace: "Replaces",
+  in_place: "In place",
+  additive: "Additive",
+  tag_only: "Tags only",
+  no_op: "No effect",
+};
+
+export const DANGEROUS_RISKS: Schema<"RiskClass">[] = ["stateful_destroy", "iam_widening", "destroy", "replace"];
+
+/** The message, unless it only repeats the trigger. Messages that the server writes are put into English. */
+export function runMessage({ trigger_source: trigger, message }: Run): string | undefined {
+  if (!message || trigger === "push" || trigger === "pull_request") return undefined;
+  if (trigger === "instance") return capitalize(message.replace(/^instance_(\w+) of /, "$1 "));
+  return trigger === "schedule" ? message.replace(/^schedule /, "Schedule: ") : message;
+}
+
+/** What a run is about, if anything says so. */
+export function runTitle(run: Run): string | undefined {
+  return runMessage(run) || run.pull_request?.title || run.commit_subject || capitalize(run.message ?? "") || undefined;
+}
