@@ -3,8 +3,7 @@ import { resolve } from "node:path";
 import type { Page } from "@playwright/test";
 import { data, expect, type Schemas, signIn, test, waitFor } from "./harness";
 import { inspect } from "./inspect";
-
-const MARKUP = "<img src=x onerror=alert(1)>";
+import { MARKUP } from "./page";
 
 const fact = (page: Page, label: string) => page.locator(`dt:text-is("${label}") + dd`);
 

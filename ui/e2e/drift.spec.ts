@@ -1,7 +1,6 @@
 import { anyVersion, expect, patchObject, signIn, test } from "./harness";
 import { inspect } from "./inspect";
-
-const MARKUP = "<img src=x onerror=alert(1)>";
+import { MARKUP } from "./page";
 
 test("an operator finds a manual change, and sees when the result becomes stale", async ({
   page,

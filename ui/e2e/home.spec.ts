@@ -1,7 +1,6 @@
 import { data, expect, signIn, test } from "./harness";
 import { inspect } from "./inspect";
-
-const MARKUP = "<img src=x onerror=alert(1)>";
+import { MARKUP } from "./page";
 
 test("home lists what needs attention, and a viewer can filter the runs", async ({ page, seeded }) => {
   await signIn(page, seeded.users.viewer);

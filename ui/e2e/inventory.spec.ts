@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { type Api, apiAs, data, expect, signIn, test as base } from "./harness";
 import { startFakeAws } from "./harness/fake-aws";
 import { inspect } from "./inspect";
+import { MARKUP } from "./page";
 
 const ACCOUNT = "123456789012";
-const MARKUP = "<img src=x onerror=alert(1)>";
 const queue = (name: string) => `arn:aws:sqs:eu-west-1:${ACCOUNT}:${name}`;
 const DEBUG_LOGS = `arn:aws:logs:eu-west-1:${ACCOUNT}:log-group:/shop/debug`;
 const DATABASE = `arn:aws:rds:eu-west-1:${ACCOUNT}:db:reports`;
@@ -36,7 +36,9 @@ const test = base.extend<{ aws: Awaited<ReturnType<typeof startFakeAws>> }>({
 async function createShop(url: string, api: Api, repositoryUrl: string): Promise<void> {
   const place = { aws_account_id: ACCOUNT, region: "eu-west-1" };
   const body = { name: "shop", environment: "dev", repo_url: repositoryUrl, ...place };
-  const { id } = await data(api.POST("/api/v1/workspaces", { body: { ...body, state_writes: "runs_and_people" } }));
+  const { id } = await data(
+    api.POST("/api/v1/workspaces", { body: { ...body, state_writes: "runs_and_people" } }),
+  );
   const key = await data(api.POST("/api/v1/api-keys", { body: { name: "state", capability: "admin" } }));
   const resources = ["orders", "refunds"].map((name) => ({
     mode: "managed",

@@ -1,7 +1,6 @@
 import { expect, signIn, test } from "./harness";
 import { inspect } from "./inspect";
-
-const MARKUP = "<img src=x onerror=alert(1)>";
+import { MARKUP } from "./page";
 
 const POLICY = `package sizes
 

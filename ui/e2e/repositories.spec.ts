@@ -3,8 +3,7 @@ import type { Page } from "@playwright/test";
 import { byId, data, expect, signIn, stacks, test, waitFor } from "./harness";
 import { withGitea } from "./harness/gitea";
 import { inspect } from "./inspect";
-
-const MARKUP = "<img src=x onerror=alert(1)>";
+import { MARKUP } from "./page";
 
 async function choose(page: Page, action: string): Promise<void> {
   await page

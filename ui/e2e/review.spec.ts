@@ -1,4 +1,4 @@
-import type { Locator, Page } from "@playwright/test";
+import type { Page } from "@playwright/test";
 import {
   anyVersion,
   byId,
@@ -13,8 +13,8 @@ import {
   waitForRun,
 } from "./harness";
 import { inspect } from "./inspect";
+import { MARKUP, button } from "./page";
 
-const MARKUP = "<img src=x onerror=alert(1)>";
 const NO_PUBLIC = `package no_public
 import rego.v1
 deny contains {"msg": "Reachable from the internet", "resource": change.address} if {
@@ -23,7 +23,6 @@ deny contains {"msg": "Reachable from the internet", "resource": change.address}
 }`;
 
 const region = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
-const button = (within: Page | Locator, name: string) => within.getByRole("button", { name, exact: true });
 const row = (page: Page, address: string) =>
   page
     .getByRole("listitem")

@@ -13,11 +13,9 @@ import {
   waitForRun,
 } from "./harness";
 import { inspect } from "./inspect";
-
-const MARKUP = "<img src=x onerror=alert(1)>";
+import { MARKUP, openTab } from "./page";
 
 const panel = (page: Page) => page.getByRole("tabpanel");
-const openTab = (page: Page, name: string) => page.getByRole("tab", { name }).click();
 
 /** A configuration whose "Before Plan" step runs a shell script. */
 const withScript = (script: string) => ({

@@ -7,10 +7,8 @@ import { join } from "node:path";
 import type { Page } from "@playwright/test";
 import { apiAs, expect, orderInstance, signIn, test as base } from "./harness";
 import { inspect } from "./inspect";
+import { MARKUP, button } from "./page";
 
-const MARKUP = "<img src=x onerror=alert(1)>";
-
-const button = (page: Page, name: string | RegExp) => page.getByRole("button", { name, exact: true });
 const openTab = (page: Page, name: string) => page.getByRole("tab", { name, exact: true }).click();
 const lastEvent = (page: Page) => page.getByRole("table", { name: "Events" }).getByRole("row").nth(1);
 

@@ -5,8 +5,7 @@ import { text } from "node:stream/consumers";
 import type { Page } from "@playwright/test";
 import { byId, data, expect, signIn, startRun, submitSignIn, test as base } from "./harness";
 import { inspect } from "./inspect";
-
-const MARKUP = "<img src=x onerror=alert(1)>";
+import { dialog, field, MARKUP, row, submit } from "./page";
 
 type Received = { headers: IncomingHttpHeaders; body: string };
 type Endpoint = {
@@ -33,10 +32,7 @@ const test = base.extend<{ endpoint: Endpoint }>({
   },
 });
 
-const dialog = (page: Page) => page.getByRole("dialog");
-const field = (page: Page, label: string) => dialog(page).getByLabel(label, { exact: true });
 const press = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).last().click();
-const row = (page: Page, hasText: string) => page.getByRole("row").filter({ hasText });
 const sections = (page: Page) => page.getByRole("navigation", { name: "Settings" }).getByRole("link");
 
 async function open(page: Page, section: string) {
@@ -53,16 +49,10 @@ async function choose(page: Page, subject: string, action: string) {
   await page.getByRole("menuitem", { name: action, exact: true }).click();
 }
 
-/** Presses the button that ends the open dialog. */
-async function finish(page: Page, name: string) {
-  await dialog(page).getByRole("button", { name, exact: true }).click();
-  await expect(dialog(page)).toHaveCount(0);
-}
-
 async function oneTimeSecret(page: Page): Promise<string> {
   await expect(dialog(page)).toContainText("It is not shown again");
   const secret = await dialog(page).locator("pre").innerText();
-  await finish(page, "Done");
+  await submit(page, "Done");
   await expect(page.getByText(secret)).toHaveCount(0);
   return secret;
 }
@@ -135,7 +125,7 @@ test("an API key works within its scope until it is replaced or revoked", async 
   await expect(row(page, "Rotated")).toBeVisible();
 
   await choose(page, MARKUP, "Revoke");
-  await finish(page, "Revoke");
+  await submit(page, "Revoke");
   await expect(row(page, "Revoked")).toBeVisible();
   expect(await statuses(second, third)).toEqual([401, 200]);
   await inspect(page, "settings-api-keys");
@@ -151,11 +141,11 @@ test("an API key works within its scope until it is replaced or revoked", async 
   });
   await press(page, "Create rule");
   await expect(dialog(page)).toContainText("/api/v1/auth/ci-token");
-  await finish(page, "Done");
+  await submit(page, "Done");
   await expect(row(page, "environment=prod")).toBeVisible();
   await inspect(page, "settings-ci-trust");
   await choose(page, "main", "Delete");
-  await finish(page, "Delete");
+  await submit(page, "Delete");
   await expect(page.getByText("No CI trust rules")).toBeVisible();
 });
 
@@ -172,18 +162,18 @@ test("a webhook is set up and tested, and a failed delivery is replayed", async 
   await press(page, "Save");
   await expect(field(page, "Signing secret")).toHaveAccessibleDescription(/Must be at least 16/);
   await fill(page, { "Signing secret": "a-signing-secret-1234" });
-  await finish(page, "Save");
+  await submit(page, "Save");
 
   // An edit that leaves the secrets empty keeps them.
   await webhook.getByRole("button", { name: "Edit" }).click();
   await field(page, "Applied").uncheck();
   await inspect(page, "settings-integration-dialog", { filled: false });
-  await finish(page, "Save");
+  await submit(page, "Save");
   await expect(webhook).toContainText("••••••••1234");
   await expect(webhook).not.toContainText("Applied");
   await webhook.getByRole("button", { name: "Test" }).click();
   await expect(dialog(page)).toContainText("Test passed");
-  await finish(page, "Done");
+  await submit(page, "Done");
   expect(endpoint.received).toMatchObject([
     { headers: { "x-plumbline-signature": expect.stringMatching(/^v1=/) } },
   ]);
@@ -191,10 +181,10 @@ test("a webhook is set up and tested, and a failed delivery is replayed", async 
 
   await webhook.getByRole("button", { name: "Edit" }).click();
   await field(page, "Remove the stored signing secret").check();
-  await finish(page, "Save");
+  await submit(page, "Save");
   await choose(page, "Notification webhook", "History");
   await expect(row(page, "Secret deleted")).toContainText("Example Admin");
-  await finish(page, "Close");
+  await submit(page, "Close");
 
   endpoint.respond = () => [410];
   const run = await startRun(unit.operator.api, (await unit.workspace()).id, { command: "plan" });
@@ -212,11 +202,11 @@ test("a webhook is set up and tested, and a failed delivery is replayed", async 
   await expect(dialog(page)).toContainText("Done");
   await inspect(page, "settings-task-dialog", { filled: false });
   expect(JSON.parse(endpoint.received.at(-1)?.body ?? "")).toMatchObject({ event: "cancelled" });
-  await finish(page, "Close");
+  await submit(page, "Close");
 
   await open(page, "Integrations");
   await choose(page, "Notification webhook", "Reset");
-  await finish(page, "Reset");
+  await submit(page, "Reset");
   await expect(webhook).toContainText("Not configured");
 });
 
@@ -249,23 +239,23 @@ test("an invited member sets a password, signs in and is managed", async ({
 
   await choose(page, member.email, "Change role");
   await field(page, "Role").selectOption("operator");
-  await finish(page, "Save");
+  await submit(page, "Save");
   await invited.goto(unit.path("settings/integrations"));
   await expect(invited.getByText("dev,staging,prod")).toBeVisible();
   await expect(invited.getByRole("button", { name: /Edit|Set up/ })).toHaveCount(0);
 
   await choose(page, member.email, "End sessions");
   await press(page, "End sessions");
-  await finish(page, "Done");
+  await submit(page, "Done");
   await invited.reload();
   await expect(invited.getByRole("button", { name: "Sign in", exact: true })).toBeVisible();
   await invited.close();
 
   await choose(page, member.email, "Disable");
-  await finish(page, "Disable");
+  await submit(page, "Disable");
   await expect(row(page, MARKUP)).toContainText("Disabled");
   await choose(page, member.email, "Remove from business unit");
-  await finish(page, "Remove");
+  await submit(page, "Remove");
   await expect(row(page, MARKUP)).toHaveCount(0);
 });
 
@@ -280,17 +270,17 @@ test("a cluster and a Git credential are added, tested and removed", async ({
   await press(page, "Register cluster");
   await fill(page, { Name: MARKUP, Kubeconfig: installation.kubeconfig });
   await press(page, "Register");
-  await finish(page, "Done");
+  await submit(page, "Done");
   await choose(page, MARKUP, "Edit");
   await fill(page, { Name: "production", Description: MARKUP });
-  await finish(page, "Save");
+  await submit(page, "Save");
   await inspect(page, "settings-clusters");
   await press(page, "Test production");
   await expect(dialog(page)).toContainText(/Test passed.*Kubernetes version/);
   await inspect(page, "settings-test-dialog", { filled: false });
-  await finish(page, "Done");
+  await submit(page, "Done");
   await choose(page, "production", "Remove");
-  await finish(page, "Remove");
+  await submit(page, "Remove");
   await expect(page.getByText("No clusters")).toBeVisible();
 
   const repository = `${endpoint.url}/acme/infra.git`;
@@ -303,24 +293,24 @@ test("a cluster and a Git credential are added, tested and removed", async ({
     "Path prefix": "other",
     "Token or password": "an-example-token-5678",
   });
-  await finish(page, "Add credential");
+  await submit(page, "Add credential");
   await choose(page, "forge", "Edit");
   await fill(page, { "Path prefix": "" });
-  await finish(page, "Save");
+  await submit(page, "Save");
   await press(page, "Test forge");
   await fill(page, { "Repository URL": repository });
   await press(page, "Test");
   await expect(dialog(page)).toContainText("Test failed");
-  await finish(page, "Done");
+  await submit(page, "Done");
   await inspect(page, "settings-git");
 
   await unit.workspace({ name: "network", repo_url: repository });
   await page.getByRole("link", { name: "forge" }).click();
   await expect(dialog(page)).toContainText(/••••••••5678.*Used by 1 workspace/);
-  await finish(page, "Close");
+  await submit(page, "Close");
   await choose(page, "forge", "Delete");
   await dialog(page).getByRole("checkbox").check();
-  await finish(page, "Delete");
+  await submit(page, "Delete");
   await expect(page.getByText("No Git credentials")).toBeVisible();
 });
 
@@ -329,12 +319,12 @@ test("an admin freezes changes and records that in the changelog", async ({ page
   await page.goto(unit.path("settings/freeze"));
   await press(page, "Freeze changes");
   await fill(page, { Reason: `Quarter close ${MARKUP}` });
-  await finish(page, "Freeze");
+  await submit(page, "Freeze");
   await expect(page.getByRole("region", { name: "Current freeze" })).toContainText(MARKUP);
   await expect(page.getByText("Changes are frozen")).toBeVisible();
   await inspect(page, "settings-freeze");
   await press(page, "End freeze");
-  await finish(page, "End freeze");
+  await submit(page, "End freeze");
   await expect(page.getByText("Not frozen")).toBeVisible();
 
   await open(page, "Changelog");
@@ -344,14 +334,14 @@ test("an admin freezes changes and records that in the changelog", async ({ page
     Description: "Changes were frozen\nfor the quarter close.",
     Date: "2026-03-31",
   });
-  await finish(page, "Add entry");
+  await submit(page, "Add entry");
   await row(page, "2026-03-31").getByText("Description").click();
   await inspect(page, "settings-changelog");
   await press(page, "Sync pull requests");
   await expect(dialog(page)).toContainText("No repository is connected");
-  await finish(page, "Close");
+  await submit(page, "Close");
   await choose(page, MARKUP, "Delete");
-  await finish(page, "Delete");
+  await submit(page, "Delete");
   await expect(page.getByText("No changelog entries")).toBeVisible();
 });
 
@@ -382,10 +372,10 @@ test("an AWS account is registered, tested and edited", async ({ page, startEmpt
   await press(page, "Register");
   await expect(dialog(page)).toContainText("sts:ExternalId");
   await inspect(page, "settings-account-dialog", { filled: false });
-  await finish(page, "Done");
+  await submit(page, "Done");
   await press(page, "Test payments");
   await expect(dialog(page)).toContainText(/Test failed.*not authorized/);
-  await finish(page, "Done");
+  await submit(page, "Done");
 
   await choose(page, "payments", "Edit");
   await field(page, "Authentication").selectOption("Access keys");
@@ -393,11 +383,11 @@ test("an AWS account is registered, tested and edited", async ({ page, startEmpt
   await dialog(page).getByText("State bucket").click();
   await fill(page, { "S3 bucket": "acme-states" });
   await inspect(page, "settings-account-form", { filled: false });
-  await finish(page, "Save");
+  await submit(page, "Save");
   await expect(row(page, "payments")).toContainText("acme-states");
   await press(page, "Test payments");
   await expect(dialog(page)).toContainText(new RegExp(`Test passed.*${user}`));
-  await finish(page, "Done");
+  await submit(page, "Done");
   await inspect(page, "settings-accounts");
 
   await press(page, "Register Azure subscription");
@@ -410,14 +400,14 @@ test("an AWS account is registered, tested and edited", async ({ page, startEmpt
   });
   await press(page, "Register");
   await expect(dialog(page).locator("[aria-invalid=true]")).toHaveAccessibleDescription(/UUID/);
-  await finish(page, "Cancel");
+  await submit(page, "Cancel");
   await press(page, "Register GCP project");
   await fill(page, { "Project ID": "example-project", Name: "a", "Key file": "{}" });
   await press(page, "Register");
   await expect(field(page, "Key file")).toHaveAttribute("aria-invalid", "true");
-  await finish(page, "Cancel");
+  await submit(page, "Cancel");
 
   await choose(page, "payments", "Remove");
-  await finish(page, "Remove");
+  await submit(page, "Remove");
   await expect(page.getByText("No AWS accounts")).toBeVisible();
 });

@@ -1,21 +1,8 @@
 import { readFile } from "node:fs/promises";
-import type { Locator, Page } from "@playwright/test";
+import type { Page } from "@playwright/test";
 import { anyVersion, byId, data, expect, signIn, stacks, test } from "./harness";
 import { inspect } from "./inspect";
-
-const MARKUP = "<img src=x onerror=alert(1)>";
-
-type Scope = Page | Locator;
-const button = (scope: Scope, name: string) => scope.getByRole("button", { name, exact: true });
-const field = (page: Page, name: string) => page.getByRole("dialog").getByLabel(name, { exact: true });
-const row = (scope: Scope, text: string | RegExp) => scope.getByRole("row").filter({ hasText: text });
-const openTab = (page: Page, name: string) => page.getByRole("tab", { name }).click();
-
-/** Presses a button of the open dialog and waits until the dialog closes. */
-async function submit(page: Page, name: string): Promise<void> {
-  await button(page.getByRole("dialog"), name).click();
-  await expect(page.getByRole("dialog")).toHaveCount(0);
-}
+import { button, field, MARKUP, openTab, row, submit } from "./page";
 
 async function choose(page: Page, object: string, action: string): Promise<void> {
   await button(page, `Actions for ${object}`).click();

@@ -1,7 +1,6 @@
 import { byId, data, expect, getRun, signIn, stacks, test, waitForRun } from "./harness";
 import { inspect } from "./inspect";
-
-const MARKUP = "<img src=x onerror=alert(1)>";
+import { MARKUP } from "./page";
 
 test("a viewer finds workspaces by filter and by location", async ({ page, seeded }) => {
   await signIn(page, seeded.users.viewer);

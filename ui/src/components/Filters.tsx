@@ -2,6 +2,7 @@
 
 import { type ReactNode, useEffect, useEffectEvent, useState } from "react";
 import { useSearch } from "@/app/location";
+import { Button } from "./Button";
 import { type Option, Options } from "./Fields";
 import styles from "./Form.module.css";
 
@@ -57,5 +58,16 @@ export function SelectFilter({
     >
       <Options options={[["", any], ...options]} current={search[name]} />
     </select>
+  );
+}
+
+/** Removes all parameters except those that are not filters. */
+export function ClearFilters({ keep = [] }: { keep?: string[] }): ReactNode {
+  const [search, setSearch] = useSearch();
+  const kept = Object.fromEntries(keep.map((name) => [name, search[name]]));
+  return (
+    <Button variant="quiet" onPress={() => setSearch(kept, { clear: true })}>
+      Clear filters
+    </Button>
   );
 }

@@ -2,6 +2,7 @@ import { createContext, type FormEvent, type ReactNode, useEffect, useRef, useSt
 import { useAction } from "@/api/actions";
 import { ApiError, hasStatus } from "@/api/errors";
 import type { Version } from "@/api/types";
+import { capitalize } from "@/text/format";
 import { ErrorNotice } from "./Await";
 import { Button } from "./Button";
 import styles from "./Form.module.css";
@@ -131,5 +132,5 @@ function fieldErrorOf(error: unknown, form: HTMLFormElement): { name: string; me
   if (!name) return undefined;
   const prefix = [`${name}: `, `\`${name}\`: `].find((prefix) => message.startsWith(prefix));
   const reason = message.slice(prefix?.length);
-  return { name, message: reason.charAt(0).toUpperCase() + reason.slice(1) };
+  return { name, message: capitalize(reason) };
 }

@@ -3,7 +3,7 @@ import { Tabs as AriaTabs, Tab, TabList, TabPanel } from "react-aria-components"
 import { useSearch } from "@/app/location";
 import styles from "./Tabs.module.css";
 
-export interface TabItem {
+interface TabItem {
   id: string;
   label: string;
   badge?: ReactNode;

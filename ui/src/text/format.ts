@@ -25,7 +25,7 @@ export function sentence(text: string): string {
 
 /** A message of the server without what follows its first sentence, which is usually advice for the CLI. */
 export function firstSentence(text: string | null | undefined): string | undefined {
-  return text ? capitalize(text.split(/\. |\n|; (?=[^.;]*`plumb )/, 1).join("")) : undefined;
+  return text ? capitalize(text.split(/\. |\n/, 1).join("")) : undefined;
 }
 
 export function money(amount: number, currency: string, { signed = false } = {}): string {

@@ -4,7 +4,7 @@ import { useSearch } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { Button } from "@/components/Button";
-import { SelectFilter } from "@/components/Filters";
+import { ClearFilters, SelectFilter } from "@/components/Filters";
 import formStyles from "@/components/Form.module.css";
 import { Page } from "@/components/Page";
 import { LoadMore } from "@/components/Table";
@@ -57,11 +57,7 @@ export default function AuditPage(): ReactNode {
         </div>
         {chip("run_id", "Run", run_id)}
         {chip("resource_id", "Object", resource_id)}
-        {isFiltered && (
-          <Button variant="quiet" onPress={() => setSearch({}, { clear: true })}>
-            Clear filters
-          </Button>
-        )}
+        {isFiltered && <ClearFilters />}
       </div>
       <Await query={entries}>
         {(rows) =>

@@ -37,16 +37,13 @@ export function DriftTable(): ReactNode {
     <Section
       title="Workspaces"
       actions={
-        <SelectFilter
-          name="status"
-          label="Result"
-          options={FILTERS.map(([id, label]) => [id, label])}
-        />
+        <SelectFilter name="status" label="Result" options={FILTERS.map(([id, label]) => [id, label])} />
       }
     >
       <Await query={query}>
         {({ pages }) => {
-          const rows = pages.flatMap((page) => page.by_workspace)
+          const rows = pages
+            .flatMap((page) => page.by_workspace)
             .sort((a, b) => urgency(a) - urgency(b) || a.workspace_name.localeCompare(b.workspace_name));
           return (
             <>
@@ -62,9 +59,7 @@ export function DriftTable(): ReactNode {
                   <Button isPending={query.isFetchingNextPage} onPress={() => query.fetchNextPage()}>
                     Load more
                   </Button>
-                  <span className="muted">
-                    Showing the newest {number(rows.length)}.
-                  </span>
+                  <span className="muted">Showing the newest {number(rows.length)}.</span>
                 </div>
               )}
             </>

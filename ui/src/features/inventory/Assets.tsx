@@ -4,9 +4,8 @@ import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { Empty } from "@/components/Await";
-import { Button } from "@/components/Button";
 import { DialogButton } from "@/components/Dialog";
-import { SearchFilter, SelectFilter } from "@/components/Filters";
+import { ClearFilters, SearchFilter, SelectFilter } from "@/components/Filters";
 import { Menu } from "@/components/Menu";
 import { PagedTable } from "@/components/Table";
 import { None } from "@/components/Time";
@@ -154,7 +153,7 @@ export function Assets({ summary }: { summary: Summary }): ReactNode {
 }
 
 function Filters({ facets, isFiltered }: { facets: Summary["facets"]; isFiltered: boolean }): ReactNode {
-  const [search, setSearch] = useSearch();
+  const [search] = useSearch();
   return (
     <div className={`row ${styles.filters}`} role="search">
       <SearchFilter label="Search ID, name or address" />
@@ -171,11 +170,7 @@ function Filters({ facets, isFiltered }: { facets: Summary["facets"]; isFiltered
       <SelectFilter name="region" label="Region" options={facets.regions} />
       <SelectFilter name="asset_type" label="Type" options={facets.asset_types} />
       <WorkspaceFilter />
-      {isFiltered && (
-        <Button variant="quiet" onPress={() => setSearch({ tab: "assets" }, { clear: true })}>
-          Clear filters
-        </Button>
-      )}
+      {isFiltered && <ClearFilters keep={["tab"]} />}
     </div>
   );
 }

@@ -52,7 +52,13 @@ function BarTable({ rows, dimension: { label, filter } }: { rows: Row[]; dimensi
   const largest = Math.max(1, ...rows.map((row) => row.total));
   // Assets without a value cannot be filtered for.
   const link = ({ value }: Row, text: ReactNode, status?: string) =>
-    value ? <Link href={unit.path("inventory", { tab: "assets", iac_status: status, [filter]: value })}>{text}</Link> : text;
+    value ? (
+      <Link href={unit.path("inventory", { tab: "assets", iac_status: status, [filter]: value })}>
+        {text}
+      </Link>
+    ) : (
+      text
+    );
   const classes = (Object.keys(CLASSES) as Schema<"IacStatus">[]).filter((status) =>
     rows.some((row) => row.counts[status] > 0),
   );
@@ -69,10 +75,12 @@ function BarTable({ rows, dimension: { label, filter } }: { rows: Row[]; dimensi
           cell: (row) => (
             <div className={styles.bar}>
               <span>{number(row.total)}</span>
-              <Bar
-                parts={classParts(unit, row.counts, { [filter]: row.value ?? undefined })}
-                scale={row.total / largest}
-              />
+              {row.value && (
+                <Bar
+                  parts={classParts(unit, row.counts, { [filter]: row.value })}
+                  scale={row.total / largest}
+                />
+              )}
             </div>
           ),
         },

@@ -102,7 +102,7 @@ function RunChooser({
         }
         columns={[
           { header: "Workspace", cell: (run) => run.workspace_name },
-          { header: "Change", secondary: true, cell: runTitle },
+          { header: "Change", secondary: true, cell: (run) => runTitle(run) },
           { header: "Status", secondary: true, cell: (run) => <RunStatus run={run} /> },
           { header: "Started", cell: (run) => <Time at={run.created_at} /> },
           {

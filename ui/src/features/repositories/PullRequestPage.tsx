@@ -12,7 +12,7 @@ import { pollRuns } from "@/features/runs/activity";
 import { ChangeCounts } from "@/features/runs/ChangeCounts";
 import { RunStatus } from "@/features/runs/RunStatus";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
-import { money, number, shortSha } from "@/text/format";
+import { money, shortSha } from "@/text/format";
 import { PullRequestStatus } from "./PullRequests";
 
 type PullRequest = Schema<"PullRequest">;
@@ -91,7 +91,11 @@ function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
     { poll: (page) => pollRuns(page?.items) },
   );
   const summary = (id: string) => (
-    <RunSummary id={id} listed={runs.data?.items.find((run) => run.id === id)} isListLoading={runs.isPending} />
+    <RunSummary
+      id={id}
+      listed={runs.data?.items.find((run) => run.id === id)}
+      isListLoading={runs.isPending}
+    />
   );
   const isOpen = pull.status === "open";
   return (
@@ -127,17 +131,12 @@ function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
           },
           {
             header: "Plan",
-            cell: ({ plan_run_id: id }) =>
-              id ? summary(id) : <span className="muted">Not planned</span>,
+            cell: ({ plan_run_id: id }) => (id ? summary(id) : <span className="muted">Not planned</span>),
           },
           {
             header: "Apply",
             cell: ({ apply_run_id: id, apply_mode: mode }) =>
-              id ? (
-                summary(id)
-              ) : (
-                <span className="muted">{isOpen ? APPLY_MODES[mode] : "No run"}</span>
-              ),
+              id ? summary(id) : <span className="muted">{isOpen ? APPLY_MODES[mode] : "No run"}</span>,
           },
         ]}
       />

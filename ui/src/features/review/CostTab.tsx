@@ -1,20 +1,19 @@
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import { hasStatus } from "@/api/errors";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
-import { Button, LinkButton } from "@/components/Button";
+import { LinkButton } from "@/components/Button";
 import { Link } from "@/components/Link";
 import { Notice } from "@/components/Status";
-import { Table } from "@/components/Table";
+import { LongTable } from "@/components/Table";
 import { None } from "@/components/Time";
-import { count, money, number } from "@/text/format";
+import { count, money } from "@/text/format";
 import styles from "./CostTab.module.css";
 import { type Run, useCosts, useProgress } from "./queries";
 
 type Resource = Schema<"RunResourceCost">;
 
-const PAGE_ROWS = 100;
 const COST_STEP = "Cost Estimation";
 
 export function CostTab({ run }: { run: Run }): ReactNode {
@@ -75,63 +74,52 @@ function Resources({
   currency: string;
 }): ReactNode {
   const unit = useUnit();
-  const [limit, setLimit] = useState(PAGE_ROWS);
   // A change of unknown size could be the largest.
   const weight = ({ monthly_change }: Resource) => Math.abs(monthly_change ?? Number.MAX_VALUE);
-  const rows = resources
-    .toSorted((a, b) => weight(b) - weight(a) || (b.monthly_after ?? 0) - (a.monthly_after ?? 0))
-    .slice(0, limit);
+  const rows = resources.toSorted(
+    (a, b) => weight(b) - weight(a) || (b.monthly_after ?? 0) - (a.monthly_after ?? 0),
+  );
   const amount = (value: number | null | undefined, signed = false) => (
     <span className="nowrap">
       {typeof value === "number" ? money(value, currency, { signed }) : "Unknown"}
     </span>
   );
   return (
-    <>
-      <Table
-        label="Monthly cost by resource"
-        rows={rows}
-        rowKey={(_, index) => index}
-        empty={<Empty title="No resource in this plan has a cost" />}
-        columns={[
-          {
-            header: "Resource",
-            cell: ({ address, monthly_change, reason, remarks }) => (
-              <>
-                <code className="prose">
-                  {monthly_change === 0 ? (
-                    address
-                  ) : (
-                    <Link href={unit.path(`runs/${run.id}`, { tab: "changes", q: address })}>{address}</Link>
-                  )}
-                </code>
-                {[...(reason ? [`No price: ${reason}`] : []), ...remarks].map((note, index) => (
-                  <div key={index} className="muted small prose">
-                    {note}
-                  </div>
-                ))}
-              </>
-            ),
-          },
-          { header: "Before", align: "end", secondary: true, cell: (row) => amount(row.monthly_before) },
-          { header: "After", align: "end", cell: (row) => amount(row.monthly_after) },
-          {
-            header: "Change",
-            align: "end",
-            cell: (row) =>
-              row.monthly_change === 0 ? <None /> : <strong>{amount(row.monthly_change, true)}</strong>,
-          },
-        ]}
-      />
-      {limit < resources.length && (
-        <div className="row">
-          <Button onPress={() => setLimit(limit + PAGE_ROWS)}>Show more</Button>
-          <span className="muted">
-            Showing the {number(limit)} largest changes of {count(resources.length, "resource")}.
-          </span>
-        </div>
-      )}
-    </>
+    <LongTable
+      label="Monthly cost by resource"
+      rows={rows}
+      rowKey={(_, index) => index}
+      empty={<Empty title="No resource in this plan has a cost" />}
+      columns={[
+        {
+          header: "Resource",
+          cell: ({ address, monthly_change, reason, remarks }) => (
+            <>
+              <code className="prose">
+                {monthly_change === 0 ? (
+                  address
+                ) : (
+                  <Link href={unit.path(`runs/${run.id}`, { tab: "changes", q: address })}>{address}</Link>
+                )}
+              </code>
+              {[...(reason ? [`No price: ${reason}`] : []), ...remarks].map((note, index) => (
+                <div key={index} className="muted small prose">
+                  {note}
+                </div>
+              ))}
+            </>
+          ),
+        },
+        { header: "Before", align: "end", secondary: true, cell: (row) => amount(row.monthly_before) },
+        { header: "After", align: "end", cell: (row) => amount(row.monthly_after) },
+        {
+          header: "Change",
+          align: "end",
+          cell: (row) =>
+            row.monthly_change === 0 ? <None /> : <strong>{amount(row.monthly_change, true)}</strong>,
+        },
+      ]}
+    />
   );
 }
 

@@ -7,7 +7,7 @@ import { Notice, Status, Tag } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { Time } from "@/components/Time";
 import { revealHidden } from "@/text/diff";
-import { count, duration, words } from "@/text/format";
+import { capitalize, count, duration, words } from "@/text/format";
 import { Artifacts } from "./Artifacts";
 
 type Run = Schema<"Run">;
@@ -176,8 +176,4 @@ function Credentials({ run }: { run: Run }): ReactNode {
       ]}
     />
   );
-}
-
-function capitalize(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

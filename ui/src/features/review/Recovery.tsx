@@ -8,7 +8,7 @@ import { Command } from "@/components/Code";
 import { ActionButton, DialogButton, FormDialog } from "@/components/Dialog";
 import { TextArea } from "@/components/Fields";
 import { Notice, Status } from "@/components/Status";
-import { count } from "@/text/format";
+import { capitalize, count } from "@/text/format";
 import { type Run, useProgress } from "./queries";
 import styles from "./Recovery.module.css";
 
@@ -61,8 +61,8 @@ function Checklist({ run, reason }: { run: Run; reason: string }): ReactNode {
   return (
     <section aria-label="Recovery">
       <Notice tone="danger" icon="blocked" title="This apply blocked the workspace">
-        {reason.charAt(0).toUpperCase() + reason.slice(1)}. Plans still run, but nothing can be applied until
-        an admin unblocks the workspace.
+        {capitalize(reason)}. Plans still run, but nothing can be applied until an admin unblocks the
+        workspace.
       </Notice>
       <ol className={styles.steps}>
         {hasState(run) && (

@@ -4,9 +4,8 @@ import { useUnit } from "@/app/user";
 import { Button, LinkButton } from "@/components/Button";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
-import { count } from "@/text/format";
+import { count, sentence } from "@/text/format";
 import type { Run } from "./queries";
-import { asSentence } from "./sentences";
 import type { SeenPlan } from "./useSeenPlan";
 
 /** The circumstances that a reviewer must know besides the plan. */
@@ -77,7 +76,7 @@ function Waiting({ run, waiting }: { run: Run; waiting: Schema<"Waiting"> }): Re
         </LinkButton>
       }
     >
-      {asSentence(waiting.reason)}
+      {sentence(waiting.reason)}
       {waiting.position > 0 && ` ${count(waiting.position, "run")} ahead of this run.`}
     </Notice>
   );
@@ -97,7 +96,7 @@ function CarryOver({ from_run_id, is_approved, differences, reason }: Schema<"Ca
       {differences.length > 0
         ? `The plans differ in: ${differences.join(", ")}.`
         : "The plans are equivalent."}
-      {reason && ` ${asSentence(reason)}`}
+      {reason && ` ${sentence(reason)}`}
     </Notice>
   );
 }

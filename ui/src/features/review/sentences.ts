@@ -84,8 +84,3 @@ function driftSentence(run: Facts, drifted: number): Sentence {
 function sentence(clauses: string[]): string {
   return words(LIST.format(clauses));
 }
-
-/** An API message, which starts in lower case and has no full stop. */
-export function asSentence(message: string): string {
-  return message.charAt(0).toUpperCase() + message.slice(1) + (/[.!?]$/.test(message) ? "" : ".");
-}

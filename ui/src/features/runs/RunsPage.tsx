@@ -4,9 +4,8 @@ import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
 import { useUnit, useUser } from "@/app/user";
 import { Empty } from "@/components/Await";
-import { Button } from "@/components/Button";
 import { Checkbox } from "@/components/Fields";
-import { SelectFilter } from "@/components/Filters";
+import { ClearFilters, SelectFilter } from "@/components/Filters";
 import { Page } from "@/components/Page";
 import { WorkspaceFilter } from "@/features/workspaces/WorkspacePicker";
 import { pollRuns } from "./activity";
@@ -47,11 +46,7 @@ export default function RunsPage(): ReactNode {
           checked={Boolean(search.mine)}
           onChange={({ target }) => setSearch({ mine: target.checked ? "true" : "" })}
         />
-        {isFiltered && (
-          <Button variant="quiet" onPress={() => setSearch({}, { clear: true })}>
-            Clear filters
-          </Button>
-        )}
+        {isFiltered && <ClearFilters />}
       </div>
       <RunsTable
         query={runs}

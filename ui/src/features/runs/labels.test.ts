@@ -8,6 +8,9 @@ test.each([
   ["schedule", "schedule nightly", null, "Schedule: nightly"],
   ["user", "schedule the move", "Add a queue", "schedule the move"],
   ["user", null, null, undefined],
-])("the title of a %s run with the message %j and the commit %j", (trigger_source, message, commit_subject, title) => {
-  expect(runTitle({ trigger_source, message, commit_subject })).toBe(title);
-});
+])(
+  "the title of a %s run with the message %j and the commit %j",
+  (trigger_source, message, commit_subject, title) => {
+    expect(runTitle({ trigger_source, message, commit_subject })).toBe(title);
+  },
+);

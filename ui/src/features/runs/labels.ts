@@ -35,7 +35,12 @@ export const RISKS: Record<Schema<"RiskClass">, string> = {
   no_op: "No effect",
 };
 
-export const DANGEROUS_RISKS: Schema<"RiskClass">[] = ["stateful_destroy", "iam_widening", "destroy", "replace"];
+export const DANGEROUS_RISKS: Schema<"RiskClass">[] = [
+  "stateful_destroy",
+  "iam_widening",
+  "destroy",
+  "replace",
+];
 
 /** The message, unless it only repeats the trigger. Messages that the server writes are put into English. */
 export function runMessage({ trigger_source: trigger, message }: Run): string | undefined {
@@ -46,5 +51,11 @@ export function runMessage({ trigger_source: trigger, message }: Run): string | 
 
 /** What a run is about, if anything says so. */
 export function runTitle(run: Run): string | undefined {
-  return runMessage(run) || run.pull_request?.title || run.commit_subject || capitalize(run.message ?? "") || undefined;
+  return (
+    runMessage(run) ||
+    run.pull_request?.title ||
+    run.commit_subject ||
+    capitalize(run.message ?? "") ||
+    undefined
+  );
 }

@@ -9,11 +9,11 @@ import { Dialog, DialogButton, FormDialog } from "@/components/Dialog";
 import { SelectField, TextArea, TextField } from "@/components/Fields";
 import { ExternalLink } from "@/components/Link";
 import { Menu } from "@/components/Menu";
+import { NameCell } from "@/components/NameCell";
 import { Page } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
 import { count, dateTime } from "@/text/format";
-import { NameCell } from "./NameCell";
 
 export function Changelog(): ReactNode {
   const canEdit = useUnit().can("administer_integrations");

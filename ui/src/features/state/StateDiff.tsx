@@ -1,12 +1,8 @@
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import { useRead } from "@/api/queries";
 import { Await } from "@/components/Await";
-import { Button } from "@/components/Button";
 import { Notice } from "@/components/Status";
-import { Table } from "@/components/Table";
-import { number } from "@/text/format";
-
-const PAGE_SIZE = 50;
+import { LongTable } from "@/components/Table";
 
 const KINDS = [
   { list: "removed", symbol: "−", label: "Removed", tone: "danger" },
@@ -23,7 +19,6 @@ export function StateDiff({ id, against }: { id: string; against?: string }): Re
     { path: { id }, query: { against } },
     { immutable: true },
   );
-  const [limit, setLimit] = useState(PAGE_SIZE);
   return (
     <Await query={query}>
       {(diff) => {
@@ -33,9 +28,9 @@ export function StateDiff({ id, against }: { id: string; against?: string }): Re
             {diff.truncated && (
               <Notice tone="warning">Only the first 10,000 changes of each kind are listed.</Notice>
             )}
-            <Table
+            <LongTable
               label="State changes"
-              rows={rows.slice(0, limit)}
+              rows={rows}
               rowKey={(row) => `${row.list} ${row.address}`}
               empty={<p className="muted">Both versions have the same resources and outputs.</p>}
               columns={[
@@ -50,14 +45,6 @@ export function StateDiff({ id, against }: { id: string; against?: string }): Re
                 },
               ]}
             />
-            {rows.length > limit && (
-              <div className="row">
-                <Button onPress={() => setLimit(limit * 4)}>Show more</Button>
-                <span className="muted">
-                  Showing the first {number(limit)} of {number(rows.length)}.
-                </span>
-              </div>
-            )}
           </>
         );
       }}

@@ -1,14 +1,14 @@
 import type { ReactNode } from "react";
-import { POLL_LIST_MS, usePages, useRead } from "@/api/queries";
+import { usePages, useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { Button } from "@/components/Button";
 import { Checkbox, type Option } from "@/components/Fields";
-import { SearchFilter, SelectFilter } from "@/components/Filters";
+import { ClearFilters, SearchFilter, SelectFilter } from "@/components/Filters";
 import { Page } from "@/components/Page";
-import { ACTIVE_STATUSES, POLL_BUSY_MS } from "@/features/runs/activity";
+import { pollRuns } from "@/features/runs/activity";
 import { count, number } from "@/text/format";
 import { AddWorkspaceButtons } from "./AddWorkspaceButtons";
 import { DRIFT } from "./DriftStatus";
@@ -19,7 +19,7 @@ import { WorkspacesTable } from "./WorkspacesTable";
 
 export default function WorkspacesPage(): ReactNode {
   const { can } = useUnit();
-  const [search, setSearch] = useSearch();
+  const [search] = useSearch();
   const facets = useRead("/api/v1/workspaces/facets", {});
   const filters = {
     q: search.q?.trim() || undefined,
@@ -35,7 +35,7 @@ export default function WorkspacesPage(): ReactNode {
   const workspaces = usePages(
     "/api/v1/workspaces",
     { query: { ...filters, order: search.order === "newest" ? "newest" : "name" } },
-    { poll: (items) => (items?.some(isBusy) ? POLL_BUSY_MS : POLL_LIST_MS) },
+    { poll: (items) => pollRuns(items?.map(({ last_run }) => last_run)) },
   );
   const isFiltered = Object.values(filters).some((value) => value !== undefined);
   // A location is never an invisible filter.
@@ -76,14 +76,7 @@ export default function WorkspacesPage(): ReactNode {
       {(total !== 0 || isFiltered) && (
         <div className="row" role="search" aria-label="Filter workspaces">
           <Filters facets={facets.data} />
-          {isFiltered && (
-            <Button
-              variant="quiet"
-              onPress={() => setSearch({ view: search.view, order: search.order }, { clear: true })}
-            >
-              Clear filters
-            </Button>
-          )}
+          {isFiltered && <ClearFilters keep={["view", "order"]} />}
         </div>
       )}
       {facets.data?.truncated && (
@@ -101,10 +94,6 @@ export default function WorkspacesPage(): ReactNode {
       )}
     </Page>
   );
-}
-
-function isBusy({ last_run }: Schema<"Workspace">): boolean {
-  return ACTIVE_STATUSES.some((status) => status === last_run?.status);
 }
 
 function Filters({ facets }: { facets?: Schema<"WorkspaceFacets"> }): ReactNode {

@@ -4,8 +4,8 @@ import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { SearchFilter } from "@/components/Filters";
 import { Notice } from "@/components/Status";
+import { sentence } from "@/text/format";
 import { type Run, useFindings } from "../queries";
-import { asSentence } from "../sentences";
 import { Findings } from "./Findings";
 import styles from "./Checks.module.css";
 import { GATES, GateStatus, inOrder, isBlocking } from "./gates";
@@ -33,7 +33,7 @@ export function ChecksTab({ run }: { run: Run }): ReactNode {
         <GateStatus gate={gate} run={run} />
         <span className="muted small">{MODES[gate.mode]}</span>
       </div>
-      {gate.reason && <p className={styles.note}>{asSentence(gate.reason)}</p>}
+      {gate.reason && <p className={styles.note}>{sentence(gate.reason)}</p>}
       {findings}
     </section>
   );

@@ -32,7 +32,10 @@ export function Comments({ run }: { run: Run }): ReactNode {
                 <li key={id}>
                   <div className={styles.byline}>
                     <span>
-                      <strong><UserName id={user_id} fallback={author} /></strong> <Time at={created_at} />
+                      <strong>
+                        <UserName id={user_id} fallback={author} />
+                      </strong>{" "}
+                      <Time at={created_at} />
                     </span>
                     {canComment && !decision && (user_id === me.id || role === "admin") && (
                       <DialogButton variant="quiet" small icon="cross" label="" aria-label="Delete comment">

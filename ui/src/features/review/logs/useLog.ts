@@ -2,7 +2,16 @@ import { useId, useState } from "react";
 import { useLoad } from "@/api/queries";
 import type { Api } from "@/api/transport";
 import type { Schema } from "@/api/types";
-import { append, CHARACTER_BYTES_MAX, emptyLog, type Log, PAGE_BYTES, prepend, readChunk, type ReadPage } from "./log";
+import {
+  append,
+  CHARACTER_BYTES_MAX,
+  emptyLog,
+  type Log,
+  PAGE_BYTES,
+  prepend,
+  readChunk,
+  type ReadPage,
+} from "./log";
 
 /** The most that loads between two renders. */
 const BATCH_BYTES = 8 * PAGE_BYTES;
@@ -12,7 +21,7 @@ export function pageReader(api: Api, id: string, position: number, signal?: Abor
     api.get("/api/v1/runs/{id}/logs", { path: { id }, query: { position, offset, limit }, signal });
 }
 
-export interface LogLoader {
+interface LogLoader {
   log: Log;
   isLoadingEarlier: boolean;
   /** Loads the log back to a byte offset. */

@@ -7,9 +7,9 @@ import { Command } from "@/components/Code";
 import { Dialog, DialogButton, FormDialog } from "@/components/Dialog";
 import { SelectField, TextArea, TextField } from "@/components/Fields";
 import { Menu } from "@/components/Menu";
+import { NameCell } from "@/components/NameCell";
 import { Facts } from "@/components/Page";
 import { PagedTable } from "@/components/Table";
-import { NameCell } from "../NameCell";
 import { AccessCell, AccessFields, accessOf } from "./access";
 
 type Rule = Schema<"TrustRuleView">;

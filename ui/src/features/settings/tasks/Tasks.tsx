@@ -4,10 +4,9 @@ import type { Schema } from "@/api/types";
 import { useSearch } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
-import { Button } from "@/components/Button";
 import { Command } from "@/components/Code";
 import { ActionButton, Dialog } from "@/components/Dialog";
-import { SelectFilter } from "@/components/Filters";
+import { ClearFilters, SelectFilter } from "@/components/Filters";
 import type { IconName } from "@/components/Icon";
 import { Link } from "@/components/Link";
 import { Facts, Page } from "@/components/Page";
@@ -58,11 +57,7 @@ export function Tasks(): ReactNode {
           options={optionsOf(TASK_KINDS).sort(([, a], [, b]) => a.localeCompare(b))}
         />
         {subject_id && <span className="muted">Only the tasks of one subject</span>}
-        {isFiltered && (
-          <Button variant="quiet" onPress={() => setSearch({}, { clear: true })}>
-            Clear filters
-          </Button>
-        )}
+        {isFiltered && <ClearFilters />}
       </div>
       <PagedTable
         label="Tasks"

@@ -54,7 +54,8 @@ export function CandidatesTable({ rows, onChange }: { rows: Row[]; onChange: Cha
         {
           header: "Tool",
           secondary: true,
-          cell: (row) => !row.already_imported && (row.kind === "helm" ? KINDS.helm : TOOLS[row.tool ?? "terraform"]),
+          cell: (row) =>
+            !row.already_imported && (row.kind === "helm" ? KINDS.helm : TOOLS[row.tool ?? "terraform"]),
         },
         {
           header: "Notes",

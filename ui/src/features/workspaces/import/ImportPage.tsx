@@ -44,6 +44,8 @@ export default function ImportPage(): ReactNode {
 }
 
 function Task<T>({ id, children }: { id: string; children(result: T): ReactNode }): ReactNode {
-  const query = useLoad(["task result", id], (api) => taskResult<T>(api, { task_id: id }), { immutable: true });
+  const query = useLoad(["task result", id], (api) => taskResult<T>(api, { task_id: id }), {
+    immutable: true,
+  });
   return <Await query={query}>{children}</Await>;
 }

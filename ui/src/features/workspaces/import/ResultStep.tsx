@@ -13,7 +13,11 @@ import { Directory, Environment, Notes, SkippedTable } from "./parts";
 
 const NAMES_IN_COMMAND_MAX = 10;
 
-export function ResultStep({ imported: { created, skipped } }: { imported: Schema<"ImportResult"> }): ReactNode {
+export function ResultStep({
+  imported: { created, skipped },
+}: {
+  imported: Schema<"ImportResult">;
+}): ReactNode {
   const { path, slug } = useUnit();
   const toAdopt = created.filter(({ backend }) => backend?.is_foreign).map(({ name }) => shellWord(name));
   const names = toAdopt.length > NAMES_IN_COMMAND_MAX ? "--all" : toAdopt.join(" ");

@@ -6,7 +6,13 @@ import { None } from "@/components/Time";
 import styles from "./Import.module.css";
 import type { Root } from "./types";
 
-export function SkippedTable({ label, rows }: { label: string; rows: Schema<"SkippedEntry" | "Oddity">[] }): ReactNode {
+export function SkippedTable({
+  label,
+  rows,
+}: {
+  label: string;
+  rows: Schema<"SkippedEntry" | "Oddity">[];
+}): ReactNode {
   return (
     <LongTable
       label={label}
