@@ -25,7 +25,7 @@ test("a superadmin manages units, settings, keys and a pause", async ({ page, st
   await expect(page.getByRole("link", { name: MARKUP })).toBeVisible();
   await inspect(page, "admin-units");
   await choose(MARKUP, "Archive");
-  await dialog.getByLabel("Type research to confirm").fill("research");
+  await dialog.getByLabel("Type “research” to confirm").fill("research");
   await press("Archive");
   await expect(page.getByRole("link", { name: MARKUP })).toBeHidden();
   await page.getByLabel("Status").selectOption("Archived");

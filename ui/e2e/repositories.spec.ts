@@ -152,6 +152,14 @@ test("a viewer follows a real pull request from its commit status to its runs", 
     await row.getByRole("link", { name: "View run" }).click();
     await expect(page).toHaveURL(/\/runs\/[\da-f-]{36}/);
 
+    await admin.goto(page.url());
+    await expect(admin.getByRole("link", { name: `#1 ${title}` })).toBeVisible();
+    await admin.getByRole("button", { name: /^Approve/ }).click();
+    await dialog.getByRole("button", { name: /^Approve/ }).click();
+    await expect(dialog).toHaveCount(0);
+    await expect(admin.getByRole("region", { name: "Decision" })).toContainText("Example Admin");
+    await inspect(admin, "review-pull-request");
+
     await page.goto(unit.path("repositories?tab=pull-requests"));
     await expect(page.getByRole("row", { name: title })).toContainText(/Open.*app.*acme/);
     await expect(page.getByRole("button", { name: "Connect repository" })).toHaveCount(0);

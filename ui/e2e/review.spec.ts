@@ -286,7 +286,7 @@ test("destroying data needs the workspace's name, also with break-glass", async 
   workspace.repository.push("Drop the records", stacks.chart());
   const run = await unit.run(workspace, "awaiting_approval");
   const dialog = page.getByRole("dialog");
-  const name = page.getByLabel("Type shop to confirm");
+  const name = page.getByLabel("Type “shop” to confirm");
 
   await signIn(page, unit.admin);
   await page.goto(unit.path(`runs/${run.id}`));

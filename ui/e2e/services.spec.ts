@@ -116,7 +116,7 @@ test("an operator orders, extends, resizes and deletes an instance", async ({ pa
   await expect(details).toContainText("large");
 
   await button(page, "Delete").click();
-  await page.getByLabel(`Type ${name} to confirm`).fill(name);
+  await page.getByLabel(`Type “${name}” to confirm`).fill(name);
   await button(page, "Delete instance").click();
   await expect(lastEvent(page)).toContainText("Deleted");
   await page.getByRole("link", { name: "Instances", exact: true }).click();

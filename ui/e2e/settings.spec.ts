@@ -229,10 +229,11 @@ test("an invited member sets a password, signs in and is managed", async ({
   await expect(row(page, MARKUP)).toContainText("Invited");
   await inspect(page, "settings-members");
 
-  const invited = await browser.newPage();
+  const invited = await (await browser.newContext()).newPage();
   await invited.goto(link.pathname + link.hash);
   await invited.getByLabel("New password", { exact: true }).fill(member.password);
   await invited.getByLabel("Repeat the new password").fill(member.password);
+  await inspect(invited, "signin-invitation", { filled: false });
   await press(invited, "Set password");
   await submitSignIn(invited, member);
   await expect(invited).toHaveURL(new RegExp(`/u/${unit.slug}`));
@@ -249,7 +250,7 @@ test("an invited member sets a password, signs in and is managed", async ({
   await submit(page, "Done");
   await invited.reload();
   await expect(invited.getByRole("button", { name: "Sign in", exact: true })).toBeVisible();
-  await invited.close();
+  await invited.context().close();
 
   await choose(page, member.email, "Disable");
   await submit(page, "Disable");
@@ -410,4 +411,16 @@ test("an AWS account is registered, tested and edited", async ({ page, startEmpt
   await choose(page, "payments", "Remove");
   await submit(page, "Remove");
   await expect(page.getByText("No AWS accounts")).toBeVisible();
+});
+
+test("business unit variables and variable sets are listed", async ({ page, pageAs, seeded, unit }) => {
+  await signIn(page, unit.admin);
+  await page.goto(unit.path("settings/variables"));
+  await expect(page.getByText("No variable sets")).toBeVisible();
+  await inspect(page, "settings-variables-empty", { filled: false });
+
+  const filled = await pageAs(seeded.users.admin);
+  await filled.goto("/u/default/settings/variables");
+  await expect(filled.getByRole("link", { name: "production-defaults" })).toBeVisible();
+  await inspect(filled, "settings-variables");
 });

@@ -74,7 +74,7 @@ test("an admin sets up, shares, promotes and deletes a new workspace", async ({ 
   await submit(page, "Done");
 
   await button(page, "Delete workspace").click();
-  await field(page, "Type app to confirm").fill("app");
+  await field(page, "Type “app” to confirm").fill("app");
   await submit(page, "Delete workspace");
   await expect(page).toHaveURL(unit.path("workspaces"));
   const { items } = await data(unit.admin.api.GET("/api/v1/workspaces"));

@@ -4,6 +4,7 @@ use plumbline_console::Files;
 
 // Not through `plumbline-api`, which would link the core into this function.
 #[path = "../../api/src/stages.rs"]
+#[expect(unreachable_pub, reason = "the file is public in its own crate")]
 mod stages;
 
 #[tokio::main(flavor = "current_thread")]

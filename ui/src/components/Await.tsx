@@ -6,6 +6,7 @@ import styles from "./Await.module.css";
 import { Button } from "./Button";
 import { Command } from "./Code";
 import { Icon } from "./Icon";
+import { Message } from "./Message";
 import { Notice } from "./Status";
 
 export interface Loadable<T> {
@@ -72,7 +73,9 @@ export function ErrorNotice({
         )
       }
     >
-      <p className="prose">{error instanceof Error ? error.message : String(error)}</p>
+      <p className="prose">
+        <Message text={error instanceof Error ? error.message : String(error)} />
+      </p>
       {requestId && <p className="muted small">Request ID {requestId}</p>}
     </Notice>
   );

@@ -2,6 +2,7 @@ import { type KeyboardEvent, memo, type ReactNode, useEffect, useMemo, useRef, u
 import styles from "./CodeEditor.module.css";
 import { Field, type FieldProps } from "./Fields";
 import { Icon } from "./Icon";
+import { Message } from "./Message";
 import type { highlight, Language, Piece } from "./syntax";
 
 /** Longer texts are not highlighted, so that typing stays fast. */
@@ -94,7 +95,7 @@ export function CodeField({
                       Line {line}
                     </button>
                   ) : null}{" "}
-                  {message}
+                  <Message text={message} />
                 </p>
               ))}
             </div>

@@ -98,7 +98,9 @@ export function FormDialog<T>({
           }
         >
           {children}
-          {confirmText && <TextField name="confirmation" label={`Type ${confirmText} to confirm`} required />}
+          {confirmText && (
+            <TextField name="confirmation" label={`Type “${confirmText}” to confirm`} required />
+          )}
         </Form>
       )}
     </Dialog>

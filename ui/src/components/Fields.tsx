@@ -1,6 +1,7 @@
 import { type ComponentProps, type ReactNode, use, useId } from "react";
 import { FieldError } from "./Form";
 import styles from "./Form.module.css";
+import { Message } from "./Message";
 
 export interface FieldProps {
   /** The name of the request field, so that the API's errors appear here. */
@@ -144,7 +145,7 @@ function useField(name: string, hint: ReactNode): { control: ControlProps; notes
       <>
         {message && (
           <p id={`${id}-error`} className={styles.error} role="alert">
-            {message}
+            <Message text={message} />
           </p>
         )}
         {hint && (

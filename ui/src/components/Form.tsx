@@ -85,6 +85,7 @@ export function Form({
     event.stopPropagation();
     setEdit(edit ?? { version });
     setSaved(false);
+    setFieldError(undefined);
   }
 
   return (

@@ -8,6 +8,7 @@ import { SelectField, TextArea, TextField } from "@/components/Fields";
 import { SearchFilter } from "@/components/Filters";
 import type { FormValues } from "@/components/formValues";
 import { Menu } from "@/components/Menu";
+import { Message } from "@/components/Message";
 import { Tag } from "@/components/Status";
 import { PagedTable, Table } from "@/components/Table";
 import { None, Time } from "@/components/Time";
@@ -42,7 +43,9 @@ export function RuntimeConfig(): ReactNode {
                 cell: ({ key, description }) => (
                   <div className="stack tight">
                     <code className="prose">{key}</code>
-                    <span className="muted small">{description.replaceAll("`", "")}</span>
+                    <span className="muted small">
+                      <Message text={description} />
+                    </span>
                   </div>
                 ),
               },
@@ -104,7 +107,9 @@ function EditDialog({ setting, onClose }: DialogProps): ReactNode {
   }
   return (
     <FormDialog title={setting.key} submit="Save" version={setting.version} onSubmit={save} onClose={onClose}>
-      <p className="muted">{setting.description.replaceAll("`", "")}</p>
+      <p className="muted">
+        <Message text={setting.description} />
+      </p>
       <ValueField setting={setting} />
     </FormDialog>
   );

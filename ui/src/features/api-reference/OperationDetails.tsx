@@ -1,6 +1,7 @@
 import { type ComponentProps, Fragment, type ReactNode, useState } from "react";
 import { useSearch } from "@/app/location";
 import { Command } from "@/components/Code";
+import { Message } from "@/components/Message";
 import { Facts } from "@/components/Page";
 import { Tag } from "@/components/Status";
 import styles from "./ApiReference.module.css";
@@ -36,14 +37,14 @@ export function OperationDetails({
         <b>{method}</b>
         <code>{path}</code>
         <span>
-          <Text text={summary} />
+          <Message text={summary} />
         </span>
       </summary>
       {isOpen && (
         <div className="stack">
           {description && (
             <p>
-              <Text text={description} />
+              <Message text={description} />
             </p>
           )}
           <Command text={curlOf(operation)} />
@@ -69,7 +70,7 @@ export function OperationDetails({
           <Facts
             items={statuses
               .filter(([status]) => status >= "400")
-              .map(([status, { description }]) => [status, <Text text={description} />])}
+              .map(([status, { description }]) => [status, <Message text={description} />])}
           />
         </div>
       )}
@@ -94,7 +95,7 @@ function Body({ title, body, schemas }: { title: string; body: Content; schemas:
       <h2>{title}</h2>
       {body.description && (
         <p>
-          <Text text={body.description} />
+          <Message text={body.description} />
         </p>
       )}
       {Object.entries(body.content ?? {}).map(([mediaType, { schema = {} }]) => (
@@ -131,7 +132,7 @@ function Field({ field, schemas }: { field: Property; schemas: Schemas }): React
       </code>{" "}
       {field.required && <Tag>required</Tag>}
       <p>
-        <Text text={field.description} />
+        <Message text={field.description} />
       </p>
       {nested.length > 0 && (
         <details onToggle={(event) => setOpen(event.currentTarget.open)}>
@@ -141,9 +142,4 @@ function Field({ field, schemas }: { field: Property; schemas: Schemas }): React
       )}
     </li>
   );
-}
-
-/** Descriptions are Markdown, of which they use only code spans. */
-function Text({ text = "" }: { text?: string }): ReactNode {
-  return text.split("`").map((part, index) => (index % 2 ? <code key={index}>{part}</code> : part));
 }

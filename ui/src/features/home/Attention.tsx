@@ -7,12 +7,12 @@ import { Notice, Status } from "@/components/Status";
 import { type Column, Table } from "@/components/Table";
 import { None, Time } from "@/components/Time";
 import { ACTIVE_STATUSES } from "@/features/runs/activity";
-import { DANGEROUS_RISKS, RISKS } from "@/features/runs/labels";
+import { costText, DANGEROUS_RISKS, RISKS } from "@/features/runs/labels";
 import { RUN_COLUMNS } from "@/features/runs/RunsTable";
 import { RunStatus } from "@/features/runs/RunStatus";
 import { DriftStatus } from "@/features/workspaces/DriftStatus";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
-import { firstSentence, money, number } from "@/text/format";
+import { firstSentence, number } from "@/text/format";
 import styles from "./Home.module.css";
 
 type Overview = Schema<"Overview">;
@@ -37,8 +37,7 @@ const risk: Column<Run> = {
 const cost: Column<Run> = {
   header: "Monthly cost",
   secondary: true,
-  cell: ({ cost_change: change }) =>
-    change ? money(change.monthly, change.currency, { signed: true }) : <None />,
+  cell: ({ cost_change: change }) => (change ? costText(change) : <None />),
 };
 
 const failure: Column<Run> = {

@@ -10,9 +10,10 @@ import { Notice, Tag } from "@/components/Status";
 import { LongTable } from "@/components/Table";
 import { pollRuns } from "@/features/runs/activity";
 import { ChangeCounts } from "@/features/runs/ChangeCounts";
+import { costText } from "@/features/runs/labels";
 import { RunStatus } from "@/features/runs/RunStatus";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
-import { money, shortSha } from "@/text/format";
+import { shortSha } from "@/text/format";
 import { PullRequestStatus } from "./PullRequests";
 
 type PullRequest = Schema<"PullRequest">;
@@ -168,7 +169,7 @@ function RunSummary({ id, listed, isListLoading }: SummaryProps): ReactNode {
       </div>
       <div className="row small">
         {run?.plan_summary && <ChangeCounts summary={run.plan_summary} />}
-        {cost && cost.monthly !== 0 && `${money(cost.monthly, cost.currency, { signed: true })} a month`}
+        {cost && `Monthly cost: ${costText(cost)}`}
         {error?.message}
       </div>
     </>

@@ -4,11 +4,12 @@ import type { Search } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { Icon, type IconName } from "@/components/Icon";
 import { Link } from "@/components/Link";
+import { Message } from "@/components/Message";
 import { Tag, type Tone } from "@/components/Status";
 import { count, money, number } from "@/text/format";
 import { GATES, isBlocking } from "./checks/gates";
 import { approvalsMissing } from "./decision/Approvals";
-import { hasPlan, type Progress, type Run, useCosts } from "./queries";
+import { hasPlan, type Progress, type Run } from "./queries";
 import { planSentence, type Sentence } from "./sentences";
 import styles from "./Verdict.module.css";
 
@@ -42,7 +43,7 @@ export function Verdict({
   plan,
 }: Progress & { plan?: Schema<"PlanView"> }): ReactNode {
   const outcome = outcomeOf(run, steps);
-  const unpriced = useCosts(run).data?.unpriced ?? 0;
+  const unpriced = run.cost_change?.unpriced ?? 0;
   const effect = planSentence(run, plan);
   const { tone, text } = outcome ?? effect;
   const missing = run.status === "awaiting_approval" && approvals ? approvalsMissing(approvals) : 0;
@@ -55,7 +56,11 @@ export function Verdict({
         <p className={styles.sentence} role="status">
           {text}
         </p>
-        {error && <p className="prose">{error}</p>}
+        {error && (
+          <p className="prose">
+            <Message text={error} />
+          </p>
+        )}
         {outcome && hasPlan(run) && <p className="muted">Plan: {effect.text}</p>}
         {run.plan_summary && <Counts run={run} summary={run.plan_summary} />}
       </div>

@@ -1,7 +1,7 @@
 // The words for runs, shared by all pages.
 
 import type { Schema } from "@/api/types";
-import { capitalize } from "@/text/format";
+import { capitalize, money, number } from "@/text/format";
 
 type Run = Pick<Schema<"Run">, "trigger_source" | "message" | "commit_subject" | "pull_request">;
 
@@ -58,4 +58,10 @@ export function runTitle(run: Run): string | undefined {
     capitalize(run.message ?? "") ||
     undefined
   );
+}
+
+/** `+$41.00`, with the number of resources that the amount leaves out. */
+export function costText({ monthly, currency, unpriced }: Schema<"CostChange">): string {
+  const amount = money(monthly, currency, { signed: true });
+  return unpriced > 0 ? `${amount} (${number(unpriced)} unpriced)` : amount;
 }

@@ -4,7 +4,8 @@ import type { Schema } from "@/api/types";
 import { FormDialog } from "@/components/Dialog";
 import { TextArea } from "@/components/Fields";
 import { Notice } from "@/components/Status";
-import { count, money } from "@/text/format";
+import { costText } from "@/features/runs/labels";
+import { count } from "@/text/format";
 import type { Run } from "../queries";
 import { planSentence } from "../sentences";
 import type { DialogProps } from "./Actions";
@@ -110,7 +111,7 @@ function Effect({ run, plan, seen }: DialogProps): ReactNode {
   }
   return (
     <Notice tone={tone} title={text}>
-      {cost && `${money(cost.monthly, cost.currency, { signed: true })} per month`}
+      {cost && `Monthly cost: ${costText(cost)}`}
     </Notice>
   );
 }
