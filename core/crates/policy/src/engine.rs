@@ -171,7 +171,9 @@ impl Judged {
         if unit.rules.is_empty() {
             return;
         }
-        for text in inspection::warnings(&unit.modules(), |field| input.fields.contains(field)) {
+        let unknown_fields = inspection::warnings(&unit.modules(), |field| input.fields.contains(field));
+        let undefined_data = unit.program.stored().into_iter().flat_map(inspection::undefined_data);
+        for text in unknown_fields.into_iter().chain(undefined_data) {
             let warning = PolicyWarning { policy: unit.program.policy.name.clone(), text };
             if self.report.warnings.len() < WARNINGS_MAX && !self.report.warnings.contains(&warning) {
                 self.report.warnings.push(warning);

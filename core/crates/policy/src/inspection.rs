@@ -1,4 +1,4 @@
-//! What a policy's references to `input` reveal: which input it expects, and fields that no plan has.
+//! What a policy's references reveal: which input it expects, fields that no plan has, and undefined data.
 
 use crate::syntax::Module;
 
@@ -96,6 +96,19 @@ pub(crate) fn warnings(modules: &[&Module<'_>], has: impl Fn(&str) -> bool) -> V
         .filter_map(|path| unknown_part(path))
         .map(|path| format!("no plan has {path}: rules that use it never match"))
         .collect()
+}
+
+/// Warnings about the data that a stored policy reads outside its own package, such as a library of its source repository.
+pub(crate) fn undefined_data(module: &Module<'_>) -> impl Iterator<Item = String> {
+    let foreign = module.data_paths.iter().filter_map(|path| {
+        let differs = |(part, own): (&Option<String>, &String)| part.as_ref().is_some_and(|part| part != own);
+        let end = path.iter().zip(&module.package).position(differs)?;
+        Some(path[..=end].iter().map(|part| part.as_deref().unwrap_or("_")).collect::<Vec<_>>().join("."))
+    });
+    // Conftest itself defines `data.conftest`.
+    foreign.filter(|path| path != "conftest").map(|path| {
+        format!("nothing defines data.{path}: include its code in this policy, or use a policy repository")
+    })
 }
 
 fn root(path: &[Option<String>]) -> Option<&str> {

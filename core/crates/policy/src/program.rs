@@ -68,6 +68,14 @@ impl<'p> Program<'p> {
         units
     }
 
+    /// The only module of a stored policy, which has no libraries and no data files.
+    pub(crate) fn stored(&self) -> Option<&Module<'p>> {
+        match &self.modules[..] {
+            [only] if only.file.path == "policy.rego" && self.data.is_empty() => Some(only),
+            _ => None,
+        }
+    }
+
     fn unit(&'p self, package: &'p [String]) -> Unit<'p> {
         let all = || 0..self.modules.len();
         let own: Vec<usize> = all().filter(|at| self.modules[*at].package == package).collect();
@@ -93,7 +101,7 @@ impl<'p> Program<'p> {
 
     fn rule(&self, package: &[String], name: &'p str, heads: &[(usize, usize)]) -> Rule<'p> {
         // A stored policy has the severity that its administrator chose.
-        if matches!(&self.modules[..], [only] if only.file.path == "policy.rego") && self.data.is_empty() {
+        if self.stored().is_some() {
             return Rule { name, severity: self.policy.severity, parts: Vec::new() };
         }
         let annotated = |(module, at): &(usize, usize)| annotations::before(&self.modules[*module], *at);

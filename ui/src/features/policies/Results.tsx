@@ -32,7 +32,9 @@ export function Result({ outcome }: { outcome: Outcome }): ReactNode {
         (outcome.kind === "dry-run" ? (
           <Findings {...outcome.result} />
         ) : (
-          <Notice tone="good">The policy is valid and has {count(rules_evaluated, "rule")}.</Notice>
+          <Notice tone={warnings.length > 0 ? "neutral" : "good"}>
+            The policy is valid and has {count(rules_evaluated, "rule")}.
+          </Notice>
         ))}
       <Warnings texts={warnings.map(({ text }) => text)} />
     </>
@@ -60,11 +62,11 @@ function Failure({ title, reason }: { title: string; reason: string }): ReactNod
   );
 }
 
-function Findings({ ok, findings, findings_total, rules_evaluated }: Evaluation): ReactNode {
+function Findings({ ok, findings, findings_total, rules_evaluated, warnings }: Evaluation): ReactNode {
   return (
     <>
       <Notice
-        tone={ok ? (findings_total > 0 ? "warning" : "good") : "danger"}
+        tone={ok ? (findings_total + warnings.length > 0 ? "warning" : "good") : "danger"}
         title={ok ? "The policy would let this plan pass" : "The policy would block this plan"}
       >
         {count(findings_total, "finding")} from {count(rules_evaluated, "rule")}.

@@ -31,6 +31,11 @@ fn a_check_names_rules_and_likely_mistakes() {
         checked("package main\nimport input as plan\ndeny contains plan.resource_chnages[_].type").unwrap();
     assert_eq!(odd.rules.len(), 1);
     assert_eq!(odd.warnings, ["no plan has input.resource_chnages: rules that use it never match"]);
+    let library = "package main\nimport data.kubernetes\nown := true\n\
+        deny contains \"x\" if { kubernetes.is_deployment; data.main.own }";
+    let warning =
+        "nothing defines data.kubernetes: include its code in this policy, or use a policy repository";
+    assert_eq!(checked(library).unwrap().warnings, [warning]);
     let unreached =
         checked("package main\ndeny contains \"x\" if { input.errored; regex.match(`(?=a)`, \"\") }");
     assert_eq!(unreached.unwrap_err(), "invalid regular expression `(?=a)`");
