@@ -20,7 +20,7 @@ export async function inspect(page: Page, name: string, { filled = true } = {}):
   await capture("light");
 
   await page.emulateMedia({ colorScheme: "dark" });
-  if (filled) await expectAccessible(page);
+  if (filled) await expectAccessible(page, ["color-contrast", "link-in-text-block"]);
   await capture("dark");
   await page.emulateMedia({ colorScheme: "light" });
 

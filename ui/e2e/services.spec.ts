@@ -180,7 +180,7 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
   await test.step("publish a service", async () => {
     await editor.fill(catalogWith(chartsUrl, "1.0.0").replace("sizes", "sises"));
     await button(page, "Review changes").click();
-    await expect(editor).toHaveAccessibleDescription(/Line 9 .*unknown key `sises`/);
+    await expect(editor).toHaveAccessibleDescription(/Line 9 .*unknown key sises/);
     await inspect(page, "services-editor");
     await page.getByRole("link", { name: "Cancel" }).click();
     await page

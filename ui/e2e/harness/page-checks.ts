@@ -20,11 +20,13 @@ export function collectProblems(context: BrowserContext, problems: string[]): Pr
   }, CSP_MARKER);
 }
 
-/** Fails on serious or critical violations of WCAG 2.2 AA in the page as it is now. */
-export async function expectAccessible(page: Page): Promise<void> {
+/** Fails on serious or critical violations of WCAG 2.2 AA in the page as it is now, or only of the given rules. */
+export async function expectAccessible(page: Page, rules?: string[]): Promise<void> {
   // React Aria keeps a spoken announcement for seconds after the pending button that labels it is gone.
-  const axe = new AxeBuilder({ page }).withTags(WCAG_22_AA).exclude("[data-live-announcer]");
-  const { violations } = await axe.analyze();
+  const axe = new AxeBuilder({ page }).exclude("[data-live-announcer]");
+  // The default mode opens another page for each check, to support frames, which the console does not have.
+  axe.setLegacyMode().options({ resultTypes: ["violations"] });
+  const { violations } = await (rules ? axe.withRules(rules) : axe.withTags(WCAG_22_AA)).analyze();
   const found = violations
     .filter(({ impact }) => impact === "serious" || impact === "critical")
     .flatMap(({ id, nodes }) =>

@@ -4,6 +4,7 @@ import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { LinkButton } from "@/components/Button";
+import { LinkButton } from "@/components/Button";
 import { Link } from "@/components/Link";
 import { Notice } from "@/components/Status";
 import { LongTable } from "@/components/Table";
@@ -149,6 +150,11 @@ function NoEstimate({ run }: { run: Run }): ReactNode {
         return (
           <Empty
             title={title}
+            action={
+              unit.can("administer_integrations") && (
+                <LinkButton href={unit.path("settings/integrations")}>Set up Infracost</LinkButton>
+              )
+            }
             command={
               unit.can("administer_integrations")
                 ? "plumb integration set infracost --secret api_key"

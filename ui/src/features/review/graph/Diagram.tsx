@@ -119,6 +119,9 @@ export function Diagram({ selection, linkTo }: Props): ReactNode {
 function Box({ node }: { node: Drawing["nodes"][number] }): ReactNode {
   const { label: action, tone } = actionOf(node);
   const typeEnd = node.id.indexOf(node.type, node.module?.length) + node.type.length;
+  // Public modules name most resources `this`, so the innermost module says more than the outer ones.
+  const module = node.module?.split(/(?:^|\.)module\./).at(-1);
+  const name = [module, node.id.slice(typeEnd + 1)].filter(Boolean).join(".");
   return (
     <g
       className={styles.node}
@@ -129,10 +132,10 @@ function Box({ node }: { node: Drawing["nodes"][number] }): ReactNode {
       <title>{node.id}</title>
       <rect {...NODE} rx="3" />
       <text className={styles.scope} x="10" y="18">
-        {shorten(node.id.slice(0, typeEnd), SCOPE_LENGTH)}
+        {shorten(node.type, SCOPE_LENGTH)}
       </text>
       <text className={styles.name} x="10" y="36">
-        {shorten(node.id.slice(typeEnd + 1), NAME_LENGTH - action.length)}
+        {shorten(name, NAME_LENGTH - action.length)}
       </text>
       <text className={styles.action} x={NODE.width - 10} y="36">
         {action}
