@@ -44,6 +44,8 @@ test("a Terraform plan shows what is dangerous, why, its cost and the missing ap
   const verdict = region(page, "Verdict");
   await expect(verdict).toContainText("Destroys 1 resource, replaces 1 and widens permissions.");
   await expect(verdict).toContainText("+$32.41");
+  await expect(verdict).toContainText("Replace terraform_data.database");
+  await expect(verdict).toContainText("1 violation");
 
   await expect(region(page, "Resources").getByRole("listitem").first()).toContainText("Widens permissions");
   const database = row(page, "terraform_data.database");
@@ -293,6 +295,7 @@ test("destroying data needs the workspace's name, also with break-glass", async 
   await expect(page.getByText("Drop the records")).toBeVisible();
   await button(page, "Approve").click();
   await expect(dialog).toContainText("Destroys 1 resource that holds data.");
+  await expect(dialog.getByRole("list", { name: "Most dangerous changes" })).toContainText("Destroy");
   await name.fill("shop-prod");
   await button(dialog, "Approve").click();
   await expect(dialog).toContainText("The text does not match.");

@@ -1,4 +1,4 @@
-import { type ReactNode, useState } from "react";
+import { Fragment, type ReactNode, useState } from "react";
 import type { Schema } from "@/api/types";
 import { Button } from "@/components/Button";
 import { DiffLines, LineDiff } from "@/components/LineDiff";
@@ -10,6 +10,9 @@ import styles from "./AttributeDiff.module.css";
 /** Longer old and new values are easier to compare one above the other. */
 const INLINE_CHARS_MAX = 28;
 
+/** A longer old value would be mistaken for the unknown new one. */
+const OLD_CHARS_MAX = 120;
+
 /** How the API ends a value or a diff that is too long. */
 const CUT = /… \(cut: \d+ (characters|lines)\)$/;
 
@@ -18,12 +21,16 @@ type Attribute = Schema<"AttributeChange">;
 /** Changed attributes with their old and new values. Those beyond `limit` are shown on request. */
 export function AttributeDiff({
   attributes,
+  folded = [],
   limit = 30,
 }: {
   attributes: Attribute[];
+  /** Attributes that are known after apply, behind a button of their own. */
+  folded?: Attribute[];
   limit?: number;
 }): ReactNode {
   const [showsAll, setShowsAll] = useState(false);
+  const [showsFolded, setShowsFolded] = useState(false);
   // A button in place of one or two rows would save nothing.
   const isLong = attributes.length > limit + 2;
   return (
@@ -38,6 +45,17 @@ export function AttributeDiff({
           {showsAll ? "Show fewer attributes" : `Show ${count(attributes.length - limit, "more attribute")}`}
         </Button>
       )}
+      {folded.length > 0 && (
+        <Button
+          variant="quiet"
+          small
+          aria-expanded={showsFolded}
+          onPress={() => setShowsFolded(!showsFolded)}
+        >
+          {count(folded.length, "attribute")} known after apply
+        </Button>
+      )}
+      {showsFolded && <AttributeDiff attributes={folded} limit={Infinity} />}
     </div>
   );
 }
@@ -47,6 +65,7 @@ function Row({ attribute }: { attribute: Attribute }): ReactNode {
   const [hadValue, hasValue] = [before !== undefined, after !== undefined || Boolean(isUnknown)];
   const [sign, tone] = hadValue === hasValue ? ["~", "warning"] : hasValue ? ["+", "good"] : ["−", "danger"];
   const [oldText, newText] = [documentText(before), documentText(after)];
+  const longOld = oldText ?? (typeof before === "string" && before.length > OLD_CHARS_MAX && before);
   const isDocument = !isUnknown && Boolean(oldText) === hadValue && Boolean(newText) === hasValue;
   const diff = lines?.length ? (
     <DiffLines lines={lines} />
@@ -70,17 +89,23 @@ function Row({ attribute }: { attribute: Attribute }): ReactNode {
           {sign}
         </span>
         <span>
-          {revealHidden(path) || "value"} {diff && forces}
+          {(revealHidden(path) || "value").split(/(?=\.)/).map((part, index) => (
+            <Fragment key={index}>
+              {index > 0 && <wbr />}
+              {part}
+            </Fragment>
+          ))}{" "}
+          {diff && forces}
         </span>
       </dt>
       <dd>
         {diff ||
-          (isUnknown && oldText ? (
+          (isUnknown && longOld ? (
             <details>
               <summary>
                 current value → <Tag>known after apply</Tag> {forces}
               </summary>
-              <pre>{revealHidden(oldText)}</pre>
+              <pre>{revealHidden(longOld)}</pre>
             </details>
           ) : (
             <>

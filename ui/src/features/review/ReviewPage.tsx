@@ -40,17 +40,24 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
   const planQuery = usePlan(run);
   const plan = planQuery.data;
   const changes = useChanges(run, filters);
+  const leading = useChanges(run, {}).data?.items;
   const seen = useSeenPlan(run, planQuery, changes);
-  const total = plan?.changes.reduce((sum, { changes }) => sum + changes, 0);
+  const reads = run.plan_summary?.read ?? 0;
+  const total =
+    plan &&
+    Math.max(
+      plan.changes.reduce((sum, { changes }) => sum + changes, -reads),
+      0,
+    );
   const findings = run.gates.reduce((sum, { counts }) => sum + counts.block + counts.warn, 0);
   return (
     <RunPage run={run}>
-      <Verdict {...{ run, steps, approvals, plan }} />
+      <Verdict {...{ run, steps, approvals, plan, leading }} />
       <RunNotices run={run} seen={seen} />
       <Recovery run={run} />
       <div className={styles.columns}>
         <div className={styles.side}>
-          <DecisionPanel {...{ run, approvals, plan, seen }} />
+          <DecisionPanel {...{ run, approvals, plan, leading, seen }} />
           <Comments run={run} />
         </div>
         <div className={styles.tabs}>

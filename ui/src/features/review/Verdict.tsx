@@ -7,10 +7,11 @@ import { Link } from "@/components/Link";
 import { Message } from "@/components/Message";
 import { Tag, type Tone } from "@/components/Status";
 import { count, money, number } from "@/text/format";
+import { Dangers } from "./changes/Dangers";
 import { GATES, isBlocking } from "./checks/gates";
 import { approvalsMissing } from "./decision/Approvals";
 import { hasPlan, type Progress, type Run } from "./queries";
-import { planSentence, type Sentence } from "./sentences";
+import { planSentence, type Sentence, violations } from "./sentences";
 import styles from "./Verdict.module.css";
 
 const ICONS: Record<Tone, IconName> = {
@@ -41,10 +42,12 @@ export function Verdict({
   steps,
   approvals,
   plan,
-}: Progress & { plan?: Schema<"PlanView"> }): ReactNode {
+  leading,
+}: Progress & { plan?: Schema<"PlanView">; leading?: Schema<"PlanChange">[] }): ReactNode {
   const outcome = outcomeOf(run, steps);
   const unpriced = run.cost_change?.unpriced ?? 0;
-  const effect = planSentence(run, plan);
+  const effect = planSentence(run, plan, leading);
+  const isDriftCheck = run.command === "drift";
   const { tone, text } = outcome ?? effect;
   const missing = run.status === "awaiting_approval" && approvals ? approvalsMissing(approvals) : 0;
   // A gate's error explains CLI commands; the Checks tab has the same advice.
@@ -63,6 +66,7 @@ export function Verdict({
         )}
         {outcome && hasPlan(run) && <p className="muted">Plan: {effect.text}</p>}
         {run.plan_summary && <Counts run={run} summary={run.plan_summary} />}
+        {!isDriftCheck && <Dangers plan={plan} leading={leading} />}
       </div>
       <dl className={styles.figures}>
         {run.cost_change && (
@@ -72,6 +76,12 @@ export function Verdict({
               {unpriced > 0 && `, ${number(unpriced)} unpriced`}
             </dt>
             <dd>{money(run.cost_change.monthly, run.cost_change.currency, { signed: true })}</dd>
+          </div>
+        )}
+        {!run.cost_change && run.planned_at && run.workspace_kind === "terraform" && !isDriftCheck && (
+          <div>
+            <dt>cost change</dt>
+            <dd className={styles.absent}>Not estimated</dd>
           </div>
         )}
         {missing > 0 && (
@@ -121,6 +131,7 @@ function Counts({ run, summary }: { run: Run; summary: Schema<"PlanSummary"> }):
     [summary.drift, "drifted", { kind: "drift" }],
     [summary.deferred, "deferred", { kind: "deferred" }],
   ];
+  const violated = violations(run.gates);
   const rest = (["import", "move", "forget"] as const).filter((name) => summary[name] > 0);
   const { targets, refresh, refresh_only: isRefreshOnly } = run.options;
   return (
@@ -141,6 +152,14 @@ function Counts({ run, summary }: { run: Run; summary: Schema<"PlanSummary"> }):
           <strong>{number(summary[name])}</strong> {name}
         </span>
       ))}
+      {violated > 0 && (
+        <Link href={path(`runs/${run.id}`, { tab: "checks" })}>
+          <strong className="toned" data-tone="warning">
+            {number(violated)}
+          </strong>{" "}
+          {violated === 1 ? "violation" : "violations"}
+        </Link>
+      )}
       {Boolean(targets?.length) && (
         <Tag tone="warning">limited to {count(targets?.length ?? 0, "target")}</Tag>
       )}

@@ -30,3 +30,31 @@ test("a plan that is not understood never sounds harmless", () => {
   expect(text({})).toContain("not empty");
   expect(planSentence({ command: "apply", status: "planned", workspace_kind: "helm" }).tone).toBe("danger");
 });
+
+const CREATION = {
+  command: "apply",
+  status: "planned",
+  workspace_kind: "terraform",
+  plan_summary: { ...NOTHING, add: 1 },
+} as const;
+
+test("changes are green only once they are applied", () => {
+  const gates = [{ mode: "warn", counts: { block: 1 } }] as unknown as Schema<"GateResult">[];
+  expect(planSentence(CREATION).tone).toBe("neutral");
+  expect(planSentence({ ...CREATION, gates }).tone).toBe("warning");
+  expect(planSentence({ ...CREATION, status: "applied" }).tone).toBe("good");
+});
+
+test("widening is uncertain only if every such change is loaded and uncertain", () => {
+  const attributes = [{ path: "policy", known_after_apply: true }];
+  const row = { action: "update", risk: ["iam_widening"], attributes } as Schema<"PlanChange">;
+  const widening = (changes: number, ...rows: Schema<"PlanChange">[]) =>
+    planSentence(
+      CREATION,
+      { changes: [{ risk: "iam_widening", changes }], risk: { highest: "iam_widening", classes: [] } },
+      rows,
+    ).text;
+  expect(widening(1, row)).toBe("May widen permissions.");
+  expect(widening(2, row)).toBe("Widens permissions.");
+  expect(widening(2, row, { ...row, attributes: [] })).toBe("Widens permissions.");
+});

@@ -3,6 +3,7 @@
 import type { Schema } from "@/api/types";
 import type { Tone } from "@/components/Status";
 import { count, number, words } from "@/text/format";
+import { onlyMayWiden } from "./changes/attributes";
 import type { Run } from "./queries";
 
 export interface Sentence {
@@ -10,12 +11,19 @@ export interface Sentence {
   text: string;
 }
 
-type Facts = Pick<Run, "command" | "status" | "workspace_kind" | "plan_summary" | "has_changes" | "risk">;
+type Facts = Pick<Run, "command" | "status" | "workspace_kind" | "plan_summary" | "has_changes" | "risk"> &
+  Partial<Pick<Run, "gates">>;
 type Plan = Pick<Schema<"PlanView">, "changes" | "risk">;
 
 const LIST = new Intl.ListFormat("en-GB");
 
-export function planSentence(run: Facts, plan?: Plan): Sentence {
+/** Waived violations are not counted. */
+export function violations(gates: Run["gates"] = []): number {
+  return gates.reduce((sum, { counts }) => sum + counts.block, 0);
+}
+
+/** `leading` is the loaded changes, unfiltered and highest risk first. */
+export function planSentence(run: Facts, plan?: Plan, leading: Schema<"PlanChange">[] = []): Sentence {
   const summary = run.plan_summary;
   if (!summary) return { tone: "danger", text: "The plan could not be read. It may destroy data." };
   if (summary.errored)
@@ -46,9 +54,18 @@ export function planSentence(run: Facts, plan?: Plan): Sentence {
     run.risk === "iam_widening" ||
     highest("iam_widening") > 0 ||
     (unclassified === 0 && plan?.risk.classes.includes("iam_widening"));
+  const widening = leading.filter(
+    ({ risk, action }) => risk.includes("iam_widening") && action !== "unknown",
+  );
+  const isUncertain =
+    plan &&
+    leading.length >= highest("stateful_destroy") + highest("iam_widening") &&
+    widening.length > 0 &&
+    widening.every(onlyMayWiden);
+  const mayWiden = isPast ? "may have widened" : "may widen";
   const losses = clauses(["destroy", summary.destroy - summary.replace], ["replace", summary.replace]);
   const others = [
-    ...(widens ? [`${verb("widen")} permissions`] : []),
+    ...(widens ? [`${isUncertain ? mayWiden : verb("widen")} permissions`] : []),
     ...clause("invoke", summary.invoke ?? 0, "provider action"),
     ...clause("include", summary.unknown, "unrecognized change"),
   ];
@@ -70,7 +87,9 @@ export function planSentence(run: Facts, plan?: Plan): Sentence {
   ];
   if (effects.length === 0) effects.push(...clause("change", summary.outputs, "output"));
   if (effects.length === 0) return { tone: "warning", text: "The plan is not empty, but lists no changes." };
-  return { tone: "good", text: `${sentence(effects)}. Nothing ${isPast ? "was" : "is"} destroyed.` };
+  // Not green before the apply: a plan without a known danger can still do harm.
+  const tone = isPast ? "good" : violations(run.gates) > 0 ? "warning" : "neutral";
+  return { tone, text: `${sentence(effects)}. Nothing ${isPast ? "was" : "is"} destroyed.` };
 }
 
 function driftSentence(run: Facts, drifted: number): Sentence {

@@ -16,14 +16,21 @@ const INVOCATIONS: Group = [
   "The apply runs these, and their effect is unknown.",
 ];
 const DRIFT: Group = ["drift", "Drift", "Changed by something other than an apply."];
+const READS: Group = ["read", "Data sources", "Read during the apply. They change nothing."];
 const MINOR: Group[] = [
   ["import", "Imports"],
   ["move", "Moves"],
   ["output", "Outputs"],
   ["deferred", "Deferred", "Left for a later plan."],
 ];
-const GROUPS: Group[] = [INVOCATIONS, ["resource", "Resources"], ...MINOR, DRIFT];
-const DRIFT_CHECK_GROUPS: Group[] = [DRIFT, INVOCATIONS, ["resource", "An apply would change"], ...MINOR];
+const GROUPS: Group[] = [INVOCATIONS, ["resource", "Resources"], ...MINOR, DRIFT, READS];
+const DRIFT_CHECK_GROUPS: Group[] = [
+  DRIFT,
+  INVOCATIONS,
+  ["resource", "An apply would change"],
+  ...MINOR,
+  READS,
+];
 
 interface Props {
   run: Run;
@@ -97,6 +104,7 @@ function More({ changes }: { changes: Changes }): ReactNode {
 
 /** A resource that is imported or moved and also changed stays among the resources. */
 function groupOf({ kind, action, import_id }: Change): string {
+  if (kind === "resource" && action === "read") return "read";
   if (kind !== "resource" || action !== "no_op") return kind;
   return import_id ? "import" : "move";
 }

@@ -8,6 +8,7 @@ import { revealHidden } from "@/text/diff";
 import { count, money } from "@/text/format";
 import { AttributeDiff } from "../AttributeDiff";
 import { FindingLine } from "../checks/FindingLine";
+import { arrange } from "./attributes";
 import styles from "./Changes.module.css";
 import { dangersOf, isDangerous, lookOf, notesOf } from "./looks";
 
@@ -51,8 +52,9 @@ export const ChangeRow = memo(function ChangeRow({
     .flatMap((name) => annotations.findings.get(name) ?? [])
     .sort((a, b) => rank(a) - rank(b));
   const notes = notesOf(change);
+  const { shown, folded } = arrange(change);
   const changed = [
-    ...attributes.map(({ path }) => path),
+    ...shown.map(({ path }) => path),
     ...(leftOut > 0 && can("read_logs") ? [`${leftOut} more`] : []),
   ];
   const heading = (
@@ -112,7 +114,8 @@ export const ChangeRow = memo(function ChangeRow({
         )}
         {isOpen && attributes.length > 0 && (
           <AttributeDiff
-            attributes={attributes}
+            attributes={shown}
+            folded={folded}
             limit={action === "delete" ? DESTROYED_ATTRIBUTES_MAX : undefined}
           />
         )}

@@ -2,6 +2,7 @@ import type { Schema } from "@/api/types";
 import type { Tone } from "@/components/Status";
 import { DANGEROUS_RISKS, RISKS } from "@/features/runs/labels";
 import { words } from "@/text/format";
+import { onlyMayWiden } from "./attributes";
 
 type Change = Schema<"PlanChange">;
 type Look = [sign: string, word: string, tone: Tone];
@@ -42,21 +43,24 @@ export function lookOf({ kind, action, import_id }: Change): Look {
 }
 
 /** The risks that the action does not already say. */
-export function dangersOf({ action, risk }: Change): string[] {
+export function dangersOf(change: Change): string[] {
+  const { action, risk } = change;
   // An unrecognized action has every risk class.
   if (action === "unknown") return ["Effect unknown"];
   return risk
     .filter((name) => name === "stateful_destroy" || name === "iam_widening")
-    .map((name) => RISKS[name]);
+    .map((name) => (name === "iam_widening" && onlyMayWiden(change) ? "May widen permissions" : RISKS[name]));
 }
 
 export function isDangerous({ risk }: Change): boolean {
   return risk.some((name) => DANGEROUS_RISKS.includes(name));
 }
 
-export function notesOf({ reason, import_id, previous_address, deposed, action }: Change): string[] {
+export function notesOf(change: Change): string[] {
+  const { reason, import_id, previous_address, deposed, action } = change;
   return [
     reason && (REASONS[reason] ?? words(reason)),
+    onlyMayWiden(change) && "The new policy is known only after apply, so it cannot be checked",
     import_id && `Imported from ${import_id}`,
     previous_address && `Moved from ${previous_address}`,
     deposed && `Deposed object ${deposed}, left by a failed replacement`,

@@ -6,8 +6,9 @@ import { TextArea } from "@/components/Fields";
 import { Notice } from "@/components/Status";
 import { costText } from "@/features/runs/labels";
 import { count } from "@/text/format";
+import { Dangers } from "../changes/Dangers";
 import type { Run } from "../queries";
-import { planSentence } from "../sentences";
+import { planSentence, violations } from "../sentences";
 import type { DialogProps } from "./Actions";
 import { approvalsMissing } from "./Approvals";
 
@@ -99,8 +100,9 @@ function confirmTextOf(run: Run): string | undefined {
   return !run.risk || run.risk === "stateful_destroy" ? run.workspace_name : undefined;
 }
 
-function Effect({ run, plan, seen }: DialogProps): ReactNode {
-  const { tone, text } = planSentence(run, plan);
+function Effect({ run, plan, leading, seen }: DialogProps): ReactNode {
+  const { tone, text } = planSentence(run, plan, leading);
+  const unenforced = violations(run.gates.filter(({ mode }) => mode !== "enforce"));
   const cost = run.cost_change;
   if (seen.hasChanged) {
     return (
@@ -111,7 +113,9 @@ function Effect({ run, plan, seen }: DialogProps): ReactNode {
   }
   return (
     <Notice tone={tone} title={text}>
-      {cost && `Monthly cost: ${costText(cost)}`}
+      <Dangers plan={plan} leading={leading} />
+      {unenforced > 0 && <p>{count(unenforced, "violation")}, not enforced</p>}
+      {cost && <p>Monthly cost: {costText(cost)}</p>}
     </Notice>
   );
 }

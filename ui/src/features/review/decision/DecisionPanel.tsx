@@ -15,6 +15,8 @@ export interface Decision {
   run: Run;
   approvals?: Schema<"Approvals">;
   plan?: Schema<"PlanView">;
+  /** The loaded changes, unfiltered and highest risk first. */
+  leading?: Schema<"PlanChange">[];
   seen: SeenPlan;
 }
 
