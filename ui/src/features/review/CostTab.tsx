@@ -4,7 +4,6 @@ import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { LinkButton } from "@/components/Button";
-import { LinkButton } from "@/components/Button";
 import { Link } from "@/components/Link";
 import { Notice } from "@/components/Status";
 import { LongTable } from "@/components/Table";
