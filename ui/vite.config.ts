@@ -7,7 +7,12 @@ export default defineConfig({
   plugins: [react(), serverFiles()],
   resolve: { alias: { "@": fileURLToPath(new URL("src", import.meta.url)) } },
   // The Content Security Policy allows no inline fonts.
-  build: { assetsInlineLimit: 0, reportCompressedSize: false, chunkSizeWarningLimit: 600 },
+  build: {
+    assetsInlineLimit: 0,
+    cssCodeSplit: false,
+    reportCompressedSize: false,
+    chunkSizeWarningLimit: 600,
+  },
   server: {
     host: "127.0.0.1",
     // Keeps the Host header, which the API compares with Origin before it reads the refresh cookie.

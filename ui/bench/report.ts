@@ -13,8 +13,8 @@ const METHOD = `
 - Each page load has an empty cache. Times run from the start of the navigation and are the median of five loads,
   interleaved with the baseline's.
 - JavaScript is counted as transferred, until the network is idle. 1 KB is 1,000 bytes.
-- The plans are Terraform's, of \`terraform_data\` resources. The time includes a search for the last address and the
-  search field's typing delay.
+- The plans are Terraform's, of \`terraform_data\` resources. The time includes pasting the last address into the
+  search field, and its result.
 - A hook prints the logs, within the default size limit. They are read from the object store.
 - The workspaces are created through the API, in 10 accounts with two regions each.`;
 

@@ -1,3 +1,4 @@
+import { readFile } from "node:fs/promises";
 import type { Page } from "@playwright/test";
 import {
   anyVersion,
@@ -62,10 +63,11 @@ test("a Terraform plan shows what is dangerous, why, its cost and the missing ap
   await page.getByRole("button", { name: "Update terraform_data.api", exact: true }).click();
   await expect(row(page, "terraform_data.api")).toContainText('"orders-api:2.14.0" → "orders-api:2.15.0"');
 
-  const opened = page.context().waitForEvent("page");
+  const download = page.waitForEvent("download");
   await button(page, "Plan text").click();
-  await expect((await opened).locator("body")).toContainText("terraform_data.database must be replaced");
-  await (await opened).close();
+  expect(await readFile(await (await download).path(), "utf8")).toContain(
+    "terraform_data.database must be replaced",
+  );
 
   await verdict.getByRole("link", { name: "+3 create" }).click();
   await expect(page.getByText("3 matching changes")).toBeVisible();
@@ -316,16 +318,16 @@ test("a long plan is paged, promoted and rejected; a queued run links to its blo
   page,
   unit,
 }) => {
-  const workspace = await unit.workspace({ files: stacks.basic({ count: 120 }) });
+  const workspace = await unit.workspace({ files: stacks.basic({ count: 70 }) });
   const planned = await unit.run(workspace, "planned");
   await signIn(page, unit.operator);
   await page.goto(unit.path(`runs/${planned.id}`));
   const rows = region(page, "Resources").getByRole("listitem");
-  await expect(page.getByText("Showing 100 of 122 changes")).toBeVisible();
+  await expect(page.getByText("Showing 50 of 72 changes")).toBeVisible();
   await rows.last().scrollIntoViewIfNeeded();
-  await expect(rows).toHaveCount(120);
+  await expect(rows).toHaveCount(70);
   await expect(button(page, "Promote to apply")).toBeInViewport();
-  await page.getByLabel("Search addresses").fill("[119]");
+  await page.getByLabel("Search addresses").fill("[69]");
   await expect(rows).toHaveCount(1);
   await button(page, "Promote to apply").click();
   await button(page, "Start run").click();

@@ -4,6 +4,7 @@ import {
   useInfiniteQuery,
   type UseInfiniteQueryResult,
   useQuery,
+  type UseQueryOptions,
   type UseQueryResult,
 } from "@tanstack/react-query";
 import { createContext, use, useMemo } from "react";
@@ -51,20 +52,29 @@ export interface ReadSettings<T> {
   immutable?: boolean;
 }
 
-/** Loads and caches the result of any requests. Never use it for secrets. */
-export function useLoad<T>(
+/** What `useLoad` runs, for a request that also starts before its component is rendered. */
+export function loadQuery<T>(
+  unit: string | undefined,
   key: unknown[],
   load: (api: Api, signal: AbortSignal) => Promise<T>,
   { enabled, poll, immutable }: ReadSettings<T> = {},
-): UseQueryResult<T> {
-  const unit = use(UnitSlug);
-  return useQuery({
+): UseQueryOptions<T> {
+  return {
     queryKey: [unit, ...key],
     queryFn: ({ signal }) => load(apiOf(unit), signal),
     enabled,
     refetchInterval: typeof poll === "function" ? (query) => poll(query.state.data) : poll,
     ...(immutable && { staleTime: "static" }),
-  });
+  };
+}
+
+/** Loads and caches the result of any requests. Never use it for secrets. */
+export function useLoad<T>(
+  key: unknown[],
+  load: (api: Api, signal: AbortSignal) => Promise<T>,
+  settings?: ReadSettings<T>,
+): UseQueryResult<T> {
+  return useQuery(loadQuery(use(UnitSlug), key, load, settings));
 }
 
 type UntypedGet = <T>(path: string, options: object) => Promise<T>;

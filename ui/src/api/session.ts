@@ -32,8 +32,10 @@ export async function accessToken(rejected?: string): Promise<string> {
   return refreshing;
 }
 
-export function startSession(tokens: Schema<"TokenPair">): void {
-  keep(tokens);
+export async function startSession(signIn: () => Promise<Schema<"TokenPair">>): Promise<void> {
+  // A refresh that is refused later would delete the new cookie.
+  await refreshing?.catch(() => undefined);
+  keep(await signIn());
   otherTabs.postMessage("changed");
 }
 

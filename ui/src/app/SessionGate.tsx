@@ -1,5 +1,6 @@
+import { useQuery } from "@tanstack/react-query";
 import { lazy, type ReactNode, Suspense } from "react";
-import { useAll, useRead } from "@/api/queries";
+import { loadQuery, useAll } from "@/api/queries";
 import { sessionStatus } from "@/api/session";
 import { useSignal } from "@/api/signal";
 import { Await } from "@/components/Await";
@@ -11,6 +12,8 @@ import { UserContext } from "./user";
 const ForcedPasswordChange = lazy(() => import("@/features/signin/ForcedPasswordChange"));
 const SignInAgain = lazy(() => import("@/features/signin/SignInAgain"));
 
+export const meQuery = loadQuery(undefined, ["me"], (api) => api.get("/api/v1/me"));
+
 /** Renders its children for a signed-in user, and sends anyone else to the sign-in page and back. */
 export function SessionGate({ children }: { children: ReactNode }): ReactNode {
   const status = useSignal(sessionStatus);
@@ -21,7 +24,7 @@ export function SessionGate({ children }: { children: ReactNode }): ReactNode {
 
 function CurrentUser({ children }: { children: ReactNode }): ReactNode {
   const isExpired = useSignal(sessionStatus) === "expired";
-  const user = useRead("/api/v1/me", {});
+  const user = useQuery(meQuery);
   const me = user.data;
   const seesAll = Boolean(me?.is_superadmin && !me.must_change_password);
   const allUnits = useAll("/api/v1/business-units", {}, { enabled: seesAll });

@@ -1,3 +1,4 @@
+import { useQuery } from "@tanstack/react-query";
 import { useLocation } from "@tanstack/react-router";
 import { lazy, type ReactNode, Suspense, useEffect, useRef, useState } from "react";
 import { Button as AriaButton } from "react-aria-components";
@@ -11,7 +12,7 @@ import { useParam } from "./location";
 import { NAVIGATION } from "./navigation";
 import { Presence } from "./Presence";
 import styles from "./Shell.module.css";
-import { UnitGate, usePreferredUnit, useUnitQuery } from "./UnitGate";
+import { UnitGate, unitQuery, usePreferredUnit } from "./UnitGate";
 import { unitPath, useUser } from "./user";
 
 const JumpDialog = lazy(() => import("./JumpDialog"));
@@ -20,7 +21,7 @@ const JumpDialog = lazy(() => import("./JumpDialog"));
 export function Shell({ children }: { children: ReactNode }): ReactNode {
   const pageUnit = useParam("unit") || undefined;
   const preferredUnit = usePreferredUnit();
-  const unit = useUnitQuery(pageUnit);
+  const unit = useQuery(unitQuery(pageUnit));
   const path = useLocation({ select: ({ pathname }) => pathname });
   const [menuOpenAt, setMenuOpenAt] = useState<string>();
   const isMenuOpen = menuOpenAt === path;

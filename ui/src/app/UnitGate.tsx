@@ -1,8 +1,8 @@
-import type { UseQueryResult } from "@tanstack/react-query";
+import type { UseQueryOptions, UseQueryResult } from "@tanstack/react-query";
 import { type ReactNode, useEffect } from "react";
 import { apiOf } from "@/api/client";
 import { ApiError, hasStatus } from "@/api/errors";
-import { getAll, useLoad } from "@/api/queries";
+import { getAll, loadQuery } from "@/api/queries";
 import type { Api } from "@/api/transport";
 import type { Schema } from "@/api/types";
 import { Await } from "@/components/Await";
@@ -20,8 +20,11 @@ export function usePreferredUnit(): string | undefined {
   return (units.find(({ slug }) => slug === localStorage.getItem(LAST_UNIT)) ?? units[0])?.slug;
 }
 
-export function useUnitQuery(slug: string | undefined): UseQueryResult<Unit> {
-  return useLoad(["unit", slug], () => loadUnit(slug ?? ""), { enabled: slug !== undefined, poll: POLL_MS });
+export function unitQuery(slug: string | undefined): UseQueryOptions<Unit> {
+  return loadQuery(slug, ["unit"], () => loadUnit(slug ?? ""), {
+    enabled: slug !== undefined,
+    poll: POLL_MS,
+  });
 }
 
 export function UnitGate({

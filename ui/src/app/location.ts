@@ -8,6 +8,8 @@ export interface PageRoute {
   /** `$name` is a parameter. */
   path: string;
   load(): Promise<{ default: ComponentType }>;
+  /** Starts the page's first requests while its code and the session still load. */
+  prefetch?(params: Search): unknown;
 }
 
 export type Search = Partial<Record<string, string>>;

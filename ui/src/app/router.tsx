@@ -7,19 +7,30 @@ import {
 } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { RouterProvider as AriaRouterProvider } from "react-aria-components";
+import { queryClient } from "@/api/queries";
 import { useSignal } from "@/api/signal";
 import { isReachable } from "@/api/transport";
 import { ErrorNotice, Loading } from "@/components/Await";
 import { Notice } from "@/components/Status";
 import { queryString } from "@/text/urls";
-import { type PageRoute, useGoTo } from "./location";
+import { type PageRoute, type Search, useGoTo } from "./location";
 import { NotFound } from "./NotFound";
-import { SessionGate } from "./SessionGate";
+import { meQuery, SessionGate } from "./SessionGate";
 import { Shell } from "./Shell";
 import styles from "./Shell.module.css";
+import { unitQuery } from "./UnitGate";
 
 const root = createRootRoute({ component: Root });
-const session = createRoute({ getParentRoute: () => root, id: "session", component: SignedIn });
+const session = createRoute({
+  getParentRoute: () => root,
+  id: "session",
+  component: SignedIn,
+  beforeLoad: ({ cause, params: { unit } }: { cause: string; params: Search }) => {
+    if (cause !== "enter") return;
+    void queryClient.prefetchQuery(meQuery);
+    if (unit) void queryClient.prefetchQuery(unitQuery(unit));
+  },
+});
 
 const pages = Object.values(
   import.meta.glob<PageRoute[]>("../features/*/routes.ts", { eager: true, import: "default" }),
@@ -28,12 +39,15 @@ const pages = Object.values(
 function routesOf(parent: typeof root | typeof session, scopes: PageRoute["scope"][]) {
   return pages
     .filter(({ scope }) => scopes.includes(scope))
-    .map(({ scope, path, load }) =>
+    .map(({ scope, path, load, prefetch }) =>
       createRoute({
         getParentRoute: () => parent,
         path: scope === "unit" ? `/u/$unit/${path}` : path,
         // Reloads the tab once if a deployment has replaced the page's file.
         component: lazyRouteComponent(load as () => Promise<{ default: () => ReactNode }>),
+        beforeLoad: ({ cause, params }) => {
+          if (cause === "enter") prefetch?.(params);
+        },
         remountDeps: ({ params }) => params,
       }),
     );

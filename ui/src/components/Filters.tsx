@@ -1,6 +1,6 @@
 // Controls whose value is a parameter of the page's URL.
 
-import { type ReactNode, useEffect, useEffectEvent, useState } from "react";
+import { type ReactNode, useCallback, useEffect, useState } from "react";
 import { useSearch } from "@/app/location";
 import { Button } from "./Button";
 import { type Option, Options } from "./Fields";
@@ -12,15 +12,19 @@ export function SearchFilter({ name = "q", label }: { name?: string; label: stri
   const [search, setSearch] = useSearch();
   // Set from a keystroke until the URL has caught up.
   const [draft, setDraft] = useState<string>();
-  const commit = useEffectEvent(async (text: string) => {
-    await setSearch({ [name]: text });
-    setDraft((latest) => (latest === text ? undefined : latest));
-  });
+  const text = draft ?? search[name] ?? "";
+  const commit = useCallback(
+    async (value: string) => {
+      await setSearch({ [name]: value });
+      setDraft((latest) => (latest === value ? undefined : latest));
+    },
+    [name, setSearch],
+  );
   useEffect(() => {
     if (draft === undefined) return;
     const timer = setTimeout(() => void commit(draft), TYPING_PAUSE_MS);
     return () => clearTimeout(timer);
-  }, [draft]);
+  }, [draft, commit]);
   return (
     <input
       type="search"
@@ -28,8 +32,13 @@ export function SearchFilter({ name = "q", label }: { name?: string; label: stri
       aria-label={label}
       placeholder={label}
       spellCheck={false}
-      value={draft ?? search[name] ?? ""}
-      onChange={(event) => setDraft(event.target.value)}
+      value={text}
+      onChange={({ target: { value } }) => {
+        // Text that is pasted or cleared needs no pause.
+        const isKeystroke = Math.abs(value.length - text.length) <= 1;
+        setDraft(value);
+        if (!isKeystroke) void commit(value);
+      }}
     />
   );
 }

@@ -1,6 +1,7 @@
-import type { ReactNode } from "react";
+import { type ReactNode, Suspense } from "react";
 import { Tabs as AriaTabs, Tab, TabList, TabPanel } from "react-aria-components";
 import { useSearch } from "@/app/location";
+import { Loading } from "./Await";
 import styles from "./Tabs.module.css";
 
 interface TabItem {
@@ -38,7 +39,7 @@ export function Tabs({ label, tabs, initial }: Props): ReactNode {
       </TabList>
       {selected && (
         <TabPanel key={selected.id} id={selected.id} className="stack">
-          {selected.content}
+          <Suspense fallback={<Loading />}>{selected.content}</Suspense>
         </TabPanel>
       )}
     </AriaTabs>

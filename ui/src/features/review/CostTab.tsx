@@ -16,7 +16,7 @@ type Resource = Schema<"RunResourceCost">;
 
 const COST_STEP = "Cost Estimation";
 
-export function CostTab({ run }: { run: Run }): ReactNode {
+export default function CostTab({ run }: { run: Run }): ReactNode {
   const { cost_change: change } = run;
   const costs = useCosts(run);
   if (!change) return <NoEstimate run={run} />;

@@ -21,7 +21,7 @@ const CLOUDS: Record<Schema<"Cloud">, string> = {
 };
 const LONG_VALUE = 200;
 
-export function InputsTab({ run }: { run: Run }): ReactNode {
+export default function InputsTab({ run }: { run: Run }): ReactNode {
   return (
     <div className="stack loose">
       <Section title="Code and options">

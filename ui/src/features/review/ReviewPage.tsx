@@ -1,17 +1,14 @@
-import { lazy, type ReactNode, Suspense } from "react";
+import { lazy, type ReactNode } from "react";
 import { hasStatus } from "@/api/errors";
 import { type Search, useParam, useSearch } from "@/app/location";
 import { NotFound } from "@/app/NotFound";
 import { useUnit } from "@/app/user";
-import { Await, Loading } from "@/components/Await";
+import { Await } from "@/components/Await";
 import { Tabs } from "@/components/Tabs";
 import { number } from "@/text/format";
 import { ChangesTab } from "./changes/ChangesTab";
-import { ChecksTab } from "./checks/ChecksTab";
-import { CostTab } from "./CostTab";
 import { Comments } from "./decision/Comments";
 import { DecisionPanel } from "./decision/DecisionPanel";
-import { InputsTab } from "./InputsTab";
 import { LogsTab } from "./logs/LogsTab";
 import { changeFilters, hasPlan, type Progress, type Run, useChanges, usePlan, useProgress } from "./queries";
 import { Recovery } from "./Recovery";
@@ -22,6 +19,9 @@ import { StepRail } from "./StepRail";
 import { useSeenPlan } from "./useSeenPlan";
 import { Verdict } from "./Verdict";
 
+const ChecksTab = lazy(() => import("./checks/ChecksTab"));
+const CostTab = lazy(() => import("./CostTab"));
+const InputsTab = lazy(() => import("./InputsTab"));
 const GraphTab = lazy(() => import("./graph/GraphTab"));
 
 export default function ReviewPage(): ReactNode {
@@ -86,11 +86,7 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
               hasPlan(run) && {
                 id: "graph",
                 label: "Graph",
-                content: (
-                  <Suspense fallback={<Loading />}>
-                    <GraphTab run={run} />
-                  </Suspense>
-                ),
+                content: <GraphTab run={run} />,
               },
               can("read_logs") && { id: "logs", label: "Logs", content: <LogsTab run={run} steps={steps} /> },
               { id: "inputs", label: "Inputs", content: <InputsTab run={run} /> },

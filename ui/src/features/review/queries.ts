@@ -1,12 +1,19 @@
 // What is read from a plan is cached under its approval digest, so a new plan never shows an old plan's data.
 
-import { useInfiniteQuery, type UseInfiniteQueryResult, type UseQueryResult } from "@tanstack/react-query";
-import { POLL_ACTIVE_MS, POLL_LIST_MS, useApi, useLoad } from "@/api/queries";
+import {
+  infiniteQueryOptions,
+  useInfiniteQuery,
+  type UseInfiniteQueryResult,
+  useQuery,
+  type UseQueryResult,
+} from "@tanstack/react-query";
+import { apiOf } from "@/api/client";
+import { loadQuery, POLL_ACTIVE_MS, POLL_LIST_MS, queryClient, useLoad } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import type { Search } from "@/app/location";
 import { useUnit } from "@/app/user";
 
-const CHANGES_PER_PAGE = 100;
+const CHANGES_PER_PAGE = 50;
 
 export type Run = Schema<"Run">;
 
@@ -22,13 +29,27 @@ export function hasPlan(run: Run): boolean {
   return Boolean(run.approval_digest ?? run.plan_summary);
 }
 
+export function prefetchReview({ unit, id = "" }: Search): Promise<void> {
+  return queryClient.prefetchQuery(progressQuery(unit, id));
+}
+
 export function useProgress(id: string): UseQueryResult<Progress> {
-  return useLoad<Progress>(
+  return useQuery(progressQuery(useUnit().slug, id));
+}
+
+function progressQuery(unit: string | undefined, id: string) {
+  return loadQuery<Progress>(
+    unit,
     ["run-progress", id],
     async (api, signal) => {
       const options = { path: { id }, signal };
       // The run comes first, so that an ended run never has steps that still run.
       const run = await api.get("/api/v1/runs/{id}", options);
+      // The changes load beside the steps, not after the first render.
+      if (hasPlan(run) && !queryClient.getQueryState(planQuery(unit, run).queryKey)) {
+        void queryClient.prefetchQuery(planQuery(unit, run));
+        void queryClient.prefetchInfiniteQuery(changesQuery(unit, run, {}));
+      }
       const [steps, approvals] = await Promise.all([
         api.get("/api/v1/runs/{id}/steps", options),
         run.approval_digest ? api.get("/api/v1/runs/{id}/approvals", options) : undefined,
@@ -40,7 +61,12 @@ export function useProgress(id: string): UseQueryResult<Progress> {
 }
 
 export function usePlan(run: Run): UseQueryResult<Schema<"PlanView">> {
-  return useLoad(
+  return useQuery(planQuery(useUnit().slug, run));
+}
+
+function planQuery(unit: string | undefined, run: Run) {
+  return loadQuery(
+    unit,
     ["plan", run.id, run.approval_digest],
     (api, signal) => api.get("/api/v1/runs/{id}/plan", { path: { id: run.id }, signal }),
     { enabled: hasPlan(run), immutable: true },
@@ -52,11 +78,14 @@ export function changeFilters({ q, action, risk, kind, address }: Search): Searc
 }
 
 export function useChanges(run: Run, filters: Search): Changes {
-  const api = useApi();
-  return useInfiniteQuery({
-    queryKey: [useUnit().slug, "plan-changes", run.id, run.approval_digest, filters],
+  return useInfiniteQuery(changesQuery(useUnit().slug, run, filters));
+}
+
+function changesQuery(unit: string | undefined, run: Run, filters: Search) {
+  return infiniteQueryOptions({
+    queryKey: [unit, "plan-changes", run.id, run.approval_digest, filters],
     queryFn: ({ pageParam: cursor, signal }) =>
-      api.get("/api/v1/runs/{id}/plan/changes", {
+      apiOf(unit).get("/api/v1/runs/{id}/plan/changes", {
         path: { id: run.id },
         query: { ...filters, cursor, limit: CHANGES_PER_PAGE },
         signal,

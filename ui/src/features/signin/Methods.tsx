@@ -41,7 +41,7 @@ export function Methods({ next, email }: { next: string; email?: string }): Reac
 function PasswordForm({ email }: { email?: string }): ReactNode {
   async function signIn(values: FormValues): Promise<void> {
     const body = { email: values.text("email"), password: values.raw("password"), cookie: true };
-    startSession(await publicApi.post("/api/v1/auth/token", { body }));
+    await startSession(() => publicApi.post("/api/v1/auth/token", { body }));
   }
   return (
     <Form submit="Sign in" onSubmit={signIn}>

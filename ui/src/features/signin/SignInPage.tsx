@@ -1,5 +1,5 @@
-import { type ReactNode, useEffect } from "react";
-import { accessToken, sessionStatus } from "@/api/session";
+import type { ReactNode } from "react";
+import { sessionStatus } from "@/api/session";
 import { useSignal } from "@/api/signal";
 import { useSearch } from "@/app/location";
 import { Redirect } from "@/app/Redirect";
@@ -11,10 +11,6 @@ import { Methods } from "./Methods";
 export default function SignInPage(): ReactNode {
   const [search] = useSearch();
   const status = useSignal(sessionStatus);
-  useEffect(() => {
-    // Without a session this fails, and the form stays.
-    if (sessionStatus.get() === "unknown") accessToken().catch(() => undefined);
-  }, []);
   const next = localPath(search.next);
   if (status === "active") return <Redirect to={next} />;
   return (

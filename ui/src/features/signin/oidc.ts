@@ -44,7 +44,7 @@ export async function finishOidc(fragment: URLSearchParams): Promise<void> {
     throw new Error(Object.hasOwn(ERRORS, slug) ? ERRORS[slug] : "Sign-in failed. Try again.");
   }
   if (!secret) throw new Error("This sign-in was not started in this browser tab. Sign in again.");
-  startSession(
-    await publicApi.post("/api/v1/auth/oidc/token", { body: { code, browser_secret: secret, cookie: true } }),
+  await startSession(() =>
+    publicApi.post("/api/v1/auth/oidc/token", { body: { code, browser_secret: secret, cookie: true } }),
   );
 }

@@ -15,7 +15,7 @@ import { NextSteps } from "./NextSteps";
 const SEARCH_FROM = 4;
 const MODES: Record<Schema<"GateMode">, string> = { enforce: "Enforced", warn: "Reports only", off: "" };
 
-export function ChecksTab({ run }: { run: Run }): ReactNode {
+export default function ChecksTab({ run }: { run: Run }): ReactNode {
   const { can } = useUnit();
   const reports = useFindings(run);
   if (run.gates.length === 0) {
