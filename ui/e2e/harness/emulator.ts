@@ -19,6 +19,8 @@ const SETTINGS = {
   PLUMBLINE_LIMIT_BCRYPT_COST: "4",
   PLUMBLINE_LIMIT_BACKOFF_BASE: "0",
   PLUMBLINE_PRICE_CATALOGUE: PRICES,
+  // Finds the tools in .cache, as `make up` does.
+  PLUMBLINE_INSTALL_TOOLS: "on",
 };
 
 export type EmulatorOptions = { args?: string[]; env?: Record<string, string> };

@@ -138,7 +138,8 @@ function subjectOf({ action, details, resource_type, resource_id }: Entry): Reac
   if (resource_type === "config") return resource_id;
   if (!isRecord(details)) return undefined;
   if (action === "run.end" && typeof details.to === "string") return `as ${details.to}`;
-  if (resource_type === "membership") return <UserName id={String(details.user_id)} />;
+  if (resource_type === "membership" && typeof details.user_id === "string")
+    return <UserName id={details.user_id} />;
   return [details.name, details.key, details.rule, details.email, details.command, details.service_type].find(
     (value) => typeof value === "string",
   );

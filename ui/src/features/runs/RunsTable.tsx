@@ -44,7 +44,7 @@ export const RUN_COLUMNS = {
     cell: (run) => (
       <>
         <Time at={run.created_at} />
-        <div className="muted small">
+        <div className="muted small nowrap">
           {run.triggered_by_name ?? TRIGGERS[run.trigger_source] ?? words(run.trigger_source)}
         </div>
       </>

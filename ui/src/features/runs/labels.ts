@@ -54,7 +54,7 @@ export function runTitle(run: Run): string | undefined {
   return (
     runMessage(run) ||
     run.pull_request?.title ||
-    run.commit_subject ||
+    (run.command !== "drift" && run.commit_subject) ||
     capitalize(run.message ?? "") ||
     undefined
   );

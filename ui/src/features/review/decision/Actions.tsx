@@ -2,6 +2,7 @@ import { type ReactNode, useId, useState } from "react";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { type Appearance, Button } from "@/components/Button";
+import { Message } from "@/components/Message";
 import { ApproveDialog, BreakGlassDialog, RejectDialog } from "./ApprovalDialogs";
 import { isDecidable } from "./Approvals";
 import styles from "./Decision.module.css";
@@ -47,7 +48,7 @@ export function Actions(decision: Decision): ReactNode {
             {offers.filter((offer) => !minor.includes(offer)).map(button)}
             {refusals.map((refusal, index) => (
               <p key={refusal} id={`${id}-${index}`} className="muted small">
-                {refusal}
+                <Message text={refusal} />
               </p>
             ))}
           </div>
