@@ -242,11 +242,12 @@ test("a plan that did not load, changed or went stale cannot be approved unseen"
   const run = await unit.run(workspace, "awaiting_approval");
   const approve = button(region(page, "Decision"), "Approve");
   const sent = approvalsSentBy(page);
-  await page.route("**/plan/changes*", (route) => route.fulfill({ status: 500 }), { times: 1 });
+  await page.route("**/plan/changes*", (route) => route.fulfill({ status: 500 }));
   await signIn(page, unit.reviewer);
   await page.goto(unit.path(`runs/${run.id}`));
   await expect(page.getByRole("alert")).toContainText("This does not mean that the plan is empty.");
   await expect(approve).toBeDisabled();
+  await page.unrouteAll();
   await button(page, "Try again").click();
   await approve.click();
 
