@@ -69,7 +69,7 @@ test("an admin scans an account, ignores some assets and imports others", async 
 }) => {
   const own = await startEmpty({ args: ["--sts-endpoint", aws.url, "--aws-inventory-endpoint", aws.url] });
   const api = await apiAs(own.url, own.superadmin, "default");
-  const keys = { access_key_id: "AKIA0123456789ABCDEF", secret_access_key: "not-a-secret-access-key" };
+  const keys = { access_key_id: "AKIAIOSFODNN7EXAMPLE", secret_access_key: "not-a-secret-access-key" };
   await api.POST("/api/v1/aws-accounts", {
     body: { account_id: ACCOUNT, name: "shop", default_region: "eu-west-1", ...keys },
   });

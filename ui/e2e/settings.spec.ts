@@ -365,7 +365,7 @@ test("an AWS account is registered, tested and edited", async ({ page, startEmpt
   await fill(page, {
     "Account ID": "123456789012",
     Name: "payments",
-    "Access key ID": "AKIAEXAMPLEEXAMPLE00",
+    "Access key ID": "AKIAIOSFODNN7EXAMPLE",
     "Secret access key": "an-example-secret-access-key",
     "Plan role ARN": "arn:aws:iam::123456789012:role/plan",
     "Apply role ARN": "arn:aws:iam::123456789012:role/apply",

@@ -52,7 +52,8 @@ const HARMLESS_ENDS: [&str; 8] = ["_prefix", "_hash", "_age", "_sealed", "_id", 
 const PLAIN: [&str; 5] = ["String", "str", "u8", "Bytes", "Value"];
 
 /// Fields that are called so and hold none, and why.
-const NO_SECRETS: [(&str, &str); 23] = [
+const NO_SECRETS: [(&str, &str); 24] = [
+    ("core/src/state_backend/inventory/breakdown.rs InventoryGroup", "an account, a region or an asset type"),
     ("cli/src/api/views/git.rs ForgeIdentity", "the public name of a forge account"),
     ("cli/src/commands/repositories.rs EditArgs", "the name or ID of a credential"),
     ("cli/src/api/views.rs Promotion", "names of variables"),

@@ -53,8 +53,8 @@ pub async fn every_answer(stage: &Stage) {
 }
 
 /// Routes that need what this test does not make, or what no list names: a quarantined state, an instance, logs of a step (which it
-/// reads elsewhere), a version of a policy, a pull request.
-const SILENT_MAX: usize = 10;
+/// reads elsewhere), a version of a policy, a pull request, a cost estimate.
+const SILENT_MAX: usize = 11;
 
 /// The route for everything that is known under the names before its parameters.
 fn filled(route: &str, known: &BTreeMap<String, BTreeSet<String>>) -> Vec<String> {

@@ -63,8 +63,8 @@ async fn every_class_is_counted_filtered_and_paged_within_its_unit() {
     let queues = json!({ "value": summary["facets"]["asset_types"][0], "total": 9, "counts": expected["counts"],
                          "codification_pct": 57 });
     assert_eq!(by_type["items"], json!([queues]));
-    let by_region = estate.ok("GET", "inventory/breakdown?by=region", None).await;
-    assert_eq!(json!([by_region["items"][0]["total"], by_region["items"][1]["total"]]), json!([8, 1]));
+    let by_account = estate.ok("GET", "inventory/breakdown?by=account_id", None).await;
+    assert_eq!(json!([by_account["items"][0]["total"], by_account["items"][1]["total"]]), json!([8, 1]));
     let assets = estate.assets("").await;
     let (edited, kind) = (&assets["edited"], text(&assets["jobs"]["asset_type"]));
     assert_eq!([&edited["workspace_name"], &edited["address"]], ["net", "aws_sqs_queue.edited"]);

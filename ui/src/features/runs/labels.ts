@@ -3,7 +3,7 @@
 import type { Schema } from "@/api/types";
 import { capitalize, money, number } from "@/text/format";
 
-type Run = Pick<Schema<"Run">, "trigger_source" | "message" | "commit_subject" | "pull_request">;
+type Run = Pick<Schema<"Run">, "trigger_source" | "message" | "commit_subject" | "pull_request" | "command">;
 
 export const COMMANDS: Record<Schema<"RunCommand">, string> = {
   plan: "Plan",
