@@ -25,6 +25,15 @@ test("a link leads through sign-in to its run, and no token is stored", async ({
   expect(readable).not.toContain("eyJ");
 });
 
+test("the sign-in form appears if the session check ends while the form is loading", async ({ page }) => {
+  const methodsRequested = page.waitForRequest("**/auth/config");
+  const sessionChecked = page.waitForResponse("**/auth/refresh").then((response) => response.finished());
+  await page.route("**/auth/refresh", (route) => methodsRequested.then(() => route.continue()));
+  await page.route("**/auth/config", (route) => sessionChecked.then(() => route.continue()));
+  await page.goto("/login");
+  await expect(page.getByLabel("Password", { exact: true })).toBeVisible();
+});
+
 test("a return path cannot leave the console", async ({ page, unit }) => {
   await page.goto("/login?next=//127.0.0.1:9/elsewhere");
   await submitSignIn(page, unit.viewer);

@@ -32,8 +32,12 @@ export const queryClient = new QueryClient({
   },
 });
 
+// Finding no session at startup must not remove the queries of a public page, which would then never finish.
+let hasSession = false;
 sessionStatus.subscribe(() => {
-  if (sessionStatus.get() === "signed-out") queryClient.removeQueries();
+  const isSignedOut = sessionStatus.get() === "signed-out";
+  if (hasSession && isSignedOut) queryClient.removeQueries();
+  hasSession = !isSignedOut;
 });
 
 /** The slug that is sent as `X-Business-Unit`. It is the first element of every query key. */
