@@ -25,7 +25,9 @@ export function Findings({ report }: { report: Schema<"DriftReport"> }): ReactNo
     { enabled: canReadValues && report.has_drift && Boolean(report.run_id), immutable: true },
   );
   const changes = new Map(
-    plan.data?.items.filter(({ deposed }) => !deposed).map((change) => [`${change.kind} ${change.address}`, change]),
+    plan.data?.items
+      .filter(({ deposed }) => !deposed)
+      .map((change) => [`${change.kind} ${change.address}`, change]),
   );
   return (
     <>
@@ -72,7 +74,8 @@ interface FindingProps {
 
 function Finding({ finding, isOpen, outside, planned }: FindingProps): ReactNode {
   const hasValues = [outside, planned].some((change) => change?.attributes?.length);
-  const action = finding.planned_action === "no_op" ? "no change" : words(finding.planned_action).toLowerCase();
+  const action =
+    finding.planned_action === "no_op" ? "no change" : words(finding.planned_action).toLowerCase();
   return (
     <details open={isOpen}>
       <summary>
@@ -87,7 +90,11 @@ function Finding({ finding, isOpen, outside, planned }: FindingProps): ReactNode
         {!hasValues && (
           <p>
             <span className="muted">Attributes: </span>
-            {finding.attributes.length > 0 ? <code>{finding.attributes.join(", ")}</code> : "the whole resource"}
+            {finding.attributes.length > 0 ? (
+              <code>{finding.attributes.join(", ")}</code>
+            ) : (
+              "the whole resource"
+            )}
           </p>
         )}
       </div>

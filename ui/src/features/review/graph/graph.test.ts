@@ -3,7 +3,10 @@ import type { Schema } from "@/api/types";
 import { draw } from "./layout";
 import { selectChanges } from "./select";
 
-function graphOf(changes: Record<string, Schema<"PlanAction">>, pairs: [string, string][]): Schema<"PlanGraph"> {
+function graphOf(
+  changes: Record<string, Schema<"PlanAction">>,
+  pairs: [string, string][],
+): Schema<"PlanGraph"> {
   const rest = { type: "", name: "", provider: "", mode: "managed" };
   return {
     nodes: Object.entries(changes).map(([id, change]) => ({ id, address: id, change, ...rest })),
@@ -21,7 +24,12 @@ test("a change is drawn between its direct neighbours, and nothing overlaps", ()
   ]);
   const { nodes, edges } = draw(selectChanges(graph, ""), 600);
   expect(edges).toHaveLength(2);
-  expect(nodes.toSorted((a, b) => a.y - b.y || a.x - b.x).map(({ id }) => id)).toEqual(["subnet", "db", "app", "dns"]);
+  expect(nodes.toSorted((a, b) => a.y - b.y || a.x - b.x).map(({ id }) => id)).toEqual([
+    "subnet",
+    "db",
+    "app",
+    "dns",
+  ]);
   expect(new Set(nodes.map(({ x, y }) => `${x} ${y}`)).size).toBe(4);
 });
 

@@ -18,9 +18,19 @@ export interface Drawing {
 /** Dependencies are on the left. Resources without any fill rows below, as wide as `minWidth` allows. */
 export function draw({ nodes, edges }: Selection, minWidth: number): Drawing {
   const graph = new Graph<GraphLabel, NodeLabel, EdgeLabel>();
-  graph.setGraph({ rankdir: "LR", nodesep: GAP, edgesep: 4, ranksep: RANK_GAP, marginx: MARGIN, marginy: MARGIN });
+  graph.setGraph({
+    rankdir: "LR",
+    nodesep: GAP,
+    edgesep: 4,
+    ranksep: RANK_GAP,
+    marginx: MARGIN,
+    marginy: MARGIN,
+  });
   for (const { from, to } of edges) {
-    graph.setNode(from, { ...NODE }).setNode(to, { ...NODE }).setEdge(to, from, {});
+    graph
+      .setNode(from, { ...NODE })
+      .setNode(to, { ...NODE })
+      .setEdge(to, from, {});
   }
   if (edges.length > 0) layout(graph);
   const { width = 0, height = MARGIN } = graph.graph();
@@ -34,7 +44,11 @@ export function draw({ nodes, edges }: Selection, minWidth: number): Drawing {
       return { ...node, x: x - NODE.width / 2, y: y - NODE.height / 2 };
     }
     const cell = loose++;
-    return { ...node, x: MARGIN + (cell % columns) * columnWidth, y: height + Math.floor(cell / columns) * rowHeight };
+    return {
+      ...node,
+      x: MARGIN + (cell % columns) * columnWidth,
+      y: height + Math.floor(cell / columns) * rowHeight,
+    };
   });
 
   const side = (id: string, sign: number): Point => {
@@ -47,8 +61,12 @@ export function draw({ nodes, edges }: Selection, minWidth: number): Drawing {
     nodes: placed,
     edges: edges.map((edge) => {
       // Dagre alternates points between the columns with points in the columns that the edge crosses.
-      const crossed = (graph.edge(edge.to, edge.from).points ?? []).slice(1, -1).filter((_, index) => index % 2 === 1);
-      const lanes = crossed.flatMap(({ x, y }) => [-1, 1].map((sign) => ({ x: x + (sign * NODE.width) / 2, y })));
+      const crossed = (graph.edge(edge.to, edge.from).points ?? [])
+        .slice(1, -1)
+        .filter((_, index) => index % 2 === 1);
+      const lanes = crossed.flatMap(({ x, y }) =>
+        [-1, 1].map((sign) => ({ x: x + (sign * NODE.width) / 2, y })),
+      );
       return { ...edge, path: curve([side(edge.to, 1), ...lanes, side(edge.from, -1)]) };
     }),
   };

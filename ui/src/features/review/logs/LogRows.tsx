@@ -1,5 +1,13 @@
 import { useVirtualizer } from "@tanstack/react-virtual";
-import { type KeyboardEvent, type ReactNode, useEffectEvent, useLayoutEffect, useMemo, useRef, useState } from "react";
+import {
+  type KeyboardEvent,
+  type ReactNode,
+  useEffectEvent,
+  useLayoutEffect,
+  useMemo,
+  useRef,
+  useState,
+} from "react";
 import { Button } from "@/components/Button";
 import type { Line } from "./ansi";
 import { isOmissionNote, type Log } from "./log";
@@ -70,7 +78,8 @@ export function LogRows({ label, log, isLive, query, current, onNearStart, onLea
 
   function handleScroll({ scrollTop, scrollHeight, clientHeight }: HTMLElement): void {
     const row = firstRow + scrollTop / ROW_PX;
-    const hasReachedEnd = firstRow + count === layout.total && scrollHeight - scrollTop - clientHeight < ROW_PX / 2;
+    const hasReachedEnd =
+      firstRow + count === layout.total && scrollHeight - scrollTop - clientHeight < ROW_PX / 2;
     topRow.current = hasReachedEnd ? END : row;
     setAtEnd(hasReachedEnd);
     setFirstRow(windowStart(firstRow, row, layout.total));

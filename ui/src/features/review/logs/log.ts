@@ -33,7 +33,7 @@ export type ReadPage = (
 /** Reads up to `end`, and beyond it to the end of a character that `end` divides. */
 export async function readChunk(read: ReadPage, start: number, end: number): Promise<Chunk> {
   const chunk = { start, end: start, text: "" };
-  for (let limit = end - start; chunk.end < end; ) {
+  for (let limit = end - start; chunk.end < end;) {
     const page = await read(chunk.end, Math.min(limit, PAGE_BYTES));
     // The log is shorter than expected if the step was restarted.
     if (page.offset !== chunk.end) break;

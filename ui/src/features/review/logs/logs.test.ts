@@ -64,7 +64,12 @@ describe("escape sequences", () => {
   ])("%j is shown as %j", (raw, text) => expect(parseLine(raw).text).toBe(text));
 
   test("styles combine until they are reset, and the values of a colour are not codes", () => {
-    const pieces = piecesOf(parseLine("\x1b[1ma\x1b[31mb\x1b[mc\x1b[38;5;31md\x1b[48;2;1;1;31;92me"), 0, 80, "");
+    const pieces = piecesOf(
+      parseLine("\x1b[1ma\x1b[31mb\x1b[mc\x1b[38;5;31md\x1b[48;2;1;1;31;92me"),
+      0,
+      80,
+      "",
+    );
     expect(pieces.map(({ text, tone, isBold }) => [text, tone, isBold])).toEqual([
       ["a", undefined, true],
       ["b", "danger", true],

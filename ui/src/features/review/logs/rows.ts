@@ -53,7 +53,12 @@ export interface Piece extends Span {
 }
 
 /** The text of a row, divided wherever its style changes or a match starts or ends. */
-export function piecesOf({ text, spans = [] }: Line, column: number, columns: number, query: string): Piece[] {
+export function piecesOf(
+  { text, spans = [] }: Line,
+  column: number,
+  columns: number,
+  query: string,
+): Piece[] {
   // A surrogate pair stays in the row in which it starts.
   const whole = (at: number) => Math.min(text.length, (text.codePointAt(at - 1) ?? 0) > 0xffff ? at + 1 : at);
   const [start, end] = [whole(column), whole(column + columns)];
