@@ -138,7 +138,7 @@ fn what_is_said_to_be_no_secret_is_still_there() {
     let document = document();
     let schemas = document["components"]["schemas"].as_object().unwrap();
     for (name, reason) in HARMLESS {
-        let (schema, field) = name.split_once('.').unwrap();
+        let (schema, field) = (name.split_once('.').unwrap().0, name.rsplit_once('.').unwrap().1);
         let is_there =
             schemas.get(schema).is_some_and(|schema| schema.to_string().contains(&format!("\"{field}\":")));
         assert!(is_there, "{name} ({reason}) is gone: take it off the list");
