@@ -1,7 +1,6 @@
 import { apiAs, expect, signIn, test } from "./harness";
 import { inspect } from "./inspect";
-
-const MARKUP = "<img src=x onerror=alert(1)>";
+import { MARKUP } from "./page";
 
 test("a superadmin manages units, settings, keys and a pause", async ({ page, startEmpty }) => {
   const { url, superadmin } = await startEmpty();
