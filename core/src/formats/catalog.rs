@@ -53,6 +53,17 @@ fn global() -> String {
     "global".into()
 }
 
+/// What happens to an instance's PersistentVolumeClaims when the instance is deleted or expires.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum VolumePolicy {
+    /// The claims stay in the cluster and are reported.
+    #[default]
+    Retain,
+    /// The claims are deleted.
+    Delete,
+}
+
 /// A chart with its values.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ChartTarget {

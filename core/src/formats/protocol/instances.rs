@@ -1,12 +1,12 @@
-//! What an executor does for an instance, and reports of it. Paths are relative to `/executor/v1/instance`: `heartbeat`, `done` and
-//! `fail`.
+//! What an executor does for an instance, and reports of it. Paths are relative to `/executor/v1/instance`: `heartbeat`, `health`,
+//! `done` and `fail`.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
 use super::{Bundle, ChartLogin, ClusterAccess, InventoryBundle, LeaseTerms};
-use crate::formats::catalog::ChartTarget;
+use crate::formats::catalog::{ChartTarget, VolumePolicy};
 use crate::formats::ids::{ExecutorId, InstanceId, TaskId};
 use crate::formats::releases::ReleaseName;
 use crate::formats::shapes::Shape;
@@ -44,6 +44,15 @@ pub struct InstanceOrder {
     pub outputs: Vec<OutputKey>,
     /// An upgrade of another shape than these is not made. `None`: any is.
     pub seen_shapes: Option<Vec<Shape>>,
+    /// What happens to its volume claims when it is deleted.
+    #[serde(default)]
+    pub volumes: VolumePolicy,
+    /// Whether the namespace is for this instance alone.
+    #[serde(default)]
+    pub has_own_namespace: bool,
+    /// Whether it was ever installed. If so, existing volume claims without an owner label are its own.
+    #[serde(default)]
+    pub was_installed: bool,
 }
 
 /// Where an output is.
@@ -105,6 +114,32 @@ pub struct InstanceDone {
     /// The upgrade that was not made: in a preview, or because none has shown it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unmade: Option<Shape>,
+    /// Why the operation was not started, if another attempt would be refused too. Nothing was changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refused: Option<String>,
+    /// The volume claims of a deprovisioned instance.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub volumes: Vec<VolumeReport>,
+}
+
+/// What happened to a PersistentVolumeClaim in the instance's namespace.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct VolumeReport {
+    /// Name of the claim.
+    pub claim: String,
+    /// Requested storage, such as `10Gi`.
+    pub storage: Option<String>,
+    /// Whether it is still in the cluster.
+    pub is_retained: bool,
+}
+
+/// `POST health`: whether the instance's workloads serve, sent before `done` or `fail`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct InstanceHealthReport {
+    /// What is not ready. `None` if everything is.
+    pub unready: Option<String>,
 }
 
 impl std::fmt::Debug for InstanceDone {

@@ -29,7 +29,10 @@ pub use gates::{
 };
 pub use identity::IdentityProof;
 pub use identity_tokens::{IdentityToken, IdentityTokenRequest, TokenFile, TokenFor};
-pub use instances::{Assignment, InstanceBundle, InstanceDone, InstanceOrder, Operation, OutputKey};
+pub use instances::{
+    Assignment, InstanceBundle, InstanceDone, InstanceHealthReport, InstanceOrder, Operation, OutputKey,
+    VolumeReport,
+};
 pub use inventory::{InventoryAccess, InventoryBundle, SCAN_REPORT_BYTES_MAX, ScanProgress};
 pub use presigned::Presigned;
 pub use reports::{
