@@ -33,3 +33,6 @@ pub(crate) use redaction::{MASK, MASK_CHANGED, is_secret_name};
 pub use risk::{PlanRisk, RiskClass};
 pub use summary::{PlanSummary, summarise};
 pub use views::{ReadPlan, read_plan};
+
+/// The `action_reason` of an object of a Helm release that changes only in values that its chart generates on every render.
+pub(crate) const REASON_GENERATED: &str = "generated_on_every_render";

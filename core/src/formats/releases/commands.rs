@@ -32,6 +32,15 @@ pub struct Capabilities {
     pub api_versions: Vec<String>,
 }
 
+/// What an install may do beyond installing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct UpgradeOptions {
+    /// Whether Helm creates the namespace. It needs the permission even if the namespace exists.
+    pub creates_namespace: bool,
+    /// Whether a release that does not become ready is rolled back. A first install is uninstalled.
+    pub rolls_back: bool,
+}
+
 /// A command: options, `--`, and what is none.
 fn line<const N: usize>(
     words: &[&str],
@@ -61,6 +70,16 @@ impl Helm {
             return Err(HelmUnsupported(version.clone()));
         }
         Ok(Self { is_3: version.major == 3 })
+    }
+
+    /// Whether it updates objects with server-side apply.
+    pub fn applies_server_side(&self) -> bool {
+        !self.is_3
+    }
+
+    /// A table of a chart's dependencies, with their status in the last column.
+    pub fn dependency_list(&self, chart: &str) -> Vec<String> {
+        line(&["dependency", "list"], [], [chart])
     }
 
     /// Fetches what a chart depends on into its directory: by `Chart.lock`, or by `Chart.yaml` if there is no lock.
@@ -151,6 +170,25 @@ impl Helm {
         patience: Patience,
         chart: &str,
     ) -> Vec<String> {
+        let options = UpgradeOptions { creates_namespace: true, rolls_back: true };
+        self.upgrade_with(release, files, patience, options, chart)
+    }
+
+    /// Prints the release that [`Self::upgrade`] would install, as JSON. Reads from the cluster, changes nothing.
+    pub fn dry_run(&self, release: &ReleaseName, files: &[String], chart: &str) -> Vec<String> {
+        let words = ["upgrade", "--install", "--reset-values", "--dry-run=server", "--output=json"];
+        line(&words, [namespace(release)].into_iter().chain(values(files)), [&release.name, chart])
+    }
+
+    /// [`Self::upgrade`] with options.
+    pub fn upgrade_with(
+        &self,
+        release: &ReleaseName,
+        files: &[String],
+        patience: Patience,
+        UpgradeOptions { creates_namespace, rolls_back }: UpgradeOptions,
+        chart: &str,
+    ) -> Vec<String> {
         let mut options = vec![
             namespace(release),
             format!("--history-max={REVISIONS_MAX}"),
@@ -158,15 +196,17 @@ impl Helm {
         ];
         let go_back = if self.is_3 { "--atomic" } else { "--rollback-on-failure" };
         if patience.wait {
-            options.extend(["--wait".into(), go_back.into()]);
+            options.push("--wait".into());
+            options.extend(rolls_back.then(|| go_back.into()));
         }
         if !self.is_3 {
             // What others changed by hand is set right, as the plan says, and not a conflict.
             options.extend(["--server-side=true".into(), "--force-conflicts".into()]);
         }
         options.extend(values(files));
-        let words = ["upgrade", "--install", "--reset-values", "--create-namespace"];
-        line(&words, options, [&release.name, chart])
+        let words = ["upgrade", "--install", "--reset-values"];
+        let create = creates_namespace.then(|| "--create-namespace".to_owned());
+        line(&words, create.into_iter().chain(options), [&release.name, chart])
     }
 
     /// Removes a release and everything it made.

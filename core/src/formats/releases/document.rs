@@ -2,7 +2,10 @@
 
 use serde_json::{Map, Value, json};
 
+use super::changes::attribute_changes;
+use super::generated::GENERATED;
 use super::model::{Action, Fact, ObjectChange, ReleasePlan};
+use crate::formats::plans::REASON_GENERATED;
 
 /// The version of Terraform's format that this is.
 const FORMAT_VERSION: &str = "1.2";
@@ -39,6 +42,13 @@ fn resource(change: &ObjectChange) -> Value {
     let mut entry = entry(change, action, change.before.as_ref(), change.after.as_ref());
     if change.action == Action::Adopt {
         entry["change"]["importing"] = json!({ "id": change.key.to_string() });
+    }
+    if change.action == Action::Update {
+        let changes = attribute_changes(change.before.as_ref(), change.after.as_ref());
+        let is_generated = |value: &Value| value == GENERATED;
+        if !changes.is_empty() && changes.iter().all(|change| change.after.is_some_and(is_generated)) {
+            entry["action_reason"] = REASON_GENERATED.into();
+        }
     }
     entry
 }

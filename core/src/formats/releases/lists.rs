@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// Lists whose items are known by a field of theirs.
-const KEYED: [(&str, &str); 14] = [
+const KEYED: [(&str, &str); 18] = [
     ("containers", "name"),
     ("initContainers", "name"),
     ("ephemeralContainers", "name"),
@@ -14,11 +14,25 @@ const KEYED: [(&str, &str); 14] = [
     ("imagePullSecrets", "name"),
     ("secrets", "name"),
     ("webhooks", "name"),
+    ("matchConditions", "name"),
+    ("variables", "name"),
+    ("resourceClaims", "name"),
+    ("schedulingGates", "name"),
     ("hostAliases", "ip"),
     ("topologySpreadConstraints", "topologyKey"),
     ("ownerReferences", "uid"),
     ("ports", "port"),
 ];
+
+/// The key by which a strategic merge patch merges a list, given the field that holds the list. `None` if it is replaced.
+pub(super) fn merge_key(parent: &str, list: &str) -> Option<&'static str> {
+    match (parent, list) {
+        ("containers" | "initContainers", "ports") => Some("containerPort"),
+        ("spec", "ports") => Some("port"),
+        (_, "ports") | ("", "imagePullSecrets") => None,
+        _ => KEYED.iter().find(|(name, _)| *name == list).map(|(_, key)| *key),
+    }
+}
 
 /// The names of a list's items, in their order. `None` if they are known by their place only: the list has no such
 /// field, or two items share a name.

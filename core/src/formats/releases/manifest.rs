@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::objects::{Object, ObjectKey, Part};
@@ -77,6 +78,38 @@ impl Manifest {
         Ok(Self { objects: reader.objects })
     }
 
+    /// Reads the manifest and the hooks in the JSON output of `helm upgrade`.
+    pub fn of_release(json: &[u8], namespace: &str) -> Result<Self, ManifestError> {
+        #[derive(Deserialize)]
+        struct Release {
+            #[serde(default)]
+            manifest: String,
+            hooks: Option<Vec<Hook>>,
+        }
+        #[derive(Deserialize)]
+        struct Hook {
+            path: String,
+            manifest: String,
+        }
+        let unreadable = |_| ManifestError::NotYaml { place: "Helm's output".into(), line: String::new() };
+        let release: Release = serde_json::from_slice(json).map_err(unreadable)?;
+        let hooks = release.hooks.into_iter().flatten();
+        let hooks = hooks.map(|hook| format!("---\n{SOURCE}{}\n{}\n", hook.path, hook.manifest));
+        Self::parse([release.manifest].into_iter().chain(hooks).collect::<String>().as_bytes(), namespace)
+    }
+
+    /// Puts the objects from the `crds` directories of another render first, where Helm installs them.
+    pub fn add_definitions(&mut self, from: &Self) {
+        self.objects.splice(..0, from.definitions().cloned());
+    }
+
+    /// Removes the namespace from the keys of objects that the cluster says are cluster-scoped.
+    pub fn set_cluster_scoped(&mut self, is_cluster_scoped: impl Fn(&Object) -> bool) {
+        for object in self.objects.iter_mut().filter(|object| is_cluster_scoped(object)) {
+            object.key.namespace = None;
+        }
+    }
+
     /// The Secrets among objects that were read from the cluster.
     pub fn of_secrets(live: &[Value], namespace: &str) -> Self {
         let secrets = live.iter().filter(|body| body["kind"] == "Secret");
@@ -91,6 +124,11 @@ impl Manifest {
     /// What is installed, changed and removed with the release.
     pub fn resources(&self) -> impl DoubleEndedIterator<Item = &Object> {
         self.objects.iter().filter(|object| object.part == Part::Resource)
+    }
+
+    /// The objects from the `crds` directories of the chart and its subcharts.
+    pub fn definitions(&self) -> impl Iterator<Item = &Object> {
+        self.objects.iter().filter(|object| object.part == Part::Definition)
     }
 
     /// The values of all Secrets, in the clear: what logs must not show. Without short ones, which are often ordinary

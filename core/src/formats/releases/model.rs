@@ -1,4 +1,6 @@
-//! What Helm would do with a release. Plain data without secrets.
+//! What Helm would do with a release. A [`ReleasePlan`] has no secrets.
+
+use std::collections::BTreeMap;
 
 use serde_json::Value;
 
@@ -27,6 +29,27 @@ pub struct LiveRelease<'a> {
     pub hooks: &'a Manifest,
     /// What of it, and of what is asked for, is in the cluster now, as the server answers.
     pub objects: &'a [Value],
+}
+
+/// What the API server and a second render add to a plan. It may hold secrets.
+#[derive(Default)]
+pub struct Evidence {
+    /// The dry runs of existing objects. An object without one is estimated from its manifests.
+    pub dry_runs: BTreeMap<ObjectKey, DryRun>,
+    /// Another render of the wanted chart. What differs in it is generated on every render.
+    pub second_render: Option<Manifest>,
+    /// The PersistentVolumeClaims in the namespaces of the release's StatefulSets.
+    pub claims: Vec<Value>,
+    /// More facts for the plan, such as warnings.
+    pub facts: Vec<Fact>,
+}
+
+/// An existing object as the API server would store it.
+pub struct DryRun {
+    /// With the new manifest applied.
+    pub next: Value,
+    /// With the last manifest applied again. Where this differs from the live object, somebody edited it.
+    pub last: Option<Value>,
 }
 
 /// What Helm is going to do with a release.
@@ -83,6 +106,20 @@ pub struct Fact {
     pub before: Option<String>,
     /// As it will be.
     pub after: Option<String>,
+}
+
+const WARNING: &str = "warning for ";
+
+impl Fact {
+    /// Something that a reviewer should know about an object. It is no change.
+    pub fn warning(key: &ObjectKey, text: &str) -> Self {
+        Self { name: format!("{WARNING}{key}"), before: Some(text.into()), after: Some(text.into()) }
+    }
+
+    /// The object and the text, if this is a warning.
+    pub fn as_warning(&self) -> Option<String> {
+        Some(format!("{}: {}", self.name.strip_prefix(WARNING)?, self.after.as_ref()?))
+    }
 }
 
 /// Everything that a reviewer and a policy need to know.

@@ -3,10 +3,13 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::scalars::without_nulls;
+use super::settings::ReleaseName;
 
 const HOOK: &str = "helm.sh/hook";
 const POLICY: &str = "helm.sh/resource-policy";
+pub(super) const MANAGED_BY: &str = "app.kubernetes.io/managed-by";
+pub(super) const RELEASE_NAME: &str = "meta.helm.sh/release-name";
+pub(super) const RELEASE_NAMESPACE: &str = "meta.helm.sh/release-namespace";
 
 /// Kinds of Kubernetes itself that live in no namespace.
 const CLUSTER_KINDS: [&str; 19] = [
@@ -64,6 +67,11 @@ impl ObjectKey {
     pub fn is_secret(&self) -> bool {
         self.group.is_empty() && self.kind == "Secret"
     }
+
+    /// Whether it is a StatefulSet.
+    pub fn is_stateful_set(&self) -> bool {
+        self.group == "apps" && self.kind == "StatefulSet"
+    }
 }
 
 impl std::fmt::Display for ObjectKey {
@@ -113,6 +121,19 @@ impl Object {
         Some(Self { key, part, template: template.map(str::to_owned), body })
     }
 
+    /// Its `apiVersion`.
+    pub fn api_version(&self) -> &str {
+        self.body["apiVersion"].as_str().unwrap_or_default()
+    }
+
+    /// Whether this is the CustomResourceDefinition of the object with that key.
+    pub fn defines(&self, key: &ObjectKey) -> bool {
+        let spec = &self.body["spec"];
+        self.key.kind == "CustomResourceDefinition"
+            && spec["group"] == key.group
+            && spec["names"]["kind"] == key.kind
+    }
+
     /// Whether `helm upgrade` leaves an object in the cluster when the chart drops it. It reads the live object.
     pub(super) fn survives_upgrade(live: &Value) -> bool {
         annotation(live, POLICY) == Some("keep")
@@ -124,7 +145,31 @@ impl Object {
     }
 }
 
-pub(super) fn annotation<'a>(body: &'a Value, name: &str) -> Option<&'a str> {
+impl ReleaseName {
+    /// Whether a live object has the metadata without which Helm does not adopt it into this release.
+    pub fn owns(&self, live: &Value) -> bool {
+        live["metadata"]["labels"][MANAGED_BY] == "Helm"
+            && annotation(live, RELEASE_NAME) == Some(&self.name)
+            && annotation(live, RELEASE_NAMESPACE) == Some(&self.namespace)
+    }
+}
+
+/// Removes fields without a value, at every depth: the server does not keep them.
+pub(super) fn without_nulls(value: Value) -> Value {
+    match value {
+        Value::Object(object) => Value::Object(
+            object
+                .into_iter()
+                .filter(|(_, value)| !value.is_null())
+                .map(|(key, value)| (key, without_nulls(value)))
+                .collect(),
+        ),
+        Value::Array(items) => Value::Array(items.into_iter().map(without_nulls).collect()),
+        value => value,
+    }
+}
+
+fn annotation<'a>(body: &'a Value, name: &str) -> Option<&'a str> {
     body.get("metadata")?.get("annotations")?.get(name)?.as_str()
 }
 

@@ -1,181 +1,250 @@
-//! Compares three sides of a release: what it gave the cluster last, what is live, what it is to give now.
+//! Builds a release's plan from its last manifest, its new manifest, the live objects and their dry runs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::additions::remove_additions;
+use super::claims::{self, claims_of};
+use super::estimate::estimate;
+use super::generated::Generated;
+use super::hooks;
 use super::manifest::Manifest;
-use super::merge::merge;
 use super::model::{
-    Action, Conflicts, Fact, LiveRelease, ObjectChange, Operation, ReleasePlan, WantedRelease,
+    Action, Conflicts, DryRun, Evidence, Fact, LiveRelease, ObjectChange, Operation, ReleasePlan,
+    WantedRelease,
 };
-use super::objects::{Object, ObjectKey, Part, annotation};
-use super::scalars::without_nulls;
+use super::objects::{Object, ObjectKey, Part, without_nulls};
 use super::secrets::{masked, settle, settled};
 use super::settings::ReleaseName;
 
-/// Objects as they are to be compared, by key.
-type Bodies = BTreeMap<ObjectKey, Value>;
+/// Counters that the server increments with any change.
+const COUNTERS: [&str; 3] = [
+    "/metadata/generation",
+    "/metadata/resourceVersion",
+    "/metadata/annotations/deprecated.daemonset.template.generation",
+];
+
 /// How an object is written into a plan, given its key, its body and its earlier body.
 type Show = fn(&ObjectKey, &Value, Option<&Value>) -> Value;
 
-/// What `helm upgrade --install` would do.
+/// An estimate of what `helm upgrade --install` would do, without dry runs. [`Evidence::plan`] is exact.
 pub fn plan_upgrade(
     release: &ReleaseName,
     wanted: WantedRelease<'_>,
     live: LiveRelease<'_>,
 ) -> Result<ReleasePlan, Conflicts> {
-    upgrade(release, wanted, live, masked)
+    Evidence::default().plan(release, Some(wanted), live)
 }
 
 /// What `helm uninstall` would do. Nothing, if nothing is installed.
 pub fn plan_uninstall(release: &ReleaseName, live: LiveRelease<'_>) -> ReleasePlan {
-    uninstall(release, live, masked)
+    Planner::new(release, None, live, &Evidence::default(), masked).uninstall()
 }
 
-/// The [document](ReleasePlan::document) of an upgrade, or of an uninstall if nothing is wanted, with the real values of
-/// Secrets. It is the input of policies and must not be stored or shown.
+/// [`Evidence::unmasked_document`] without dry runs.
 pub fn unmasked_document(
     release: &ReleaseName,
     wanted: Option<WantedRelease<'_>>,
     live: LiveRelease<'_>,
 ) -> Result<Value, Conflicts> {
-    let unmasked: Show = |_, body, _| body.clone();
-    let plan = match wanted {
-        Some(wanted) => upgrade(release, wanted, live, unmasked)?,
-        None => uninstall(release, live, unmasked),
-    };
-    Ok(plan.document())
+    Evidence::default().unmasked_document(release, wanted, live)
 }
 
-fn upgrade(
-    release: &ReleaseName,
-    wanted: WantedRelease<'_>,
-    live: LiveRelease<'_>,
-    show: Show,
-) -> Result<ReleasePlan, Conflicts> {
-    let operation = if live.history.latest().is_some() { Operation::Upgrade } else { Operation::Install };
-    let sides = Sides::new(release, live, show);
-    let (mut changes, mut conflicts) = (Vec::new(), Vec::new());
-    for object in wanted.manifest.objects() {
-        match object.part {
-            Part::Resource => match sides.change(object) {
-                Some(change) => changes.push(change),
-                None => conflicts.push(object.key.clone()),
-            },
-            Part::Definition => changes.push(sides.definition(object, operation)),
-            Part::Hook { .. } | Part::Test => {}
-        }
+impl Evidence {
+    /// The plan of an upgrade, or of an uninstall if nothing is wanted.
+    pub fn plan(
+        &self,
+        release: &ReleaseName,
+        wanted: Option<WantedRelease<'_>>,
+        live: LiveRelease<'_>,
+    ) -> Result<ReleasePlan, Conflicts> {
+        let renders = wanted.map(|wanted| wanted.manifest).zip(self.second_render.as_ref());
+        Planner::new(release, renders, live, self, masked).plan(wanted)
     }
-    if !conflicts.is_empty() {
-        return Err(Conflicts(conflicts));
-    }
-    let is_wanted = |key: &ObjectKey| wanted.manifest.resources().any(|object| object.key == *key);
-    let gone = live.manifest.resources().filter(|object| !is_wanted(&object.key));
-    changes.extend(gone.filter_map(|object| sides.removal(object, operation)));
-    let latest = live.history.latest();
-    let mut facts = vec![
-        fact("chart", latest.map(|latest| latest.chart.as_str()), Some(wanted.chart)),
-        fact("status", latest.map(|latest| latest.status.as_str()), Some("deployed")),
-    ];
-    facts.extend(hooks(wanted.manifest, Some(live.hooks), operation));
-    Ok(ReleasePlan {
-        release: release.clone(),
-        operation,
-        facts,
-        changes,
-        objects: wanted
-            .manifest
-            .objects()
-            .iter()
-            .map(|object| show(&object.key, &settled(object), None))
-            .collect(),
-    })
-}
 
-fn uninstall(release: &ReleaseName, live: LiveRelease<'_>, show: Show) -> ReleasePlan {
-    let sides = Sides::new(release, live, show);
-    let mut facts = Vec::new();
-    if let Some(latest) = live.history.latest() {
-        facts.push(fact("chart", Some(&latest.chart), None));
-        facts.push(fact("status", Some(latest.status.as_str()), None));
-        facts.extend(hooks(live.hooks, None, Operation::Uninstall));
-    }
-    ReleasePlan {
-        release: release.clone(),
-        operation: Operation::Uninstall,
-        facts,
-        // Helm removes in about the opposite order.
-        changes: live
-            .manifest
-            .resources()
-            .rev()
-            .filter_map(|object| sides.removal(object, Operation::Uninstall))
-            .collect(),
-        objects: Vec::new(),
+    /// The plan's [document](ReleasePlan::document) with the real values of Secrets and generated fields. It is the input
+    /// of policies and must not be stored or shown.
+    pub fn unmasked_document(
+        &self,
+        release: &ReleaseName,
+        wanted: Option<WantedRelease<'_>>,
+        live: LiveRelease<'_>,
+    ) -> Result<Value, Conflicts> {
+        Ok(Planner::new(release, None, live, self, |_, body, _| body.clone()).plan(wanted)?.document())
     }
 }
 
-struct Sides<'a> {
+struct Planner<'a> {
     release: &'a ReleaseName,
-    last: Bodies,
-    live: Bodies,
+    there: LiveRelease<'a>,
+    evidence: &'a Evidence,
+    generated: Generated<'a>,
+    last: BTreeMap<&'a ObjectKey, Value>,
+    live: BTreeMap<ObjectKey, Value>,
     show: Show,
 }
 
-impl<'a> Sides<'a> {
-    fn new(release: &'a ReleaseName, live: LiveRelease<'_>, show: Show) -> Self {
-        let found = live.objects.iter().filter_map(|body| {
-            let key = ObjectKey::of(body, &release.namespace)?;
-            let mut body = without_nulls(body.clone());
-            settle(&key, &mut body);
-            // What the server says of it is not ours to give, and changes by itself.
-            body.as_object_mut()?.remove("status");
-            body.get_mut("metadata")?.as_object_mut()?.remove("managedFields");
-            Some((key, body))
-        });
-        let last = live.manifest.resources().map(|object| (object.key.clone(), settled(object)));
-        Self { release, last: last.collect(), live: found.collect(), show }
+impl<'a> Planner<'a> {
+    fn new(
+        release: &'a ReleaseName,
+        renders: Option<(&'a Manifest, &Manifest)>,
+        there: LiveRelease<'a>,
+        evidence: &'a Evidence,
+        show: Show,
+    ) -> Self {
+        let mut live = BTreeMap::new();
+        for body in there.objects {
+            let Some(key) = ObjectKey::of(body, &release.namespace) else { continue };
+            let body = comparable(&key, body.clone());
+            // The kind of a custom resource does not tell whether it is cluster-scoped.
+            if key.namespace.is_some() && body["metadata"]["namespace"].is_null() {
+                live.insert(ObjectKey { namespace: None, ..key.clone() }, body.clone());
+            }
+            live.insert(key, body);
+        }
+        let last = there.manifest.resources().map(|object| (&object.key, settled(object))).collect();
+        let generated = renders.map(|(first, second)| Generated::between(first, second)).unwrap_or_default();
+        Self { release, there, evidence, generated, last, live, show }
+    }
+
+    fn plan(&self, wanted: Option<WantedRelease<'_>>) -> Result<ReleasePlan, Conflicts> {
+        let Some(wanted) = wanted else { return Ok(self.uninstall()) };
+        let latest = self.there.history.latest();
+        let operation = if latest.is_some() { Operation::Upgrade } else { Operation::Install };
+        let mut facts = vec![
+            fact("chart", latest.map(|latest| latest.chart.as_str()), Some(wanted.chart)),
+            fact("status", latest.map(|latest| latest.status.as_str()), Some("deployed")),
+        ];
+        facts.extend(self.hooks(wanted.manifest, self.there.hooks, operation));
+        let (mut changes, mut conflicts) = (Vec::new(), Vec::new());
+        for object in wanted.manifest.objects() {
+            match object.part {
+                Part::Resource => match self.change(object) {
+                    Some(change) => changes.push(change),
+                    None => conflicts.push(object.key.clone()),
+                },
+                Part::Definition => changes.push(self.definition(object, operation, &mut facts)),
+                Part::Hook { .. } | Part::Test => {}
+            }
+        }
+        if !conflicts.is_empty() {
+            return Err(Conflicts(conflicts));
+        }
+        let kept: BTreeSet<&ObjectKey> = wanted.manifest.resources().map(|object| &object.key).collect();
+        let gone = self.there.manifest.resources().filter(|object| !kept.contains(&object.key));
+        changes.extend(gone.filter_map(|object| self.removal(object, operation)));
+        let objects = wanted.manifest.objects().iter().map(|object| self.rendered(object, None)).collect();
+        Ok(self.finish(ReleasePlan { release: self.release.clone(), operation, facts, changes, objects }))
+    }
+
+    fn uninstall(&self) -> ReleasePlan {
+        let (operation, mut facts) = (Operation::Uninstall, Vec::new());
+        if let Some(latest) = self.there.history.latest() {
+            facts.push(fact("chart", Some(&latest.chart), None));
+            facts.push(fact("status", Some(latest.status.as_str()), None));
+            facts.extend(self.hooks(self.there.hooks, &Manifest::default(), operation));
+        }
+        // Helm deletes in about the opposite order.
+        let resources = self.there.manifest.resources().rev();
+        let changes = resources.filter_map(|object| self.removal(object, operation)).collect();
+        self.finish(ReleasePlan {
+            release: self.release.clone(),
+            operation,
+            facts,
+            changes,
+            objects: Vec::new(),
+        })
+    }
+
+    /// Adds the claims of StatefulSets, and the facts that only the cluster could tell.
+    fn finish(&self, mut plan: ReleasePlan) -> ReleasePlan {
+        let mut deleted = Vec::new();
+        for change in
+            plan.changes.iter().filter(|change| matches!(change.action, Action::Update | Action::Delete))
+        {
+            let Some(before) = change.before.as_ref().filter(|_| change.key.is_stateful_set()) else {
+                continue;
+            };
+            for claim in claims_of(before, &self.evidence.claims) {
+                let Some(object) = Object::new(claim.clone(), None, &self.release.namespace) else {
+                    continue;
+                };
+                if claims::is_deleted(before, change.after.as_ref(), claim) {
+                    let before = Some(comparable(&object.key, claim.clone()));
+                    deleted.push(ObjectChange { before, ..plain(&object, Action::Delete) });
+                } else if change.action == Action::Delete {
+                    let why = Some("stays in the cluster with its data");
+                    plan.facts.push(fact(&format!("kept {}", object.key), why, why));
+                }
+            }
+        }
+        plan.changes.extend(deleted);
+        plan.facts.extend(self.evidence.facts.iter().cloned());
+        plan
     }
 
     /// `None` if the object belongs to somebody else.
     fn change(&self, object: &Object) -> Option<ObjectChange> {
         let key = &object.key;
-        let next = settled(object);
         let last = self.last.get(key);
         let Some(live) = self.live.get(key) else {
             return Some(ObjectChange {
-                after: Some((self.show)(key, &next, None)),
-                // If the release has given it before, somebody has removed it.
+                after: Some(self.rendered(object, None)),
+                // If it was in the last manifest, somebody has deleted it.
                 given: last.map(|last| (self.show)(key, last, None)),
                 ..plain(object, Action::Create)
             });
         };
-        if last.is_none() && !self.owns(live) {
+        if last.is_none() && !self.release.owns(live) {
             return None;
         }
-        let after = merge(key, last, &next, live);
-        let given = last.map(|last| merge(key, Some(last), last, live)).filter(|given| given != live);
+        let (after, given) = match self.evidence.dry_runs.get(key) {
+            Some(DryRun { next, last: reapplied }) => {
+                let given = reapplied.clone().zip(last).map(|(mut given, last)| {
+                    remove_additions(&mut given, last);
+                    result(key, given, live)
+                });
+                (result(key, next.clone(), live), given)
+            }
+            None => (
+                estimate(last.unwrap_or(&Value::Null), &settled(object), live),
+                last.map(|last| estimate(last, last, live)),
+            ),
+        };
         let action = match last {
             None => Action::Adopt,
             Some(_) if after == *live => Action::Keep,
             Some(_) => Action::Update,
         };
+        let after = (self.show)(key, &after, Some(live));
         Some(ObjectChange {
             before: Some((self.show)(key, live, None)),
-            after: Some((self.show)(key, &after, Some(live))),
-            given: given.map(|given| (self.show)(key, &given, Some(live))),
+            after: Some(if action == Action::Keep { after } else { self.generated.mark(object, after) }),
+            given: given.filter(|given| given != live).map(|given| (self.show)(key, &given, Some(live))),
             ..plain(object, action)
         })
     }
 
-    /// Helm installs definitions that are missing with the first revision, and never touches them again.
-    fn definition(&self, object: &Object, operation: Operation) -> ObjectChange {
-        let live = self.live.get(&object.key);
-        if operation == Operation::Install && live.is_none() {
-            return ObjectChange { after: Some(object.body.clone()), ..plain(object, Action::Create) };
+    /// Only the first install touches an object from `crds/`. It has a dry run if Helm would apply it over an existing one.
+    fn definition(&self, object: &Object, operation: Operation, facts: &mut Vec<Fact>) -> ObjectChange {
+        let (key, live) = (&object.key, self.live.get(&object.key));
+        let mut after = live.cloned();
+        match (live, self.evidence.dry_runs.get(key)) {
+            (None, _) if operation == Operation::Install => {
+                return ObjectChange { after: Some(object.body.clone()), ..plain(object, Action::Create) };
+            }
+            (None, _) => facts.push(Fact::warning(key, NOT_INSTALLED)),
+            (Some(live), Some(dry_run)) => after = Some(result(key, dry_run.next.clone(), live)),
+            (Some(live), None) => {
+                if estimate(&object.body, &object.body, live)["spec"] != live["spec"] {
+                    let why = "Helm does not update CRDs from crds/, and the chart's version differs; apply it with kubectl";
+                    facts.push(Fact::warning(key, why));
+                }
+            }
         }
-        ObjectChange { before: live.cloned(), after: live.cloned(), ..plain(object, Action::Keep) }
+        let action = if after.as_ref() == live { Action::Keep } else { Action::Update };
+        ObjectChange { before: live.cloned(), after, ..plain(object, action) }
     }
 
     /// `None` if the object is gone already.
@@ -189,12 +258,42 @@ impl<'a> Sides<'a> {
         Some(ObjectChange { before, ..plain(object, if is_kept { Action::Forget } else { Action::Delete }) })
     }
 
-    /// Whether the object carries the marks without which Helm does not take it into the release.
-    fn owns(&self, live: &Value) -> bool {
-        live.pointer("/metadata/labels/app.kubernetes.io~1managed-by").and_then(Value::as_str) == Some("Helm")
-            && annotation(live, "meta.helm.sh/release-name") == Some(&self.release.name)
-            && annotation(live, "meta.helm.sh/release-namespace") == Some(&self.release.namespace)
+    fn hooks(&self, wanted: &Manifest, last: &Manifest, operation: Operation) -> Vec<Fact> {
+        hooks::facts(wanted, last, operation, |object, earlier| self.rendered(object, earlier))
     }
+
+    /// An object of a manifest as the plan shows it.
+    fn rendered(&self, object: &Object, earlier: Option<&Object>) -> Value {
+        let shown = (self.show)(&object.key, &settled(object), earlier.map(settled).as_ref());
+        self.generated.mark(object, shown)
+    }
+}
+
+/// Why a CRD that was added to a chart's `crds/` is missing.
+pub const NOT_INSTALLED: &str = "Helm does not install CRDs from crds/ on an upgrade; apply it with kubectl";
+
+/// An object from the server, without the fields that change by themselves.
+fn comparable(key: &ObjectKey, body: Value) -> Value {
+    let mut body = without_nulls(body);
+    settle(key, &mut body);
+    if let Value::Object(fields) = &mut body {
+        fields.remove("status");
+        if let Some(Value::Object(metadata)) = fields.get_mut("metadata") {
+            metadata.remove("managedFields");
+        }
+    }
+    body
+}
+
+/// The result of a dry run, to be compared with the live object.
+fn result(key: &ObjectKey, body: Value, live: &Value) -> Value {
+    let mut body = comparable(key, body);
+    for pointer in COUNTERS {
+        if let Some((counter, current)) = body.pointer_mut(pointer).zip(live.pointer(pointer)) {
+            counter.clone_from(current);
+        }
+    }
+    body
 }
 
 fn plain(object: &Object, action: Action) -> ObjectChange {
@@ -210,31 +309,4 @@ fn plain(object: &Object, action: Action) -> ObjectChange {
 
 fn fact(name: &str, before: Option<&str>, after: Option<&str>) -> Fact {
     Fact { name: name.into(), before: before.map(str::to_owned), after: after.map(str::to_owned) }
-}
-
-/// The hooks that run with an operation. One that is as it was in the live release is no change.
-fn hooks(wanted: &Manifest, live: Option<&Manifest>, operation: Operation) -> Vec<Fact> {
-    let moments = match operation {
-        Operation::Install => ["pre-install", "post-install"],
-        Operation::Upgrade => ["pre-upgrade", "post-upgrade"],
-        Operation::Uninstall => ["pre-delete", "post-delete"],
-    };
-    let mut found = Vec::new();
-    for object in wanted.objects() {
-        let Part::Hook { events } = &object.part else { continue };
-        let events: Vec<&str> =
-            events.iter().map(String::as_str).filter(|event| moments.contains(event)).collect();
-        if events.is_empty() {
-            continue;
-        }
-        let runs = format!("runs at {}", events.join(" and "));
-        let mut known = live.into_iter().flat_map(Manifest::objects).filter(|known| known.key == object.key);
-        let before = match known.next() {
-            Some(known) if known.body == object.body => Some(runs.clone()),
-            Some(_) => Some("previous definition".to_owned()),
-            None => None,
-        };
-        found.push(Fact { name: format!("hook {}", object.key), before, after: Some(runs) });
-    }
-    found
 }

@@ -6,8 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::{GeneralPurpose, PAD, STANDARD};
 use serde_json::{Map, Value, json};
 
-use super::objects::{Object, ObjectKey};
-use super::scalars::without_nulls;
+use super::objects::{Object, ObjectKey, without_nulls};
 use crate::formats::plans::{MASK, MASK_CHANGED, is_secret_name};
 use crate::formats::text_files;
 use crate::formats::yaml::{self, Dialect};

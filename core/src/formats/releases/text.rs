@@ -66,6 +66,14 @@ fn words(action: Action) -> (char, &'static str) {
 }
 
 fn write_fact(out: &mut String, fact: &Fact) -> std::fmt::Result {
+    // A hook: when it runs, then its fields.
+    let [before, after] = [&fact.before, &fact.after].map(|side| side.iter().flat_map(|text| text.lines()));
+    let (removed, added): (Vec<_>, Vec<_>) = (before.skip(1).collect(), after.clone().skip(1).collect());
+    if !removed.is_empty() || !added.is_empty() {
+        writeln!(out, "  {}: {}", fact.name, after.take(1).collect::<String>())?;
+        write_lines(out, '-', &removed, usize::MAX)?;
+        return write_lines(out, '+', &added, usize::MAX);
+    }
     match (&fact.before, &fact.after) {
         (Some(before), Some(after)) if before == after => writeln!(out, "  {}: {after}", fact.name),
         (Some(before), Some(after)) => writeln!(out, "  {}: {before} -> {after}", fact.name),
@@ -75,7 +83,13 @@ fn write_fact(out: &mut String, fact: &Fact) -> std::fmt::Result {
 }
 
 fn write_changes(out: &mut String, before: Option<&Value>, after: Option<&Value>) -> std::fmt::Result {
-    attribute_changes(before, after).iter().try_for_each(|change| write_attribute(out, change))
+    // The schema of a new CRD can have tens of thousands of fields.
+    let is_shown =
+        |change: &&AttributeChange<'_>| before.is_some() || !change.path.contains(".openAPIV3Schema.");
+    attribute_changes(before, after)
+        .iter()
+        .filter(is_shown)
+        .try_for_each(|change| write_attribute(out, change))
 }
 
 fn write_attribute(out: &mut String, change: &AttributeChange<'_>) -> std::fmt::Result {
@@ -85,8 +99,8 @@ fn write_attribute(out: &mut String, change: &AttributeChange<'_>) -> std::fmt::
     {
         writeln!(out, "      {path}:")?;
         let (removed, added) = changed_lines(before, after);
-        write_lines(out, '-', &removed)?;
-        return write_lines(out, '+', &added);
+        write_lines(out, '-', &removed, FIELD_LINES_MAX)?;
+        return write_lines(out, '+', &added, FIELD_LINES_MAX);
     }
     let short = |value: &Value| cut(&value.to_string());
     match (change.before, change.after) {
@@ -117,11 +131,11 @@ fn changed_lines<'a>(before: &'a str, after: &'a str) -> (Vec<&'a str>, Vec<&'a 
     (before, after)
 }
 
-fn write_lines(out: &mut String, sign: char, lines: &[&str]) -> std::fmt::Result {
-    for line in lines.iter().take(FIELD_LINES_MAX) {
+fn write_lines(out: &mut String, sign: char, lines: &[&str], lines_max: usize) -> std::fmt::Result {
+    for line in lines.iter().take(lines_max) {
         writeln!(out, "        {sign} {}", cut(line))?;
     }
-    match lines.len().saturating_sub(FIELD_LINES_MAX) {
+    match lines.len().saturating_sub(lines_max) {
         0 => Ok(()),
         more => writeln!(out, "        {sign} … {more} more lines"),
     }

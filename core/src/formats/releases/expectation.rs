@@ -1,0 +1,131 @@
+//! What an approved plan said, kept so that its apply can be checked against it.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::changes::attribute_changes;
+use super::generated::{GENERATED, Generated, counterparts};
+use super::manifest::Manifest;
+use super::model::{Action, ObjectChange, ReleasePlan};
+use super::objects::{Object, ObjectKey};
+use super::secrets::settled;
+
+/// Fields that one difference names.
+const PATHS_MAX: usize = 5;
+
+/// It holds the values of Secrets. Its results name objects and fields only.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Expectation {
+    created: BTreeSet<ObjectKey>,
+    deleted: BTreeSet<ObjectKey>,
+    /// The fields that change in each updated object.
+    updated: Vec<(ObjectKey, Vec<String>)>,
+    /// The template and body of each rendered resource, with generated values marked.
+    rendered: Vec<(Option<String>, Value)>,
+}
+
+impl Expectation {
+    /// `rendered` is what the plan was made from, and `second` another render of it.
+    pub fn new(plan: &ReleasePlan, rendered: Option<&Manifest>, second: Option<&Manifest>) -> Self {
+        let keys = |action| with_action(plan, action).map(|change| change.key.clone()).collect();
+        let generated = rendered.zip(second).map(|(first, second)| Generated::between(first, second));
+        let generated = generated.unwrap_or_default();
+        let resources = rendered.into_iter().flat_map(Manifest::resources);
+        Self {
+            created: keys(Action::Create),
+            deleted: keys(Action::Delete),
+            updated: updates(plan).map(|(change, paths)| (change.key.clone(), paths)).collect(),
+            rendered: resources
+                .map(|object| (object.template.clone(), generated.mark(object, settled(object))))
+                .collect(),
+        }
+    }
+
+    /// The objects that a later plan deletes and the approved one did not.
+    pub fn unplanned_deletions(&self, later: &ReleasePlan) -> Vec<String> {
+        let deleted = with_action(later, Action::Delete).map(|change| &change.key);
+        deleted.filter(|key| !self.deleted.contains(key)).map(ToString::to_string).collect()
+    }
+
+    /// What a plan made right before the apply changes beyond the approved one.
+    pub fn unplanned_changes(&self, later: &ReleasePlan) -> Vec<String> {
+        let removed = with_action(later, Action::Create).filter(|change| change.given.is_some());
+        let removed = removed.filter(|change| !self.created.contains(&change.key));
+        let mut found: Vec<String> = removed
+            .map(|change| format!("{} was deleted after the plan, and was created again", change.key))
+            .collect();
+        for (change, mut paths) in updates(later) {
+            let planned = self.updated.iter().find(|(key, _)| *key == change.key);
+            paths.retain(|path| planned.is_none_or(|(_, planned)| !planned.contains(path)));
+            if !paths.is_empty() {
+                found.push(format!("the apply also changed {} of {}", list(&paths), change.key));
+            }
+        }
+        found
+    }
+
+    /// How the manifest that Helm installed differs from the approved one, apart from generated values.
+    pub fn render_differences(&self, installed: &Manifest, namespace: &str) -> Vec<String> {
+        let planned: Vec<Object> = (self.rendered.iter())
+            .filter_map(|(template, body)| Object::new(body.clone(), template.as_deref(), namespace))
+            .collect();
+        // Read like the planned ones, so that the keys of cluster-scoped objects are equal.
+        let installed: Vec<Object> = (installed.resources())
+            .filter_map(|object| Object::new(settled(object), object.template.as_deref(), namespace))
+            .collect();
+        let pairs = counterparts(&planned.iter().collect::<Vec<_>>(), &installed.iter().collect::<Vec<_>>());
+        let mut found = Vec::new();
+        for (planned, actual) in planned.iter().zip(&pairs) {
+            let Some(actual) = actual else {
+                found.push(format!("{} was planned but not rendered", planned.key));
+                continue;
+            };
+            let changes = attribute_changes(Some(&planned.body), Some(&actual.body)).into_iter();
+            let changes = changes.filter(|change| change.before.is_none_or(|value| value != GENERATED));
+            let paths: Vec<String> = changes.map(|change| change.path).collect();
+            if !paths.is_empty() {
+                found.push(format!("{} of {} was rendered differently", list(&paths), actual.key));
+            }
+        }
+        let paired: BTreeSet<&ObjectKey> = pairs.iter().flatten().map(|object| &object.key).collect();
+        let unplanned = installed.iter().filter(|object| !paired.contains(&object.key));
+        found.extend(unplanned.map(|object| format!("{} was rendered but not planned", object.key)));
+        found
+    }
+
+    /// Whether the approved plan updates this object.
+    pub fn updates(&self, key: &ObjectKey) -> bool {
+        self.updated.iter().any(|(known, _)| known == key)
+    }
+}
+
+impl ReleasePlan {
+    /// For a plan of the manifest that was just installed: how the cluster differs from it.
+    pub fn remaining_differences(&self) -> Vec<String> {
+        let missing =
+            with_action(self, Action::Create).map(|change| format!("{} does not exist", change.key));
+        let different = updates(self)
+            .map(|(change, paths)| format!("{} of {} does not match the manifest", list(&paths), change.key));
+        missing.chain(different).collect()
+    }
+}
+
+fn with_action(plan: &ReleasePlan, action: Action) -> impl Iterator<Item = &ObjectChange> {
+    plan.changes.iter().filter(move |change| change.action == action)
+}
+
+fn updates(plan: &ReleasePlan) -> impl Iterator<Item = (&ObjectChange, Vec<String>)> {
+    with_action(plan, Action::Update).chain(with_action(plan, Action::Adopt)).map(|change| {
+        let changes = attribute_changes(change.before.as_ref(), change.after.as_ref());
+        (change, changes.into_iter().map(|change| change.path).collect())
+    })
+}
+
+fn list(paths: &[String]) -> String {
+    match paths.len().saturating_sub(PATHS_MAX) {
+        0 => paths.join(", "),
+        more => format!("{} and {more} more", paths[..PATHS_MAX].join(", ")),
+    }
+}
