@@ -98,6 +98,7 @@ fn bundle(instance: &InstanceBundle) -> Bundle {
         steps: Vec::new(),
         state: None,
         plan: None,
+        release: None,
         gates: GateSettings::off(),
         log_bytes_max: LOG_BYTES_MAX,
         traceparent: instance.traceparent.clone(),

@@ -5,11 +5,16 @@ use std::time::Duration;
 use chrono::Utc;
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::protocol::{ApplyBegun, ApplyDone, ArtifactKind, PlanReference};
-use plumbline_core::formats::releases::{History, ReleaseName, Revision};
+use plumbline_core::formats::releases::{
+    Action, History, Operation, Patience, ReleaseName, Revision, UpgradeOptions,
+};
 use reqwest::Method;
+use serde_json::json;
 
 use super::client::{Client, Reach};
+use super::compare::{Compared, compare};
 use super::package::{Package, Reviewed};
+use super::verify;
 use crate::apply::{Left, unless_fenced};
 use crate::error::StepError;
 use crate::hooks::{self, Point};
@@ -20,6 +25,8 @@ use crate::uploads::download;
 
 /// Between two looks at a release that another `helm` may be working on.
 const PAUSE: Duration = Duration::from_secs(2);
+/// Room for differences in the apply's summary, which is dropped above 4 KiB. The log has all of them.
+const DIFFERENCES_BYTES_MAX: usize = 3 << 10;
 
 /// Runs all steps and reports the apply.
 pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepError> {
@@ -41,7 +48,7 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
         .await?;
     let configuration = configuration.as_ref();
     hooks::run(session, configuration, Point::PreApply, &directory, &[]).await?;
-    session
+    let differences = session
         .step(names::HELM_UPGRADE, async |log, _| {
             apply(&client, &package, &reviewed, reference, log, left).await
         })
@@ -56,9 +63,22 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
         };
         unless_fenced(session.step(names::HELM_STATUS, status).await)?;
     }
-    session.callback.tell(Method::POST, "apply/complete", &ApplyDone { summary: None }).await
+    let release = package.chart().map(|_| &reviewed.release);
+    let summary = Some(json!({ "release": release, "differences": shortened(differences) }));
+    session.callback.tell(Method::POST, "apply/complete", &ApplyDone { summary }).await
 }
 
+fn shortened(mut differences: Vec<String>) -> Vec<String> {
+    let count = differences.len();
+    while json!(differences).to_string().len() > DIFFERENCES_BYTES_MAX {
+        differences.pop();
+    }
+    let omitted = count - differences.len();
+    differences.extend((omitted > 0).then(|| format!("the apply log lists {omitted} more")));
+    differences
+}
+
+/// Returns how the result differs from the plan.
 async fn apply(
     client: &Client<'_>,
     package: &Package<'_>,
@@ -66,7 +86,7 @@ async fn apply(
     reference: &PlanReference,
     log: &Log,
     left: &mut Left,
-) -> Result<(), StepError> {
+) -> Result<Vec<String>, StepError> {
     let release = &reviewed.release;
     let history = settled(client, reviewed, log).await?;
     if history.latest() != reviewed.latest.as_ref() {
@@ -77,18 +97,65 @@ async fn apply(
             name(history.latest())
         )));
     }
+    // The chart is rendered again, and `lookup` or the cluster's capabilities can give another result by now.
+    let compared = client
+        .with_api(log, async |api| Ok(compare(client, api, release, &history, package, log).await?))
+        .await?;
+    let unplanned =
+        reviewed.expectation.iter().flat_map(|expected| expected.unplanned_deletions(&compared.plan));
+    let unplanned = unplanned.collect::<Vec<_>>().join(", ");
+    if !unplanned.is_empty() {
+        return Err(StepError::Permanent(format!(
+            "the apply would delete {unplanned}, which the plan does not; nothing was changed: plan again"
+        )));
+    }
     // From here on the attempt is never repeated.
     let begun = ApplyBegun { plan_sha256: reference.sha256, working_directory_sha256: None };
     client.session.callback.tell(Method::POST, "apply/begin", &begun).await?;
     // The release says itself how far it came, also if its `helm` is killed.
     left.is_state_whole = true;
-    let guarded = client.guarded(release, Some(package));
-    let Some(chart) = package.chart() else {
-        return guarded.helm(log, client.options.uninstall(release, reviewed.patience), Reach::Cluster).await;
-    };
-    recover(client, release, &history, log).await?;
-    let args = client.options.upgrade(release, &package.values(), reviewed.patience, &chart);
-    guarded.helm(log, args, Reach::Cluster).await
+    if package.chart().is_some() {
+        recover(client, release, &history, log).await?;
+        upgrade(client, release, package, reviewed.patience, &compared, log).await?;
+    } else {
+        let args = client.options.uninstall(release, reviewed.patience);
+        client.guarded(release, Some(package)).helm(log, args, Reach::Cluster).await?;
+    }
+    let Some(expected) = &reviewed.expectation else { return Ok(Vec::new()) };
+    let verified =
+        client.with_api(log, async |api| verify::differences(client, api, expected, &compared, log).await);
+    let mut differences = expected.unplanned_changes(&compared.plan);
+    // The release is installed, whatever happens to the check.
+    differences.extend(
+        verified.await.unwrap_or_else(|error| vec![format!("the result could not be checked: {error}")]),
+    );
+    for difference in &mut differences {
+        *difference = client.session.secrets.redact_text(difference).unwrap_or_else(|| difference.clone());
+        log.line(&format!("Differs from the plan: {difference}"));
+    }
+    if differences.is_empty() {
+        log.line("The cluster matches the plan.");
+    }
+    Ok(differences)
+}
+
+/// Runs `helm upgrade --install` for a package that was just compared.
+pub(super) async fn upgrade(
+    client: &Client<'_>,
+    release: &ReleaseName,
+    package: &Package<'_>,
+    patience: Patience,
+    compared: &Compared,
+    log: &Log,
+) -> Result<(), StepError> {
+    let plan = &compared.plan;
+    // Undoing a first install would delete the objects that it adopted.
+    let adopts = plan.operation == Operation::Install
+        && plan.changes.iter().any(|change| change.action == Action::Adopt);
+    let options = UpgradeOptions { creates_namespace: compared.lacks_namespace, rolls_back: !adopts };
+    let chart = package.chart().unwrap_or_default();
+    let args = client.options.upgrade_with(release, &package.values(), patience, options, &chart);
+    client.guarded(release, Some(package)).helm(log, args, Reach::Cluster).await
 }
 
 /// The history once no other `helm` can be at work any more. One that was killed never says that it is gone, so it is given

@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use plumbline_core::formats::protocol::ClusterAccess;
 use plumbline_core::formats::releases::{
@@ -18,13 +19,15 @@ use crate::configuration::Configuration;
 use crate::error::StepError;
 use crate::log_redaction::Secrets;
 use crate::logs::Log;
-use crate::session::Session;
+use crate::session::{Session, StopSignal};
 use crate::tools::{self, Tool};
 
 /// The most that is read of one answer.
 const ANSWER_BYTES_MAX: usize = 64 << 20;
 /// The most that is read of standard error.
 const ERRORS_BYTES_MAX: usize = 8 << 20;
+
+const UNSENT_LOG_BYTES_MAX: u64 = 64 << 10;
 
 /// How repositories say that they let nobody in, or not with this login.
 const NOT_LET_IN: [&str; 5] =
@@ -51,6 +54,8 @@ pub(super) struct Client<'a> {
     kubectl: PathBuf,
     /// Masked in the output of `helm` and `kubectl` only. Short values such as a user name also occur in plans.
     masked_in_output: Secrets,
+    /// For calls whose output users do not need.
+    pub(super) unsent: Log,
 }
 
 /// The output of a finished call. None of it is in the log yet.
@@ -88,7 +93,9 @@ impl<'a> Client<'a> {
         let kubectl = tools::find(session, "kubectl")?
             .ok_or_else(|| StepError::Permanent("kubectl is not installed in this executor".into()))?;
         log.line(&format!("Using helm {}", helm.version));
-        Ok(Self { session, options, helm, kubectl, masked_in_output: Secrets::new([]) })
+        let path = session.layout.ours.join("unsent.log");
+        let unsent = Log::kept(&path, UNSENT_LOG_BYTES_MAX, Arc::clone(&session.secrets))?;
+        Ok(Self { session, options, helm, kubectl, masked_in_output: Secrets::new([]), unsent })
     }
 
     /// The exact version of `helm`.
@@ -121,6 +128,11 @@ impl<'a> Client<'a> {
         let text = String::from_utf8_lossy(&output.bytes);
         // A value that was cut in half would not be recognized.
         let text = if output.is_cut { text.rsplit_once('\n').map_or("", |(whole, _)| whole) } else { &text };
+        self.masked_text(text)
+    }
+
+    /// A message of Helm or the API server as users may see it.
+    pub(super) fn masked_text(&self, text: &str) -> String {
         let text = self.session.secrets.redact(without_secret_data(text).as_bytes());
         String::from_utf8_lossy(&self.masked_in_output.redact(&text)).into_owned()
     }
@@ -129,7 +141,7 @@ impl<'a> Client<'a> {
     /// reads values belongs in [`Self::guarded`].
     pub(super) async fn helm(&self, log: &Log, args: Vec<String>, reach: Reach<'_>) -> Result<(), StepError> {
         let name = format!("helm {}", args[0]);
-        let ended = self.run(&self.helm.path, log, Output::Log, args, reach).await?;
+        let ended = self.run(&self.helm.path, log, Output::Log, args, reach, &self.session.stop).await?;
         let is_kept_out = NOT_LET_IN.iter().any(|words| ended.last_words.contains(words));
         if matches!(reach, Reach::Charts(_)) && ended.code != Some(0) && is_kept_out {
             ended.check_stopped(false)?;
@@ -153,10 +165,25 @@ impl<'a> Client<'a> {
         self.conclude(log, self.capture_helm(log, args, reach).await?)
     }
 
-    /// What `kubectl` answers.
-    pub(super) async fn kubectl(&self, log: &Log, args: &[&str]) -> Result<Vec<u8>, StepError> {
-        let args = args.iter().map(|word| (*word).to_owned()).collect();
-        self.conclude(log, self.capture("kubectl", &self.kubectl, log, args, Reach::Cluster).await?)
+    /// What `helm` answers, without logging its errors.
+    pub(super) async fn ask_quietly(
+        &self,
+        args: Vec<String>,
+        reach: Reach<'_>,
+    ) -> Result<Vec<u8>, StepError> {
+        self.ask(&self.unsent, args, reach).await
+    }
+
+    /// Serves the cluster's API on a Unix socket until `stop`.
+    pub(super) async fn proxy(&self, socket: &Path, stop: &StopSignal) -> Result<Captured, StepError> {
+        let mut args = vec!["proxy".into(), format!("--unix-socket={}", socket.display())];
+        let kubeconfig = self.session.bundle.cluster.as_ref().map(kubeconfig).unwrap_or_default();
+        let server = kubeconfig["clusters"][0]["cluster"]["server"].as_str().unwrap_or_default();
+        // Such as Rancher's `/k8s/clusters/ID`. The option needs kubectl 1.23.
+        if url::Url::parse(server).is_ok_and(|server| server.path() != "/") {
+            args.push("--append-server-path".into());
+        }
+        self.capture(("kubectl", &self.kubectl), &self.unsent, args, Reach::Cluster, stop).await
     }
 
     /// Every revision of a release; none if it is not there.
@@ -178,9 +205,11 @@ impl<'a> Client<'a> {
         revision: &Revision,
     ) -> Result<[Manifest; 2], StepError> {
         let number = revision.revision;
-        let manifest = self.ask(log, self.options.manifest(release, number), Reach::Cluster).await?;
-        let hooks = self.ask(log, self.options.hooks(release, number), Reach::Cluster).await?;
-        Ok([parse(&manifest, release)?, parse(&hooks, release)?])
+        let (manifest, hooks) = tokio::join!(
+            self.ask(log, self.options.manifest(release, number), Reach::Cluster),
+            self.ask(log, self.options.hooks(release, number), Reach::Cluster),
+        );
+        Ok([parse(&manifest?, release)?, parse(&hooks?, release)?])
     }
 
     /// Runs `helm` and holds its output back.
@@ -190,7 +219,7 @@ impl<'a> Client<'a> {
         args: Vec<String>,
         reach: Reach<'_>,
     ) -> Result<Captured, StepError> {
-        self.capture("helm", &self.helm.path, log, args, reach).await
+        self.capture(("helm", &self.helm.path), log, args, reach, &self.session.stop).await
     }
 
     /// Logs the standard error of a call, and returns its standard output if it succeeded.
@@ -206,16 +235,16 @@ impl<'a> Client<'a> {
 
     async fn capture(
         &self,
-        tool: &str,
-        program: &Path,
+        (tool, program): (&str, &Path),
         log: &Log,
         args: Vec<String>,
         reach: Reach<'_>,
+        stop: &StopSignal,
     ) -> Result<Captured, StepError> {
         let name = format!("{tool} {}", args[0]);
         let mut kept =
             Kept { stdout: Beginning::of(ANSWER_BYTES_MAX), stderr: Beginning::of(ERRORS_BYTES_MAX) };
-        let ended = self.run(program, log, Output::Kept(&mut kept), args, reach).await?;
+        let ended = Box::pin(self.run(program, log, Output::Kept(&mut kept), args, reach, stop)).await?;
         Ok(Captured { name, ended, kept })
     }
 
@@ -226,6 +255,7 @@ impl<'a> Client<'a> {
         output: Output<'_>,
         args: Vec<String>,
         reach: Reach<'_>,
+        stop: &StopSignal,
     ) -> Result<Ended, StepError> {
         let session = self.session;
         let mut environment: Vec<(OsString, OsString)> = Vec::new();
@@ -253,14 +283,17 @@ impl<'a> Client<'a> {
             isolation: session.isolation,
             has_network: !matches!(reach, Reach::Files),
         };
-        program.run(log, output, &session.stop).instrument(span).await
+        program.run(log, output, stop).instrument(span).await
     }
+}
+
+fn kubeconfig(cluster: &ClusterAccess) -> serde_json::Value {
+    serde_json::from_str(&cluster.kubeconfig).unwrap_or_default()
 }
 
 /// Fails if the kubeconfig needs an exec plugin that is missing. Only an executor knows which plugins its image has.
 fn require_plugin(cluster: &ClusterAccess) -> Result<(), StepError> {
-    let kubeconfig: serde_json::Value = serde_json::from_str(&cluster.kubeconfig).unwrap_or_default();
-    match kubeconfig["users"][0]["user"]["exec"]["command"].as_str() {
+    match kubeconfig(cluster)["users"][0]["user"]["exec"]["command"].as_str() {
         Some(plugin) if cluster.eks.is_none() && !tools::is_on_path(plugin) => {
             Err(StepError::Permanent(format!(
                 "the cluster's kubeconfig needs the exec plugin {plugin}, which is not on this executor's PATH; add it to \

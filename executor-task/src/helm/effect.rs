@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
 
-use flate2::read::GzDecoder;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::plans::EffectBuilder;
 use plumbline_core::formats::releases::{Action, Manifest, Part, ReleasePlan};
 use serde_json::json;
 
+use super::archive::for_each_file;
 use super::package::{Package, Reviewed};
 use crate::effect::digest;
 
@@ -59,16 +59,14 @@ pub(super) fn add_objects(effect: &mut EffectBuilder, plan: &ReleasePlan, render
 
 /// The path and digest of each file in a chart archive, sorted. The archive's own bytes contain timestamps.
 fn chart_files(chart: &str) -> io::Result<Vec<(Vec<u8>, Sha256Digest)>> {
-    let mut archive = tar::Archive::new(GzDecoder::new(File::open(chart)?));
     let mut files = Vec::new();
-    for entry in archive.entries()? {
-        let entry = entry?;
-        let path = entry.path_bytes().into_owned();
+    for_each_file(chart, |path, content| {
         let in_chart = path.splitn(2, |byte| *byte == b'/').nth(1).unwrap_or_default();
         if !LOCK_FILES.iter().any(|name| name.as_bytes() == in_chart) {
-            files.push((path, digest(entry)?));
+            files.push((path.to_vec(), digest(content)?));
         }
-    }
+        Ok(())
+    })?;
     files.sort_by(|one, other| one.0.cmp(&other.0));
     Ok(files)
 }

@@ -5,16 +5,22 @@
 //! in its cluster, so there is none to lock or to lose here: what a killed `helm` left in the middle is seen by the next
 //! plan and set right by the next apply.
 
+mod api;
 mod apply;
+mod archive;
 mod client;
-mod cluster;
+mod compare;
+mod dry_run;
 mod effect;
 mod health;
 mod instances;
 mod package;
 mod plan;
+mod render;
 mod repositories;
 mod secrets;
+mod sources;
+mod verify;
 
 pub(crate) use apply::run as apply;
 pub(crate) use instances::work;

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use plumbline_core::formats::releases::{Patience, ReleaseName, Revision};
+use plumbline_core::formats::releases::{Expectation, Patience, ReleaseName, Revision};
 use serde::{Deserialize, Serialize};
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
@@ -27,6 +27,9 @@ pub(super) struct Reviewed {
     pub(super) latest: Option<Revision>,
     /// Values of its Secrets, which no log may show.
     pub(super) secrets: Vec<String>,
+    /// What the plan changes. Plans of older executors have none.
+    #[serde(default)]
+    pub(super) expectation: Option<Expectation>,
 }
 
 /// The files, where the child reads them.
@@ -100,7 +103,7 @@ impl<'a> Package<'a> {
     /// Lays out what was written. The caller has checked its digest.
     pub(super) fn open(session: &'a Session, from: &Path) -> io::Result<(Self, Reviewed)> {
         let mut archive = ZipArchive::new(File::open(from)?)?;
-        let reviewed = serde_json::from_reader(archive.by_name(REVIEWED)?)?;
+        let reviewed = serde_json::from_reader(io::BufReader::new(archive.by_name(REVIEWED)?))?;
         let mut package = Self::empty(session)?;
         for index in 0..archive.len() {
             let file = archive.by_index(index)?;

@@ -1,27 +1,20 @@
-//! The plan phase: packs the chart, renders the package, compares it with what is live.
-
-use std::path::{Path, PathBuf};
+//! The plan phase: packs the chart, renders the package and compares it with the cluster.
 
 use plumbline_core::delivery::gates::{GateKind, GateMode};
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::plans::EffectBuilder;
 use plumbline_core::formats::protocol::{PlanDone, RunCommand};
-use plumbline_core::formats::releases::{
-    ChartSource, Conflicts, History, LiveRelease, Manifest, ReleaseName, ReleasePlan, ReleaseSettings,
-    WantedRelease, plan_uninstall, plan_upgrade, unmasked_document,
-};
-use plumbline_core::formats::yaml::{self, Dialect};
+use plumbline_core::formats::releases::{Expectation, Fact, History, ReleaseName, ReleaseSettings};
 use reqwest::Method;
-use serde::Deserialize;
 
-use super::client::{Client, Reach, parse};
-use super::cluster::Cluster;
+use super::client::{Client, Reach};
+use super::compare::compare_render;
 use super::effect::{add_objects, add_package};
 use super::package::{Package, Reviewed};
-use super::repositories::{FIRST, Repositories};
+use super::render::Renderer;
+use super::sources::pack;
 use crate::configuration::Configuration;
 use crate::error::StepError;
-use crate::files::{find_left_by_child, read_left_by_child};
 use crate::gates::Gates;
 use crate::hooks::{self, Point};
 use crate::logs::Log;
@@ -29,9 +22,6 @@ use crate::plan::{RAW_JSON, RAW_TEXT, REDACTED_JSON, publish};
 use crate::session::Session;
 use crate::{effect, git, terraform};
 
-const CHART_FILE_BYTES_MAX: u64 = 1 << 20;
-/// Where a chart names what it depends on; the second by charts of Helm 2.
-const CHART_FILES: [&str; 2] = ["Chart.yaml", "requirements.yaml"];
 /// The plan with the values of Secrets. It is never uploaded.
 const POLICY_INPUT: &str = "plan.unmasked.json";
 
@@ -74,7 +64,12 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
         let lint = async |log: &Log, _: &mut _| {
             let chart = package.chart().unwrap_or_default();
             let args = client.options.lint(&settings.release, &package.values(), &chart);
-            client.guarded(&settings.release, Some(&package)).helm(log, args, Reach::Files).await
+            match client.guarded(&settings.release, Some(&package)).helm(log, args, Reach::Files).await {
+                // Lint has no cluster, and rejects charts that Helm installs. The dry run decides.
+                Err(StepError::Permanent(_)) => log.warn("helm lint reported errors; see the step's log"),
+                other => other?,
+            }
+            Ok(())
         };
         session.step(names::HELM_LINT, lint).await?;
     }
@@ -107,103 +102,6 @@ fn settings(session: &Session, configuration: Option<&Configuration>) -> Result<
         .map_err(|wrong| StepError::Permanent(format!("{}: {}", wrong.field, wrong.reason)))
 }
 
-/// Gets chart and values to where nobody changes them any more.
-async fn pack(
-    client: &Client<'_>,
-    settings: &ReleaseSettings,
-    package: &mut Package<'_>,
-    log: &Log,
-) -> Result<(), StepError> {
-    let layout = &client.session.layout;
-    let made = layout.made.to_string_lossy();
-    match &settings.chart {
-        ChartSource::Directory(path) => {
-            let directory = inside(&layout.repo, path)?;
-            let chart = directory.to_string_lossy();
-            let dependencies = dependencies(&directory)?;
-            if !dependencies.is_empty() {
-                let repositories = Repositories::open(client.session, dependencies).await?;
-                let reach = Reach::Charts(&repositories);
-                client.helm(log, client.options.dependency_build(&chart), reach).await?;
-            }
-            client.helm(log, client.options.package(&chart, &made), Reach::Files).await?;
-        }
-        ChartSource::Repository { url, chart } => {
-            let repositories = Repositories::open(client.session, vec![url.clone()]).await?;
-            let reach = Reach::Charts(&repositories);
-            client.helm(log, client.options.repository_update(), reach).await?;
-            let chart = format!("{FIRST}/{chart}");
-            client.helm(log, client.options.pull(&chart, settings.version.as_deref(), &made), reach).await?;
-        }
-        ChartSource::Oci(address) => {
-            let repositories = Repositories::open(client.session, vec![address.clone()]).await?;
-            let pull = client.options.pull(address, settings.version.as_deref(), &made);
-            client.helm(log, pull, Reach::Charts(&repositories)).await?;
-        }
-    }
-    find_archive(&layout.made)
-        .and_then(|chart| package.add_chart(chart))
-        .map_err(|error| StepError::Permanent(format!("the chart cannot be used: {error}")))?;
-    for path in &settings.values {
-        log.line(&format!("Values from {path}"));
-        let found = inside(&layout.repo, path)?;
-        find_left_by_child(&found)
-            .and_then(|file| file.ok_or_else(|| std::io::ErrorKind::NotFound.into()))
-            .and_then(|file| package.add_values(file))
-            .map_err(|error| StepError::Permanent(format!("{path} cannot be used: {error}")))?;
-    }
-    Ok(())
-}
-
-/// Where a path of the repository leads, which is in the repository. No program of the child runs meanwhile.
-fn inside(repo: &Path, path: &str) -> Result<PathBuf, StepError> {
-    let refuse = |why: &str| StepError::Permanent(format!("{path} {why}"));
-    let root = repo.canonicalize().map_err(StepError::machine("failed to read the checkout"))?;
-    let found = root.join(path).canonicalize().map_err(|_| refuse("is not in the repository"))?;
-    if found.starts_with(&root) { Ok(found) } else { Err(refuse("is outside the repository")) }
-}
-
-/// The one archive that `helm` left.
-pub(super) fn find_archive(made: &Path) -> std::io::Result<std::fs::File> {
-    let mut archives = Vec::new();
-    for entry in std::fs::read_dir(made)? {
-        let path = entry?.path();
-        if path.extension().is_some_and(|ending| ending == "tgz") {
-            archives.push(path);
-        }
-    }
-    match archives.as_slice() {
-        [one] => find_left_by_child(one)?.ok_or_else(|| std::io::ErrorKind::NotFound.into()),
-        _ => Err(std::io::Error::other(format!("expected 1 chart archive, found {}", archives.len()))),
-    }
-}
-
-#[derive(Default, Deserialize)]
-struct ChartFile {
-    #[serde(default)]
-    dependencies: Vec<Dependency>,
-}
-
-#[derive(Deserialize)]
-struct Dependency {
-    repository: Option<String>,
-}
-
-/// Where a chart's dependencies come from, in their order.
-fn dependencies(chart: &Path) -> Result<Vec<String>, StepError> {
-    let mut dependencies = Vec::new();
-    for name in CHART_FILES {
-        let failed = |why: String| StepError::Permanent(format!("{name} cannot be read: {why}"));
-        let text = read_left_by_child(&chart.join(name), CHART_FILE_BYTES_MAX)
-            .map_err(|error| failed(error.to_string()))?;
-        let Some(text) = text else { continue };
-        let file: ChartFile =
-            yaml::from_slice(&text, Dialect::Helm).map_err(|error| failed(error.to_string()))?;
-        dependencies.extend(file.dependencies.into_iter().map(|one| one.repository.unwrap_or_default()));
-    }
-    Ok(dependencies)
-}
-
 /// Makes the plan. What is uploaded is what was rendered.
 async fn compare(
     client: &Client<'_>,
@@ -212,9 +110,16 @@ async fn compare(
     effect: Option<EffectBuilder>,
     log: &Log,
 ) -> Result<PlanDone, StepError> {
-    let (session, release) = (client.session, &settings.release);
-    let history = client.history(log, release).await?;
-    let (plan, secrets, rendered) = render(client, release, &history, package, log).await?;
+    let session = client.session;
+    let (release, history) = managed_release(client, &settings.release, log).await?;
+    let compared = client
+        .with_api(log, async |api| {
+            let renderer = Renderer { client, api, release, history: &history, package, log };
+            Ok(compare_render(&renderer, true).await?)
+        })
+        .await?;
+    let (plan, rendered) = (&compared.plan, compared.rendered.as_ref());
+    plan.facts.iter().filter_map(Fact::as_warning).for_each(|warning| log.warn(&warning));
     let text = plan.text();
     log.write(text.as_bytes());
 
@@ -222,83 +127,50 @@ async fn compare(
         release: release.clone(),
         patience: settings.patience,
         latest: history.latest().cloned(),
-        secrets,
+        secrets: compared.secret_values(),
+        expectation: Some(Expectation::new(plan, rendered, compared.evidence.second_render.as_ref())),
     };
     let at = |name: &str| session.layout.ours.join(name);
+    let failed = || StepError::machine("failed to save the plan");
     package
         .write(&reviewed, &at("package.zip"))
         .and_then(|()| std::fs::write(at(RAW_TEXT), text))
         .and_then(|()| std::fs::write(at(RAW_JSON), plan.document().to_string()))
-        .map_err(StepError::machine("failed to save the plan"))?;
+        .map_err(failed())?;
+    if session.bundle.gates.modes.policy != GateMode::Off {
+        std::fs::write(at(POLICY_INPUT), compared.unmasked_document(&history)?.to_string())
+            .map_err(failed())?;
+    }
     let mut done = publish(session, &at("package.zip"), log).await?;
     if let Some(mut effect) = effect {
         effect.add("tool version", format!("helm {}", client.version()));
         add_package(&mut effect, package, &reviewed)
             .map_err(StepError::machine("failed to read the chart package"))?;
-        add_objects(&mut effect, &plan, rendered.as_ref());
+        add_objects(&mut effect, plan, rendered);
         done.effect = Some(effect::finish(effect, session));
     }
     Ok(done)
 }
 
-/// Renders the package and compares three sides. Also returns the long values of the rendered and the last Secrets,
-/// and the unmasked rendered objects, which an uninstall does not have. Writes [`POLICY_INPUT`] unless the policy gate
-/// is off.
-pub(super) async fn render(
-    client: &Client<'_>,
-    release: &ReleaseName,
-    history: &History,
-    package: &Package<'_>,
+/// The release to plan, and its history. After a rename, only a destroy is possible until the earlier release is gone.
+async fn managed_release<'a>(
+    client: &Client<'a>,
+    configured: &'a ReleaseName,
     log: &Log,
-) -> Result<(ReleasePlan, Vec<String>, Option<Manifest>), StepError> {
-    let cluster = Cluster::ask(client, log).await?;
-    let wanted = match package.chart() {
-        None => None,
-        Some(chart) => {
-            let is_upgrade = history.latest().is_some();
-            let definitions = client.ask(log, client.options.show_definitions(&chart), Reach::Files).await?;
-            let told = cluster.told(&parse(&definitions, release)?).await?;
-            let args = client.options.template(release, &package.values(), is_upgrade, told.as_ref(), &chart);
-            let rendered = client.guarded(release, Some(package)).ask(log, args).await?;
-            let manifest = parse(&rendered, release)?;
-            manifest.check_secrets().map_err(|invalid| StepError::Permanent(invalid.to_string()))?;
-            Some((chart_name(client, &chart, log).await?, manifest))
+) -> Result<(&'a ReleaseName, History), StepError> {
+    let bundle = &client.session.bundle;
+    if let Some(earlier) = bundle.release.as_ref().filter(|earlier| *earlier != configured) {
+        let history = client.history(log, earlier).await?;
+        match (history.latest(), bundle.command) {
+            (None, _) => {}
+            (Some(_), RunCommand::Destroy) => return Ok((earlier, history)),
+            (Some(_), _) => {
+                return Err(StepError::Permanent(format!(
+                    "this workspace manages the release {earlier}, which is still installed, and Helm cannot rename it to \
+                     {configured}; restore release_name and namespace, or destroy the workspace's release first"
+                )));
+            }
         }
-    };
-    let [last, hooks] = match history.base() {
-        Some(base) => client.given(log, release, base).await?,
-        None => Default::default(),
-    };
-    let manifests: Vec<&Manifest> = wanted.iter().map(|(_, manifest)| manifest).chain([&last]).collect();
-    let secrets: Vec<String> = manifests.iter().flat_map(|manifest| manifest.secret_values()).collect();
-    manifests.iter().chain([&&hooks]).for_each(|manifest| client.mask_secrets_of(manifest));
-    let objects = cluster.live(&manifests).await?;
-    client.mask_secrets_of(&Manifest::of_secrets(&objects, &release.namespace));
-    let live = LiveRelease { history, manifest: &last, hooks: &hooks, objects: &objects };
-    let upgrade = wanted.as_ref().map(|(chart, manifest)| WantedRelease { chart, manifest });
-    let refuse = |conflicts: Conflicts| StepError::Permanent(conflicts.to_string());
-    let plan = match upgrade {
-        Some(upgrade) => plan_upgrade(release, upgrade, live).map_err(refuse)?,
-        None => plan_uninstall(release, live),
-    };
-    if client.session.bundle.gates.modes.policy != GateMode::Off {
-        let document = unmasked_document(release, upgrade, live).map_err(refuse)?;
-        std::fs::write(client.session.layout.ours.join(POLICY_INPUT), document.to_string())
-            .map_err(StepError::machine("failed to save the plan"))?;
     }
-    Ok((plan, secrets, wanted.map(|(_, manifest)| manifest)))
-}
-
-#[derive(Deserialize)]
-struct ChartName {
-    name: String,
-    version: String,
-}
-
-/// Name and version, as `helm history` shows them.
-async fn chart_name(client: &Client<'_>, chart: &str, log: &Log) -> Result<String, StepError> {
-    let text = client.ask(log, client.options.show_chart(chart), Reach::Files).await?;
-    let found: ChartName = yaml::from_slice(&text, Dialect::Helm)
-        .map_err(|error| StepError::Permanent(format!("the chart's name cannot be read: {error}")))?;
-    Ok(format!("{}-{}", found.name, found.version))
+    Ok((configured, client.history(log, configured).await?))
 }

@@ -3,17 +3,12 @@
 //! The output is held back until the command ends. If it reports anything on standard error, the Secrets that it may
 //! quote are looked up first: those of the chart, of the recent revisions and in the cluster.
 
-use std::sync::Arc;
-
 use plumbline_core::formats::releases::{Manifest, ReleaseName, likely_secrets};
 
 use super::client::{Client, Reach, parse};
-use super::cluster::Cluster;
 use super::package::Package;
 use crate::error::StepError;
 use crate::logs::Log;
-
-const LOOKUP_LOG_BYTES_MAX: u64 = 64 << 10;
 
 /// Runs the commands of `helm` that handle the values or the objects of one release.
 #[derive(Clone, Copy)]
@@ -46,10 +41,8 @@ impl Guarded<'_> {
         if !is_needed || session.stop.check().is_err() {
             return;
         }
-        let path = session.layout.ours.join("lookup.log");
-        let Ok(unsent) = Log::kept(&path, LOOKUP_LOG_BYTES_MAX, Arc::clone(&session.secrets)) else { return };
-        let _ = Box::pin(self.look_up_package(&unsent)).await;
-        let _ = Box::pin(self.look_up_release(&unsent)).await;
+        let _ = Box::pin(self.look_up_package(&self.client.unsent)).await;
+        let _ = Box::pin(self.look_up_release(&self.client.unsent)).await;
     }
 
     async fn look_up_package(self, log: &Log) -> Result<(), StepError> {
@@ -77,8 +70,8 @@ impl Guarded<'_> {
             manifests.extend(given);
         }
         if manifests.iter().flat_map(Manifest::objects).any(|object| object.key.is_secret()) {
-            let objects =
-                Cluster::ask(client, log).await?.live(&manifests.iter().collect::<Vec<_>>()).await?;
+            let manifests: Vec<&Manifest> = manifests.iter().collect();
+            let objects = client.with_api(log, async |api| Ok(api.live(&manifests).await?)).await?;
             client.mask_secrets_of(&Manifest::of_secrets(&objects, &release.namespace));
         }
         Ok(())

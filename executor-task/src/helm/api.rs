@@ -1,0 +1,335 @@
+//! The cluster's API, through `kubectl proxy` on a Unix socket. kubectl handles the kubeconfig, as it does for Helm.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use plumbline_core::formats::protocol::RunPhase;
+use plumbline_core::formats::releases::{Manifest, Object, ObjectKey, Part, PatchType};
+use reqwest::header::{ACCEPT, CONTENT_TYPE};
+use reqwest::{Method, StatusCode};
+use serde_json::Value;
+use tokio::sync::Mutex;
+use url::Url;
+
+use super::client::Client;
+use crate::callback::client_builder;
+use crate::error::StepError;
+use crate::logs::Log;
+use crate::session::{Stop, StopSignal};
+
+/// Concurrent requests.
+pub(super) const REQUESTS_MAX: usize = 8;
+const PROXY_URL: &str = "http://localhost";
+const PROXY_START_MAX: Duration = Duration::from_secs(30);
+const PROXY_START_POLL: Duration = Duration::from_millis(10);
+const PROXY_GRACE: Duration = Duration::from_secs(5);
+/// Longer than the 30 seconds that an admission webhook may take.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+/// Attempts of a request that the server throttles, one second apart.
+const THROTTLED_ATTEMPTS_MAX: u32 = 10;
+/// A server's message can quote a whole object. Its cause is at the start or at the end.
+const MESSAGE_END_CHARS_MAX: usize = 400;
+
+/// A kind of object, in a namespace if it has one.
+#[derive(Clone, Copy)]
+pub(super) struct Target<'a> {
+    pub(super) api_version: &'a str,
+    pub(super) kind: &'a str,
+    pub(super) namespace: Option<&'a str>,
+}
+
+impl<'a> Target<'a> {
+    pub(super) fn of(object: &'a Object) -> Self {
+        let ObjectKey { kind, namespace, .. } = &object.key;
+        Self { api_version: object.api_version(), kind, namespace: namespace.as_deref() }
+    }
+}
+
+/// A failed request. Its message is masked.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ApiError {
+    #[error("{message}")]
+    Status { code: u16, message: String },
+    #[error("cannot reach the cluster: {0}")]
+    Unreachable(String),
+}
+
+impl ApiError {
+    pub(super) fn code(&self) -> Option<u16> {
+        match self {
+            Self::Status { code, .. } => Some(*code),
+            Self::Unreachable(_) => None,
+        }
+    }
+}
+
+impl From<ApiError> for StepError {
+    fn from(error: ApiError) -> Self {
+        Self::Permanent(error.to_string())
+    }
+}
+
+/// A connection to the API server.
+pub(super) struct Api<'a> {
+    client: &'a Client<'a>,
+    http: reqwest::Client,
+    /// The `APIResourceList` of each API version that was used.
+    resources: Mutex<BTreeMap<String, Value>>,
+}
+
+impl Client<'_> {
+    /// Runs `work` with a proxy, which ends with it.
+    pub(super) async fn with_api<T>(
+        &self,
+        log: &Log,
+        work: impl AsyncFnOnce(&Api<'_>) -> Result<T, StepError>,
+    ) -> Result<T, StepError> {
+        let socket = self.session.layout.tmp.join(format!("{:08x}.sock", rand::random::<u32>()));
+        let http = client_builder(PROXY_URL).unix_socket(socket.clone()).timeout(REQUEST_TIMEOUT).build();
+        let http =
+            http.map_err(|error| StepError::Permanent(format!("HTTP client setup failed: {error}")))?;
+        let api = Api { client: self, http, resources: Mutex::default() };
+        let (quit, signal) = StopSignal::new(PROXY_GRACE, RunPhase::Plan);
+        let mut proxy = Box::pin(self.proxy(&socket, &signal));
+        let is_listening = tokio::select! {
+            ended = &mut proxy => {
+                self.conclude(log, ended?)?;
+                return Err(StepError::Transient("kubectl proxy exited".into()));
+            }
+            started = tokio::time::timeout(PROXY_START_MAX, listening(&socket)) => started.is_ok(),
+        };
+        let working = async {
+            let result = if is_listening {
+                Box::pin(work(&api)).await
+            } else {
+                Err(StepError::Transient("kubectl proxy did not start".into()))
+            };
+            // It may have exited already.
+            let _ = quit.send(Some(Stop::Cancelled));
+            result
+        };
+        let (result, _) = tokio::join!(working, proxy);
+        result.or_else(|error| self.session.stop.check().and(Err(error)))
+    }
+}
+
+async fn listening(socket: &Path) {
+    while tokio::net::UnixStream::connect(socket).await.is_err() {
+        tokio::time::sleep(PROXY_START_POLL).await;
+    }
+}
+
+impl Api<'_> {
+    /// `None` if the object or its kind does not exist.
+    pub(super) async fn get(&self, target: Target<'_>, name: &str) -> Result<Option<Value>, ApiError> {
+        found(async { self.send(Method::GET, self.url(target, Some(name)).await?, None).await }.await)
+    }
+
+    /// The objects that match a label selector; all if it is empty.
+    pub(super) async fn list(
+        &self,
+        target: Target<'_>,
+        label_selector: &str,
+    ) -> Result<Vec<Value>, ApiError> {
+        let mut url = self.url(target, None).await?;
+        url.query_pairs_mut().append_pair("labelSelector", label_selector);
+        let Value::Array(mut items) = self.send(Method::GET, url, None).await?["items"].take() else {
+            return Ok(Vec::new());
+        };
+        for item in &mut items {
+            (item["apiVersion"], item["kind"]) = (target.api_version.into(), target.kind.into());
+        }
+        Ok(items)
+    }
+
+    pub(super) async fn create(&self, target: Target<'_>, body: &Value) -> Result<Value, ApiError> {
+        self.send(Method::POST, self.url(target, None).await?, Some(("application/json", body))).await
+    }
+
+    pub(super) async fn merge_patch(
+        &self,
+        target: Target<'_>,
+        name: &str,
+        patch: &Value,
+    ) -> Result<Value, ApiError> {
+        let url = self.url(target, Some(name)).await?;
+        self.send(Method::PATCH, url, Some((content_type(PatchType::Merge), patch))).await
+    }
+
+    /// An object that does not exist is no error.
+    pub(super) async fn delete(&self, target: Target<'_>, name: &str) -> Result<(), ApiError> {
+        found(self.send(Method::DELETE, self.url(target, Some(name)).await?, None).await).map(drop)
+    }
+
+    /// Validates a new object. Changes nothing.
+    pub(super) async fn dry_run_create(&self, target: Target<'_>, body: &Value) -> Result<(), ApiError> {
+        let mut url = self.url(target, None).await?;
+        url.query_pairs_mut().extend_pairs([("dryRun", "All"), ("fieldManager", "helm")]);
+        // Server-side apply rejects unknown fields.
+        if self.client.options.applies_server_side() {
+            url.query_pairs_mut().append_pair("fieldValidation", "Strict");
+        }
+        self.send(Method::POST, url, Some(("application/json", body))).await.map(drop)
+    }
+
+    /// The object as the server would store it after a patch. Changes nothing.
+    pub(super) async fn dry_run_patch(
+        &self,
+        object: &Object,
+        patch_type: PatchType,
+        patch: &Value,
+    ) -> Result<Value, ApiError> {
+        let mut url = self.url(Target::of(object), Some(&object.key.name)).await?;
+        url.query_pairs_mut().extend_pairs([("dryRun", "All"), ("fieldManager", "helm")]);
+        if patch_type == PatchType::Apply {
+            url.query_pairs_mut().append_pair("force", "true");
+        }
+        self.send(Method::PATCH, url, Some((content_type(patch_type), patch))).await
+    }
+
+    /// The resources and CRDs of these manifests that exist, each in the API version of the first manifest that has it.
+    pub(super) async fn live(&self, manifests: &[&Manifest]) -> Result<Vec<Value>, ApiError> {
+        let objects = manifests.iter().rev().flat_map(|manifest| manifest.objects());
+        let objects = objects.filter(|object| matches!(object.part, Part::Resource | Part::Definition));
+        let wanted: BTreeMap<&ObjectKey, &Object> = objects.map(|object| (&object.key, object)).collect();
+        let reads = wanted.into_values().map(|object| self.get(Target::of(object), &object.key.name));
+        let found: Vec<Option<Value>> = stream::iter(reads).buffered(REQUESTS_MAX).try_collect().await?;
+        Ok(found.into_iter().flatten().collect())
+    }
+
+    /// False if the namespace exists, or if the credentials may not read it.
+    pub(super) async fn lacks_namespace(&self, name: &str) -> Result<bool, ApiError> {
+        match self.get(Target { api_version: "v1", kind: "Namespace", namespace: None }, name).await {
+            Err(error) if error.code() == Some(403) => Ok(false),
+            result => Ok(result?.is_none()),
+        }
+    }
+
+    /// The discovery entry of a kind. `None` if the server does not serve it.
+    pub(super) async fn resource(&self, api_version: &str, kind: &str) -> Result<Option<Value>, ApiError> {
+        let find = |list: &Value| {
+            let is_subresource =
+                |entry: &Value| entry["name"].as_str().is_some_and(|name| name.contains('/'));
+            let mut entries = list["resources"].as_array()?.iter();
+            entries.find(|entry| entry["kind"] == kind && !is_subresource(entry)).cloned()
+        };
+        let mut known = self.resources.lock().await;
+        if let Some(entry) = known.get(api_version).and_then(find) {
+            return Ok(Some(entry));
+        }
+        // An unknown kind is looked up every time: its CRD may have been installed since.
+        let list = found(self.read(&prefix(api_version)).await)?.unwrap_or_default();
+        let entry = find(&list);
+        known.insert(api_version.to_owned(), list);
+        Ok(entry)
+    }
+
+    /// Gets a path such as `["version"]`.
+    pub(super) async fn read(&self, path: &[&str]) -> Result<Value, ApiError> {
+        self.send(Method::GET, url_of(path)?, None).await
+    }
+
+    async fn url(&self, target: Target<'_>, name: Option<&str>) -> Result<Url, ApiError> {
+        let Target { api_version, kind, namespace } = target;
+        let unknown = || ApiError::Status {
+            code: 404,
+            message: format!("the cluster has no kind {kind} in {api_version}"),
+        };
+        let resource = self.resource(api_version, kind).await?.ok_or_else(unknown)?;
+        let mut path = prefix(api_version);
+        if let Some(namespace) = namespace.filter(|_| resource["namespaced"] == true) {
+            path.extend(["namespaces", namespace]);
+        }
+        path.extend([resource["name"].as_str().unwrap_or_default()].into_iter().chain(name));
+        url_of(&path)
+    }
+
+    async fn send(&self, method: Method, url: Url, body: Option<(&str, &Value)>) -> Result<Value, ApiError> {
+        let unreachable = |error: reqwest::Error| {
+            ApiError::Unreachable(
+                if error.is_timeout() { "a request timed out" } else { "the connection was closed" }.into(),
+            )
+        };
+        let mut attempts = 0;
+        let response = loop {
+            self.client.session.stop.check().map_err(|stop| ApiError::Unreachable(stop.to_string()))?;
+            let mut request =
+                self.http.request(method.clone(), url.clone()).header(ACCEPT, "application/json");
+            if let Some((content_type, body)) = body {
+                request = request.header(CONTENT_TYPE, content_type).body(body.to_string());
+            }
+            let response = request.send().await.map_err(unreachable)?;
+            attempts += 1;
+            if response.status() != StatusCode::TOO_MANY_REQUESTS || attempts == THROTTLED_ATTEMPTS_MAX {
+                break response;
+            }
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        };
+        let code = response.status();
+        let bytes = response.bytes().await.map_err(unreachable)?;
+        match serde_json::from_slice::<Value>(&bytes) {
+            Ok(body) if code.is_success() => Ok(body),
+            Ok(status) if status["message"].is_string() => {
+                let message = self.shown(status["message"].as_str().unwrap_or_default());
+                Err(ApiError::Status { code: code.as_u16(), message })
+            }
+            _ if code.is_success() => Err(ApiError::Unreachable("the response is not JSON".into())),
+            _ => {
+                let message = self.shown(&String::from_utf8_lossy(&bytes));
+                // The proxy reports its own connection errors as plain text.
+                Err(if code.is_server_error() {
+                    ApiError::Unreachable(message)
+                } else {
+                    ApiError::Status { code: code.as_u16(), message }
+                })
+            }
+        }
+    }
+
+    /// Masks a message first, so that no value is cut in half.
+    fn shown(&self, message: &str) -> String {
+        let chars: Vec<char> = self.client.masked_text(message).trim().replace('\n', " ").chars().collect();
+        if chars.len() <= 2 * MESSAGE_END_CHARS_MAX {
+            return chars.into_iter().collect();
+        }
+        let end = &chars[chars.len() - MESSAGE_END_CHARS_MAX..];
+        chars[..MESSAGE_END_CHARS_MAX].iter().chain(&[' ', '…', ' ']).chain(end).collect()
+    }
+}
+
+fn found(result: Result<Value, ApiError>) -> Result<Option<Value>, ApiError> {
+    match result {
+        Err(error) if error.code() == Some(404) => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+/// The path of an API version.
+pub(super) fn prefix(api_version: &str) -> Vec<&str> {
+    match api_version.split_once('/') {
+        Some((group, version)) => vec!["apis", group, version],
+        None => vec!["api", api_version],
+    }
+}
+
+/// Names come from charts, and must not address anything but one object.
+fn url_of(path: &[&str]) -> Result<Url, ApiError> {
+    if let Some(name) =
+        path.iter().find(|name| matches!(**name, "" | "." | "..") || name.contains(['/', '%']))
+    {
+        return Err(ApiError::Status { code: 400, message: format!("{name:?} is not a valid name") });
+    }
+    let mut url = Url::parse(PROXY_URL).expect("the constant is a URL");
+    url.path_segments_mut().expect("an HTTP URL has a path").extend(path);
+    Ok(url)
+}
+
+fn content_type(patch_type: PatchType) -> &'static str {
+    match patch_type {
+        PatchType::Apply => "application/apply-patch+yaml",
+        PatchType::Strategic => "application/strategic-merge-patch+json",
+        PatchType::Merge => "application/merge-patch+json",
+    }
+}

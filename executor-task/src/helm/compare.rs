@@ -1,0 +1,298 @@
+//! Gathers what Helm and the cluster say about a release, and makes a plan of it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::stream::{self, StreamExt as _};
+use plumbline_core::formats::releases::{
+    Evidence, Fact, History, LiveRelease, Manifest, Object, ObjectKey, Part, PatchType, ReleaseName,
+    ReleasePlan, WantedRelease,
+};
+use serde_json::{Value, json};
+
+use super::api::{Api, ApiError, REQUESTS_MAX, Target};
+use super::client::Client;
+use super::dry_run::{DryRunner, Updated};
+use super::package::Package;
+use super::render::{Rendered, Renderer};
+use crate::error::StepError;
+use crate::logs::Log;
+
+/// Rejected objects that one error names.
+const REJECTIONS_MAX: usize = 3;
+
+/// Why there is no plan.
+pub(super) enum CompareError {
+    /// The API server or Helm would refuse an object.
+    Refused(String),
+    Failed(StepError),
+}
+
+impl From<StepError> for CompareError {
+    fn from(error: StepError) -> Self {
+        match error {
+            StepError::Permanent(cause) if cause.contains("exists and cannot be imported") => {
+                Self::Refused(cause)
+            }
+            other => Self::Failed(other),
+        }
+    }
+}
+
+impl From<ApiError> for CompareError {
+    fn from(error: ApiError) -> Self {
+        Self::Failed(error.into())
+    }
+}
+
+impl From<CompareError> for StepError {
+    fn from(error: CompareError) -> Self {
+        match error {
+            CompareError::Refused(cause) => Self::Permanent(cause),
+            CompareError::Failed(error) => error,
+        }
+    }
+}
+
+/// A plan and what it was made from. Only the plan is free of Secret values.
+pub(super) struct Compared {
+    pub(super) plan: ReleasePlan,
+    /// `None` for an uninstall.
+    pub(super) rendered: Option<Manifest>,
+    pub(super) lacks_namespace: bool,
+    /// The custom resources, which Helm 3 patches without looking at the live object.
+    pub(super) custom_resources: BTreeSet<ObjectKey>,
+    pub(super) evidence: Evidence,
+    chart: String,
+    /// The last manifest and its hooks.
+    last: [Manifest; 2],
+    live: Vec<Value>,
+}
+
+impl Compared {
+    /// The plan with the values of Secrets, for policies.
+    pub(super) fn unmasked_document(&self, history: &History) -> Result<Value, StepError> {
+        let wanted = self.rendered.as_ref().map(|manifest| WantedRelease { chart: &self.chart, manifest });
+        let [manifest, hooks] = &self.last;
+        let live = LiveRelease { history, manifest, hooks, objects: &self.live };
+        (self.evidence.unmasked_document(&self.plan.release, wanted, live))
+            .map_err(|conflicts| StepError::Permanent(conflicts.to_string()))
+    }
+
+    /// The long values of the rendered and the last Secrets.
+    pub(super) fn secret_values(&self) -> Vec<String> {
+        self.rendered.iter().chain([&self.last[0]]).flat_map(Manifest::secret_values).collect()
+    }
+}
+
+/// Plans the upgrade to a package, or the uninstall if it has no chart. Generated values are not marked.
+pub(super) async fn compare(
+    client: &Client<'_>,
+    api: &Api<'_>,
+    release: &ReleaseName,
+    history: &History,
+    package: &Package<'_>,
+    log: &Log,
+) -> Result<Compared, CompareError> {
+    Box::pin(compare_render(&Renderer { client, api, release, history, package, log }, false)).await
+}
+
+/// [`compare`], optionally with a second render that finds generated values.
+pub(super) async fn compare_render(
+    renderer: &Renderer<'_>,
+    finds_generated: bool,
+) -> Result<Compared, CompareError> {
+    let Renderer { client, api, release, history, log, .. } = *renderer;
+    let last = async {
+        let Some(base) = history.base() else { return Ok(Default::default()) };
+        client.given(log, release, base).await
+    };
+    let (rendered, last) = tokio::join!(Box::pin(renderer.render(finds_generated)), last);
+    compare_manifests(client, api, release, history, rendered?, last?).await
+}
+
+/// Compares a rendered chart with the last manifest and its hooks, and with the cluster.
+pub(super) async fn compare_manifests(
+    client: &Client<'_>,
+    api: &Api<'_>,
+    release: &ReleaseName,
+    history: &History,
+    rendered: Option<Rendered>,
+    mut last: [Manifest; 2],
+) -> Result<Compared, CompareError> {
+    let mut evidence = Evidence::default();
+    let (chart, mut rendered) = match rendered {
+        Some(Rendered { chart, manifest, second }) => {
+            evidence.second_render = second;
+            (chart, Some(manifest))
+        }
+        None => Default::default(),
+    };
+    for manifest in rendered.iter_mut().chain(&mut last).chain(&mut evidence.second_render) {
+        client.mask_secrets_of(manifest);
+        set_scopes(api, manifest).await?;
+    }
+    let mut live = api.live(&rendered.iter().chain([&last[0]]).collect::<Vec<_>>()).await?;
+    client.mask_secrets_of(&Manifest::of_secrets(&live, &release.namespace));
+    evidence.claims = claims(api, &last[0]).await?;
+    let (mut lacks_namespace, mut custom_resources) = (false, BTreeSet::new());
+    if let Some(next) = &rendered {
+        lacks_namespace = history.latest().is_none() && check_namespace(api, release, &mut evidence).await?;
+        let runner = DryRunner { api, release, applies_server_side: client.options.applies_server_side() };
+        let is_install = history.latest().is_none();
+        custom_resources = dry_runs(runner, [next, &last[0]], is_install, &mut live, &mut evidence).await?;
+    }
+    let wanted = rendered.as_ref().map(|manifest| WantedRelease { chart: &chart, manifest });
+    let there = LiveRelease { history, manifest: &last[0], hooks: &last[1], objects: &live };
+    let plan = evidence
+        .plan(release, wanted, there)
+        .map_err(|conflicts| CompareError::Refused(conflicts.to_string()))?;
+    Ok(Compared { plan, rendered, lacks_namespace, custom_resources, evidence, chart, last, live })
+}
+
+/// Which kinds are cluster-scoped is known to the server, or to a CRD that is not installed yet.
+async fn set_scopes(api: &Api<'_>, manifest: &mut Manifest) -> Result<(), ApiError> {
+    let kind_of = |object: &Object| (object.api_version().to_owned(), object.key.kind.clone());
+    let kinds: BTreeMap<_, &Object> =
+        manifest.objects().iter().map(|object| (kind_of(object), object)).collect();
+    let mut cluster_scoped = BTreeSet::new();
+    for (kind, object) in kinds {
+        let is_cluster_scoped = match api.resource(&kind.0, &kind.1).await? {
+            Some(resource) => resource["namespaced"] == false,
+            None => (manifest.objects().iter())
+                .any(|other| other.defines(&object.key) && other.body["spec"]["scope"] == "Cluster"),
+        };
+        cluster_scoped.extend(is_cluster_scoped.then_some(kind));
+    }
+    manifest.set_cluster_scoped(|object| cluster_scoped.contains(&kind_of(object)));
+    Ok(())
+}
+
+/// The claims in the namespaces of the StatefulSets that have claim templates.
+async fn claims(api: &Api<'_>, last: &Manifest) -> Result<Vec<Value>, ApiError> {
+    let has_claims = |object: &&Object| {
+        object.key.is_stateful_set() && object.body["spec"]["volumeClaimTemplates"].is_array()
+    };
+    let namespaces: BTreeSet<_> =
+        last.resources().filter(has_claims).map(|set| set.key.namespace.as_deref()).collect();
+    let mut claims = Vec::new();
+    for namespace in namespaces {
+        claims.extend(
+            api.list(Target { api_version: "v1", kind: "PersistentVolumeClaim", namespace }, "").await?,
+        );
+    }
+    Ok(claims)
+}
+
+/// Whether the release's namespace must be created. Fails if it may not be.
+async fn check_namespace(
+    api: &Api<'_>,
+    release: &ReleaseName,
+    evidence: &mut Evidence,
+) -> Result<bool, CompareError> {
+    let name = &release.namespace;
+    if !api.lacks_namespace(name).await? {
+        return Ok(false);
+    }
+    let body = json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name } });
+    let created =
+        api.dry_run_create(Target { api_version: "v1", kind: "Namespace", namespace: None }, &body).await;
+    match created {
+        // Another release created it just now.
+        Err(error) if error.code() == Some(409) => return Ok(false),
+        Err(error) => return Err(rejection(&[(format!("Namespace {name}"), error)])),
+        Ok(()) => {}
+    }
+    let after = Some(format!("{name} will be created"));
+    evidence.facts.push(Fact { name: "namespace".into(), before: None, after });
+    Ok(true)
+}
+
+enum Outcome {
+    Updated(usize, Box<Updated>),
+    Unvalidated(String),
+    Done,
+}
+
+/// Runs the dry run of each object, and refreshes `live` with what it started from. Returns the custom resources.
+async fn dry_runs(
+    runner: DryRunner<'_>,
+    [next, last]: [&Manifest; 2],
+    is_install: bool,
+    live: &mut [Value],
+    evidence: &mut Evidence,
+) -> Result<BTreeSet<ObjectKey>, CompareError> {
+    let last: BTreeMap<&ObjectKey, &Object> = last.resources().map(|object| (&object.key, object)).collect();
+    let mut positions = BTreeMap::new();
+    for (at, body) in live.iter().enumerate() {
+        let namespace = body["metadata"]["namespace"].as_str().map(str::to_owned);
+        positions.extend(ObjectKey::of(body, "").map(|key| (ObjectKey { namespace, ..key }, at)));
+    }
+    let is_changed = |object: &Object| last.get(&object.key).is_none_or(|last| last.body != object.body);
+    let objects = next.objects().iter().filter(|object| match object.part {
+        Part::Resource => true,
+        // Helm 3 skips a CRD that exists, and Helm 4 applies it.
+        Part::Definition => {
+            is_install && (runner.applies_server_side || !positions.contains_key(&object.key))
+        }
+        Part::Hook { .. } | Part::Test => false,
+    });
+    let objects: Vec<&Object> = objects.collect();
+    let before: &[Value] = live;
+    let run = async |object: &Object| {
+        // The server would validate and prune it with the old schema.
+        if is_changed(object) && objects.iter().any(|other| other.defines(&object.key) && is_changed(other)) {
+            return Ok(Outcome::Unvalidated("its CRD is installed or changed by this plan".into()));
+        }
+        let last = last.get(&object.key).copied();
+        match positions.get(&object.key).copied() {
+            None => Ok(runner.create(object).await?.map_or(Outcome::Done, Outcome::Unvalidated)),
+            // The plan reports the ownership conflict.
+            Some(at)
+                if object.part == Part::Resource && last.is_none() && !runner.release.owns(&before[at]) =>
+            {
+                Ok(Outcome::Done)
+            }
+            Some(at) => Ok(Outcome::Updated(at, Box::new(runner.update(object, last, &before[at]).await?))),
+        }
+    };
+    let outcomes: Vec<Result<Outcome, ApiError>> =
+        stream::iter(objects.iter().map(|object| run(object))).buffered(REQUESTS_MAX).collect().await;
+    let (mut custom_resources, mut rejected) = (BTreeSet::new(), Vec::new());
+    for (Object { key, .. }, outcome) in objects.iter().copied().zip(outcomes) {
+        match outcome {
+            Ok(Outcome::Updated(at, updated)) => {
+                custom_resources.extend((updated.patch_type == PatchType::Merge).then(|| key.clone()));
+                live[at] = updated.live;
+                evidence.dry_runs.insert(key.clone(), updated.dry_run);
+            }
+            Ok(Outcome::Unvalidated(why)) => {
+                evidence.facts.push(Fact::warning(key, &format!("not validated by the API server: {why}")));
+            }
+            Ok(Outcome::Done) => {}
+            Err(error) => rejected.push((key.to_string(), error)),
+        }
+    }
+    if rejected.is_empty() { Ok(custom_resources) } else { Err(rejection(&rejected)) }
+}
+
+/// A refusal, unless the server failed for reasons of its own.
+fn rejection(rejected: &[(String, ApiError)]) -> CompareError {
+    let is_refusal = |error: &ApiError| {
+        // Server-side apply reports a schema violation as an internal error.
+        matches!(error.code(), Some(400 | 403 | 413 | 422))
+            || error.to_string().contains("typed patch object")
+    };
+    let describe = |(object, error): &(String, ApiError)| {
+        let verb = if is_refusal(error) { "the API server rejected" } else { "failed to compare" };
+        format!("{verb} {object}: {error}")
+    };
+    let mut causes: Vec<String> = rejected.iter().take(REJECTIONS_MAX).map(describe).collect();
+    causes.extend(
+        (rejected.len() > REJECTIONS_MAX).then(|| format!("and {} more", rejected.len() - REJECTIONS_MAX)),
+    );
+    if rejected.iter().any(|(_, error)| is_refusal(error)) {
+        CompareError::Refused(causes.join("; "))
+    } else {
+        CompareError::Failed(StepError::Permanent(causes.join("; ")))
+    }
+}

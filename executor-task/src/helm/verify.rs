@@ -1,0 +1,73 @@
+//! Checks the cluster against the approved plan after an apply.
+
+use plumbline_core::formats::releases::{Action, Expectation, Manifest, ReleaseName};
+
+use super::api::{Api, Target};
+use super::client::Client;
+use super::compare::{Compared, compare_manifests};
+use super::render::Rendered;
+use crate::error::StepError;
+use crate::logs::Log;
+
+/// One sentence per difference. `before` is the comparison made right before the apply.
+pub(super) async fn differences(
+    client: &Client<'_>,
+    api: &Api<'_>,
+    expected: &Expectation,
+    before: &Compared,
+    log: &Log,
+) -> Result<Vec<String>, StepError> {
+    let mut found = Vec::new();
+    for change in before.plan.changes.iter().filter(|change| change.action == Action::Delete) {
+        // A StatefulSet's claims have no template, and are deleted by the garbage collector later.
+        let (Some(body), Some(_)) = (&change.before, &change.template) else { continue };
+        let (key, api_version) = (&change.key, body["apiVersion"].as_str().unwrap_or_default());
+        let target = Target { api_version, kind: &key.kind, namespace: key.namespace.as_deref() };
+        let live = api.get(target, &key.name).await?;
+        if live.is_some_and(|live| live["metadata"]["deletionTimestamp"].is_null()) {
+            found.push(format!("{key} was not deleted"));
+        }
+    }
+    if before.rendered.is_none() {
+        return Ok(found);
+    }
+    let release = &before.plan.release;
+    let history = client.history(log, release).await?;
+    let latest =
+        history.latest().ok_or_else(|| StepError::Permanent(format!("{release} is not installed")))?;
+    let [installed, _] = client.given(log, release, latest).await?;
+    found.extend(expected.render_differences(&installed, &release.namespace));
+    let compare = async || {
+        let rendered = Rendered { chart: latest.chart.clone(), manifest: installed.clone(), second: None };
+        let last = [installed.clone(), Manifest::default()];
+        Box::pin(compare_manifests(client, api, release, &history, Some(rendered), last)).await
+    };
+    let mut after = compare().await?;
+    if patch_custom_resources(api, release, expected, &after, log).await? {
+        after = compare().await?;
+    }
+    found.extend(after.plan.remaining_differences());
+    Ok(found)
+}
+
+/// Helm 3 patches a custom resource only where the chart changed, so a manual edit that the plan reverts would stay.
+async fn patch_custom_resources(
+    api: &Api<'_>,
+    release: &ReleaseName,
+    expected: &Expectation,
+    after: &Compared,
+    log: &Log,
+) -> Result<bool, StepError> {
+    let mut has_patched = false;
+    for object in after.rendered.iter().flat_map(Manifest::resources) {
+        let key = &object.key;
+        let differs =
+            || after.plan.changes.iter().any(|change| change.key == *key && change.action == Action::Update);
+        if after.custom_resources.contains(key) && expected.updates(key) && differs() {
+            log.line(&format!("Patching {key}, which Helm left different from the plan"));
+            api.merge_patch(Target::of(object), &key.name, &object.submitted(release)).await?;
+            has_patched = true;
+        }
+    }
+    Ok(has_patched)
+}
