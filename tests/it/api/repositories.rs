@@ -265,6 +265,39 @@ async fn an_import_links_what_a_path_names_if_the_unit_has_registered_it() {
 }
 
 #[tokio::test]
+async fn an_import_links_helm_workspaces_to_a_registered_cluster() {
+    const IMPORT: &str = "/api/v1/workspaces/import";
+    let plane = plane().await;
+    let admin = plane.user(Role::Admin).await;
+    let (_, _, cluster) = plane.call("POST", "/api/v1/clusters", &*admin, cloud_accounts::cluster()).await;
+    let repository =
+        Repository::with(&["api/Chart.yaml", "dns/main.tf", "ingress/main.tf", "web/Chart.yaml"]);
+    let server = GitServer::serve(&repository, None).await;
+    let (url, id, unknown) = (&server.url, &cluster["id"], uuid::Uuid::now_v7());
+    for (body, field) in [
+        (json!({ "repo_url": url, "cluster_id": unknown }), "cluster_id"),
+        (json!({ "repo_url": url, "entries": [{ "path": "web", "cluster_id": unknown }] }), "entries"),
+    ] {
+        let (status, _, problem) = plane.call("POST", IMPORT, &*admin, body).await;
+        assert_eq!(
+            (status, &problem["field"]),
+            (StatusCode::UNPROCESSABLE_ENTITY, &json!(field)),
+            "{problem}"
+        );
+    }
+
+    let entries = json!([{ "path": "api" }, { "path": "ingress", "cluster_id": id }]);
+    let chosen = plane.short(IMPORT, &admin, json!({ "repo_url": url, "entries": entries })).await;
+    plane.short(IMPORT, &admin, json!({ "repo_url": url, "cluster_id": id })).await;
+
+    assert!(chosen["created"][0]["warnings"].to_string().contains("--cluster"), "{chosen}");
+    let (_, _, list) = plane.call("GET", "/api/v1/workspaces?order=name", &*admin, None).await;
+    let linked: Vec<&Value> =
+        list["items"].as_array().unwrap().iter().map(|one| &one["cluster_id"]).collect();
+    assert_eq!(linked, [&Value::Null, &Value::Null, id, id], "{list}");
+}
+
+#[tokio::test]
 async fn an_import_delivered_twice_gives_the_same_result_once() {
     let plane = plane().await;
     let admin = plane.user(Role::Admin).await;

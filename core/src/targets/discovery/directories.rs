@@ -1,10 +1,12 @@
-//! Classifies the directories with code: which are root modules or charts, and why the others are skipped.
+//! Classifies the directories with code: which are root modules or Helm releases, and why the others are skipped.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::releases::{self, SETTINGS_FILES};
 use super::tree::{Tree, ancestors, shown, split};
 use super::{environments, var_files};
 use crate::formats::configurations::{self, Module, Unreadable, is_configuration_file};
+use crate::formats::releases::ChartSource;
 use crate::targets::workspaces::{Tool, WorkspaceKind};
 
 /// Directories of other tools. Their files are not read.
@@ -23,6 +25,11 @@ const WRAPPERS: [(&str, &str); 6] = [
     (".tfstack.hcl", "Terraform Stacks"),
 ];
 
+/// The warning for a directory with both Terraform files and a `helm` block.
+pub(super) const IGNORED_HELM_BLOCK: &str = "a Terraform workspace ignores this directory's helm block; to deploy the release, import it with kind `helm`";
+const MISSING_HELM_BLOCK: &str =
+    "before the first run, add a plumbline.yaml with `helm: { release_name: NAME }` to the chart's directory";
+
 /// A directory with code.
 #[derive(Default)]
 pub(super) struct Directory<'t> {
@@ -30,6 +37,8 @@ pub(super) struct Directory<'t> {
     /// Paths of its configuration files.
     files: Vec<&'t str>,
     has_chart: bool,
+    /// The chart of its `helm` block, or why its settings file is invalid.
+    release: Option<Result<ChartSource, String>>,
     has_var_files: bool,
     wrapper: Option<&'static str>,
     /// The directories whose modules it calls.
@@ -39,8 +48,20 @@ pub(super) struct Directory<'t> {
 impl Directory<'_> {
     /// `None` if it has only the files of a wrapper.
     pub(super) fn kind(&self) -> Option<WorkspaceKind> {
-        let chart = self.has_chart.then_some(WorkspaceKind::Helm);
-        if self.files.is_empty() { chart } else { Some(WorkspaceKind::Terraform) }
+        let helm = (self.has_chart || self.release.is_some()).then_some(WorkspaceKind::Helm);
+        if self.files.is_empty() { helm } else { Some(WorkspaceKind::Terraform) }
+    }
+
+    /// What to correct before its chart or `helm` block can be deployed.
+    pub(super) fn helm_warning(&self) -> Option<String> {
+        match (self.kind()?, &self.release) {
+            (WorkspaceKind::Helm, None) => Some(MISSING_HELM_BLOCK.into()),
+            (WorkspaceKind::Helm, Some(Err(reason))) => {
+                Some(format!("the settings file is invalid: {reason}"))
+            }
+            (WorkspaceKind::Terraform, Some(Ok(_))) => Some(IGNORED_HELM_BLOCK.into()),
+            (WorkspaceKind::Helm, Some(Ok(_))) | (WorkspaceKind::Terraform, None | Some(Err(_))) => None,
+        }
     }
 
     /// Terraform would ignore `.tofu` files without a warning.
@@ -57,13 +78,16 @@ pub(super) struct Directories<'t> {
     callers: BTreeMap<String, Vec<&'t str>>,
     /// For each file that is linked from another directory, one such link.
     linked: BTreeMap<String, &'t str>,
+    /// For each local chart, one directory whose `helm` block installs it.
+    installers: BTreeMap<String, &'t str>,
 }
 
 /// Whether discovery needs the content of a file.
 #[cfg(any(feature = "store", test))]
 pub(super) fn is_read(path: &str) -> bool {
     let (directory, name) = split(path);
-    (is_configuration_file(name) || name == TERRAGRUNT_FILE || var_files::stem(name).is_some())
+    let is_settings = name == TERRAGRUNT_FILE || SETTINGS_FILES.contains(&name);
+    (is_configuration_file(name) || is_settings || var_files::stem(name).is_some())
         && below(directory, &TOOL_DIRECTORIES).is_none()
 }
 
@@ -77,6 +101,10 @@ impl<'t> Directories<'t> {
                 all.entry(directory).or_default().files.push(path);
             } else if name == "Chart.yaml" {
                 all.entry(directory).or_default().has_chart = true;
+            } else if SETTINGS_FILES.contains(&name) {
+                if let Some(chart) = releases::chart(tree, directory, path) {
+                    all.entry(directory).or_default().release = Some(chart);
+                }
             } else if let Some((_, wrapper)) = WRAPPERS.iter().find(|(ending, _)| name.ends_with(ending)) {
                 all.entry(directory).or_default().wrapper = Some(wrapper);
             }
@@ -98,7 +126,14 @@ impl<'t> Directories<'t> {
         }
         let targets = tree.links.keys().filter_map(|link| Some((tree.resolve(link)?, link.as_str())));
         let linked = targets.filter(|(target, link)| split(target).0 != split(link).0).collect();
-        Self { all, callers, linked }
+        let mut installers = BTreeMap::new();
+        // An example that installs a chart does not hide it.
+        for (path, directory) in all.iter().filter(|(path, _)| below(path, &SAMPLE_DIRECTORIES).is_none()) {
+            if let Some(Ok(ChartSource::Directory(chart))) = &directory.release {
+                installers.extend(tree.resolve(chart).map(|chart| (chart, *path)));
+            }
+        }
+        Self { all, callers, linked, installers }
     }
 
     /// Why the directory is not a candidate; `None` if it is one.
@@ -114,6 +149,14 @@ impl<'t> Directories<'t> {
         }
         if let Some(part) = below(path, &SAMPLE_DIRECTORIES) {
             return Some(format!("example or test code (inside {part})"));
+        }
+        if directory.kind() == Some(WorkspaceKind::Helm) {
+            if directory.release.is_some() {
+                return None;
+            }
+            if let Some(installer) = self.installers.get(path) {
+                return Some(format!("chart installed by the helm block in {}", shown(installer)));
+            }
         }
         // Modules for Terragrunt declare an empty backend block; only a root module configures one.
         let backend = directory.module.backend.as_ref();

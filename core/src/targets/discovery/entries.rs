@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use super::directories::IGNORED_HELM_BLOCK;
 use super::rules::Survey;
 use super::{Candidate, ImportEntry, SkippedEntry};
 use crate::targets::workspaces::imports::Existing;
-use crate::targets::workspaces::{check_var_files, check_working_dir};
+use crate::targets::workspaces::{WorkspaceKind, check_var_files, check_working_dir};
 
 /// Flags the candidates that are imported, and gives the others names that are free in the business unit.
 ///
@@ -108,7 +109,11 @@ fn overridden(suggested: Candidate, entry: &ImportEntry) -> Candidate {
     if entry.terraform_workspace.is_some() && entry.terraform_workspace != suggested.terraform_workspace {
         warnings.retain(|warning| !warning.contains("terraform.workspace"));
     }
+    if entry.kind == Some(WorkspaceKind::Helm) {
+        warnings.retain(|warning| warning != IGNORED_HELM_BLOCK);
+    }
     Candidate {
+        cluster_id: entry.cluster_id,
         name: entry.name.unwrap_or(suggested.name),
         aws_account_id: entry.aws_account_id.unwrap_or(suggested.aws_account_id),
         region: entry.region.unwrap_or(suggested.region),
@@ -134,6 +139,7 @@ impl From<Candidate> for ImportEntry {
             var_files: Some(candidate.var_files),
             terraform_workspace: candidate.terraform_workspace,
             tool: Some(candidate.tool),
+            cluster_id: candidate.cluster_id,
             environment_guessed: candidate.environment_guessed,
             already_imported: candidate.already_imported,
             backend: candidate.backend,

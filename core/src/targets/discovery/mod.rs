@@ -11,6 +11,7 @@ mod environments;
 mod model;
 mod names;
 mod places;
+mod releases;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

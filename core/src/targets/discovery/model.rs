@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::formats::ids::WorkspaceId;
+use crate::formats::ids::{ClusterId, WorkspaceId};
 use crate::platform::secrets::SecretText;
 use crate::targets::workspaces::{Tool, WorkspaceKind};
 
@@ -43,6 +43,9 @@ pub struct ImportRequest {
     /// Directories to import. Default: all candidates that discovery finds.
     #[serde(default)]
     pub entries: Option<Vec<ImportEntry>>,
+    /// Registered Kubernetes cluster for the Helm workspaces whose entries specify none.
+    #[serde(default)]
+    pub cluster_id: Option<ClusterId>,
 }
 
 /// One directory to import. Absent fields get the values that discovery suggests. Every candidate is a valid entry.
@@ -68,6 +71,9 @@ pub struct ImportEntry {
     pub terraform_workspace: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tool: Option<Tool>,
+    /// Registered Kubernetes cluster that runs connect to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_id: Option<ClusterId>,
     /// Reports the environment as a guess in the result, if it is still the suggested one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub environment_guessed: bool,
@@ -103,6 +109,9 @@ pub struct Candidate {
     /// `tofu` if the directory has `.tofu` files.
     #[serde(default = "terraform_tool")]
     pub tool: Tool,
+    /// Kubernetes cluster. Discovery suggests none; set it when importing the candidate as an entry.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_id: Option<ClusterId>,
     /// Files to pass as `-var-file`, in order, relative to the directory.
     #[serde(default)]
     pub var_files: Vec<String>,

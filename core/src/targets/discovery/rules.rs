@@ -154,6 +154,7 @@ impl<'t> Survey<'t> {
             environment_guessed: environment.is_guess,
             kind: directory.kind()?,
             tool: directory.tool(),
+            cluster_id: None,
             var_files: deployment.files.clone(),
             warnings: self.warnings(path, directory, uses_name, terraform_workspace.as_deref()),
             terraform_workspace,
@@ -189,7 +190,7 @@ impl<'t> Survey<'t> {
         uses_name: bool,
         name: Option<&str>,
     ) -> Vec<String> {
-        let mut warnings = Vec::new();
+        let mut warnings = Vec::from_iter(directory.helm_warning());
         let has_siblings = self.deployments.get(key(path)).is_some_and(|all| all.len() > 1);
         if let Some(name) = name {
             warnings

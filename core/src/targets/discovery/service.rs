@@ -7,7 +7,7 @@ use uuid::Uuid;
 use super::places::clouds_of;
 use super::{DiscoverRequest, ImportEntry, ImportRequest};
 use crate::Deps;
-use crate::formats::ids::TaskId;
+use crate::formats::ids::{BusinessUnitId, ClusterId, TaskId};
 use crate::formats::text_files::trim_token;
 use crate::platform::access::{Actor, Ctx, Permission};
 use crate::platform::adapters::GitLogin;
@@ -18,7 +18,7 @@ use crate::platform::tasks::{self, NewTask, TaskKind};
 use crate::targets::state_stores::StateBackend;
 use crate::targets::workspaces::{
     InvalidField, NewWorkspace, RepoUrl, Settings, StateWrites, Tool, WorkspaceError, WorkspaceKind,
-    check_branch,
+    check_branch, imports,
 };
 
 /// Entries that one import takes at most.
@@ -39,6 +39,9 @@ pub(super) struct Payload {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub login_removed: bool,
     pub entries: Option<Vec<ImportEntry>>,
+    /// For the Helm workspaces whose entries specify no cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_id: Option<ClusterId>,
     /// Who asked, for the audit entries of what the task makes.
     pub actor: Actor,
 }
@@ -63,7 +66,7 @@ pub async fn request_discovery(
         deps,
         ctx,
         TaskKind::RepositoryDiscover,
-        Asked { repo_url, reference, username, token, entries: None },
+        Asked { repo_url, reference, username, token, entries: None, cluster_id: None },
     )
     .await
 }
@@ -75,12 +78,12 @@ pub async fn request_import(
     ctx: &Ctx,
     request: ImportRequest,
 ) -> Result<TaskId, WorkspaceError> {
-    let ImportRequest { repo_url, reference, username, token, entries } = request;
+    let ImportRequest { repo_url, reference, username, token, entries, cluster_id } = request;
     if let Some(entries) = &entries {
         check_entries(entries, &repo_url, deps)?;
     }
-    enqueue(tx, deps, ctx, TaskKind::WorkspaceImport, Asked { repo_url, reference, username, token, entries })
-        .await
+    let asked = Asked { repo_url, reference, username, token, entries, cluster_id };
+    enqueue(tx, deps, ctx, TaskKind::WorkspaceImport, asked).await
 }
 
 /// The settings that an entry or a candidate asks for, before they are checked.
@@ -108,7 +111,7 @@ pub(super) fn settings_for(entry: ImportEntry, repo_url: &str, repo_ref: &str) -
         state_aws_account_id: None,
         azure_subscription_id,
         gcp_project_id,
-        cluster_id: None,
+        cluster_id: entry.cluster_id,
     }
 }
 
@@ -134,6 +137,7 @@ struct Asked {
     username: Option<String>,
     token: Option<SecretText>,
     entries: Option<Vec<ImportEntry>>,
+    cluster_id: Option<ClusterId>,
 }
 
 async fn enqueue(
@@ -150,6 +154,7 @@ async fn enqueue(
     if let Some(reference) = &asked.reference {
         check_branch(reference).map_err(|reason| InvalidField::new("ref", reason))?;
     }
+    check_clusters(tx, unit, &asked).await?;
     let subject: Uuid = deps.ids.mint();
     let login_sealed = login(deps, &repository, asked.username, asked.token)?
         .map(|login| seal_login(deps, subject, &login))
@@ -166,6 +171,7 @@ async fn enqueue(
         login_sealed,
         login_removed: false,
         entries: asked.entries,
+        cluster_id: asked.cluster_id,
         actor: ctx.actor.clone(),
     };
     let mut task = NewTask::new(kind, unit, subject, format!("{}:{subject}", kind.as_str()));
@@ -189,6 +195,25 @@ async fn enqueue(
     };
     audit::service::record(tx, &entry).await?;
     Ok(task_id)
+}
+
+async fn check_clusters(tx: &Tx<'_>, unit: BusinessUnitId, asked: &Asked) -> Result<(), WorkspaceError> {
+    const REASON: &str = "is not registered in this business unit";
+    let entries = asked.entries.as_deref().unwrap_or_default();
+    let ids: Vec<ClusterId> =
+        entries.iter().filter_map(|entry| entry.cluster_id).chain(asked.cluster_id).collect();
+    if ids.is_empty() {
+        return Ok(());
+    }
+    let registered = imports::registered_clusters(tx, unit, ids).await?;
+    let is_unknown = |id: Option<ClusterId>| id.is_some_and(|id| !registered.contains(&id));
+    if is_unknown(asked.cluster_id) {
+        return Err(InvalidField::new("cluster_id", REASON).into());
+    }
+    match entries.iter().position(|entry| is_unknown(entry.cluster_id)) {
+        Some(at) => Err(InvalidField::new("entries", format!("{at}.cluster_id: {REASON}")).into()),
+        None => Ok(()),
+    }
 }
 
 fn seal_login(deps: &Deps, subject: Uuid, login: &SealedLogin) -> Result<String, SealError> {

@@ -19,7 +19,10 @@ use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 use crate::targets::git_credentials;
 use crate::targets::workspaces::imports::{self, BATCH_MAX, Batch, Existing, ImportError};
 use crate::targets::workspaces::tasks::git;
-use crate::targets::workspaces::{RepoUrl, Settings};
+use crate::targets::workspaces::{RepoUrl, Settings, WorkspaceKind};
+
+const MISSING_CLUSTER: &str =
+    "runs need a cluster; set it with plumb workspace update NAME --cluster CLUSTER";
 
 /// Discovers the candidates of a repository: a [`Discovered`].
 pub async fn look(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
@@ -35,7 +38,11 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
         found.errors.into_iter().map(|error| SkippedEntry { path: error.path, reason: error.reason });
     let mut result = ImportResult { created: Vec::new(), skipped: errors.chain(found.skipped).collect() };
     let (mut valid, mut candidates, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
-    for candidate in found.candidates {
+    for mut candidate in found.candidates {
+        if candidate.kind == WorkspaceKind::Helm {
+            candidate.cluster_id = candidate.cluster_id.or(payload.cluster_id);
+            candidate.warnings.extend(candidate.cluster_id.is_none().then(|| MISSING_CLUSTER.to_owned()));
+        }
         let new = settings_for(candidate.clone().into(), &payload.repo_url, &found.reference);
         let reason = match Settings::validate(new, deps.local_repos()) {
             _ if candidate.already_imported => format!("already imported as {}", candidate.name),

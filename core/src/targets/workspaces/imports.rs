@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::Settings;
 use super::imports_store::{self as store, Import};
-use crate::formats::ids::{BusinessUnitId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, ClusterId, WorkspaceId};
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Query, Tx};
@@ -94,6 +94,15 @@ pub(crate) async fn existing(
     repo_url: &str,
 ) -> Result<Vec<(WorkspaceId, Existing)>, DbError> {
     store::list_existing(query, unit, repo_url).await
+}
+
+/// Those of the clusters that the business unit has registered.
+pub(crate) async fn registered_clusters(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    ids: Vec<ClusterId>,
+) -> Result<Vec<ClusterId>, DbError> {
+    store::registered_clusters(query, unit, ids).await
 }
 
 /// Why a batch was not stored.

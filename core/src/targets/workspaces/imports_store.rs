@@ -1,10 +1,11 @@
 //! SQL of imports.
 
 use serde_json::json;
+use uuid::Uuid;
 
 use super::imports::Existing;
 use super::{Links, Settings};
-use crate::formats::ids::{BusinessUnitId, UserId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, ClusterId, UserId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, Tx};
 
 /// What all workspaces of one import share.
@@ -28,6 +29,8 @@ pub(super) async fn import(
         new.iter().map(|(_, settings)| of(settings.links()).clone()).collect()
     };
     let ids: Vec<WorkspaceId> = new.iter().map(|(id, _)| *id).collect();
+    let clusters: Vec<Option<Uuid>> =
+        new.iter().map(|(_, settings)| settings.links().cluster_id.map(Uuid::from)).collect();
     let rows = tx
         .query(
             include_str!("sql/import.sql"),
@@ -48,6 +51,7 @@ pub(super) async fn import(
                 &new.iter().map(|(_, settings)| json!(settings.var_files())).collect::<Vec<_>>(),
                 &new.iter().map(|(_, settings)| settings.terraform_workspace()).collect::<Vec<_>>(),
                 &column(new, |settings| settings.tool().as_str()),
+                &clusters,
             ],
         )
         .await?;
@@ -62,6 +66,16 @@ pub(super) async fn existing(
     ids: Vec<WorkspaceId>,
 ) -> Result<Vec<WorkspaceId>, DbError> {
     Ok(tx.query(EXISTING, &[&unit, &ids]).await?.iter().map(|row| row.get("id")).collect())
+}
+
+const REGISTERED_CLUSTERS: &str = "SELECT id FROM clusters WHERE business_unit_id = $1 AND id = ANY ($2)";
+
+pub(super) async fn registered_clusters(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    ids: Vec<ClusterId>,
+) -> Result<Vec<ClusterId>, DbError> {
+    Ok(query.query(REGISTERED_CLUSTERS, &[&unit, &ids]).await?.iter().map(|row| row.get("id")).collect())
 }
 
 const LIST_EXISTING: &str = "

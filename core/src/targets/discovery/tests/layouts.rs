@@ -171,3 +171,46 @@ fn modules_and_other_code_are_skipped_with_a_reason() {
     ];
     assert_eq!(skipped(&found), expected);
 }
+
+#[test]
+fn the_directory_with_the_helm_block_is_the_workspace() {
+    let found = survey(&[
+        ("bare/Chart.yaml", ""),
+        ("bare/examples/plumbline.yaml", "helm: { release_name: web, chart: .. }"),
+        ("both/main.tf", ""),
+        ("both/plumbline.yaml", "helm: { release_name: web, chart: ../chart }"),
+        ("chart/Chart.yaml", ""),
+        ("chart/charts/redis/Chart.yaml", ""),
+        ("hooks/plumbline.yaml", "hooks: { pre_plan: [make] }"),
+        ("invalid/plumbline.yaml", "helm: { release_name: Web }"),
+        ("oci/plumbline.yml", "helm: { release_name: web, chart: 'oci://registry.example.com/web' }"),
+        ("own/Chart.yaml", ""),
+        ("own/plumbline.yaml", "helm: { release_name: web }"),
+        ("plumbline.yaml", "helm: { release_name: web, chart: chart }"),
+        (
+            "remote/plumbline.yaml",
+            "helm: { release_name: web, chart: web, repo: 'https://charts.example.com' }",
+        ),
+    ]);
+    let expected = [
+        (".", "helm", None),
+        ("bare", "helm", Some("add a plumbline.yaml")),
+        ("both", "terraform", Some("ignores this directory's helm block")),
+        ("invalid", "helm", Some("helm.release_name")),
+        ("oci", "helm", None),
+        ("own", "helm", None),
+        ("remote", "helm", None),
+    ];
+    assert_eq!(found.candidates.len(), expected.len(), "{found:?}");
+    for (one, (path, kind, warning)) in found.candidates.iter().zip(expected) {
+        assert_eq!((one.path.as_str(), one.kind.as_str()), (path, kind));
+        assert_eq!(one.warnings.is_empty(), warning.is_none(), "{one:?}");
+        assert!(one.warnings.concat().contains(warning.unwrap_or_default()), "{one:?}");
+    }
+    let expected = [
+        "bare/examples: example or test code (inside examples)",
+        "chart: chart installed by the helm block in both",
+        "chart/charts/redis: subchart of chart",
+    ];
+    assert_eq!(skipped(&found), expected);
+}
