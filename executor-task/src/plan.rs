@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use plumbline_core::delivery::runs::pipeline::names;
+use plumbline_core::formats::configurations::is_configuration_file;
 use plumbline_core::formats::plans::{Known, PlanDrift, PlanIndex, PlanUnreadable, find_drift, read_plan};
 use plumbline_core::formats::protocol::{ArtifactKind, PlanDone, RunCommand};
 use plumbline_state_proxy::{Backing, Digests, ReadError, StateProxy, digests};
@@ -121,6 +122,10 @@ fn configure(
 ) -> Result<(Option<Configuration>, Wish), StepError> {
     let root = &session.layout.repo;
     let configuration = terraform::load_configuration(session, directory, log)?;
+    // A destroy plan needs no configuration.
+    if session.bundle.command != RunCommand::Destroy {
+        reject_helm_directory(directory, configuration.as_ref())?;
+    }
     let mut wish = tools::wish(&session.bundle.tool, configuration.as_ref())?;
     let module = modules::read(&wish.name, directory, root)?;
     prior_state::check(session, directory, &module, log)?;
@@ -128,6 +133,26 @@ fn configure(
     wish.constraints = module.required_versions;
     wish.follow_version_file(directory, root, log)?;
     Ok((configuration, wish))
+}
+
+/// With only the generated backend file in the directory, Terraform would report "No changes".
+fn reject_helm_directory(directory: &Path, configuration: Option<&Configuration>) -> Result<(), StepError> {
+    let evidence = if configuration.is_some_and(|found| found.helm.is_some()) {
+        "a helm block"
+    } else if directory.join("Chart.yaml").exists() {
+        "a Chart.yaml"
+    } else {
+        return Ok(());
+    };
+    let entries =
+        std::fs::read_dir(directory).map_err(StepError::machine("failed to list the working directory"))?;
+    if entries.flatten().any(|entry| is_configuration_file(&entry.file_name().to_string_lossy())) {
+        return Ok(());
+    }
+    Err(StepError::Permanent(format!(
+        "this is a Terraform workspace, but its directory has {evidence} and no Terraform files; delete the workspace \
+         and create it again with `plumb workspace create --kind helm`"
+    )))
 }
 
 async fn set_version<'a>(

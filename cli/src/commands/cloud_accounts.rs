@@ -14,6 +14,7 @@ use crate::app::App;
 use crate::outcome::Outcome;
 
 pub use clusters::ClusterCommand;
+pub(super) use clusters::find_id as find_cluster_id;
 
 /// `plumb account …`
 #[derive(Debug, Subcommand)]

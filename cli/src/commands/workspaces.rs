@@ -2,6 +2,7 @@
 
 mod adopt;
 mod candidates;
+mod create;
 mod default_branch;
 mod find;
 mod git;
@@ -13,12 +14,12 @@ mod view;
 use clap::{Args, Subcommand};
 use serde_json::{Map, Value, json};
 
+use super::cloud_accounts::find_cluster_id;
 use super::{clearable, require_changes};
 use crate::api::views::Workspace;
 use crate::api::{given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
-use crate::failure::Usage;
 use crate::outcome::Outcome;
 
 pub use find::{find_id, get};
@@ -35,11 +36,16 @@ pub enum WorkspaceCommand {
         workspace: String,
     },
     /// Create a workspace.
-    #[command(after_help = "Example:
-  plumb workspace create web-prod --environment prod --repo-url https://git.example.com/infra.git --dir stacks/web")]
+    #[command(after_help = "Examples:
+  plumb workspace create web-prod --environment prod --repo-url https://git.example.com/infra.git --dir stacks/web
+  plumb workspace create shop --kind helm --cluster prod --environment prod --repo-url https://git.example.com/shop.git")]
     Create {
         /// Name of the workspace.
         name: String,
+        /// Kind of workspace, which cannot be changed later (default: detected from the repository if a cluster is
+        /// specified, otherwise `terraform`).
+        #[arg(long, value_enum)]
+        kind: Option<create::Kind>,
         #[command(flatten)]
         fields: Box<Fields>,
     },
@@ -143,7 +149,8 @@ pub struct Fields {
     /// Branch or tag to clone (default for a new workspace: the repository's default branch).
     #[arg(long, value_name = "REF")]
     repo_ref: Option<String>,
-    /// Directory of the root module in the repository (default for a new workspace: the repository root).
+    /// Directory of the root module, or of a Helm release's plumbline.yaml (default for a new workspace: the
+    /// repository root).
     #[arg(long = "dir", value_name = "DIRECTORY")]
     tf_working_dir: Option<String>,
     #[command(flatten)]
@@ -176,6 +183,9 @@ pub struct Fields {
     /// Registered GCP project whose credentials runs use; `none` clears it.
     #[arg(long, value_name = "ID")]
     gcp_project_id: Option<String>,
+    /// Name or ID of the registered Kubernetes cluster that runs connect to; `none` clears it.
+    #[arg(long, conflicts_with = "cluster_id")]
+    cluster: Option<String>,
     /// ID of the registered Kubernetes cluster that runs connect to; `none` clears it.
     #[arg(long, value_name = "ID")]
     cluster_id: Option<String>,
@@ -210,7 +220,12 @@ impl Inputs {
 
 impl Fields {
     /// The fields that were named, under the API's names.
-    fn named(&self, name: Option<String>) -> Map<String, Value> {
+    async fn named(&self, app: &App, name: Option<String>) -> anyhow::Result<Map<String, Value>> {
+        let cluster_id = match self.cluster.as_deref() {
+            None => self.cluster_id.clone(),
+            Some("none") => self.cluster.clone(),
+            Some(cluster) => Some(find_cluster_id(app, cluster).await?),
+        };
         let mut named = given(json!({
             "name": name, "environment": self.environment, "repo_url": self.repo_url, "repo_ref": self.repo_ref,
             "tf_working_dir": self.tf_working_dir, "region": self.region, "aws_account_id": self.aws_account_id,
@@ -221,12 +236,12 @@ impl Fields {
         named.extend(self.inputs.named());
         named.extend(clearable(json!({
             "state_aws_account_id": self.state_aws_account_id, "azure_subscription_id": self.azure_subscription_id,
-            "gcp_project_id": self.gcp_project_id, "cluster_id": self.cluster_id,
+            "gcp_project_id": self.gcp_project_id, "cluster_id": cluster_id,
         })));
         if self.tool_version.as_deref() == Some("newest") {
             named.insert("tool_version".into(), Value::Null);
         }
-        named
+        Ok(named)
     }
 }
 
@@ -246,7 +261,7 @@ pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome
             let document = get(app, &workspace).await?;
             app.show(&document, |screen, workspace: Workspace| screen.print(&view::describe(app, &workspace)))
         }
-        WorkspaceCommand::Create { name, fields } => create(app, name, &fields).await,
+        WorkspaceCommand::Create { name, kind, fields } => create::run(app, name, kind, &fields).await,
         WorkspaceCommand::Discover(args) => import::discover(app, &args).await,
         WorkspaceCommand::Import(args) => import::import(app, &args).await,
         WorkspaceCommand::Adopt(args) => adopt::run(app, &args).await,
@@ -290,25 +305,8 @@ async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
     app.show(&page, view::table)
 }
 
-async fn create(app: &App, name: String, fields: &Fields) -> anyhow::Result<Outcome> {
-    if fields.environment.is_none() || fields.repo_url.is_none() {
-        return Err(Usage::error("a new workspace requires --environment and --repo-url"));
-    }
-    let body = fields.named(Some(name));
-    let call = app.client.call(routes::CREATE_WORKSPACE, []).body(body.into()).creates(None);
-    let mut created = call.send().await?;
-    if fields.repo_ref.is_none() {
-        created = default_branch::select(app, created).await?;
-    }
-    app.show(&created, |screen, workspace: Workspace| {
-        screen.print(&format!("Created workspace {}, id {}.", workspace.name, workspace.id))?;
-        screen.note(&format!("Next: plumb run plan {}", workspace.name));
-        Ok(())
-    })
-}
-
 async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) -> anyhow::Result<Outcome> {
-    let body = require_changes(fields.named(name))?;
+    let body = require_changes(fields.named(app, name).await?)?;
     let document = get(app, text).await?;
     let current: Workspace = document.read()?;
     let call = app.client.call(routes::UPDATE_WORKSPACE, [&current.id]).if_match(&document);

@@ -96,6 +96,41 @@ async fn import_waits_for_its_task_and_prints_what_came_of_it() {
 }
 
 #[tokio::test]
+async fn a_cluster_without_a_kind_takes_the_kind_from_the_repository_or_warns() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let cluster = json!({ "id": OTHER, "name": "prod" });
+    server.on("GET", "/clusters", [Reply::json(&json!({ "items": [cluster] }))]);
+    server.on("GET", &format!("/clusters/{OTHER}"), [Reply::json(&cluster)]);
+    server.on("POST", "/workspaces", [Reply::status(201, &workspace(ID, "web", "prod"))]);
+    for path in ["/workspaces/discover", "/workspaces/import"] {
+        server.on("POST", path, [Reply::status(202, &json!({ "task_id": TASK }))]);
+    }
+    let result =
+        json!({ "candidates": [{ "path": ".", "kind": "helm" }, { "path": "dns", "kind": "terraform" }] });
+    let task = json!({ "id": TASK, "kind": "repository_discover", "status": "done", "result": result });
+    server.on("GET", &format!("/tasks/{TASK}"), [Reply::json(&task)]);
+    let url = "https://git.example.com/infra.git";
+
+    for (options, kind) in [
+        (format!("--cluster-id {OTHER}"), Some("helm")),
+        ("--cluster prod --dir ./dns/".to_owned(), Some("terraform")),
+        ("--cluster prod --dir new --kind helm".to_owned(), Some("helm")),
+        ("--cluster prod --dir new".to_owned(), None),
+    ] {
+        let line =
+            format!("workspace create web --environment prod --repo-url {url} --repo-ref main {options}");
+        let ran = plumb.run(&Vec::from_iter(line.split(' '))).await;
+
+        assert_eq!((ran.code, ran.stderr.contains("--kind helm")), (0, kind.is_none()), "{ran:?}");
+        let body = server.asked("POST", "/workspaces").pop().expect("a request").body;
+        assert_eq!((body["kind"].as_str(), body["cluster_id"].as_str()), (kind, Some(OTHER)), "{options}");
+    }
+    plumb.run(&["workspace", "import", url, "--cluster", "prod"]).await;
+    assert_eq!(server.asked("POST", "/workspaces/import")[0].body["cluster_id"], OTHER);
+}
+
+#[tokio::test]
 async fn a_short_task_that_did_not_work_is_a_failure_with_its_reason() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;

@@ -100,6 +100,17 @@ async fn a_configuration_that_does_not_parse_fails_for_good_with_its_log() {
 }
 
 #[tokio::test]
+async fn a_terraform_plan_of_a_helm_directory_fails_with_advice() {
+    for file in [("plumbline.yaml", "helm: { release_name: web }\n"), ("Chart.yaml", "name: web\n")] {
+        let world = World::with(&[file]);
+        let planned = world.run().await;
+        let failed = planned.fake.told().failed.clone().expect("a report");
+        assert_eq!(failed.kind, FailureKind::Permanent);
+        assert!(failed.error.contains("--kind helm"), "{}", failed.error);
+    }
+}
+
+#[tokio::test]
 async fn a_state_that_is_not_the_pinned_one_is_refused() {
     let mut world = World::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n")]);
     let applied = world.apply(&world.run().await).await;

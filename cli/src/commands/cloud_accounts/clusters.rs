@@ -82,7 +82,8 @@ pub struct Fields {
     /// Kubeconfig file, or `-` for stdin. Only its current context is stored.
     #[arg(long, value_name = "FILE")]
     kubeconfig: Option<PathBuf>,
-    /// Namespace for Helm charts that do not specify one (default for a new cluster: `default`).
+    /// Namespace for Helm charts that do not specify one (default for a new cluster: `default`). Set it if the
+    /// credentials are limited to one namespace.
     #[arg(long)]
     namespace: Option<String>,
     /// Number of the registered AWS account used to authenticate to the cluster; `none` clears it.
@@ -104,6 +105,11 @@ impl Fields {
         ));
         Ok(named)
     }
+}
+
+/// The ID of the cluster with this name or ID.
+pub(in crate::commands) async fn find_id(app: &App, cluster: &str) -> anyhow::Result<String> {
+    Ok(text(&CLUSTER.find(app, cluster).await?.read()?, "id"))
 }
 
 /// Runs one of them.

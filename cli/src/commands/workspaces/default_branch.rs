@@ -12,7 +12,7 @@ use crate::app::App;
 use crate::commands::tasks;
 
 /// Covers the server's time limit for one Git command.
-const WAIT_MAX: Duration = Duration::from_secs(45);
+pub(super) const WAIT_MAX: Duration = Duration::from_secs(45);
 
 /// The workspace after the change. If the repository cannot be read, the workspace keeps its ref and the user is warned.
 pub(super) async fn select(app: &App, created: Document) -> anyhow::Result<Document> {

@@ -10,6 +10,7 @@ use super::candidates::{print_discovered, print_imported};
 use super::find::find_id;
 use crate::api::{Document, given, routes};
 use crate::app::App;
+use crate::commands::cloud_accounts::find_cluster_id;
 use crate::commands::{read_text, tasks};
 use crate::input::token_from_environment;
 use crate::outcome::Outcome;
@@ -49,14 +50,17 @@ pub struct DiscoverArgs {
   (edit result.candidates in found.json)
   plumb workspace import URL --entries found.json
 
-An entry needs a path. It can set name, environment, aws_account_id, region, kind, tool, var_files and
-terraform_workspace.")]
+An entry needs a path. It can set name, environment, aws_account_id, region, kind, tool, cluster_id, var_files
+and terraform_workspace.")]
 pub struct ImportArgs {
     #[command(flatten)]
     repository: Repository,
     /// JSON file with a list of entries, or with the output of `discover --json`.
     #[arg(long, value_name = "FILE")]
     entries: Option<PathBuf>,
+    /// Name or ID of the Kubernetes cluster for the Helm workspaces whose entries specify none.
+    #[arg(long)]
+    cluster: Option<String>,
 }
 
 /// Lists what could be imported.
@@ -69,6 +73,9 @@ pub(super) async fn discover(app: &App, args: &DiscoverArgs) -> anyhow::Result<O
 /// Imports it.
 pub(super) async fn import(app: &App, args: &ImportArgs) -> anyhow::Result<Outcome> {
     let mut body = body(&args.repository)?;
+    if let Some(cluster) = &args.cluster {
+        body.insert("cluster_id".into(), find_cluster_id(app, cluster).await?.into());
+    }
     if let Some(path) = &args.entries {
         let (entries, reference) = read_entries(path)?;
         body.insert("entries".into(), entries);

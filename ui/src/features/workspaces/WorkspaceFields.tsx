@@ -19,7 +19,6 @@ export function WorkspaceFields({ kind, workspace }: { kind: Kind; workspace?: W
   const aws = useAll("/api/v1/aws-accounts", {}).data ?? [];
   const azure = useAll("/api/v1/azure-subscriptions", {}).data ?? [];
   const gcp = useAll("/api/v1/gcp-projects", {}).data ?? [];
-  const clusters = useAll("/api/v1/clusters", {}).data ?? [];
   const isTerraform = kind === "terraform";
   const field = (name: TextKey, label: string, fallback = "") => ({
     name,
@@ -27,14 +26,13 @@ export function WorkspaceFields({ kind, workspace }: { kind: Kind; workspace?: W
     defaultValue: workspace?.[name] ?? fallback,
   });
   const cluster = (
-    <SelectField
-      {...field("cluster_id", "Kubernetes cluster")}
+    <ClusterField
+      defaultValue={workspace?.cluster_id}
       hint={
         isTerraform
           ? "For the Kubernetes and Helm providers."
           : "Runs need one. Register clusters in Settings."
       }
-      options={[["", "None"], ...clusters.map(({ id, name }): Option => [id, name])]}
     />
   );
   return (
@@ -185,6 +183,28 @@ export function EnvironmentField(
       hint="Approval rules and promotions depend on it."
       suggestions={[...inUse.map(({ value }) => value), ...ENVIRONMENTS]}
       {...field}
+    />
+  );
+}
+
+export function ClusterField({
+  defaultValue,
+  hint,
+  empty = "None",
+}: {
+  defaultValue?: string | null;
+  hint: string;
+  /** The label of the option that selects no cluster. */
+  empty?: string;
+}): ReactNode {
+  const clusters = useAll("/api/v1/clusters", {}).data ?? [];
+  return (
+    <SelectField
+      name="cluster_id"
+      label="Kubernetes cluster"
+      hint={hint}
+      defaultValue={defaultValue ?? ""}
+      options={[["", empty], ...clusters.map(({ id, name }): Option => [id, name])]}
     />
   );
 }

@@ -13,6 +13,10 @@ import { Directory, Environment, Notes } from "./parts";
 export type Row = Schema<"Candidate"> & { key: number; isSelected: boolean };
 export type Change = (rows: Row[], changes: Partial<Row>) => void;
 
+export function lacksCluster({ kind, cluster_id }: Row): boolean {
+  return kind === "helm" && !cluster_id;
+}
+
 export function CandidatesTable({ rows, onChange }: { rows: Row[]; onChange: Change }): ReactNode {
   return (
     <LongTable
@@ -60,7 +64,11 @@ export function CandidatesTable({ rows, onChange }: { rows: Row[]; onChange: Cha
         {
           header: "Notes",
           cell: (row) =>
-            row.already_imported ? <Status icon="check">Already imported</Status> : <Notes root={row} />,
+            row.already_imported ? (
+              <Status icon="check">Already imported</Status>
+            ) : (
+              <Notes root={withClusterWarning(row)} />
+            ),
         },
         {
           header: "",
@@ -74,4 +82,9 @@ export function CandidatesTable({ rows, onChange }: { rows: Row[]; onChange: Cha
       ]}
     />
   );
+}
+
+function withClusterWarning(row: Row): Row {
+  if (!lacksCluster(row)) return row;
+  return { ...row, warnings: [...(row.warnings ?? []), "runs need a cluster; select it with Edit"] };
 }

@@ -12,14 +12,17 @@ import { SearchFilter, SelectFilter } from "@/components/Filters";
 import { Folded } from "@/components/Folded";
 import { Link } from "@/components/Link";
 import { count, number, shortSha } from "@/text/format";
-import { CandidatesTable, type Change, type Row } from "./CandidatesTable";
+import { CandidatesTable, type Change, lacksCluster, type Row } from "./CandidatesTable";
 import { EditDialog } from "./EditDialog";
 import styles from "./Import.module.css";
 import { hasNotes, SkippedTable } from "./parts";
 import type { Login } from "./types";
 
 const SUBSETS: Record<string, [label: string, test: (row: Row) => boolean]> = {
-  review: ["To review", (row) => !row.already_imported && (row.environment_guessed || hasNotes(row))],
+  review: [
+    "To review",
+    (row) => !row.already_imported && (row.environment_guessed || hasNotes(row) || lacksCluster(row)),
+  ],
   selected: ["Selected", (row) => row.isSelected],
   imported: ["Already imported", (row) => row.already_imported],
 };
@@ -137,6 +140,7 @@ function entryOf(row: Row): Schema<"ImportEntry"> {
   const { path, name, environment, environment_guessed, aws_account_id, region, kind, var_files } = row;
   return {
     ...{ path, name, environment, environment_guessed, aws_account_id, region, kind, var_files },
+    ...(kind === "helm" && { cluster_id: row.cluster_id }),
     ...(kind === "terraform" && { tool: row.tool, terraform_workspace: row.terraform_workspace }),
   };
 }

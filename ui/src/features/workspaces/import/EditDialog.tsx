@@ -5,7 +5,7 @@ import { SelectField, TextField } from "@/components/Fields";
 import { FieldRow } from "@/components/Folded";
 import type { FormValues } from "@/components/formValues";
 import { count } from "@/text/format";
-import { EnvironmentField, NAME_HINT, TOOLS, VarFilesField } from "../WorkspaceFields";
+import { ClusterField, EnvironmentField, NAME_HINT, TOOLS, VarFilesField } from "../WorkspaceFields";
 import type { Change, Row } from "./CandidatesTable";
 
 interface Props {
@@ -26,6 +26,7 @@ export function EditDialog({ rows, onChange, onClose }: Props): ReactNode {
     }
     if (changes.environment) changes.environment_guessed = false;
     if (values.optional("tool")) changes.tool = values.text<Schema<"Tool">>("tool");
+    if (only || values.optional("cluster_id")) changes.cluster_id = values.optional("cluster_id");
     if (only && hasTerraform) {
       changes.var_files = values.lines("var_files");
       // An absent name would bring back the detected one.
@@ -71,6 +72,13 @@ export function EditDialog({ rows, onChange, onClose }: Props): ReactNode {
           defaultValue={only?.region}
         />
       </FieldRow>
+      {rows.some(({ kind }) => kind === "helm") && (
+        <ClusterField
+          defaultValue={only?.cluster_id}
+          hint="For Helm workspaces. Register clusters in Settings."
+          empty={only ? "None" : "Unchanged"}
+        />
+      )}
       {hasTerraform && (
         <FieldRow>
           <SelectField

@@ -30,9 +30,7 @@ export function ResultStep({
       >
         {created.length > 0 && (
           <p>
-            Open a workspace to start its first run; a Helm workspace first needs a cluster in its settings,
-            and a <code>plumbline.yaml</code> with <code>helm: {"{ release_name: NAME }"}</code> in its
-            directory. For runs on pushes and pull requests,{" "}
+            Open a workspace to start its first run. For runs on pushes and pull requests,{" "}
             <Link href={path("repositories")}>connect the repository</Link>.
           </p>
         )}
