@@ -92,6 +92,7 @@ pub struct Locked {
 pub struct Run {
     pub id: String,
     pub workspace_id: String,
+    pub workspace_kind: Option<String>,
     pub command: String,
     pub status: String,
     pub status_reason: Option<String>,
@@ -109,6 +110,8 @@ pub struct Run {
     pub waiting: Option<Waiting>,
     pub plan_summary: Option<PlanSummary>,
     pub has_changes: Option<bool>,
+    #[serde(default)]
+    pub apply_differences: Vec<String>,
     pub approval_digest: Option<String>,
     pub approval_comment: Option<String>,
     pub plan_expires_at: Option<DateTime<Utc>>,
@@ -126,6 +129,19 @@ impl Run {
             "applied" | "failed" | "cancelled" | "awaiting_approval" => true,
             "planned" => matches!(self.command.as_str(), "plan" | "drift"),
             _ => false,
+        }
+    }
+
+    /// Whether it is a drift check that found nothing, or only tolerated differences.
+    pub fn is_clean_drift_check(&self) -> bool {
+        self.command == "drift" && self.has_changes == Some(false)
+    }
+
+    /// The label of a change that was made outside of the workspace's runs.
+    pub fn outside_change(&self) -> &'static str {
+        match self.workspace_kind.as_deref() {
+            Some("helm") => "changed outside of Helm",
+            _ => "changed outside of Terraform",
         }
     }
 

@@ -256,6 +256,9 @@ async fn show(app: &App, id: &str, plan: bool) -> anyhow::Result<Outcome> {
         let text = if plan { plans::plan_text(app, &run).await? } else { plans::plan(app, &run).await? };
         app.screen.print(&text)?;
     }
+    if let Some(warning) = view::apply_differences(&app.screen, &run) {
+        app.screen.print(&format!("\n{warning}"))?;
+    }
     Ok(Outcome::Done)
 }
 

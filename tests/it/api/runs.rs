@@ -7,6 +7,7 @@ mod attempts;
 mod costs;
 mod decisions;
 mod empty_plans;
+mod helm_applies;
 mod identity;
 mod lists;
 mod plans;

@@ -140,6 +140,27 @@ async fn a_drift_run_with_only_mismatches_does_not_read_as_clean() {
     assert!(checked.stderr.contains(&format!("plumb drift show {WORKSPACE}")), "{checked:?}");
 }
 
+#[tokio::test]
+async fn a_clean_drift_run_ends_and_counts_the_tolerated_differences_that_it_lists() {
+    let server = FakeServer::start().await;
+    let mut clean = run("drift", "planned");
+    clean["has_changes"] = json!(false);
+    let secret = |kind: &str| json!({ "address": "Secret shop/login", "kind": kind, "action": "update" });
+    server.on("POST", "/runs", [Reply::status(201, &run("drift", "pending"))]);
+    server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&clean)]);
+    server.on("GET", &format!("/runs/{RUN}/steps"), [Reply::json(&json!({ "items": [] }))]);
+    let changes = json!({ "items": [secret("resource"), secret("drift")] });
+    server.on("GET", &format!("/runs/{RUN}/plan/changes"), [Reply::json(&changes)]);
+    let plumb = Plumb::signed_in(&server).await;
+
+    for command in [["run", "drift", WORKSPACE], ["run", "show", RUN]] {
+        let shown = plumb.run(&command).await;
+
+        let expected = "No drift. 1 difference below is tolerated.\n    ~ Secret shop/login\n";
+        assert!(shown.code == 0 && shown.stdout.ends_with(expected), "{shown:?}");
+    }
+}
+
 /// Runs a command line whose arguments have no spaces, and requires its exit code.
 async fn call(plumb: &Plumb, line: &str, code: i32) -> Ran {
     let mut command = plumb.command(&line.split(' ').collect::<Vec<_>>());

@@ -57,6 +57,26 @@ async fn an_apply_that_waits_for_approval_shows_the_plan_and_exits_with_3() {
 }
 
 #[tokio::test]
+async fn an_apply_that_differs_from_its_plan_ends_with_a_warning() {
+    let server = FakeServer::start().await;
+    let mut applied = run("apply", "applied");
+    applied["apply_differences"] = json!(["Dial shop/main: spec.level differs."]);
+    server.on("POST", "/runs", [Reply::status(201, &run("apply", "pending"))]);
+    server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&applied)]);
+    for list in ["steps", "plan/changes"] {
+        server.on("GET", &format!("/runs/{RUN}/{list}"), [Reply::json(&json!({ "items": [] }))]);
+    }
+    let plumb = Plumb::signed_in(&server).await;
+
+    for command in [["run", "apply", WORKSPACE], ["run", "show", RUN]] {
+        let ran = plumb.run(&command).await;
+
+        let expected = "differs from the plan:\n  Dial shop/main: spec.level differs.\n";
+        assert!(ran.code == 0 && ran.stdout.ends_with(expected), "{ran:?}");
+    }
+}
+
+#[tokio::test]
 async fn the_exit_code_says_how_a_run_ended() {
     for (command, status, code) in [
         ("plan", "planned", 0),

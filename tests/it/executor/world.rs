@@ -292,6 +292,7 @@ fn bundle(repo: &Path) -> Bundle {
         effect: None,
         tool: Tool { name: "terraform".into(), version: None, pinned: false },
         terraform: TerraformSettings::default(),
+        release: None,
         variables: Vec::new(),
         environment_variables: Vec::new(),
         environment: BTreeMap::new(),

@@ -1,5 +1,7 @@
 //! How a run's plan looks: a line for each resource, or every attribute that changes.
 
+use std::collections::BTreeSet;
+
 use clap::Args;
 use serde_json::Value;
 use uuid::Uuid;
@@ -39,14 +41,16 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
     let call = app.client.call(routes::LIST_PLAN_CHANGES, [&id]).query("risk", args.risk);
     let call = call.query("action", args.action).query("address", args.address);
     let changes = call.page(&args.page).send().await?;
+    let mut outside_change = "";
     if !app.screen.json {
         let run: Run = app.client.call(routes::GET_RUN, [&id]).send().await?.read()?;
+        outside_change = run.outside_change();
         let plan: Plan = app.client.call(routes::GET_PLAN, [&id]).send().await?.read()?;
-        app.screen.print(&format!("{}\n{}", summary(&run), risk(&plan)))?;
+        app.screen.print(&format!("{}\n{}", heading(&run), risk(&plan)))?;
     }
     app.show(&changes, |screen, page: Page<PlanChange>| {
         for change in &page.items {
-            screen.print(&format!("\n{}", described(screen, change)))?;
+            screen.print(&format!("\n{}", described(screen, change, outside_change)))?;
         }
         if let Some(next) = page.next_cursor {
             screen.note(&format!("Next page: --cursor {next}"));
@@ -57,23 +61,34 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
 
 /// The plan's summary and what it does to each resource, the most dangerous first.
 pub(in crate::commands) async fn plan(app: &App, run: &Run) -> anyhow::Result<String> {
-    // A drift check lists the changes made outside of Terraform, which have no risk. Its report has the mismatches too.
-    let is_drift_check = run.command == "drift";
-    let call = app
-        .client
-        .call(routes::LIST_PLAN_CHANGES, [&run.id])
-        .query("risk", is_drift_check.then_some("no_op"));
+    // A check that found drift lists the outside changes, which have no risk. Its report has the mismatches too.
+    let found_drift = run.command == "drift" && !run.is_clean_drift_check();
+    let call =
+        app.client.call(routes::LIST_PLAN_CHANGES, [&run.id]).query("risk", found_drift.then_some("no_op"));
     let changes: Page<PlanChange> = call.send().await?.read()?;
-    let mut lines = vec![summary(run)];
-    // What is only read or has changed outside comes last, and is nothing to approve.
-    let real = changes.items.iter().filter(|change| {
-        if is_drift_check {
-            change.kind == "drift"
-        } else {
-            change.risk.first().is_none_or(|risk| risk != "no_op")
-        }
-    });
-    lines.extend(real.map(|change| headline(&app.screen, change, &dangers(change))));
+    let mut listed: Vec<&PlanChange> = changes.items.iter().collect();
+    let tolerated = if found_drift {
+        listed.retain(|change| change.kind == "drift");
+        let counted = run.plan_summary.as_ref().and_then(|plan| usize::try_from(plan.drift).ok());
+        listed.len().saturating_sub(counted.unwrap_or_default())
+    } else if run.is_clean_drift_check() {
+        // An object can be both an outside change and a planned one.
+        let mut seen = BTreeSet::new();
+        listed.retain(|change| {
+            change.kind != "output" && change.action != "read" && seen.insert(change.address.clone())
+        });
+        listed.len()
+    } else {
+        // What is only read or has changed outside comes last, and is nothing to approve.
+        listed.retain(|change| change.risk.first().is_none_or(|risk| risk != "no_op"));
+        0
+    };
+    let mut lines = vec![match tolerated {
+        0 => summary(run),
+        1 => format!("{} 1 difference below is tolerated.", summary(run)),
+        count => format!("{} {count} differences below are tolerated.", summary(run)),
+    }];
+    lines.extend(listed.into_iter().map(|change| headline(&app.screen, change, &dangers(change))));
     if changes.next_cursor.is_some() {
         lines.push(format!("  and more: plumb run changes {}", run.id));
     }
@@ -83,7 +98,13 @@ pub(in crate::commands) async fn plan(app: &App, run: &Run) -> anyhow::Result<St
 /// The plan as Terraform prints it.
 pub(super) async fn plan_text(app: &App, run: &Run) -> anyhow::Result<String> {
     let text = app.client.call(routes::GET_PLAN_TEXT, [&run.id]).download().await?.text().await?;
-    Ok(format!("{}\n\n{text}", summary(run)))
+    Ok(format!("{}\n\n{text}", heading(run)))
+}
+
+/// The summary above a full plan, which may list differences that a drift check tolerates.
+fn heading(run: &Run) -> String {
+    let note = if run.is_clean_drift_check() { " Any differences below are tolerated." } else { "" };
+    format!("{}{note}", summary(run))
 }
 
 fn risk(plan: &Plan) -> String {
@@ -122,10 +143,10 @@ fn mark(action: &str) -> (&'static str, Tone) {
     }
 }
 
-fn described(screen: &Screen, change: &PlanChange) -> String {
+fn described(screen: &Screen, change: &PlanChange, outside_change: &str) -> String {
     let mut notes = dangers(change);
     notes.extend(match change.kind.as_str() {
-        "drift" => Some("changed outside of Terraform".to_owned()),
+        "drift" => Some(outside_change.to_owned()),
         "deferred" => Some("deferred".to_owned()),
         _ => None,
     });

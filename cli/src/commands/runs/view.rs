@@ -150,7 +150,15 @@ pub(in crate::commands) async fn ending(app: &App, run: &Run) -> anyhow::Result<
             format!("{}\n\nTo approve this plan before the merge: plumb approve {id}", plan(app, run).await?)
         }
         "planned" => format!("{}\n\nTo apply this plan: plumb run promote {id}", plan(app, run).await?),
-        "applied" => format!("{} {}", app.screen.paint(Tone::Good, "Applied."), summary(run)),
+        "applied" => {
+            let warning = apply_differences(&app.screen, run).map(|text| format!("\n\n{text}"));
+            format!(
+                "{} {}{}",
+                app.screen.paint(Tone::Good, "Applied."),
+                summary(run),
+                warning.unwrap_or_default()
+            )
+        }
         "cancelled" => match run.status_reason.as_deref() {
             Some("superseded") => {
                 format!(
@@ -167,6 +175,15 @@ pub(in crate::commands) async fn ending(app: &App, run: &Run) -> anyhow::Result<
             let word = app.screen.paint(Tone::Bad, status);
             format!("Run {id} {word}: {why}\nLogs: plumb run logs {id}")
         }
+    })
+}
+
+/// A warning that lists how the cluster differs from the applied plan; `None` if it matches.
+pub(super) fn apply_differences(screen: &Screen, run: &Run) -> Option<String> {
+    (!run.apply_differences.is_empty()).then(|| {
+        let heading =
+            screen.paint(Tone::Attention, "Warning: after the apply, the cluster differs from the plan:");
+        format!("{heading}\n  {}", run.apply_differences.join("\n  "))
     })
 }
 
@@ -220,6 +237,9 @@ pub(super) fn summary(run: &Run) -> String {
     if plan.errored {
         return "The plan is incomplete: planning ended with an error.".into();
     }
+    if run.is_clean_drift_check() {
+        return "No drift.".into();
+    }
     if run.has_changes == Some(false) {
         return "No changes. The infrastructure matches the configuration.".into();
     }
@@ -231,7 +251,7 @@ pub(super) fn summary(run: &Run) -> String {
         (plan.forget, "to forget"),
         (plan.read, "to read"),
         (plan.outputs, "outputs to change"),
-        (plan.drift, "changed outside of Terraform"),
+        (plan.drift, run.outside_change()),
         (plan.deferred, "deferred"),
     ];
     for (count, words) in more.into_iter().filter(|(count, _)| *count > 0) {

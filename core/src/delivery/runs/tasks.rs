@@ -11,6 +11,7 @@ use crate::Deps;
 use crate::formats::ids::{IdSource, RunId};
 use crate::formats::protocol;
 use crate::formats::protocol::{GateSettings, PinnedState, PlanReference, RunPhase, StepSpec, Variable};
+use crate::formats::releases::ReleaseName;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Query, Tx};
@@ -44,6 +45,8 @@ pub struct Attempt {
     pub tool: protocol::Tool,
     /// Settings of a Terraform workspace.
     pub terraform: protocol::TerraformSettings,
+    /// The release that a Helm workspace has installed.
+    pub release: Option<ReleaseName>,
     /// Variables in the clear.
     pub variables: Vec<Variable>,
     /// Environment variables in the clear.
@@ -154,7 +157,12 @@ pub async fn begin_attempt(
         RunPhase::Plan => effects::settings(tx, deps, &run, &workspace).await?,
         RunPhase::Apply => None,
     };
+    let release = match workspace.kind {
+        WorkspaceKind::Helm => workspaces::releases::find(tx, workspace.id).await?,
+        WorkspaceKind::Terraform => None,
+    };
     Ok(Attempt {
+        release,
         merge: effects::merge(&run),
         effect,
         granted,

@@ -29,6 +29,8 @@ pub struct RunView {
     pub cost_change: Option<CostChange>,
     /// The pull request whose head the run plans or applies.
     pub pull_request: Option<RunPullRequest>,
+    /// Differences between a Helm plan and the cluster after its apply, one sentence each. Empty for other runs.
+    pub apply_differences: Vec<String>,
     /// Whether the plan is outdated because the state or its pull request has changed. Only in `GET /runs/{id}`, and only
     /// for a plan that could otherwise be applied or that failed for this reason.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -8,6 +8,7 @@ use super::{AwsCredentials, ClusterAccess, GateSettings, IdentityProof, TokenFil
 use crate::formats::digest::Sha256Digest;
 use crate::formats::git_secrets::GitSecret;
 use crate::formats::ids::{ExecutorId, RunId, StateVersionId, TaskId, WorkspaceId};
+use crate::formats::releases::ReleaseName;
 use crate::formats::repositories::PrivateNetworks;
 use crate::formats::runs::RunOptions;
 use crate::formats::workspaces::WorkspaceKind;
@@ -82,6 +83,9 @@ pub struct Bundle {
     /// Settings of a Terraform workspace.
     #[serde(default)]
     pub terraform: TerraformSettings,
+    /// The release that the workspace's last successful Helm apply installed; `None` after a destroy or if unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub release: Option<ReleaseName>,
     /// Values of the root module's variables.
     pub variables: Vec<Variable>,
     /// Environment variables that users set.

@@ -242,6 +242,9 @@ pub struct ApplyBegun {
 #[serde(deny_unknown_fields)]
 pub struct ApplyDone {
     /// Counts from `terraform apply -json`, for people; left out if they are longer than 4 KiB.
+    ///
+    /// For Helm: `release`, the installed release's `namespace` and `name` or null, and `differences`, one sentence per
+    /// difference from the plan. Everyone who can read the run sees the sentences.
     #[serde(default)]
     pub summary: Option<Value>,
 }

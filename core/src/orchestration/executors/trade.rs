@@ -142,6 +142,7 @@ async fn issue_run(
         effect: attempt.effect,
         tool: attempt.tool,
         terraform: attempt.terraform,
+        release: attempt.release,
         variables: attempt.variables,
         environment_variables: attempt.environment_variables,
         environment: attempt.granted.environment,

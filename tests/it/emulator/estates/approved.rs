@@ -105,7 +105,7 @@ async fn absolute_paths_are_stable_and_git_works_in_a_run() {
         "{applied}"
     );
     estate.expect("run plan app", 0, &["No changes"]).await;
-    estate.expect("run drift app", 0, &["No changes"]).await;
+    estate.expect("run drift app", 0, &["No drift."]).await;
     estate.stop().await;
 }
 

@@ -30,6 +30,13 @@ export function RunNotices({ run, seen }: { run: Run; seen: SeenPlan }): ReactNo
           applied.
         </Notice>
       )}
+      {run.apply_differences.length > 0 && (
+        <Notice role="status" tone="warning" title="After the apply, the cluster differs from the plan">
+          {run.apply_differences.map((difference, index) => (
+            <p key={index}>{difference}</p>
+          ))}
+        </Notice>
+      )}
       {run.waiting && <Waiting run={run} waiting={run.waiting} />}
       {run.cancel_requested && !run.completed_at && (
         <Notice role="status" tone="warning" title="Cancelling">

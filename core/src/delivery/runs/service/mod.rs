@@ -16,6 +16,7 @@ pub(super) mod effects;
 pub(super) mod ending;
 pub(crate) mod followers;
 pub mod gates;
+mod helm_applies;
 pub mod locks;
 pub mod logs;
 pub(crate) mod ordered;

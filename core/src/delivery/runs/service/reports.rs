@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::approvals::{approve_as, check_not_stale};
 use super::ending::{self, Ending};
-use super::{artifacts, drift, followers, gates, ordered};
+use super::{artifacts, drift, followers, gates, helm_applies, ordered};
 use crate::Deps;
 use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::store::{self, StoredRun};
@@ -26,8 +26,7 @@ use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::audit::{self, Action};
 use crate::platform::db::{DbError, Param, Query, Tx};
 use crate::platform::tasks::{self, Backoff, FailedAttempt, FinishedOutcome, TaskKind};
-use crate::targets::workspaces;
-use crate::targets::workspaces::Locked;
+use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 
 const ERROR_CHARS_MAX: usize = 2_000;
 
@@ -41,12 +40,12 @@ pub(super) async fn lock(tx: &Tx<'_>, caller: &ExecutorCaller) -> Result<StoredR
     Ok(lock_both(tx, caller).await?.0)
 }
 
-/// The same, with who has locked the workspace.
-async fn lock_both(tx: &Tx<'_>, caller: &ExecutorCaller) -> Result<(StoredRun, Option<Locked>), RunError> {
+/// The same, with the workspace.
+async fn lock_both(tx: &Tx<'_>, caller: &ExecutorCaller) -> Result<(StoredRun, Option<Workspace>), RunError> {
     require_lease(caller)?;
     let workspace = workspaces::service::lock(tx, Scope::All, caller.workspace_id).await?;
     let run = store::lock(tx, Some(caller.business_unit_id), caller.run_id).await?;
-    Ok((run.ok_or(RunError::LeaseLost)?, workspace.and_then(|workspace| workspace.locked)))
+    Ok((run.ok_or(RunError::LeaseLost)?, workspace))
 }
 
 const KEEP_PLAN: &str = "
@@ -66,7 +65,8 @@ const PLAN_DONE: &str = "
 pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) -> Result<(), RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    let (run, locked) = lock_both(&tx, caller).await?;
+    let (run, workspace) = lock_both(&tx, caller).await?;
+    let locked = workspace.and_then(|workspace| workspace.locked);
     if caller.phase != RunPhase::Plan {
         return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Planned });
     }
@@ -242,7 +242,8 @@ const BEGIN_APPLY: &str = "
 pub async fn begin_apply(deps: &Deps, caller: &ExecutorCaller, begun: &ApplyBegun) -> Result<(), RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    let (run, locked) = lock_both(&tx, caller).await?;
+    let (run, workspace) = lock_both(&tx, caller).await?;
+    let locked = workspace.and_then(|workspace| workspace.locked);
     if run.apply_begun_at.is_some() {
         return repeat_begin(&tx, caller, &run, begun).await;
     }
@@ -312,11 +313,14 @@ async fn may_begin(tx: &Tx<'_>, deps: &Deps, run: &StoredRun, begun: &ApplyBegun
 pub async fn apply_done(deps: &Deps, caller: &ExecutorCaller, done: &ApplyDone) -> Result<(), RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    let run = lock(&tx, caller).await?;
+    let (run, workspace) = lock_both(&tx, caller).await?;
     if run.apply_begun_at.is_none() {
         return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Applied });
     }
     close_phase(&tx, caller).await?;
+    if workspace.is_some_and(|workspace| workspace.kind == WorkspaceKind::Helm) {
+        helm_applies::record(&tx, &run.run, done.summary.as_ref()).await?;
+    }
     // An apply that is over is not refused for what it tells about itself.
     let summary = done.summary.as_ref().filter(|summary| rules::fits_a_row(summary));
     tasks::service::finish(&tx, caller.lease, FinishedOutcome::Done, None, summary).await?;

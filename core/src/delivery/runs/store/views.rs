@@ -9,7 +9,7 @@ use crate::platform::db::{DbError, Query, Row, word};
 use crate::targets::workspaces::WorkspaceKind;
 
 const VIEWS: &str = "
-    SELECT r.id, r.commit_subject, w.name, w.environment, w.kind,
+    SELECT r.id, r.commit_subject, r.apply_differences, w.name, w.environment, w.kind,
         coalesce(nullif(t.display_name, ''), t.email) AS triggered_by_name,
         coalesce(nullif(a.display_name, ''), a.email) AS approved_by_name,
         p.id AS pull_request_id, p.number, p.title, nullif(p.url, '') AS url,
@@ -47,6 +47,7 @@ fn view(run: Run, row: &Row) -> Result<RunView, DbError> {
             title: row.get("title"),
             url: row.get("url"),
         }),
+        apply_differences: row.get("apply_differences"),
         is_stale: None,
         actions: None,
     })
