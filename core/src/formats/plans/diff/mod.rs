@@ -1,6 +1,7 @@
 //! What a change does to the attributes of one resource. Unchanged ones are left out, long values are cut.
 
 mod lines;
+mod named_items;
 pub(super) mod paths;
 
 use std::collections::BTreeSet;
@@ -40,6 +41,9 @@ pub(super) fn differences(change: &Value) -> Differences<'_> {
         found: Vec::new(),
         left_out: 0,
         changed: BTreeSet::new(),
+        pairs_by_name: ["before", "after"]
+            .into_iter()
+            .any(|side| named_items::is_kubernetes_object(&change[side])),
     };
     walk.compare(change.get("before"), change.get("after"), change.get("after_unknown"));
     walk.finish()
@@ -88,6 +92,7 @@ struct Walk<'a> {
     found: Vec<AttributeChange>,
     left_out: u32,
     changed: BTreeSet<&'a str>,
+    pairs_by_name: bool,
 }
 
 impl<'a> Walk<'a> {
@@ -128,6 +133,17 @@ impl<'a> Walk<'a> {
     fn compare_lists(&mut self, sides: [Option<&'a Value>; 3]) {
         let [before, after, unknown] =
             sides.map(|side| side.and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default());
+        if self.pairs_by_name
+            && unknown.is_empty()
+            && let Some(pairs) = named_items::pair(before, after)
+        {
+            for (at, (name, before, after)) in pairs.into_iter().enumerate() {
+                self.trail.push_named(at, name);
+                self.compare(before, after, None);
+                self.trail.pop();
+            }
+            return;
+        }
         let mut same = 0;
         if before.len() != after.len() && !unknown.iter().any(is_unknown) {
             let pairs = before.iter().rev().zip(after.iter().rev());
@@ -144,8 +160,13 @@ impl<'a> Walk<'a> {
     /// JSON inside a text is compared as JSON, and long texts line by line.
     fn compare_texts(&mut self, before: &str, after: &str) {
         if let (Some(before), Some(after)) = (json_in(before), json_in(after)) {
-            let mut inner =
-                Walk { trail: self.trail.below(), found: Vec::new(), left_out: 0, changed: BTreeSet::new() };
+            let mut inner = Walk {
+                trail: self.trail.below(),
+                found: Vec::new(),
+                left_out: 0,
+                changed: BTreeSet::new(),
+                pairs_by_name: false,
+            };
             inner.compare(Some(&before), Some(&after), None);
             let Differences { attributes, left_out, .. } = inner.finish();
             if !attributes.is_empty() {

@@ -18,6 +18,8 @@ pub(in super::super) struct Trail<'a> {
     /// The place of the text in which this value was found, if it is JSON inside a text.
     above: String,
     steps: Vec<Step<'a>>,
+    /// For each step, the name to show instead of a list position.
+    labels: Vec<Option<&'a str>>,
     replace_paths: &'a [Value],
     /// Whether the whole text forces a replacement.
     is_forced: bool,
@@ -25,21 +27,35 @@ pub(in super::super) struct Trail<'a> {
 
 impl<'a> Trail<'a> {
     pub(in super::super) fn new(replace_paths: &'a [Value]) -> Self {
-        Self { above: String::new(), steps: Vec::new(), replace_paths, is_forced: false }
+        Self { above: String::new(), steps: Vec::new(), labels: Vec::new(), replace_paths, is_forced: false }
     }
 
     /// For the JSON inside the text at this place.
     pub(super) fn below<'b>(&self) -> Trail<'b> {
         let is_forced = self.forces_replacement();
-        Trail { above: self.to_string(), steps: Vec::new(), replace_paths: &[], is_forced }
+        Trail {
+            above: self.to_string(),
+            steps: Vec::new(),
+            labels: Vec::new(),
+            replace_paths: &[],
+            is_forced,
+        }
     }
 
     pub(in super::super) fn push(&mut self, step: Step<'a>) {
         self.steps.push(step);
+        self.labels.push(None);
+    }
+
+    /// Steps into a list item that is shown by its name.
+    pub(super) fn push_named(&mut self, at: usize, name: &'a str) {
+        self.steps.push(Step::At(at));
+        self.labels.push(Some(name));
     }
 
     pub(super) fn pop(&mut self) {
         self.steps.pop();
+        self.labels.pop();
     }
 
     /// The attribute of the resource itself that this place is in.
@@ -67,10 +83,14 @@ impl<'a> Trail<'a> {
 impl fmt::Display for Trail<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.above)?;
-        for (at, step) in self.steps.iter().enumerate() {
+        for (at, (step, label)) in self.steps.iter().zip(&self.labels).enumerate() {
             let is_first = at == 0 && self.above.is_empty();
             match step {
-                Step::At(at) => write!(f, "[{at}]")?,
+                Step::At(at) => match label {
+                    Some(name) if is_plain(name) => write!(f, "[{name}]")?,
+                    Some(name) => write!(f, "[{name:?}]")?,
+                    None => write!(f, "[{at}]")?,
+                },
                 Step::Name(name) if !is_plain(name) => write!(f, "[{name:?}]")?,
                 Step::Name(name) if is_first => f.write_str(name)?,
                 Step::Name(name) => write!(f, ".{name}")?,

@@ -103,3 +103,22 @@ fn long_values_that_differ_only_near_their_end_show_the_difference() {
     let shown = |account: &str| Some(format!("(2960 equal characters) …{}{account}", "é".repeat(40)).into());
     assert_eq!((&attribute.before, &attribute.after), (&shown("111"), &shown("222")));
 }
+
+#[test]
+fn list_items_of_kubernetes_objects_are_paired_by_name_unless_they_were_reordered() {
+    let paths = |containers: Value| {
+        let pod = |containers: Value| json!({ "apiVersion": "v1", "kind": "Pod", "containers": containers });
+        let before = pod(json!([{ "name": "web", "image": "v1" }, { "name": "proxy" }]));
+        let change = json!({ "before": before, "after": pod(containers) });
+        let found = crate::formats::plans::diff::differences(&change).attributes;
+        found.into_iter().map(|attribute| attribute.path).collect::<Vec<_>>()
+    };
+    assert_eq!(
+        paths(json!([{ "name": "logs" }, { "name": "web", "image": "v2" }])),
+        ["containers[logs].name", "containers[proxy].name", "containers[web].image"]
+    );
+    assert_eq!(
+        paths(json!([{ "name": "proxy" }, { "name": "web", "image": "v1" }])),
+        ["containers[0].image", "containers[0].name", "containers[1].image", "containers[1].name"]
+    );
+}
