@@ -9,6 +9,10 @@ use super::program::{Up, command, eventually, scratch};
 use super::session::git_command;
 use crate::cli::server::Plumb;
 
+/// The commands that the start message recommends.
+const PLAN: &str = "run plan example";
+const ORDER: &str = "instance order web --size small --wait";
+
 async fn start(home: &Path, helm: &Path) -> (Up, Plumb) {
     let line = "up --examples --fsync off --port 0 --store-port 0 --pg-port 0 --scan off --install-tools off";
     let mut up = command(&Vec::from_iter(line.split(' ')));
@@ -16,7 +20,9 @@ async fn start(home: &Path, helm: &Path) -> (Up, Plumb) {
     up.env("PLUMBLINE_TOOL_DIRS", helm.with_file_name(""));
     let up = Up::spawn(up, home).await;
     eventually("it is ready", || !up.out().is_empty()).await;
-    assert!(up.out().contains("plumb run plan example"), "{}", up.log());
+    for next in [PLAN, ORDER] {
+        assert!(up.out().contains(&format!("plumb {next}\n")), "{}", up.log());
+    }
     let (plumb, facts) = (Plumb::new(&up.facts().url), up.facts());
     let password = std::fs::read_to_string(&facts.password_file).expect("a password");
     let login =
@@ -42,8 +48,8 @@ async fn a_run_and_an_order_are_one_command_each_and_a_restart_registers_nothing
     for round in 1..=3 {
         let (mut up, plumb) = start(&home, Path::new(&helm)).await;
         if round < 3 {
-            assert_eq!(json(&plumb, "run plan example").await["plan_summary"]["add"], 8);
-            assert_eq!(json(&plumb, "instance order web --size small --wait").await["status"], "ready");
+            assert_eq!(json(&plumb, PLAN).await["plan_summary"]["add"], 8);
+            assert_eq!(json(&plumb, ORDER).await["status"], "ready");
         }
         assert_eq!(json(&plumb, "catalog show").await["version"], 1);
         for list in ["workspace list", "cluster list"] {
