@@ -26,6 +26,13 @@ async fn apply(world: &World, command: &str, summary: Value) -> (Value, Value) {
     (world.run(id).await, json!(planner.bundle.release))
 }
 
+async fn update(world: &World, change: Value) {
+    let path = format!("/api/v1/workspaces/{}", world.workspace);
+    let (status, _, answer) =
+        world.plane.call_with("PUT", &path, world.token.as_str(), change, &[("if-match", "*")]).await;
+    assert_eq!(status, StatusCode::OK, "{answer}");
+}
+
 #[tokio::test]
 async fn the_installed_release_is_kept_until_a_destroy_or_a_change_of_cluster() {
     let mut world = World::new().await;
@@ -33,7 +40,6 @@ async fn the_installed_release_is_kept_until_a_destroy_or_a_change_of_cluster() 
     let (_, second) =
         world.post("clusters", json!({ "name": "other", "kubeconfig": cluster()["kubeconfig"] })).await;
     world.workspace = world.add_workspace(json!({ "kind": "helm", "cluster_id": first["id"] })).await;
-    let path = format!("/api/v1/workspaces/{}", world.workspace);
     let release = json!({ "namespace": "shop", "name": "web" });
     let installed = json!({ "release": release, "differences": [] });
 
@@ -44,8 +50,7 @@ async fn the_installed_release_is_kept_until_a_destroy_or_a_change_of_cluster() 
     assert_eq!(run["apply_differences"][0], format!("a b{}", "c".repeat(497)));
     assert_eq!(run["apply_differences"][20], "The apply log lists 3 more.");
 
-    let renamed = world.plane.call("PUT", &path, world.token.as_str(), json!({ "name": "shop" })).await;
-    assert_eq!(renamed.0, StatusCode::OK);
+    update(&world, json!({ "name": "shop" })).await;
     let (run, before) = apply(&world, "destroy", installed.clone()).await;
     assert_eq!((&before, &run["apply_differences"]), (&release, &json!([])));
 
@@ -53,8 +58,6 @@ async fn the_installed_release_is_kept_until_a_destroy_or_a_change_of_cluster() 
     assert_eq!(apply(&world, "apply", invalid).await.1, Value::Null, "it was destroyed");
     assert_eq!(apply(&world, "apply", installed).await.1, Value::Null, "the name was invalid");
 
-    let moved =
-        world.plane.call("PUT", &path, world.token.as_str(), json!({ "cluster_id": second["id"] })).await;
-    assert_eq!(moved.0, StatusCode::OK);
+    update(&world, json!({ "cluster_id": second["id"] })).await;
     assert_eq!(apply(&world, "apply", Value::Null).await.1, Value::Null, "the cluster changed");
 }
