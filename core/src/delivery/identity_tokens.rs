@@ -1,4 +1,4 @@
-//! Identity tokens for attempts of runs and inventory scans: their claims, and who gets one.
+//! Identity tokens for attempts of runs, inventory scans and catalog instances: their claims, and who gets one.
 
 use std::collections::BTreeMap;
 
@@ -10,21 +10,24 @@ use uuid::Uuid;
 use crate::Deps;
 use crate::delivery::runs;
 use crate::formats::assets::AssetProvider;
-use crate::formats::ids::{BusinessUnitId, ExecutorId, RunId, WorkspaceId};
-use crate::formats::protocol::{IdentityToken, TokenFor};
+use crate::formats::ids::{BusinessUnitId, ClusterId, ExecutorId, InstanceId, RunId, WorkspaceId};
+use crate::formats::protocol::{IdentityToken, Operation, TokenFor};
 use crate::platform::access::{Actor, Scope};
-use crate::platform::attempts::{ExecutorCaller, InventoryCaller};
+use crate::platform::attempts::{ExecutorCaller, InstanceCaller, InventoryCaller};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::tasks::{self, Lease, LiveLease};
 use crate::state_backend::inventory::scans;
-use crate::targets::cloud_accounts::trusting::{Trusting, trusting, trusting_account};
-use crate::targets::cloud_accounts::{credentials, keyless_access};
+use crate::targets::cloud_accounts::trusting::{Trusting, trusting, trusting_account, trusting_cluster};
+use crate::targets::cloud_accounts::{credentials, instance_access, keyless_access};
 use crate::targets::issuer_keys::{
-    IssuerError, TOKEN_AGE_MAX, inventory_subject, phase_word, service, signing, subject,
+    IssuerError, TOKEN_AGE_MAX, instance_subject, inventory_subject, phase_word, service, signing, subject,
 };
 use crate::targets::workspaces::{self, Workspace};
+
+/// The `phase` claim of work on an instance. It differs from a run's, so that no condition on a run's phase matches.
+const INSTANCE_PHASE: &str = "instance";
 
 /// The claims of a token. Trust policies may rely on `sub`; names can change.
 #[derive(Debug, Serialize)]
@@ -48,9 +51,10 @@ struct Identity {
     sub: String,
     business_unit_id: BusinessUnitId,
     business_unit: String,
-    /// `None` for an inventory scan.
     #[serde(flatten)]
     run: Option<RunClaims>,
+    #[serde(flatten)]
+    instance: Option<InstanceClaims>,
     phase: &'static str,
 }
 
@@ -61,6 +65,15 @@ struct RunClaims {
     environment: String,
     branch: String,
     run_id: RunId,
+}
+
+#[derive(Debug, Serialize)]
+struct InstanceClaims {
+    service: String,
+    operation: Operation,
+    instance_id: InstanceId,
+    /// The unit that ordered the instance.
+    instance_business_unit_id: BusinessUnitId,
 }
 
 /// A token to be issued.
@@ -101,6 +114,7 @@ pub async fn issue(
             branch,
             run_id: caller.run_id,
         }),
+        instance: None,
         phase: phase_word(caller.phase),
     };
     let grant =
@@ -135,7 +149,42 @@ pub async fn issue_for_inventory(
         business_unit_id: unit,
         business_unit: slug,
         run: None,
+        instance: None,
         phase: keyless_access::PHASE,
+    };
+    let grant =
+        Grant { executor_id: caller.executor_id, lease: caller.lease, account, identity, session_tags };
+    sign(deps, issuer, &grant).await
+}
+
+/// A token of an attempt on an instance, for the AWS account of its cluster only. The token names the cluster's business
+/// unit, which operates the catalog, and is audited there.
+pub(crate) async fn issue_for_instance(
+    deps: &Deps,
+    caller: &InstanceCaller,
+    service_name: String,
+    cluster_id: ClusterId,
+    wanted: TokenFor,
+) -> Result<IdentityToken, IssuerError> {
+    let issuer = service::issuer(deps)?;
+    let conn = deps.db.conn().await?;
+    let found = trusting_cluster(&conn, Scope::All, cluster_id).await?;
+    let (operator, account) = found.filter(|_| wanted == TokenFor::Cluster).ok_or(IssuerError::NoAccount)?;
+    let slug = business_units::service::find_slug(&conn, operator).await?.unwrap_or_default();
+    drop(conn);
+    let session_tags = instance_access::session_tags(&slug, caller.instance_id);
+    let identity = Identity {
+        sub: instance_subject(operator, &service_name, caller.operation),
+        business_unit_id: operator,
+        business_unit: slug,
+        run: None,
+        instance: Some(InstanceClaims {
+            service: service_name,
+            operation: caller.operation,
+            instance_id: caller.instance_id,
+            instance_business_unit_id: caller.business_unit_id,
+        }),
+        phase: INSTANCE_PHASE,
     };
     let grant =
         Grant { executor_id: caller.executor_id, lease: caller.lease, account, identity, session_tags };
@@ -192,6 +241,14 @@ fn life(deps: &Deps, lease: LiveLease) -> (i64, i64) {
 
 async fn record(tx: &Tx<'_>, grant: &Grant, claims: &Claims<'_>, key: Uuid) -> Result<(), DbError> {
     let Grant { account, identity, .. } = grant;
+    let mut details = json!({
+        "executor_id": grant.executor_id, "phase": identity.phase, "subject": identity.sub,
+        "audience": claims.aud, "jti": claims.jti, "issuer_key": key,
+        "expires_at": DateTime::<Utc>::from_timestamp(claims.exp, 0),
+    });
+    if let Some(instance) = &identity.instance {
+        details["instance_id"] = json!(instance.instance_id);
+    }
     let entry = Entry {
         business_unit_id: Some(identity.business_unit_id),
         actor: Actor::System,
@@ -200,11 +257,7 @@ async fn record(tx: &Tx<'_>, grant: &Grant, claims: &Claims<'_>, key: Uuid) -> R
         resource_id: account.account.clone(),
         workspace_id: identity.run.as_ref().map(|run| run.workspace_id),
         run_id: identity.run.as_ref().map(|run| run.run_id),
-        details: json!({
-            "executor_id": grant.executor_id, "phase": identity.phase, "subject": identity.sub,
-            "audience": claims.aud, "jti": claims.jti, "issuer_key": key,
-            "expires_at": DateTime::<Utc>::from_timestamp(claims.exp, 0),
-        }),
+        details,
     };
     audit::service::record(tx, &entry).await
 }

@@ -21,6 +21,7 @@ mod storm;
 mod story;
 mod sweeps;
 mod traces;
+pub(crate) mod workload_identity;
 mod world;
 
 pub(crate) use story::story;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 pub enum TokenFor {
     /// The workspace's AWS account.
     Aws,
-    /// The AWS account of the workspace's cluster.
+    /// The AWS account of the workspace's or instance's cluster.
     Cluster,
     /// The workspace's Azure subscription.
     Azure,

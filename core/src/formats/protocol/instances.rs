@@ -1,5 +1,5 @@
 //! What an executor does for an instance, and reports of it. Paths are relative to `/executor/v1/instance`: `heartbeat`, `health`,
-//! `done` and `fail`.
+//! `identity-token`, `done` and `fail`.
 
 use std::collections::BTreeMap;
 
@@ -25,6 +25,19 @@ pub enum Operation {
     Deprovision,
     /// See what an upgrade would change.
     Preview,
+}
+
+impl Operation {
+    /// Its name in the protocol and in identity tokens.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Provision => "provision",
+            Self::Upgrade => "upgrade",
+            Self::Verify => "verify",
+            Self::Deprovision => "deprovision",
+            Self::Preview => "preview",
+        }
+    }
 }
 
 /// What one attempt does. Every attempt may repeat what another has done already.

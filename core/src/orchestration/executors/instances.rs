@@ -4,9 +4,11 @@ use super::service::hash;
 use super::store::{self, Ticket};
 use super::{ExecutorError, trade};
 use crate::Deps;
-use crate::delivery::runs;
+use crate::delivery::{identity_tokens, runs};
 use crate::formats::ids::BusinessUnitId;
-use crate::formats::protocol::{ChartLogin, InstanceBundle, InstanceOrder, Operation, VERSION};
+use crate::formats::protocol::{
+    ChartLogin, IdentityToken, InstanceBundle, InstanceOrder, Operation, TokenFor, VERSION,
+};
 pub use crate::platform::attempts::InstanceCaller;
 use crate::platform::business_units;
 use crate::platform::db::Tx;
@@ -14,11 +16,25 @@ use crate::platform::tasks::ClaimedTask;
 use crate::provisioning::instances::{self, InstanceError};
 use crate::targets::cloud_accounts::instance_access;
 use crate::targets::git_credentials::uses::{self, UsedBy};
+use crate::targets::issuer_keys::IssuerError;
 
 /// The executor behind a bearer token.
 pub async fn authenticate(deps: &Deps, token: &str) -> Result<InstanceCaller, ExecutorError> {
     let conn = deps.db.conn().await?;
     store::find_instance_by_token(&conn, &hash(token)).await?.ok_or(ExecutorError::Token)
+}
+
+/// An identity token for the AWS account of the instance's cluster.
+pub async fn identity_token(
+    deps: &Deps,
+    caller: &InstanceCaller,
+    wanted: TokenFor,
+) -> Result<IdentityToken, IssuerError> {
+    let conn = deps.db.conn().await?;
+    let found = instances::tasks::find_service_and_cluster(&conn, caller.instance_id).await?;
+    drop(conn);
+    let (service, cluster_id) = found.ok_or(IssuerError::NoAccount)?;
+    identity_tokens::issue_for_instance(deps, caller, service, cluster_id, wanted).await
 }
 
 /// Begins the attempt and hands out what it needs.

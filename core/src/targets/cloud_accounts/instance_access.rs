@@ -1,9 +1,11 @@
 //! The way into a cluster for what is installed there from the catalog. The cluster, and the account of one on EKS, belong to
 //! whoever runs the catalog, not to whoever has ordered.
 
+use std::collections::BTreeMap;
+
 use super::CredentialsError;
 use super::aws::service::Aws;
-use super::credentials::{AwsSession, open_aws, open_cluster, require, unusable};
+use super::credentials::{AwsSession, open_aws, open_cluster, require};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, ClusterId, InstanceId};
 use crate::formats::protocol::{AwsCredentials, ClusterAccess, EksAccess, RunPhase};
@@ -40,6 +42,13 @@ pub(crate) async fn open(
     Ok(InstanceAccess { cluster: ClusterAccess { kubeconfig, default_namespace, eks }, secrets, operator })
 }
 
+/// The tags of an attempt's AWS session.
+pub(crate) fn session_tags(operator_slug: &str, instance: InstanceId) -> BTreeMap<String, String> {
+    [("plumbline:unit", operator_slug.to_owned()), ("plumbline:instance", instance.to_string())]
+        .map(|(key, value)| (key.to_owned(), value))
+        .into()
+}
+
 async fn open_account(
     query: &impl Query,
     deps: &Deps,
@@ -48,15 +57,11 @@ async fn open_account(
     instance: InstanceId,
 ) -> Result<AwsCredentials, CredentialsError> {
     let account = require::<Aws>(query, operator, number).await?;
-    if account.fields.oidc_audience.is_some() {
-        return Err(unusable::<Aws>(number, "it uses OIDC, which catalog installations do not support"));
-    }
     let unit = business_units::service::find_slug(query, operator).await?.unwrap_or_default();
-    let tags = [("plumbline:unit", unit), ("plumbline:instance", instance.to_string())];
     let session = AwsSession {
         phase: RunPhase::Apply,
         name: format!("plumbline-{instance}"),
-        tags: tags.map(|(key, value)| (key.to_owned(), value)).into(),
+        tags: session_tags(&unit, instance),
         wall_clock: deps.limits.instance_wall_clock,
         region: None,
     };

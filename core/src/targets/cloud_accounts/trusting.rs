@@ -8,7 +8,7 @@ use super::gcp::service::Gcp;
 use super::kind::Kind;
 use super::store;
 use crate::formats::assets::AssetProvider;
-use crate::formats::ids::BusinessUnitId;
+use crate::formats::ids::{BusinessUnitId, ClusterId};
 use crate::formats::protocol::TokenFor;
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query};
@@ -38,9 +38,7 @@ pub async fn trusting(
         TokenFor::Aws => trusting_account(query, unit, AssetProvider::Aws, aws_number(workspace)).await,
         TokenFor::Cluster => {
             let Some(id) = workspace.cluster_id else { return Ok(None) };
-            let cluster = store::find::<Kubernetes>(query, Scope::One(unit), id.0).await?;
-            let number = cluster.and_then(|cluster| cluster.fields.aws_account_id);
-            trusting_account(query, unit, AssetProvider::Aws, number.as_deref()).await
+            Ok(trusting_cluster(query, Scope::One(unit), id).await?.map(|(_, account)| account))
         }
         TokenFor::Azure => {
             trusting_account(query, unit, AssetProvider::Azure, workspace.azure_subscription_id.as_deref())
@@ -50,6 +48,18 @@ pub async fn trusting(
             trusting_account(query, unit, AssetProvider::Gcp, workspace.gcp_project_id.as_deref()).await
         }
     }
+}
+
+/// The cluster's business unit and AWS account, if that account trusts tokens.
+pub(crate) async fn trusting_cluster(
+    query: &impl Query,
+    scope: Scope,
+    id: ClusterId,
+) -> Result<Option<(BusinessUnitId, Trusting)>, DbError> {
+    let Some(cluster) = store::find::<Kubernetes>(query, scope, id.0).await? else { return Ok(None) };
+    let (unit, number) = (cluster.business_unit_id, cluster.fields.aws_account_id);
+    let account = trusting_account(query, unit, AssetProvider::Aws, number.as_deref()).await?;
+    Ok(account.map(|account| (unit, account)))
 }
 
 /// The business unit's account with this ID, if it trusts tokens.

@@ -2,7 +2,8 @@
 //!
 //! Invariants: a private key is opened only by the function that signs; what is published of it is its public half. One
 //! key signs at a time; the next one is published long before it does, and the one before it until its tokens are over.
-//! A token names its subject by ids that never change and is made only for an attempt whose lease is live.
+//! A token's subject has only IDs that never change and names from the catalog. A token is made only for an attempt whose
+//! lease is live.
 
 mod model;
 mod rules;
@@ -25,6 +26,8 @@ pub use error::IssuerError;
 pub use model::{Discovery, IssuerKeyStatus, IssuerKeyView, Jwk, Jwks, RotateIssuerKey, RotatedIssuerKey};
 #[cfg(feature = "store")]
 pub(crate) use rules::phase_word;
-pub use rules::{IssuerOff, TOKEN_AGE_MAX, check_audience, inventory_subject, issuer, subject};
+pub use rules::{
+    IssuerOff, TOKEN_AGE_MAX, check_audience, instance_subject, inventory_subject, issuer, subject,
+};
 #[cfg(feature = "store")]
 pub use signing::LocalTokenSigner;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use url::{Host, Url};
 
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
-use crate::formats::protocol::RunPhase;
+use crate::formats::protocol::{Operation, RunPhase};
 
 /// No token lives longer, whatever is set.
 pub const TOKEN_AGE_MAX: Duration = Duration::from_secs(600);
@@ -56,6 +56,12 @@ pub fn subject(unit: BusinessUnitId, workspace: WorkspaceId, phase: RunPhase) ->
 /// The subject of a business unit's inventory scans.
 pub fn inventory_subject(unit: BusinessUnitId) -> String {
     format!("unit:{unit}:inventory")
+}
+
+/// The subject of work on a catalog instance. `operator` owns the cluster; it is not the unit that ordered the instance.
+/// A service's name has no colon, so it cannot imitate another subject.
+pub fn instance_subject(operator: BusinessUnitId, service: &str, operation: Operation) -> String {
+    format!("unit:{operator}:service:{service}:operation:{}", operation.as_str())
 }
 
 /// The phase in a token.

@@ -15,7 +15,7 @@ use crate::platform::page::{Page, PageRequest};
 
 /// Where the keys are published, below the issuer's name.
 pub const JWKS_PATH: &str = "/.well-known/jwks.json";
-const CLAIMS: [&str; 15] = [
+const CLAIMS: [&str; 19] = [
     "iss",
     "sub",
     "aud",
@@ -31,6 +31,10 @@ const CLAIMS: [&str; 15] = [
     "branch",
     "run_id",
     "phase",
+    "service",
+    "operation",
+    "instance_id",
+    "instance_business_unit_id",
 ];
 
 /// The issuer's name, or why there is none.

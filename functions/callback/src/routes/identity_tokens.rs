@@ -7,8 +7,9 @@ use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
 use plumbline_core::delivery::identity_tokens;
 use plumbline_core::formats::protocol::{IdentityToken, IdentityTokenRequest};
+use plumbline_core::orchestration::executors;
 
-use crate::caller::Attempt;
+use crate::caller::{Attempt, InstanceAttempt};
 
 pub(crate) async fn issue(
     State(deps): State<Deps>,
@@ -16,4 +17,12 @@ pub(crate) async fn issue(
     Body(request): Body<IdentityTokenRequest>,
 ) -> Result<Json<IdentityToken>, Problem> {
     Ok(Json(identity_tokens::issue(&deps, &caller, request.wanted).await?))
+}
+
+pub(crate) async fn issue_for_instance(
+    State(deps): State<Deps>,
+    InstanceAttempt(caller): InstanceAttempt,
+    Body(request): Body<IdentityTokenRequest>,
+) -> Result<Json<IdentityToken>, Problem> {
+    Ok(Json(executors::instances::identity_token(&deps, &caller, request.wanted).await?))
 }

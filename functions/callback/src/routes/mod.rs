@@ -62,6 +62,7 @@ fn table() -> Vec<Route> {
         post_at("/apply/touched", ends::apply_touched),
         post_at("/apply/complete", ends::apply_complete),
         post_at("/fail", ends::fail),
+        post_at("/instance/identity-token", identity_tokens::issue_for_instance),
         post_at("/instance/heartbeat", instances::heartbeat),
         post_at("/instance/done", instances::done),
         post_at("/instance/fail", instances::fail),

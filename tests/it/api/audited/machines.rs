@@ -13,6 +13,7 @@ use super::requests::Request;
 use super::stage::{Stage, Unit, text};
 use crate::executors::{FakeExecutor, claim_and_prepare, nonce};
 use crate::instances::seeds;
+use crate::instances::workload_identity::eks_cluster;
 use crate::keyless_scans::queue_scans;
 use crate::store::state_client::{lock_info, state};
 
@@ -199,7 +200,17 @@ async fn instance(stage: &Stage, unit: &Unit, report: &str) -> Request {
             break text(&bundle["token"]);
         }
     };
-    let body = if report == "fail" { json!({ "kind": "permanent", "error": "enough" }) } else { json!({}) };
+    if report == "identity-token" {
+        // The entry goes to the unit that owns the cluster.
+        stage.made(unit, "POST", "aws-accounts", crate::api::issuer_keys::trusting_aws()).await;
+        let cluster = stage.id(unit, "clusters", eks_cluster()).await;
+        stage.execute(&format!("UPDATE instances SET cluster_id = '{cluster}' WHERE id = '{id}'")).await;
+    }
+    let body = match report {
+        "fail" => json!({ "kind": "permanent", "error": "enough" }),
+        "identity-token" => json!({ "for": "cluster" }),
+        _ => json!({}),
+    };
     Request {
         method: "POST".into(),
         path: format!("/executor/v1/instance/{report}"),
