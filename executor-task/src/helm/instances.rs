@@ -1,48 +1,70 @@
-//! Work on an instance of the catalog. Every step may find what an earlier attempt has done: the same is wanted again.
+//! Work on an instance of the catalog. Every step is idempotent: an earlier attempt may have done it already.
 
-use std::collections::BTreeMap;
+mod claims;
+mod health;
+mod install;
+mod namespaces;
+mod removal;
+mod retention;
+mod stuck_pods;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use plumbline_core::formats::protocol::{InstanceBundle, InstanceDone, InstanceOrder, Operation, OutputKey};
-use plumbline_core::formats::releases::{Patience, ReleaseName, RevisionStatus};
-use plumbline_core::provisioning::previews::Shape;
+use std::time::Duration;
+
+use plumbline_core::formats::protocol::{InstanceBundle, InstanceDone, InstanceOrder, Operation};
+use plumbline_core::formats::releases::{Patience, release_of};
 use serde_json::{Value, json};
 
-use super::apply::recover;
-use super::client::{Client, Reach, json as read};
-use super::cluster::Cluster;
-use super::health;
+use super::api::{Api, Target};
+use super::client::{Client, Reach};
 use super::package::Package;
-use super::plan::{find_archive, render};
 use super::repositories::{FIRST, Repositories};
+use super::sources::find_archive;
 use crate::error::StepError;
 use crate::logs::Log;
 use crate::session::Session;
 
-/// Does what is ordered.
+/// The label of an instance's volume claims and own namespace. Its value is the instance's ID.
+const INSTANCE_LABEL: &str = "plumbline.io/instance";
+/// Between two checks of something that a controller changes.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// One attempt on an instance, with access to its cluster.
+#[derive(Clone, Copy)]
+struct Attempt<'a> {
+    client: &'a Client<'a>,
+    api: &'a Api<'a>,
+    order: &'a InstanceOrder,
+    log: &'a Log,
+}
+
+/// Performs the ordered operation.
 pub(crate) async fn work(
     session: &Session,
     bundle: &InstanceBundle,
     log: &Log,
 ) -> Result<InstanceDone, StepError> {
-    let order = &bundle.order;
     let client = Client::choose(session, log, None).await?;
-    let patience = Patience { timeout_seconds: order.target.timeout_seconds, wait: true };
+    let work = async |api: &Api<'_>| {
+        Box::pin(operate(Attempt { client: &client, api, order: &bundle.order, log }, bundle)).await
+    };
+    client.with_api(log, work).await
+}
+
+async fn operate(attempt: Attempt<'_>, bundle: &InstanceBundle) -> Result<InstanceDone, StepError> {
+    let Attempt { client, order, log, .. } = attempt;
     match order.operation {
         Operation::Provision | Operation::Upgrade => {
-            let package = fetch(&client, bundle, log).await?;
-            install(&client, order, &package, patience, log).await
+            let package = fetch(client, bundle, log).await?;
+            Box::pin(install::run(attempt, &package)).await
         }
         Operation::Preview => {
-            let package = fetch(&client, bundle, log).await?;
-            shape(&client, &order.release, &package, log).await.map(unmade)
+            let package = fetch(client, bundle, log).await?;
+            Box::pin(install::preview(attempt, &package)).await
         }
-        Operation::Verify => verify(&client, order, patience, log).await.map(|()| InstanceDone::default()),
+        Operation::Verify => Box::pin(health::verify(attempt)).await.map(|()| InstanceDone::default()),
         Operation::Deprovision => {
-            let args = client.options.uninstall(&order.release, patience);
-            client.guarded(&order.release, None).helm(log, args, Reach::Cluster).await?;
-            Ok(InstanceDone::default())
+            let volumes = Box::pin(removal::run(attempt)).await?;
+            Ok(InstanceDone { volumes, ..InstanceDone::default() })
         }
     }
 }
@@ -73,104 +95,68 @@ async fn fetch<'a>(
     Ok(package)
 }
 
-async fn shape(
-    client: &Client<'_>,
-    release: &ReleaseName,
-    package: &Package<'_>,
-    log: &Log,
-) -> Result<Shape, StepError> {
-    let history = client.history(log, release).await?;
-    let (plan, ..) = Box::pin(render(client, release, &history, package, log)).await?;
-    Ok(Shape::of(&plan.document(), &release.name, Some(&release.namespace)))
-}
+impl<'a> Attempt<'a> {
+    fn patience(self) -> Patience {
+        Patience { timeout_seconds: self.order.target.timeout_seconds, wait: true }
+    }
 
-fn unmade(shape: Shape) -> InstanceDone {
-    InstanceDone { unmade: Some(shape), ..InstanceDone::default() }
-}
+    /// The objects of a kind in the release's namespace.
+    fn target(self, api_version: &'a str, kind: &'a str) -> Target<'a> {
+        Target { api_version, kind, namespace: Some(self.order.release.namespace.as_str()) }
+    }
 
-async fn install(
-    client: &Client<'_>,
-    order: &InstanceOrder,
-    package: &Package<'_>,
-    patience: Patience,
-    log: &Log,
-) -> Result<InstanceDone, StepError> {
-    // Whoever worked on it before has ended, or there would be no ticket for this attempt: what is pending was left.
-    let history = client.history(log, &order.release).await?;
-    recover(client, &order.release, &history, log).await?;
-    if let Some(seen) = &order.seen_shapes {
-        let shape = shape(client, &order.release, package, log).await?;
-        if !shape.is_among(seen, client.session.bundle.attempt) {
-            return Ok(unmade(shape));
+    /// The live StatefulSets of the release.
+    async fn stateful_sets(self) -> Result<Vec<Value>, StepError> {
+        let mut sets = self.api.list(self.target("apps/v1", "StatefulSet"), "").await?;
+        sets.retain(|set| release_of(set).as_ref() == Some(&self.order.release));
+        Ok(sets)
+    }
+
+    /// Whether an object is labelled for this instance.
+    fn owns(self, object: &Value) -> bool {
+        owner(object) == Some(self.order.instance_id.to_string().as_str())
+    }
+
+    /// The ID of the other instance that an object is labelled for, if any.
+    fn other_owner(self, object: &Value) -> Option<&str> {
+        owner(object).filter(|_| !self.owns(object))
+    }
+
+    /// The labels that mark an object as this instance's.
+    fn labels(self) -> Value {
+        json!({ INSTANCE_LABEL: self.order.instance_id })
+    }
+
+    /// Polls until `is_done` returns true. Returns false if `limit` passes first.
+    async fn wait_until(
+        self,
+        limit: Duration,
+        mut is_done: impl AsyncFnMut() -> Result<bool, StepError>,
+    ) -> Result<bool, StepError> {
+        let deadline = tokio::time::Instant::now() + limit;
+        while !is_done().await? {
+            if tokio::time::Instant::now() >= deadline {
+                return Ok(false);
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+            self.client.session.stop.check()?;
         }
-    }
-    let chart = package.chart().unwrap_or_default();
-    let args = client.options.upgrade(&order.release, &package.values(), patience, &chart);
-    let guarded = client.guarded(&order.release, Some(package));
-    guarded.helm(log, args, Reach::Cluster).await.map_err(|error| explained(error, patience))?;
-    Ok(InstanceDone { outputs: outputs(client, order, log).await?, unmade: None })
-}
-
-/// The commonest failure, for somebody who has never heard of helm.
-fn explained(error: StepError, patience: Patience) -> StepError {
-    const TOO_LATE: [&str; 2] = ["context deadline exceeded", "timed out waiting for the condition"];
-    match error {
-        StepError::Permanent(said) if TOO_LATE.iter().any(|words| said.contains(words)) => {
-            let advice = "check its size and inputs, or contact a catalog admin";
-            StepError::Permanent(format!(
-                "the instance was not ready within {} s: {advice} ({said})",
-                patience.timeout_seconds
-            ))
-        }
-        other => other,
+        Ok(true)
     }
 }
 
-async fn outputs(
-    client: &Client<'_>,
-    order: &InstanceOrder,
-    log: &Log,
-) -> Result<BTreeMap<String, String>, StepError> {
-    let mut found = BTreeMap::new();
-    for OutputKey { name, secret, key } in &order.outputs {
-        let namespace = format!("--namespace={}", order.release.namespace);
-        let answer = client.kubectl(log, &["get", "secret", secret, &namespace, "--output=json"]).await?;
-        let answer: Value = read("kubectl get", &answer)?;
-        let value = answer["data"][key].as_str().and_then(|text| BASE64.decode(text).ok());
-        let value = value.and_then(|bytes| String::from_utf8(bytes).ok()).ok_or_else(|| {
-            StepError::Permanent(format!("key {key} of Secret {secret} is missing or not UTF-8"))
-        })?;
-        client.session.secrets.add([value.as_str()]);
-        found.insert(name.clone(), value);
-    }
-    Ok(found)
+fn owner(object: &Value) -> Option<&str> {
+    object["metadata"]["labels"][INSTANCE_LABEL].as_str()
 }
 
-/// Healthy is what Helm calls deployed, with everything ready, and passes the chart's own tests if those are asked for.
-async fn verify(
-    client: &Client<'_>,
-    order: &InstanceOrder,
-    patience: Patience,
-    log: &Log,
-) -> Result<(), StepError> {
-    let release = &order.release;
-    let history = client.history(log, release).await?;
-    let Some(latest) = history.latest() else {
-        return Err(StepError::Permanent(format!("{release} is no longer installed")));
-    };
-    if latest.status != RevisionStatus::Deployed {
-        return Err(StepError::Permanent(format!("{latest} is not deployed")));
-    }
-    let [manifest, _] = client.given(log, release, latest).await?;
-    let objects = Cluster::ask(client, log).await?.live(&[&manifest]).await?;
-    if let Some(why) = health::unready(&objects) {
-        return Err(StepError::Permanent(why));
-    }
-    if order.helm_test {
-        client
-            .guarded(release, None)
-            .helm(log, client.options.test(release, patience), Reach::Cluster)
-            .await?;
-    }
-    Ok(())
+fn name(object: &Value) -> &str {
+    object["metadata"]["name"].as_str().unwrap_or_default()
+}
+
+fn is_terminating(object: &Value) -> bool {
+    !object["metadata"]["deletionTimestamp"].is_null()
+}
+
+fn owner_references(object: &Value) -> &[Value] {
+    object["metadata"]["ownerReferences"].as_array().map(Vec::as_slice).unwrap_or_default()
 }
