@@ -12,6 +12,8 @@ use http::{HeaderMap, StatusCode};
 /// What `/private` wants.
 pub(super) const LOGIN: (&str, &str) = ("reader", "hunter2-charts");
 
+const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/cases/helm");
+
 /// An instance's inputs name the version that does not start for it, that fails its test, that brings it one more object.
 const OBJECTS: &str = r#"
 {{- $version := .Chart.Version }}
@@ -50,12 +52,13 @@ metadata: {name: "{{ $password }}_{{ b64enc $password }}"}
 {{- end }}
 "#;
 
-/// Versions 1.0.0 and 2.0.0 of `web`, below `/public` and `/private`.
+/// Serves its charts below `/public` and `/private`.
 pub(super) struct Charts {
     pub(super) url: String,
 }
 
 impl Charts {
+    /// Versions 1.0.0 and 2.0.0 of `web`.
     pub(super) async fn serve(helm: &Path, directory: PathBuf) -> Self {
         std::fs::create_dir_all(directory.join("web/templates")).unwrap();
         for (name, text) in [
@@ -65,7 +68,28 @@ impl Charts {
         ] {
             std::fs::write(directory.join("web").join(name), text).unwrap();
         }
-        for line in ["package web --version 1.0.0", "package web --version 2.0.0", "repo index ."] {
+        Self::publish(helm, directory, &["package web --version 1.0.0", "package web --version 2.0.0"]).await
+    }
+
+    /// The chart of a case, with one more template.
+    pub(super) async fn serve_case(
+        helm: &Path,
+        directory: PathBuf,
+        case: &str,
+        extra_template: &str,
+    ) -> Self {
+        let (from, to) = (Path::new(CASES).join(case).join("chart"), directory.join("chart"));
+        std::fs::create_dir_all(to.join("templates")).unwrap();
+        std::fs::copy(from.join("Chart.yaml"), to.join("Chart.yaml")).unwrap();
+        for file in std::fs::read_dir(from.join("templates")).unwrap().map(Result::unwrap) {
+            std::fs::copy(file.path(), to.join("templates").join(file.file_name())).unwrap();
+        }
+        std::fs::write(to.join("templates/extra.yaml"), extra_template).unwrap();
+        Self::publish(helm, directory, &["package chart"]).await
+    }
+
+    async fn publish(helm: &Path, directory: PathBuf, packaging: &[&str]) -> Self {
+        for line in packaging.iter().chain(&["repo index ."]) {
             let output = Command::new(helm).args(line.split(' ')).current_dir(&directory).output().unwrap();
             assert!(output.status.success(), "{output:?}");
         }
@@ -79,7 +103,16 @@ impl Charts {
         Self { url: serve(Router::new().route("/{door}/{name}", get(file))).await }
     }
 
-    /// A catalog that offers one version.
+    /// The catalog of a case, with its service renamed to `web` and one more line in its `helm` block.
+    pub(super) fn case_catalog(&self, case: &str, helm_setting: &str) -> String {
+        std::fs::read_to_string(format!("{CASES}/{case}/catalog.yaml"))
+            .unwrap()
+            .replace(&format!("  {case}:\n"), "  web:\n")
+            .replace("REPOSITORY", &format!("{}/public", self.url))
+            .replace("cluster: real", &format!("cluster: main\n      {helm_setting}"))
+    }
+
+    /// A catalog that offers one version, in one namespace for each unit.
     pub(super) fn catalog(&self, version: &str) -> String {
         let url = &self.url;
         format!(
@@ -87,7 +120,7 @@ impl Charts {
 services:
   web:
     description: A web server
-    helm: {{ chart: web, repo: '{url}/public', version: {version}, cluster: main, timeout: 60s }}
+    helm: {{ chart: web, repo: '{url}/public', version: {version}, cluster: main, namespace: 'services-{{unit}}', timeout: 60s }}
     sizes: {{ small: {{ values: {{ replicas: 1 }} }}, large: {{ values: {{ replicas: 3 }} }} }}
     inputs:
       type: object

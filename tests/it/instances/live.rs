@@ -1,4 +1,4 @@
-//! A world in which nothing is played: executors are processes, and run the real helm against the local Kubernetes API.
+//! A world in which nothing is played: executors are processes, and run the real helm against a Kubernetes API.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -32,10 +32,12 @@ pub(super) const HALTED: &str = "EXISTS (SELECT FROM services WHERE rollout_stat
 /// Each process tells the cluster who it is and what it was asked for.
 const HELM: &str = "#!/bin/sh\nHELM_KUBEASUSER=\"$$ $*\" exec \"$(dirname \"$0\")/real-helm\" \"$@\"\n";
 
-pub(super) struct Live {
+/// `C` is the built-in Kubernetes API, or `()` on a real API server.
+pub(super) struct Live<C = Server> {
     pub(super) world: World,
     pub(super) charts: Charts,
-    pub(super) cluster: Server,
+    pub(super) cluster: C,
+    kubeconfig: PathBuf,
     pub(super) launcher: LocalLauncher,
     pub(super) scratch: tempfile::TempDir,
 }
@@ -46,7 +48,7 @@ impl Live {
         Some(Self::with(&one_helm()?).await)
     }
 
-    /// Version 1.0.0 is offered. Attempts follow each other at once; clusters are looked at only when a test asks.
+    /// Version 1.0.0 is offered.
     pub(super) async fn with(helm: &Path) -> Self {
         let scratch = scratch();
         let at = |name: &str| scratch.path().join(name);
@@ -56,6 +58,29 @@ impl Live {
         std::fs::create_dir(at("cluster")).unwrap();
         let options = Options { eks_token_age_max: Some(PATIENCE), ..Options::new(at("cluster")) };
         let cluster = Server::start(&options).await.unwrap();
+        let kubeconfig = cluster.kubeconfig().to_owned();
+        let charts = Charts::serve(helm, at("charts")).await;
+        let live = Self::assemble(scratch, cluster, kubeconfig, charts).await;
+        live.world.apply(&live.charts.catalog("1.0.0")).await;
+        live
+    }
+}
+
+impl Live<()> {
+    /// On a real API server, with the chart of a case plus `extra_template`. No catalog is applied yet.
+    pub(super) async fn of_case(helm: &Path, kubeconfig: &Path, case: &str, extra_template: &str) -> Self {
+        let scratch = scratch();
+        // Without the wrapper: a real server would deny the user that it impersonates.
+        std::fs::copy(helm, scratch.path().join("helm")).unwrap();
+        let charts = Charts::serve_case(helm, scratch.path().join("charts"), case, extra_template).await;
+        Self::assemble(scratch, (), kubeconfig.to_owned(), charts).await
+    }
+}
+
+impl<C> Live<C> {
+    /// Attempts follow each other at once, and clusters are scanned only when a test asks.
+    async fn assemble(scratch: tempfile::TempDir, cluster: C, kubeconfig: PathBuf, charts: Charts) -> Self {
+        let at = |name: &str| scratch.path().join(name);
         let limits = Limits {
             bcrypt_cost: 4,
             backoff_base: Duration::ZERO,
@@ -69,16 +94,14 @@ impl Live {
         plane.deps.allow_private_addresses = true;
         plane.deps.public_url =
             serve(plumbline_callback::router(plane.as_function(Function::Callback))).await.into();
-        let world = World::on(plane, &std::fs::read_to_string(cluster.kubeconfig()).unwrap()).await;
+        let world = World::on(plane, &std::fs::read_to_string(&kubeconfig).unwrap()).await;
         world.execute("INSERT INTO release_scans (cluster_id) SELECT id FROM clusters").await;
-        let charts = Charts::serve(helm, at("charts")).await;
-        world.apply(&charts.catalog("1.0.0")).await;
         let environment =
             [("PLUMBLINE_TOOL_DIRS", tool_dirs(&at("helm"))), ("PLUMBLINE_DRAIN_SECONDS", "120".into())];
         let environment = environment.map(|(name, value)| (name.to_owned(), value)).into();
         let launcher =
             LocalLauncher::new(plumbline_tests::bin("executor-task"), at("executors"), environment);
-        Self { world, charts, cluster, launcher, scratch }
+        Self { world, charts, cluster, kubeconfig, launcher, scratch }
     }
 
     /// One tick of the reconciler, which also claims.
@@ -153,10 +176,7 @@ impl Live {
 
     async fn ask(&self, program: PathBuf, line: &str) -> String {
         let mut command = tokio::process::Command::new(program);
-        command
-            .args(line.split(' '))
-            .args(["-n", "services-blue", "--kubeconfig"])
-            .arg(self.cluster.kubeconfig());
+        command.args(line.split(' ')).args(["-n", "services-blue", "--kubeconfig"]).arg(&self.kubeconfig);
         let output = command.output().await.unwrap();
         assert!(output.status.success(), "{line}: {output:?}");
         String::from_utf8(output.stdout).unwrap()
@@ -177,7 +197,7 @@ impl Live {
     }
 }
 
-impl Drop for Live {
+impl<C> Drop for Live<C> {
     fn drop(&mut self) {
         kill_below(self.scratch.path());
     }

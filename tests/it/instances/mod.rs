@@ -17,6 +17,7 @@ mod releases;
 mod rollouts;
 mod secrets;
 pub(crate) mod seeds;
+mod stateful;
 mod storm;
 mod story;
 mod sweeps;
