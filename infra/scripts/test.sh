@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds, installs the tools, and runs the tests against a private Postgres. The last line has the counts.
+# Builds, installs the tools, and runs the tests against a private Postgres and Kubernetes API server.
+# The last line has the counts.
 # Usage: test.sh [--all | --extended] [FILTER...]. With a filter, the matching Rust tests of both suites run.
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
@@ -46,7 +47,7 @@ chmod 711 "$PLUMBLINE_TEST_SHARED"
 # Every test copies a database, which is faster in memory.
 memory=/dev/shm disk=${TMPDIR:-/tmp}
 [ "$(df --output=avail --block-size=G "$memory" 2>/dev/null | tr -dc 0-9)" -ge 4 ] 2>/dev/null || memory=$disk
-TMPDIR=$memory "$BIN/plumbline-emulator" with-postgres -- env TMPDIR="$disk" \
+infra/scripts/kubernetes.sh --on-demand env TMPDIR="$memory" "$BIN/plumbline-emulator" with-postgres -- env TMPDIR="$disk" \
   cargo nextest run --workspace "${selection[@]}" || status=$?
 [ -f "$report" ] || die "no test ran"
 

@@ -13,6 +13,7 @@ mod fake_sts;
 mod forges;
 mod git_flow;
 mod idp;
+mod kubernetes;
 mod pgbouncer;
 mod plane;
 mod ports;
