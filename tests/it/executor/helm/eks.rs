@@ -1,4 +1,4 @@
-//! A release that takes longer than the token of its cluster lives.
+//! A release that takes longer than the token of its cluster lives. Only the built-in Kubernetes API accepts EKS tokens.
 
 use std::time::{Duration, Instant};
 
@@ -6,8 +6,9 @@ use plumbline_core::formats::protocol::{AwsCredentials, AwsRole, EksAccess};
 use plumbline_local_kubernetes::{Options, Server};
 use serde_json::{Value, json};
 
-use super::world::{HelmWorld, helms, helms_of, kubectl};
+use super::world::{HelmWorld, helms, helms_of};
 use crate::executor::credentials::{EXTERNAL_ID, ROLE, USER, aws, keys_of, role};
+use crate::executor::world::open_directory;
 use crate::fake_sts::FakeSts;
 
 /// How long the cluster takes a token. Its clients read a token's file again after 50 seconds.
@@ -23,23 +24,18 @@ spec:
     spec: {containers: [{name: web, image: web}]}
 ";
 
-/// Puts a cluster of EKS in the place of the world's own: nobody but tokens of AWS keys gets in.
-async fn eks(shop: &mut HelmWorld, sts: &FakeSts) {
-    let directory = shop.world.scratch("eks");
-    let options = Options { eks_token_age_max: Some(TOKEN_AGE_MAX), ..Options::new(directory) };
-    let cluster = Server::start(&options).await.unwrap();
-    let mut kubeconfig: Value =
-        serde_json::from_str(&std::fs::read_to_string(cluster.kubeconfig()).unwrap()).unwrap();
+/// Makes runs authenticate with tokens that are signed with the keys of an AWS role.
+fn use_eks(shop: &mut HelmWorld, sts: &FakeSts) {
+    let access = shop.world.bundle.cluster.as_mut().unwrap();
+    let mut kubeconfig: Value = serde_json::from_str(&access.kubeconfig).unwrap();
     kubeconfig["users"][0]["user"] = json!({ "exec": { "command": "aws" } });
     let user = sts.user(USER);
     sts.role(ROLE, USER, Some(EXTERNAL_ID));
     // The keys of the role are over long before the release is there, too.
     let role = AwsRole { duration_seconds: 2, ..role(EXTERNAL_ID) };
     let aws = AwsCredentials { role: Some(role), ..aws(Some(keys_of(&user))) };
-    let access = shop.world.bundle.cluster.as_mut().unwrap();
     access.kubeconfig = kubeconfig.to_string();
     access.eks = Some(EksAccess { cluster_name: "prod".into(), aws });
-    shop.cluster = cluster;
     let settings = [("PLUMBLINE_EKS_TOKEN_SECONDS", "1"), ("PLUMBLINE_STS_ENDPOINT", sts.url.as_str())];
     shop.world.environment.extend(settings.map(|(name, value)| (name.into(), value.into())));
 }
@@ -47,13 +43,17 @@ async fn eks(shop: &mut HelmWorld, sts: &FakeSts) {
 /// Installs a release that becomes ready only after its token was renewed and, if `until_expiry`, has expired.
 async fn install(helm: std::path::PathBuf, until_expiry: bool) {
     let files = [
-        ("plumbline.yaml", "helm: {release_name: web, namespace: shop, timeout: 5m}\n"),
+        ("plumbline.yaml", "helm: {release_name: web, timeout: 5m}\n"),
         ("Chart.yaml", "apiVersion: v2\nname: web\nversion: 1.0.0\n"),
         ("templates/web.yaml", WORKLOAD),
     ];
-    let mut shop = HelmWorld::with(helm, &files).await;
+    let state = open_directory();
+    let options =
+        Options { eks_token_age_max: Some(TOKEN_AGE_MAX), ..Options::new(state.path().join("eks")) };
+    let cluster = Server::start(&options).await.unwrap();
+    let mut shop = HelmWorld::on(cluster.kubeconfig(), helm, &files);
     let sts = FakeSts::start().await;
-    eks(&mut shop, &sts).await;
+    use_eks(&mut shop, &sts);
     let planned = shop.plan().await;
     let sessions = sts.sessions().len();
     let applying = shop.start_apply(&planned);
@@ -67,11 +67,8 @@ async fn install(helm: std::path::PathBuf, until_expiry: bool) {
         assert!(begun.elapsed() < Duration::from_secs(180), "the role's keys are not renewed");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    let ready = r#"{"spec":{"template":{"metadata":{"annotations":{"plumbline.test/never-ready":null}}}}}"#;
-    let patch = ["patch", "deployment", "web", "--namespace=shop", "--type=merge", "--patch", ready];
-    let mut kubectl = std::process::Command::new(kubectl());
-    let patched = kubectl.args(patch).env("KUBECONFIG", shop.cluster.kubeconfig()).output().unwrap();
-    assert!(patched.status.success(), "{patched:?}");
+    let ready = json!({ "metadata": { "annotations": { "plumbline.test/never-ready": null } } });
+    shop.patch("deployment", "web", &json!({ "spec": { "template": ready } }));
     let applied = applying.finish().await;
     assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
     assert_eq!(shop.statuses(), ["deployed"]);

@@ -8,8 +8,8 @@ use crate::executor::world::open_directory;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_deployment_that_never_gets_ready_goes_back_to_what_it_was() {
     for helm in helms() {
-        let shop = HelmWorld::start(helm).await;
-        shop.install().await;
+        let shop = HelmWorld::start(helm);
+        shop.install();
         shop.world.commit(&[
             ("prod.yaml", "tag: never-ready\n"),
             ("plumbline.yaml", &SETTINGS.replace("60s", "10s")),
@@ -28,8 +28,8 @@ async fn a_deployment_that_never_gets_ready_goes_back_to_what_it_was() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failed_release_is_a_change_even_if_every_object_is_as_it_should_be() {
     for helm in helms() {
-        let shop = HelmWorld::start(helm).await;
-        shop.install().await;
+        let shop = HelmWorld::start(helm);
+        shop.install();
         // Fails after it has given everything: only the release itself knows.
         assert!(
             !shop
@@ -47,7 +47,7 @@ async fn a_failed_release_is_a_change_even_if_every_object_is_as_it_should_be() 
         );
         shop.world.commit(&[("prod.yaml", "tag: never-ready\n")]);
         let plan = Plan::of(&shop.plan().await);
-        assert_eq!((plan.summary.add, plan.summary.change, plan.summary.destroy), (0, 0, 0), "{}", plan.text);
+        plan.assert_counts([0, 0, 0]);
         assert!(plan.text.contains("status: failed -> deployed"), "{}", plan.text);
         assert!(has_changes(Some(&plan.summary)));
     }
@@ -56,7 +56,7 @@ async fn a_failed_release_is_a_change_even_if_every_object_is_as_it_should_be() 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_release_whose_helm_was_killed_is_recovered_by_the_next_apply() {
     for helm in helms() {
-        let shop = HelmWorld::start(helm).await;
+        let shop = HelmWorld::start(helm);
         for (tag, left) in [("v1", "pending-install"), ("v2", "pending-upgrade")] {
             shop.world.commit(&[("prod.yaml", "tag: never-ready\n"), ("plumbline.yaml", SETTINGS)]);
             let planned = shop.plan().await;
@@ -76,8 +76,7 @@ async fn a_release_whose_helm_was_killed_is_recovered_by_the_next_apply() {
             let planned = shop.plan().await;
             let plan = Plan::of(&planned);
             assert!(plan.text.contains(&format!("status: {left} -> deployed")), "{}", plan.text);
-            let applied = shop.apply(&planned).await;
-            assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
+            let applied = shop.applied(&planned).await;
             assert_eq!(applied.fake.log_of("Helm Upgrade").matches("Helm was interrupted at").count(), 1);
             assert_eq!(shop.image(), format!("web:{tag}"));
             assert_eq!(shop.statuses().last().map(String::as_str), Some("deployed"));
@@ -89,10 +88,9 @@ async fn a_release_whose_helm_was_killed_is_recovered_by_the_next_apply() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_helm_that_fails_is_never_a_plan_without_changes() {
     let Some(helm) = one_helm() else { return };
-    let mut shop = HelmWorld::start(helm.clone()).await;
-    shop.install().await;
-    for (command, code) in [("list", 1), ("history", 2), ("get", 1), ("get", 2), ("template", 2), ("lint", 1)]
-    {
+    let mut shop = HelmWorld::start(helm.clone());
+    shop.install();
+    for (command, code) in [("package", 1), ("upgrade", 1), ("upgrade", 2)] {
         let tools = open_directory();
         let script =
             format!("#!/bin/sh\n[ \"$1\" = {command} ] && exit {code}\nexec {} \"$@\"\n", helm.display());
@@ -111,10 +109,9 @@ async fn a_helm_that_fails_is_never_a_plan_without_changes() {
 #[tokio::test(flavor = "multi_thread")]
 async fn objects_of_somebody_else_are_named_before_anything_is_changed() {
     for helm in helms() {
-        let shop = HelmWorld::start(helm).await;
-        shop.install().await;
-        shop.world
-            .commit(&[("plumbline.yaml", "helm: {release_name: other, namespace: shop, chart: chart}\n")]);
+        let shop = HelmWorld::start(helm);
+        shop.install();
+        shop.world.commit(&[("plumbline.yaml", "helm: {release_name: other, chart: chart}\n")]);
         shop.world.commit(&[(
             "chart/templates/deployment.yaml",
             &DEPLOYMENT.replace("{{ .Release.Name }}", "web"),

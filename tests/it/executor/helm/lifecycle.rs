@@ -1,24 +1,23 @@
 use plumbline_core::delivery::gates::{GateKind, GateMode, GateModes, Severity, Verdict};
 use plumbline_core::delivery::runs::has_changes;
 use plumbline_core::formats::protocol::PolicyText;
+use serde_json::json;
 
-use super::world::{HelmWorld, Plan, helms, kubectl, one_helm};
+use super::world::{HelmWorld, Plan, helms, one_helm};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_release_goes_from_its_first_plan_to_its_end() {
     for helm in helms() {
-        let mut shop = HelmWorld::start(helm).await;
+        let mut shop = HelmWorld::start(helm);
         let first = shop.plan().await;
         let plan = Plan::of(&first);
-        assert_eq!((plan.summary.add, plan.summary.change, plan.summary.destroy), (2, 0, 0), "{}", plan.text);
-        assert!(
-            plan.text.starts_with("Release shop/web will be installed\n  chart: web-1.0.0\n"),
-            "{}",
-            plan.text
-        );
-        assert!(shop.object("namespace", "shop").is_null(), "a plan changes nothing");
-        let applied = shop.apply(&first).await;
-        assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
+        plan.assert_counts([2, 0, 0]);
+        let heading = format!("{} will be installed\n", shop.address("Release", "web"));
+        assert!(plan.text.starts_with(&heading), "{}", plan.text);
+        plan.assert_line(&["  chart: web-1.0.0"]);
+        plan.assert_line(&[&format!("  namespace: {} will be created", shop.namespace)]);
+        assert!(shop.object("namespace", &shop.namespace).is_null(), "a plan changes nothing");
+        let applied = shop.applied(&first).await;
         assert_eq!(shop.image(), "web:v1");
 
         let again = Plan::of(&shop.plan().await);
@@ -27,13 +26,16 @@ async fn a_release_goes_from_its_first_plan_to_its_end() {
         shop.world.commit(&[("prod.yaml", "tag: v2\npassword: hunter3hunter3\n")]);
         let second = shop.plan().await;
         let plan = Plan::of(&second);
-        assert_eq!((plan.summary.add, plan.summary.change, plan.summary.destroy), (0, 2, 0), "{}", plan.text);
+        plan.assert_counts([0, 2, 0]);
         let image = "spec.template.spec.containers[web].image: \"web:v1\" -> \"web:v2\"";
         let password = "data.password: \"(sensitive value)\" -> \"(sensitive value, changed)\"";
         assert!(plan.text.contains(image) && plan.text.contains(password), "{}", plan.text);
-        let updated = shop.apply(&second).await;
-        assert!(updated.fake.told().apply_done, "{}", updated.fake.all_logs());
+        let updated = shop.applied(&second).await;
         assert_eq!(shop.image(), "web:v2");
+        for finished in [&applied, &updated] {
+            let log = finished.fake.log_of("Helm Upgrade");
+            assert!(log.trim_end().ends_with("The cluster matches the plan."), "{log}");
+        }
         for finished in [&first, &second, &applied, &updated] {
             let told = finished.fake.told();
             let shown =
@@ -45,9 +47,8 @@ async fn a_release_goes_from_its_first_plan_to_its_end() {
         shop.destroy();
         let end = shop.plan().await;
         let plan = Plan::of(&end);
-        assert_eq!((plan.summary.add, plan.summary.change, plan.summary.destroy), (0, 0, 2), "{}", plan.text);
-        let removed = shop.apply(&end).await;
-        assert!(removed.fake.told().apply_done, "{}", removed.fake.all_logs());
+        plan.assert_counts([0, 0, 2]);
+        shop.applied(&end).await;
         assert!(shop.object("deployment", "web").is_null() && shop.statuses().is_empty());
     }
 }
@@ -55,11 +56,10 @@ async fn a_release_goes_from_its_first_plan_to_its_end() {
 #[tokio::test(flavor = "multi_thread")]
 async fn what_was_reviewed_is_installed_whatever_the_repository_says_by_then() {
     for helm in helms() {
-        let shop = HelmWorld::start(helm).await;
+        let shop = HelmWorld::start(helm);
         let planned = shop.plan().await;
         shop.world.commit(&[("prod.yaml", "tag: v2\n"), ("chart/templates/deployment.yaml", "")]);
-        let applied = shop.apply(&planned).await;
-        assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
+        shop.applied(&planned).await;
         assert_eq!(shop.image(), "web:v1");
     }
 }
@@ -67,11 +67,11 @@ async fn what_was_reviewed_is_installed_whatever_the_repository_says_by_then() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_release_that_others_moved_after_the_plan_is_left_alone() {
     let Some(helm) = one_helm() else { return };
-    let shop = HelmWorld::start(helm).await;
-    shop.install().await;
+    let shop = HelmWorld::start(helm);
+    shop.install();
     shop.world.commit(&[("prod.yaml", "tag: v2\n")]);
     let planned = shop.plan().await;
-    assert!(shop.helm(&["upgrade", "web", "chart", "--set=tag=v3"]).status.success());
+    shop.helm_ok(&["upgrade", "web", "chart", "--set=tag=v3"]);
     let refused = shop.apply(&planned).await;
     let told = refused.fake.told();
     let error = &told.failed.as_ref().expect("a report").error;
@@ -88,19 +88,14 @@ async fn a_release_that_others_moved_after_the_plan_is_left_alone() {
 #[tokio::test(flavor = "multi_thread")]
 async fn what_others_changed_by_hand_is_shown_and_set_right() {
     for helm in helms() {
-        let shop = HelmWorld::start(helm).await;
-        shop.install().await;
-        let scaled = std::process::Command::new(kubectl())
-            .args(["patch", "deployment", "web", "--namespace=shop", r#"--patch={"spec":{"replicas":5}}"#])
-            .env("KUBECONFIG", shop.cluster.kubeconfig())
-            .status();
-        assert!(scaled.unwrap().success());
+        let shop = HelmWorld::start(helm);
+        shop.install();
+        shop.patch("deployment", "web", &json!({ "spec": { "replicas": 5 } }));
         let planned = shop.plan().await;
         let plan = Plan::of(&planned);
         assert!(plan.text.contains("spec.replicas: 5 -> 2"), "{}", plan.text);
         assert_eq!((plan.summary.change, plan.summary.drift), (1, 1));
-        let applied = shop.apply(&planned).await;
-        assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
+        shop.applied(&planned).await;
         assert_eq!(shop.object("deployment", "web")["spec"]["replicas"], 2);
     }
 }
@@ -119,7 +114,7 @@ deny contains msg if {
 #[tokio::test(flavor = "multi_thread")]
 async fn policies_judge_the_rendered_objects_and_no_other_gate_is_in_the_way() {
     let Some(helm) = one_helm() else { return };
-    let mut shop = HelmWorld::start(helm).await;
+    let mut shop = HelmWorld::start(helm);
     let enforce = GateMode::Enforce;
     shop.world.bundle.gates.modes = GateModes { scan: enforce, policy: enforce, budget: enforce };
     let policy = |rego: &str| PolicyText {

@@ -1,7 +1,8 @@
-//! Helm workspaces: the real `helm`, 3 and 4, and `kubectl`, against a small Kubernetes API.
+//! Helm workspaces, with the real `helm` 3 and 4 and `kubectl` on the shared API server.
 //!
-//! Its server is in this process and the clients are waited for, so these tests need more than one thread.
+//! The fake callback runs in this process and the tests block on clients, so they need more than one thread.
 
+mod cases;
 mod eks;
 mod failures;
 mod lifecycle;
@@ -17,10 +18,12 @@ pub(crate) mod world;
 async fn the_same_tests_pass_with_helm_4() {
     let filters = [
         "executor::helm::",
+        "emulator::reviews::a_definition_below_templates",
+        "instances::stateful::",
         "instances::clusters::a_service_is_ordered",
         "--skip=with_helm_4",
         "--skip=longer_than_a_token_lives",
     ];
     let passed = crate::again::run_again(&filters, &[(world::MAJORS_VARIABLE, "4")]).await;
-    assert!(passed >= 22, "only {passed} tests ran");
+    assert!(passed >= 45, "only {passed} tests ran");
 }

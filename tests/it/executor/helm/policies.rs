@@ -22,7 +22,7 @@ deny contains sprintf("%s is %s", [encoded, base64.decode(encoded)]) if {
 #[tokio::test(flavor = "multi_thread")]
 async fn policies_get_each_manifest_and_real_secrets_whose_values_stay_hidden() {
     let Some(helm) = one_helm() else { return };
-    let mut shop = HelmWorld::start(helm).await;
+    let mut shop = HelmWorld::start(helm);
     shop.world.commit(&[("prod.yaml", "{tag: v1, password: hunter22}")]);
     shop.world.bundle.gates.policies.own = vec![own(PRINTS)];
     use_repository(&mut shop.world, &[("kind.rego", KIND)]);
@@ -31,7 +31,7 @@ async fn policies_get_each_manifest_and_real_secrets_whose_values_stay_hidden() 
     assert_eq!(report.result.verdict, Verdict::Violated, "{report:?}");
     let messages: Vec<&str> = report.findings.iter().map(|finding| finding.message.as_str()).collect();
     assert_eq!(messages, ["(sensitive value) is (sensitive value)", "no deployments"]);
-    assert_eq!(report.findings[1].resource.as_deref(), Some("Deployment shop/web"));
+    assert_eq!(report.findings[1].resource, Some(shop.address("Deployment", "web")));
     let plan = String::from_utf8_lossy(&finished.fake.told().artifacts["plan_json"]).into_owned();
     let shown = plan + &finished.fake.all_logs();
     assert!(!shown.contains("hunter22") && !shown.contains("aHVudGVyMjI"), "{shown}");

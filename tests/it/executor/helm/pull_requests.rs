@@ -6,7 +6,7 @@ use crate::executor::pull_requests::{differences, effect_of};
 #[tokio::test(flavor = "multi_thread")]
 async fn a_pull_request_has_the_effect_of_its_merge_commit_until_a_secret_changes() {
     let Some(helm) = one_helm() else { return };
-    let mut shop = HelmWorld::start(helm).await;
+    let mut shop = HelmWorld::start(helm);
     // Without a committed lock file, every run generates one with the current time.
     let chart = "apiVersion: v2\nname: web\nversion: 1.0.0\n\
                  dependencies: [{name: part, version: 1.0.0, repository: 'file://../part'}]\n";
@@ -22,6 +22,7 @@ async fn a_pull_request_has_the_effect_of_its_merge_commit_until_a_secret_change
     assert_eq!(effect_of(&shop.plan().await), reviewed);
 
     shop.world.commit(&[("prod.yaml", "tag: v2\npassword: hunter3hunter3\n")]);
-    let expected = ["Secret shop/web", "files", "manifests", "resource changes", "values"];
+    let secret = shop.address("Secret", "web");
+    let expected = [secret.as_str(), "files", "manifests", "resource changes", "values"];
     assert_eq!(differences(&reviewed, &effect_of(&shop.plan().await)), expected);
 }

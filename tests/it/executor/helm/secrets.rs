@@ -1,10 +1,13 @@
 //! Secret values in what `helm` prints when it fails.
 
+use serde_json::json;
+
 use super::world::{HelmWorld, SETTINGS, helms};
 use crate::executor::world::Finished;
 
 /// The API server quotes the name that it rejects. This one has a generated value, a short one, the same in base64,
-/// the value of the last revision and one that was only ever in the cluster.
+/// the value of the last revision and one that was only ever in the cluster. It is rendered once that value exists, so
+/// that an apply can fail after its plan succeeded.
 const OBJECTS: &str = r#"
 {{- $generated := print "Gen" (randAlphaNum 6) }}
 apiVersion: v1
@@ -13,7 +16,7 @@ metadata: {name: login}
 stringData:
   generated: {{ $generated }}
   password: {{ .Values.password }}
-{{- if .Values.fails }}
+{{- if lookup "v1" "Secret" .Release.Namespace "login" | dig "data" "added" "" }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -36,24 +39,17 @@ async fn an_error_shows_no_old_new_live_or_generated_value_in_the_clear_or_in_ba
             ("chart/Chart.yaml", "apiVersion: v2\nname: web\nversion: 1.0.0\n"),
             ("chart/templates/objects.yaml", OBJECTS),
         ];
-        let shop = HelmWorld::with(helm, &files).await;
-        assert!(
-            shop.helm(&["install", "web", "chart", "--values=prod.yaml", "--create-namespace"])
-                .status
-                .success()
-        );
-        shop.world.commit(&[("prod.yaml", "{password: NewPin, fails: true}")]);
+        let shop = HelmWorld::with(helm, &files);
+        shop.install();
+        shop.world.commit(&[("prod.yaml", "password: NewPin\n")]);
         let planned = shop.plan().await;
-        let patch = r#"--patch={"data":{"added":"TGl2ZVBpbg=="}}"#;
-        let patched = std::process::Command::new(super::world::kubectl())
-            .args(["patch", "secret", "login", "--namespace=shop", patch])
-            .env("KUBECONFIG", shop.cluster.kubeconfig())
-            .status();
-        assert!(patched.unwrap().success());
+        shop.patch("secret", "login", &json!({ "data": { "added": "TGl2ZVBpbg==" } }));
 
-        let (error, all) = shown(&shop.apply(&planned).await);
-        assert!(error.contains("\"(secret)_(secret)_(secret)_(secret)_(secret)\" is invalid"), "{error}");
-        assert!(["Gen", "Pin", "TmV3UGlu"].iter().all(|value| !all.contains(value)), "{all}");
+        for failed in [shop.apply(&planned).await, shop.world.run().await] {
+            let (error, all) = shown(&failed);
+            assert!(error.contains("\"(secret)_(secret)_(secret)_(secret)_(secret)\" is invalid"), "{error}");
+            assert!(["Gen", "Pin", "TmV3UGlu"].iter().all(|value| !all.contains(value)), "{all}");
+        }
 
         // YAML takes the unquoted value for an alias, and names it before any Secret exists.
         shop.world.commit(&[("prod.yaml", "password: '*NewPin'\n")]);

@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::world::{HelmWorld, Plan, helms, one_helm};
 use crate::executor::tools::mirror;
+use crate::kubernetes::unique;
 
 /// What a repository of charts with `sub`, version 0.1.0, has: its index, and that chart.
 pub(super) fn chart_files(helm: &Path) -> [(String, Vec<u8>); 2] {
@@ -81,17 +82,12 @@ async fn a_chart_of_a_repository_is_fetched_in_the_version_that_is_wanted() {
     for helm in helms() {
         let (url, _) = charts(&helm).await;
         let settings = |version: &str| {
-            format!(
-                "helm: {{release_name: one, namespace: shop, chart: sub, repo: '{url}', version: {version}}}\n"
-            )
+            format!("helm: {{release_name: one, chart: sub, repo: '{url}', version: {version}}}\n")
         };
-        let shop = HelmWorld::with(helm, &[("plumbline.yaml", &settings("^0.1.0"))]).await;
+        let shop = HelmWorld::with(helm, &[("plumbline.yaml", &settings("^0.1.0"))]);
         let plan = Plan::of(&shop.plan().await);
-        assert!(
-            plan.text.contains("chart: sub-0.1.0") && plan.text.contains("ConfigMap shop/one"),
-            "{}",
-            plan.text
-        );
+        plan.assert_line(&["chart: sub-0.1.0"]);
+        plan.assert_line(&[&shop.address("ConfigMap", "one")]);
         shop.world.commit(&[("plumbline.yaml", &settings("^0.2.0"))]);
         let error = shop.refused().await;
         assert!(error.contains("helm pull"), "{error}");
@@ -103,15 +99,11 @@ async fn a_chart_of_a_registry_is_fetched() {
     for helm in helms() {
         let (_, chart) = charts(&helm).await;
         let address = registry(chart, None).await;
-        let settings =
-            format!("helm: {{release_name: one, namespace: shop, chart: 'oci://{address}/charts/sub'}}\n");
-        let shop = HelmWorld::with(helm, &[("plumbline.yaml", &settings)]).await;
+        let settings = format!("helm: {{release_name: one, chart: 'oci://{address}/charts/sub'}}\n");
+        let shop = HelmWorld::with(helm, &[("plumbline.yaml", &settings)]);
         let plan = Plan::of(&shop.plan().await);
-        assert!(
-            plan.text.contains("chart: sub-0.1.0") && plan.text.contains("ConfigMap shop/one"),
-            "{}",
-            plan.text
-        );
+        plan.assert_line(&["chart: sub-0.1.0"]);
+        plan.assert_line(&[&shop.address("ConfigMap", "one")]);
     }
 }
 
@@ -122,21 +114,21 @@ async fn dependencies_are_fetched_with_and_without_a_lock() {
         let chart = format!(
             "apiVersion: v2\nname: web\nversion: 1.0.0\ndependencies: [{{name: sub, version: 0.1.x, repository: '{url}'}}]\n"
         );
-        let settings = "helm: {release_name: web, namespace: shop}\n";
-        let shop = HelmWorld::with(helm, &[("plumbline.yaml", settings), ("Chart.yaml", &chart)]).await;
-        assert!(Plan::of(&shop.plan().await).text.contains("ConfigMap shop/one"));
-        assert!(shop.helm(&["dependency", "update"]).status.success());
+        let settings = "helm: {release_name: web}\n";
+        let shop = HelmWorld::with(helm, &[("plumbline.yaml", settings), ("Chart.yaml", &chart)]);
+        Plan::of(&shop.plan().await).assert_line(&[&shop.address("ConfigMap", "one")]);
+        shop.helm_ok(&["dependency", "update"]);
         std::fs::remove_dir_all(shop.world.repo().join("charts")).unwrap();
         shop.world.commit(&[]);
         assert!(shop.world.repo().join("Chart.lock").exists());
-        assert!(Plan::of(&shop.plan().await).text.contains("ConfigMap shop/one"));
+        Plan::of(&shop.plan().await).assert_line(&[&shop.address("ConfigMap", "one")]);
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn values_that_lead_out_of_the_repository_are_not_read() {
     let Some(helm) = one_helm() else { return };
-    let shop = HelmWorld::start(helm).await;
+    let shop = HelmWorld::start(helm);
     let values = shop.world.repo().join("prod.yaml");
     std::fs::remove_file(&values).unwrap();
     std::os::unix::fs::symlink("/etc/hostname", &values).unwrap();
@@ -166,19 +158,20 @@ spec: {knows: {{ .Capabilities.APIVersions.Has "apps/v1/Deployment" }}}
 #[tokio::test(flavor = "multi_thread")]
 async fn a_chart_that_brings_its_own_kinds_is_planned_before_the_cluster_knows_them() {
     for helm in helms() {
+        let group = format!("{}.example.com", unique("widgets"));
+        let [definition, widget] = [WIDGETS, WIDGET].map(|text| text.replace("example.com", &group));
         let files = [
-            ("plumbline.yaml", "helm: {release_name: web, namespace: shop}\n"),
+            ("plumbline.yaml", "helm: {release_name: web}\n"),
             ("Chart.yaml", "apiVersion: v2\nname: web\nversion: 1.0.0\n"),
-            ("crds/widgets.yaml", WIDGETS),
-            ("templates/widget.yaml", WIDGET),
+            ("crds/widgets.yaml", definition.as_str()),
+            ("templates/widget.yaml", widget.as_str()),
         ];
-        let shop = HelmWorld::with(helm, &files).await;
+        let shop = HelmWorld::with(helm, &files);
         let planned = shop.plan().await;
         let plan = Plan::of(&planned);
         assert_eq!(plan.summary.add, 2, "{}", plan.text);
         assert!(plan.text.contains("spec.knows: true"), "{}", plan.text);
-        let applied = shop.apply(&planned).await;
-        assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
+        shop.applied(&planned).await;
         assert!(!has_changes(Some(&Plan::of(&shop.plan().await).summary)));
     }
 }
@@ -186,7 +179,7 @@ async fn a_chart_that_brings_its_own_kinds_is_planned_before_the_cluster_knows_t
 #[tokio::test]
 async fn a_missing_kubeconfig_plugin_fails_the_run_with_its_name() {
     let Some(helm) = one_helm() else { return };
-    let mut stage = HelmWorld::start(helm).await;
+    let mut stage = HelmWorld::start(helm);
     stage.world.bundle.cluster.as_mut().unwrap().kubeconfig =
         r#"{"users": [{"name": "u", "user": {"exec": {"command": "absent-auth-plugin"}}}]}"#.into();
     let error = stage.refused().await;
@@ -206,7 +199,7 @@ async fn helm_is_downloaded_in_its_vendors_layout() {
     let sum = format!("{}  {name}\n", Sha256Digest::of(&archive));
     let url = mirror([(format!("{name}.sha256sum"), sum.into_bytes()), (name, archive)].into()).await;
 
-    let mut stage = HelmWorld::start(helm).await;
+    let mut stage = HelmWorld::start(helm);
     stage.world.bundle.tool.version = Some("3.96.0".into());
     stage.world.environment.push(("PLUMBLINE_HELM_MIRROR".into(), url));
     let log = stage.world.run().await.fake.all_logs();

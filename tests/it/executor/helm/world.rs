@@ -1,4 +1,4 @@
-//! A repository with a chart, a cluster, and one `helm`.
+//! A repository with a chart, a namespace in a cluster, and one `helm`.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -6,10 +6,10 @@ use std::process::{Command, Output};
 use plumbline_core::delivery::runs::{PlanSummary, StepPhase, pipeline};
 use plumbline_core::formats::protocol::{ClusterAccess, RunCommand, RunPhase, StepSpec};
 use plumbline_core::targets::workspaces::WorkspaceKind;
-use plumbline_local_kubernetes::{Options, Server};
 use serde_json::Value;
 
-use crate::executor::world::{Finished, Running, World, open_directory};
+use crate::executor::world::{Finished, Running, World};
+use crate::kubernetes::{Cluster, unique};
 
 /// A chart whose Deployment is ready with these images alone.
 pub(super) const DEPLOYMENT: &str = r#"
@@ -32,7 +32,6 @@ stringData: {password: {{ .Values.password | quote }}}
 "#;
 pub(super) const SETTINGS: &str = "helm:
   release_name: web
-  namespace: shop
   chart: chart
   values: [prod.yaml]
   timeout: 60s
@@ -41,9 +40,10 @@ pub(super) const SETTINGS: &str = "helm:
 /// What the tests of one `helm` share.
 pub(super) struct HelmWorld {
     pub(super) world: World,
-    pub(super) cluster: Server,
+    /// The cluster's default namespace for this test. It does not exist at first.
+    pub(super) namespace: String,
+    kubeconfig: PathBuf,
     helm: PathBuf,
-    _state: tempfile::TempDir,
 }
 
 /// Selects the Helm major versions under test, separated by commas. Default: 3.
@@ -76,7 +76,7 @@ pub(crate) fn kubectl() -> PathBuf {
 
 impl HelmWorld {
     /// A chart with a Deployment and a Secret.
-    pub(super) async fn start(helm: PathBuf) -> Self {
+    pub(super) fn start(helm: PathBuf) -> Self {
         Self::with(
             helm,
             &[
@@ -88,24 +88,27 @@ impl HelmWorld {
                 ("chart/templates/secret.yaml", SECRET),
             ],
         )
-        .await
     }
 
-    pub(super) async fn with(helm: PathBuf, files: &[(&str, &str)]) -> Self {
-        let state = open_directory();
-        let cluster = Server::start(&Options::new(state.path().join("cluster"))).await.unwrap();
+    pub(super) fn with(helm: PathBuf, files: &[(&str, &str)]) -> Self {
+        Self::on(Cluster::shared().kubeconfig(), helm, files)
+    }
+
+    /// For a cluster other than the shared one.
+    pub(super) fn on(kubeconfig: &Path, helm: PathBuf, files: &[(&str, &str)]) -> Self {
+        let namespace = unique("shop");
         let mut world = World::with(files);
         world.bundle.kind = WorkspaceKind::Helm;
         world.bundle.steps = steps(StepPhase::Plan);
         world.bundle.cluster = Some(ClusterAccess {
-            kubeconfig: std::fs::read_to_string(cluster.kubeconfig()).unwrap(),
-            default_namespace: "default".into(),
+            kubeconfig: std::fs::read_to_string(kubeconfig).unwrap(),
+            default_namespace: namespace.clone(),
             eks: None,
         });
         world.environment.push(("PLUMBLINE_TOOL_DIRS".into(), tool_dirs(&helm)));
         // There may be a newer one on the PATH.
         world.bundle.tool.version = Some(version(&helm));
-        Self { world, cluster, helm, _state: state }
+        Self { world, namespace, kubeconfig: kubeconfig.to_owned(), helm }
     }
 
     /// Plans, and expects that it works.
@@ -119,7 +122,7 @@ impl HelmWorld {
     pub(super) async fn refused(&self) -> String {
         let planned = self.world.run().await;
         let told = planned.fake.told();
-        assert!(told.plan_done.is_none());
+        assert!(told.plan_done.is_none(), "the plan succeeded");
         told.failed.clone().expect("a report").error
     }
 
@@ -134,29 +137,59 @@ impl HelmWorld {
         self.start_apply(planned).finish().await
     }
 
-    /// Plans and applies, and expects that both work.
-    pub(super) async fn install(&self) -> Finished {
-        let applied = self.apply(&self.plan().await).await;
-        assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
+    /// Applies, and expects that it works.
+    pub(super) async fn applied(&self, planned: &Finished) -> Finished {
+        let applied = self.apply(planned).await;
+        let is_done = applied.fake.told().apply_done;
+        assert!(is_done, "{}", applied.fake.all_logs());
         applied
+    }
+
+    /// Installs the chart of [`Self::start`] with plain `helm`, which is cheaper than a plan and an apply.
+    pub(super) fn install(&self) {
+        self.helm_ok(&["install", "web", "chart", "--values=prod.yaml", "--create-namespace"]);
     }
 
     pub(super) fn destroy(&mut self) {
         self.world.bundle.command = RunCommand::Destroy;
     }
 
-    /// A `helm` of somebody who works past us.
+    pub(super) fn is_helm_3(&self) -> bool {
+        self.world.bundle.tool.version.as_ref().is_some_and(|version| version.starts_with("v3."))
+    }
+
+    /// Runs `helm` in the namespace, outside of any run.
     pub(super) fn helm(&self, args: &[&str]) -> Output {
-        let mut command = Command::new(&self.helm);
-        command.args(args).arg("--namespace=shop").current_dir(self.world.repo());
-        command.env("KUBECONFIG", self.cluster.kubeconfig()).output().unwrap()
+        self.client(&self.helm, args)
+    }
+
+    /// The same, and expects that it works.
+    pub(super) fn helm_ok(&self, args: &[&str]) {
+        let output = self.helm(args);
+        assert!(output.status.success(), "helm {args:?}: {}", String::from_utf8_lossy(&output.stderr));
+    }
+
+    /// Runs `kubectl` in the namespace, expects that it works, and returns its output.
+    pub(super) fn kubectl(&self, args: &[&str]) -> Vec<u8> {
+        let output = self.client(&kubectl(), args);
+        assert!(output.status.success(), "kubectl {args:?}: {}", String::from_utf8_lossy(&output.stderr));
+        output.stdout
+    }
+
+    /// Edits an object with a JSON merge patch.
+    pub(super) fn patch(&self, kind: &str, name: &str, patch: &Value) {
+        self.kubectl(&["patch", kind, name, "--type=merge", "--patch", &patch.to_string()]);
     }
 
     /// An object; null if it is not there.
     pub(super) fn object(&self, kind: &str, name: &str) -> Value {
-        let args = ["get", kind, name, "--namespace=shop", "--output=json", "--ignore-not-found"];
-        let output = Command::new(kubectl()).args(args).env("KUBECONFIG", self.cluster.kubeconfig()).output();
-        serde_json::from_slice(&output.unwrap().stdout).unwrap_or_default()
+        let output = self.kubectl(&["get", kind, name, "--output=json", "--ignore-not-found"]);
+        serde_json::from_slice(&output).unwrap_or_default()
+    }
+
+    /// How plans and errors refer to an object of the namespace.
+    pub(super) fn address(&self, kind: &str, name: &str) -> String {
+        format!("{kind} {}/{name}", self.namespace)
     }
 
     pub(super) fn image(&self) -> Value {
@@ -168,6 +201,13 @@ impl HelmWorld {
         let history = self.helm(&["history", "web", "--output=json"]).stdout;
         let history: Vec<Value> = serde_json::from_slice(&history).unwrap_or_default();
         history.iter().map(|revision| revision["status"].as_str().unwrap().to_owned()).collect()
+    }
+
+    fn client(&self, program: &Path, args: &[&str]) -> Output {
+        let mut command = Command::new(program);
+        command.args(args).args(["--namespace", &self.namespace]).current_dir(self.world.repo());
+        command.env("KUBECONFIG", &self.kubeconfig).env("KUBECACHEDIR", self.world.scratch("kube-cache"));
+        command.output().unwrap()
     }
 }
 
@@ -205,5 +245,18 @@ impl Plan {
             text: String::from_utf8(told.artifacts["plan_text"].to_vec()).unwrap(),
             summary: told.plan_done.as_ref().unwrap().summary.clone().expect("it can be counted"),
         }
+    }
+
+    /// Asserts the numbers of objects to create, change and delete.
+    #[track_caller]
+    pub(super) fn assert_counts(&self, counts: [u32; 3]) {
+        assert_eq!([self.summary.add, self.summary.change, self.summary.destroy], counts, "{}", self.text);
+    }
+
+    /// Asserts that one line of the text contains all parts.
+    #[track_caller]
+    pub(super) fn assert_line(&self, parts: &[&str]) {
+        let is_shown = self.text.lines().any(|line| parts.iter().all(|part| line.contains(part)));
+        assert!(is_shown, "no line has {parts:?}:\n{}", self.text);
     }
 }

@@ -1,0 +1,52 @@
+//! Differences that must not make a workspace drifted.
+
+use plumbline_core::formats::plans::{DriftType, PlanDrift};
+use plumbline_core::formats::protocol::RunCommand;
+use serde_json::json;
+
+use crate::executor::helm::world::{HelmWorld, Plan, helms};
+
+async fn check_drift(shop: &mut HelmWorld) -> (Plan, PlanDrift) {
+    shop.world.bundle.command = RunCommand::Drift;
+    let checked = shop.plan().await;
+    let drift = checked.fake.told().plan_done.clone().and_then(|done| done.drift);
+    (Plan::of(&checked), drift.expect("a drift check reports its findings"))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_older_api_version_fields_that_the_server_fills_and_a_port_for_two_protocols_are_no_drift() {
+    for helm in helms() {
+        let mut shop = HelmWorld::of_cases(helm, &["older-api-version", "empty-then-filled", "tcp-and-udp"]);
+        shop.install_case();
+        let role = format!("clusterrole/{}", shop.namespace);
+        shop.kubectl(&["wait", &role, "--for=jsonpath={.rules[0].verbs[0]}", "--timeout=60s"]);
+        // As the autoscaler would. `autoscaling/v1` returns conditions in an annotation.
+        let status = json!({ "status": { "conditions": [{ "type": "AbleToScale", "status": "True" }] } });
+        shop.kubectl(&["patch", "hpa/web", "--subresource=status", "--patch", &status.to_string()]);
+
+        let (plan, drift) = check_drift(&mut shop).await;
+
+        assert!(!drift.has_drift() && !plan.summary.has_changes(), "{drift:?}\n{}", plan.text);
+        assert!(!plan.text.contains("outside of Helm"), "{}", plan.text);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_generated_password_and_a_manually_added_field_are_shown_and_tolerated() {
+    for helm in helms() {
+        let mut shop = HelmWorld::of_cases(helm, &["made-up-password", "added-by-hand"]);
+        shop.install_case();
+        shop.kubectl(&["set", "env", "deployment/web", "DEBUG=1"]);
+
+        let (plan, drift) = check_drift(&mut shop).await;
+
+        let (deployment, secret) = (shop.address("Deployment", "web"), shop.address("Secret", "login"));
+        plan.assert_line(&["data.password", "\"(generated on every render)\""]);
+        plan.assert_line(&[&deployment, "was changed outside of Helm"]);
+        plan.assert_line(&["DEBUG"]);
+        let mut findings: Vec<_> =
+            drift.findings.into_iter().map(|finding| (finding.address, finding.drift_type)).collect();
+        findings.sort();
+        assert_eq!(findings, [(deployment, DriftType::Tolerated), (secret, DriftType::Tolerated)]);
+    }
+}
