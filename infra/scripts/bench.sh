@@ -21,7 +21,7 @@ if [ "$*" = git ]; then
 elif [ "$*" = inventory ]; then
   binaries=(--bin=executor-task --bin=plumbline-{emulator,worker})
   use_tool terraform
-elif [ "$*" = console ]; then
+elif [ "$*" = console ] || [ "$*" = helm ]; then
   binaries=("${PROGRAMS[@]/#/--bin=}")
 elif [ "$*" = scan ]; then
   binaries=(--bins)
@@ -47,7 +47,7 @@ embed_console
 cargo build --release "${binaries[@]}" --bench budgets "${packages[@]}"
 release=${BIN%/*}/release
 status=0
-[ "$*" = console ] || "$release/plumbline-emulator" with-postgres --fsync on -- \
+[ "$*" = console ] || [ "$*" = helm ] || "$release/plumbline-emulator" with-postgres --fsync on -- \
   cargo bench -q "${packages[@]}" --bench budgets -- "$@" || status=$?
 
 # `write_section HEADING TEXT` replaces a section of the document with the part of the text from its heading on.
@@ -64,6 +64,12 @@ if [ $# -eq 0 ] || [[ " $* " == *" console "* ]]; then
   output=$(PLUMBLINE_BIN=$release infra/scripts/ui.sh bench) || status=1
   say "$output"
   [ $# -gt 0 ] || write_section "Web console" "$output"
+fi
+
+if [ $# -eq 0 ] || [[ " $* " == *" helm "* ]]; then
+  output=$(infra/scripts/kubernetes.sh infra/scripts/bench_helm.py "$release") || status=1
+  say "$output"
+  [ $# -gt 0 ] || write_section "Helm plans" "$output"
 fi
 
 if [ $# -eq 0 ] || [[ " $* " == *" lambda "* ]]; then
