@@ -5,12 +5,38 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import type { Page } from "@playwright/test";
-import { apiAs, expect, orderInstance, signIn, test as base } from "./harness";
+import { apiAs, expect, orderInstance, type Schemas, signIn, test as base } from "./harness";
 import { inspect } from "./inspect";
 import { MARKUP, button } from "./page";
 
 const openTab = (page: Page, name: string) => page.getByRole("tab", { name, exact: true }).click();
 const lastEvent = (page: Page) => page.getByRole("table", { name: "Events" }).getByRole("row").nth(1);
+
+/** Edits the API's responses, for conditions that the example charts cannot produce. */
+function editResponses<Body>(page: Page, url: string | RegExp, edit: (body: Body) => Body) {
+  return page.route(url, async (route) => {
+    if (route.request().method() !== "GET") return route.fallback();
+    const response = await route.fetch();
+    await route.fulfill(response.ok() ? { json: edit((await response.json()) as Body) } : { response });
+  });
+}
+
+const DOWN = {
+  health: "down",
+  health_reason: `StatefulSet cache has 0 of 1 ready replicas ${MARKUP}`,
+  health_checked_at: new Date().toISOString(),
+} as const;
+
+const VOLUME: Schemas["RetainedVolume"] = {
+  instance_id: "0198c0de-0000-7000-8000-00000a1b2c3d",
+  service_type: "cache",
+  cluster: "local",
+  namespace: "services-default-cache-0a1b2c3d",
+  claim: "data-default-cache-0a1b2c3d-0",
+  storage: "10Gi",
+  retained_at: new Date().toISOString(),
+};
+const DELETE_VOLUME = `kubectl delete pvc ${VOLUME.claim} --namespace ${VOLUME.namespace}`;
 
 const TEMPLATE = `apiVersion: v1
 kind: Secret
@@ -61,6 +87,7 @@ const catalogWith = (chartsUrl: string, version: string) => `services:
       cluster: local
     sizes:
       small: { description: For development }
+    volumes: delete
     inputs:
       type: object
       additionalProperties: false
@@ -81,6 +108,7 @@ test("an operator orders, extends, resizes and deletes an instance", async ({ pa
   await inspect(page, "services-instances-empty", { filled: false });
   await page.getByRole("link", { name: "Browse the catalog" }).click();
   await expect(button(page, "Order web")).toBeVisible();
+  await expect(page.getByRole("region", { name: "web" })).toContainText("Retained after deletion");
   await inspect(page, "services-catalog");
 
   await button(page, "Order bucket").click();
@@ -104,6 +132,8 @@ test("an operator orders, extends, resizes and deletes an instance", async ({ pa
   const name = await page.locator("h1").innerText();
 
   const details = page.getByRole("region", { name: "Details" });
+  await expect(details).toContainText(`services-${name}`);
+  await expect(button(page, "Retry")).toHaveCount(0);
   await button(page, "Change expiry").click();
   await page.getByLabel("Time to live").fill("20d12h");
   await button(page, "Save").click();
@@ -116,13 +146,22 @@ test("an operator orders, extends, resizes and deletes an instance", async ({ pa
   await expect(details).toContainText("large");
 
   await button(page, "Delete").click();
+  await expect(page.getByRole("dialog")).toContainText("Its volumes are retained");
   await page.getByLabel(`Type “${name}” to confirm`).fill(name);
   await button(page, "Delete instance").click();
   await expect(lastEvent(page)).toContainText("Deleted");
   await page.getByRole("link", { name: "Instances", exact: true }).click();
   await expect(page.getByText("No instances")).toBeVisible();
   await page.getByLabel("Status").selectOption("Deleted");
-  await expect(page.getByRole("link", { name })).toBeVisible();
+  await editResponses<Schemas["InstanceDetail"]>(page, "**/api/v1/instances/*", (instance) => ({
+    ...instance,
+    retained_volumes: [VOLUME],
+  }));
+  await page.getByRole("link", { name }).click();
+  await expect(page.getByRole("heading", { name })).toBeVisible();
+  await page.reload();
+  await expect(page.getByRole("table", { name: "Retained volumes" })).toContainText(DELETE_VOLUME);
+  await page.unrouteAll({ behavior: "ignoreErrors" });
 });
 
 test("a viewer reads an instance and its runs, and can change nothing", async ({ page, seeded }) => {
@@ -194,6 +233,7 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
     await expect(page.getByText("Version 1 was applied while you were editing")).toBeVisible();
     await button(page, "Apply as version 2").click();
     await expect(page.getByRole("region", { name: "cache" })).toContainText(MARKUP);
+    await expect(page.getByRole("region", { name: "cache" })).toContainText("Deleted with the instance");
   });
 
   await test.step("order it and reveal its output", async () => {
@@ -235,6 +275,14 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
     await rollout.getByRole("link", { name: "cache" }).click();
     await expect(page.getByText("Upgrade failed")).toBeVisible();
     await inspect(page, "services-instances");
+    await page
+      .getByRole("row", { name: /Upgrade failed/ })
+      .getByRole("link")
+      .click();
+    await button(page, "Retry").click();
+    await expect(page.getByRole("dialog")).toContainText("The rollout is halted, so this installs the last");
+    await button(page, "Cancel").click();
+    await page.goto(`${own.url}/u/default/services`);
   });
 
   await test.step("preview a fix, resume and retry the failed order", async () => {
@@ -256,6 +304,38 @@ test("a broken version halts a rollout until the catalog is fixed", async ({
     await inspect(page, "services-instance-failed");
     await button(page, "Retry").click();
     await expect(lastEvent(page)).toContainText("Installed and ready");
+  });
+
+  await test.step("find down instances and retained volumes", async () => {
+    await editResponses<Schemas["Fleet"]>(page, "**/api/v1/fleet", (fleet) => ({
+      ...fleet,
+      services: fleet.services.map((service) => ({ ...service, down: 3 })),
+      retained_volumes: [VOLUME],
+    }));
+    await editResponses<Schemas["Page_Instance"]>(page, /\/api\/v1\/instances(\?|$)/, (list) => ({
+      ...list,
+      items: list.items.map((instance) => ({ ...instance, ...DOWN })),
+    }));
+    await editResponses<Schemas["InstanceDetail"]>(page, "**/api/v1/instances/*", (instance) => ({
+      ...instance,
+      ...DOWN,
+    }));
+    await page.goto(`${own.url}/u/default/services?tab=fleet`);
+    await expect(rollout).toContainText("3 down");
+    await expect(page.getByRole("table", { name: "Down instances" })).toContainText(DOWN.health_reason);
+    await expect(page.getByRole("table", { name: "Retained volumes" })).toContainText(DELETE_VOLUME);
+    await inspect(page, "services-fleet-down");
+
+    await page.getByRole("link", { name: "All instances" }).click();
+    const instance = page.getByRole("table", { name: "Instances", exact: true }).getByRole("row").nth(1);
+    await expect(instance).toContainText(`Down${DOWN.health_reason}Checked`);
+    await instance.getByRole("link").click();
+    await expect(page.getByText("The instance is down")).toBeVisible();
+    await expect(page.getByText(DOWN.health_reason)).toBeVisible();
+    await expect(button(page, "Retry")).toBeVisible();
+    await button(page, "Delete").click();
+    await expect(page.getByRole("dialog")).toContainText("Its volumes and all data on them are deleted");
+    await page.unrouteAll({ behavior: "ignoreErrors" });
   });
 
   await test.step("read the preview and the history", async () => {

@@ -95,6 +95,11 @@ function Offer({ service: { name, definition, rollout } }: { service: Schema<"Se
             typeof quota === "number" ? `${count(quota, "instance")} per business unit` : "Unlimited",
           ],
           ["Upgrades", windowText(definition)],
+          [
+            "Volumes",
+            definition.helm &&
+              (definition.volumes === "delete" ? "Deleted with the instance" : "Retained after deletion"),
+          ],
         ]}
       />
       <div className="row spread">

@@ -26,6 +26,12 @@ const EVENTS: Record<string, Look> = {
   attempt_failed: ["Attempt failed", "warning"],
   release_missing: ["Release missing", "warning"],
   awaiting_approval: ["Awaiting approval", "warning", "clock"],
+  outputs_changed: ["Outputs changed", "warning"],
+  down: ["Down", "danger"],
+  recovered: ["Recovered", "good"],
+  expiring: ["Expires soon", "warning", "clock"],
+  volumes_retained: ["Volumes retained", "info"],
+  volumes_deleted: ["Volumes deleted", "neutral", "dash"],
   given_up: ["Failed", "danger"],
   deleted: ["Deleted", "neutral", "dash"],
 };

@@ -6,26 +6,44 @@ import { Checkbox } from "@/components/Fields";
 import { Time } from "@/components/Time";
 import { type Service, versionOf } from "./catalog";
 import { SizeField, TtlField } from "./fields";
+import { isDown } from "./statuses";
 
 interface Props {
   instance: Schema<"Instance">;
   service?: Service;
 }
 
-export function InstanceActions({ instance, service }: Props): ReactNode {
+export function InstanceActions({
+  instance,
+  view,
+}: {
+  instance: Schema<"Instance">;
+  view?: Schema<"ServiceView">;
+}): ReactNode {
   const api = useApi();
+  const service = view?.definition;
   const { id, status, release_name } = instance;
   if (status === "deleting" || status === "deleted") return null;
   const canResize =
     status === "ready" && service && Object.keys(service.sizes).some((size) => size !== instance.size);
+  const canReinstall = status === "ready" && (isDown(instance) || Boolean(instance.error));
+  const retry = () => api.post("/api/v1/instances/{id}/retry", { path: { id } });
   return (
     <>
-      {status === "failed" && (
-        <ActionButton
-          variant="primary"
-          label="Retry"
-          onAction={() => api.post("/api/v1/instances/{id}/retry", { path: { id } })}
-        />
+      {status === "failed" && <ActionButton variant="primary" label="Retry" onAction={retry} />}
+      {canReinstall && (
+        <DialogButton label="Retry" variant="primary">
+          {(close) => (
+            <FormDialog
+              title={`Retry ${release_name}`}
+              submit="Reinstall instance"
+              onSubmit={retry}
+              onClose={close}
+            >
+              <p>{retryEffect(view)} It starts immediately, even outside the maintenance window.</p>
+            </FormDialog>
+          )}
+        </DialogButton>
       )}
       <DialogButton label="Change expiry">
         {(close) => <ExpiryDialog {...{ instance, service }} onClose={close} />}
@@ -45,7 +63,8 @@ export function InstanceActions({ instance, service }: Props): ReactNode {
             onSubmit={() => api.delete("/api/v1/instances/{id}", { path: { id } })}
             onClose={close}
           >
-            <p>This deletes the instance and all of its data. It cannot be undone.</p>
+            <p>This deletes the instance and cannot be undone.</p>
+            <p>{dataOnDeletion({ instance, service })}</p>
           </FormDialog>
         )}
       </DialogButton>
@@ -53,11 +72,25 @@ export function InstanceActions({ instance, service }: Props): ReactNode {
   );
 }
 
-function ExpiryDialog({
-  instance: { id, expires_at },
-  service,
-  onClose,
-}: Props & { onClose(): void }): ReactNode {
+function retryEffect(view: Schema<"ServiceView"> | undefined): string {
+  if (!view) return "This installs the instance again.";
+  const { state } = view.rollout;
+  return state === "rolling"
+    ? `This installs the catalog's current definition, version ${versionOf(view.definition)}.`
+    : `The rollout is ${state}, so this installs the last definition with which the instance was healthy.`;
+}
+
+function dataOnDeletion({ instance, service }: Props): string {
+  // Only a Helm release has a namespace and a volume policy.
+  if (!instance.namespace) return "All of its data is deleted.";
+  if (!service) return "Its volumes are retained or deleted according to the service's volume policy.";
+  return service.volumes === "delete"
+    ? "Its volumes and all data on them are deleted."
+    : "Its volumes are retained in the cluster, and listed on this page until you delete them with kubectl.";
+}
+
+function ExpiryDialog({ instance, service, onClose }: Props & { onClose(): void }): ReactNode {
+  const { id, expires_at } = instance;
   const api = useApi();
   const [isForever, setForever] = useState(false);
   return (
@@ -74,8 +107,9 @@ function ExpiryDialog({
     >
       {expires_at ? (
         <p>
-          The instance and its data will be deleted on <Time at={expires_at} exact />. A new time to live
-          replaces the remaining time; it is not added to it.
+          The instance will be deleted on <Time at={expires_at} exact />.{" "}
+          {dataOnDeletion({ instance, service })} A new time to live replaces the remaining time; it is not
+          added to it.
         </p>
       ) : (
         <p>The instance does not expire.</p>

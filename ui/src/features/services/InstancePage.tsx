@@ -11,19 +11,23 @@ import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
 import { Value } from "@/components/Value";
 import { UserName } from "@/features/users/UserName";
+import { words } from "@/text/format";
 import { findService, useCatalog, versionOf, windowText } from "./catalog";
 import { Connection } from "./Connection";
 import { Events, WithRunLinks } from "./Events";
 import { leavesOf } from "./inputs";
 import { InstanceActions } from "./InstanceActions";
+import { RetainedVolumes } from "./RetainedVolumes";
 import styles from "./services.module.css";
-import { INSTANCE_STATUSES, InstanceVersion, isChanging, LookStatus } from "./statuses";
+import { DownReason, InstanceStatus, InstanceVersion, isChanging, isDown } from "./statuses";
 
 type Instance = Schema<"InstanceDetail">;
 type Props = { instance: Instance; service?: Schema<"ServiceView"> };
 
 /** An instance stays `ready` during an upgrade, so only its last event shows whether work is in progress. */
 const FINAL_EVENTS = ["ready", "verified", "given_up", "deleted"];
+/** Events that neither start nor end work. */
+const PASSIVE_EVENTS = ["down", "recovered", "expiring", "outputs_changed"];
 
 export default function InstancePage(): ReactNode {
   const unit = useUnit();
@@ -38,16 +42,20 @@ export default function InstancePage(): ReactNode {
         ["Services", unit.path("services")],
         ["Instances", unit.path("services", { tab: "instances" })],
       ]}
-      status={instance && <LookStatus look={INSTANCE_STATUSES[instance.status]} />}
+      status={instance && <InstanceStatus instance={instance} />}
       description={service?.definition.description}
       actions={
-        instance &&
-        unit.can("order_instances") && <InstanceActions instance={instance} service={service?.definition} />
+        instance && unit.can("order_instances") && <InstanceActions instance={instance} view={service} />
       }
     >
       <Await query={query}>
         {(instance) => (
           <>
+            {isDown(instance) && (
+              <Notice tone="danger" title="The instance is down">
+                <DownReason instance={instance} />
+              </Notice>
+            )}
             <Problem instance={instance} />
             {catalog && <UpgradeNotice {...{ instance, service }} />}
             <div className={styles.columns}>
@@ -66,6 +74,7 @@ export default function InstancePage(): ReactNode {
                 )}
               </div>
             </div>
+            <RetainedVolumes volumes={instance.retained_volumes} />
             <Events instance={instance} />
           </>
         )}
@@ -76,7 +85,8 @@ export default function InstancePage(): ReactNode {
 
 function poll(instance: Instance | undefined): number | false {
   if (!instance || instance.status === "deleted") return false;
-  const isSettled = !isChanging(instance) && FINAL_EVENTS.includes(instance.events[0]?.kind ?? "ready");
+  const last = instance.events.find(({ kind }) => !PASSIVE_EVENTS.includes(kind));
+  const isSettled = !isChanging(instance) && FINAL_EVENTS.includes(last?.kind ?? "ready");
   return isSettled ? POLL_LIST_MS : POLL_ACTIVE_MS;
 }
 
@@ -122,6 +132,14 @@ function Details({ instance, service }: Props): ReactNode {
             ),
           ],
           ["Size", instance.size],
+          [
+            "Health",
+            instance.status === "ready" && instance.health !== "unknown" && (
+              <>
+                {words(instance.health)}, checked <Time at={instance.health_checked_at} />
+              </>
+            ),
+          ],
           ["Version", instance.chart_version && <InstanceVersion instance={instance} />],
           ["Catalog version", instance.is_behind && service && <code>{versionOf(service.definition)}</code>],
           ["Upgrades", isLive && service && windowText(service.definition)],

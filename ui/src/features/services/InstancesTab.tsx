@@ -10,7 +10,14 @@ import { Link } from "@/components/Link";
 import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
 import { sizesOf, useCatalog } from "./catalog";
-import { INSTANCE_STATUSES, InstanceVersion, isChanging, LookStatus } from "./statuses";
+import {
+  DownReason,
+  INSTANCE_STATUSES,
+  InstanceStatus,
+  InstanceVersion,
+  isChanging,
+  isDown,
+} from "./statuses";
 
 const STATUS_OPTIONS = Object.entries(INSTANCE_STATUSES).map(([status, [label]]) => [status, label] as const);
 
@@ -78,7 +85,15 @@ function InstancesTable({
         },
         { header: "Service", secondary: true, cell: (row) => row.service_type },
         { header: "Size", secondary: true, cell: (row) => row.size },
-        { header: "Status", cell: (row) => <LookStatus look={INSTANCE_STATUSES[row.status]} /> },
+        {
+          header: "Status",
+          cell: (row) => (
+            <>
+              <InstanceStatus instance={row} />
+              {isDown(row) && <DownReason instance={row} />}
+            </>
+          ),
+        },
         { header: "Version", cell: (row) => <InstanceVersion instance={row} /> },
         { header: "Ordered", secondary: true, cell: (row) => <Time at={row.created_at} /> },
         {

@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import type { Schema } from "@/api/types";
 import type { IconName } from "@/components/Icon";
 import { Status, type Tone } from "@/components/Status";
-import { None } from "@/components/Time";
+import { None, Time } from "@/components/Time";
 
 export type Look = [label: string, tone: Tone, icon?: IconName];
 
@@ -17,6 +17,27 @@ export const INSTANCE_STATUSES: Record<Schema<"InstanceStatus">, Look> = {
 
 export function LookStatus({ look: [label, tone, icon] }: { look: Look }): ReactNode {
   return <Status {...{ tone, icon }}>{label}</Status>;
+}
+
+/** A down instance keeps the status `ready`. */
+export function isDown({ status, health }: Schema<"Instance">): boolean {
+  return status === "ready" && health === "down";
+}
+
+export function InstanceStatus({ instance }: { instance: Schema<"Instance"> }): ReactNode {
+  return <LookStatus look={isDown(instance) ? ["Down", "danger"] : INSTANCE_STATUSES[instance.status]} />;
+}
+
+/** Why an instance is down, and when that was checked. */
+export function DownReason({ instance }: { instance: Schema<"Instance"> }): ReactNode {
+  return (
+    <>
+      <p className="prose">{instance.health_reason}</p>
+      <p className="muted small">
+        Checked <Time at={instance.health_checked_at} />
+      </p>
+    </>
+  );
 }
 
 export function isChanging({ status }: Schema<"Instance">): boolean {
