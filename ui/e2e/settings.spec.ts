@@ -171,6 +171,7 @@ test("a webhook is set up and tested, and a failed delivery is replayed", async 
   await submit(page, "Save");
   await expect(webhook).toContainText("••••••••1234");
   await expect(webhook).not.toContainText("Applied");
+  await expect(webhook).toContainText("Instance failed or down");
   await webhook.getByRole("button", { name: "Test" }).click();
   await expect(dialog(page)).toContainText("Test passed");
   await submit(page, "Done");

@@ -73,6 +73,10 @@ const EVENTS = {
     ["applied", "Applied"],
     ["cancelled", "Cancelled"],
     ["drifted", "Drifted"],
+    ["instance_ready", "Instance ready"],
+    ["instance_failed", "Instance failed or down"],
+    ["instance_expiring", "Instance about to expire"],
+    ["rollout_halted", "Rollout halted"],
   ],
 } as const;
 
@@ -155,7 +159,7 @@ export const INTEGRATIONS: {
   },
   slack: {
     title: "Slack",
-    description: "Posts run events to a channel, with a bot or an incoming webhook.",
+    description: "Posts run and service events to a channel, with a bot or an incoming webhook.",
     state: (view) =>
       configured(
         (view.bot_token.configured && view.channel_id) || view.webhook_url.configured,
@@ -183,7 +187,7 @@ export const INTEGRATIONS: {
   },
   teams: {
     title: "Microsoft Teams",
-    description: "Posts run events to a channel through a Teams workflow.",
+    description: "Posts run and service events to a channel through a Teams workflow.",
     state: (view) => configured(view.webhook_url.configured),
     tested: "Teams accepted the test message.",
     fields: [
@@ -199,7 +203,7 @@ export const INTEGRATIONS: {
   },
   smtp: {
     title: "Email",
-    description: "Sends run events through your SMTP server.",
+    description: "Sends run and service events through your SMTP server.",
     state: ({ host, from, to }) => configured(host && from && to, host ?? from ?? to),
     tested: "The mail server accepted the test message.",
     fields: [
@@ -225,7 +229,7 @@ export const INTEGRATIONS: {
   },
   notification: {
     title: "Notification webhook",
-    description: "Sends run events to your own endpoint as JSON POST requests.",
+    description: "Sends run and service events to your own endpoint as JSON POST requests.",
     state: (view) => configured(view.webhook_url.configured, view.secret.configured),
     tested: "The endpoint accepted the test event.",
     fields: [

@@ -15,6 +15,7 @@ import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
 import { Value } from "@/components/Value";
 import { UserName } from "@/features/users/UserName";
+import { useWorkspaceName } from "@/features/workspaces/names";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import styles from "../Settings.module.css";
 import { SUBJECTS, TASK_KINDS } from "./kinds";
@@ -108,6 +109,7 @@ function attemptsOf({ attempts, attempts_max }: Task): string {
 function subjectOf({ kind, subject_id: id }: Task, path: (page: string) => string): ReactNode {
   const { subject } = TASK_KINDS[kind];
   if (!subject) return undefined;
+  if (kind === "notification") return <NotificationSubject id={id} />;
   if (subject === "workspace") return <WorkspaceLink id={id} />;
   const [label, page] = SUBJECTS[subject];
   return (
@@ -115,6 +117,12 @@ function subjectOf({ kind, subject_id: id }: Task, path: (page: string) => strin
       {label} …{id.slice(-6)}
     </Link>
   );
+}
+
+/** Only a notification about a run has a workspace as its subject. */
+function NotificationSubject({ id }: { id: string }): ReactNode {
+  const name = useWorkspaceName(id, true).data;
+  return name ? <WorkspaceLink id={id} name={name} /> : <None />;
 }
 
 /** Replays a dead letter, and opens the new task. */
