@@ -8,7 +8,7 @@ need_git
 
 DEFAULT_CHECKS=(scripts secrets workflows dockerfiles compose chart terraform tflint checkov costs)
 # These predate the Python linters.
-UNLINTED_PYTHON=(infra/scripts/fuzz_fixtures.py infra/scripts/kubernetes_nodes.py tests/fixtures/plans)
+UNLINTED_PYTHON=(infra/scripts/fuzz_fixtures.py tests/fixtures/plans)
 CHART=infra/helm/plumbline
 CHART_VALUES=$CHART/ci/test-values.yaml
 

@@ -289,7 +289,7 @@ impl Api<'_> {
     }
 
     /// Masks a message first, so that no value is cut in half.
-    fn shown(&self, message: &str) -> String {
+    pub(super) fn shown(&self, message: &str) -> String {
         let chars: Vec<char> = self.client.masked_text(message).trim().replace('\n', " ").chars().collect();
         if chars.len() <= 2 * MESSAGE_END_CHARS_MAX {
             return chars.into_iter().collect();

@@ -269,7 +269,7 @@ async fn dry_runs(
                 evidence.facts.push(Fact::warning(key, &format!("not validated by the API server: {why}")));
             }
             Ok(Outcome::Done) => {}
-            Err(error) => rejected.push((key.to_string(), error)),
+            Err(error) => rejected.push((runner.api.shown(&key.to_string()), error)),
         }
     }
     if rejected.is_empty() { Ok(custom_resources) } else { Err(rejection(&rejected)) }

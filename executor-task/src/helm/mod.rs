@@ -12,7 +12,6 @@ mod client;
 mod compare;
 mod dry_run;
 mod effect;
-mod health;
 mod instances;
 mod package;
 mod plan;

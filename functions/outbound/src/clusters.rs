@@ -91,6 +91,15 @@ impl ApiServer {
 
     /// What lies at a path. Everything but an answer is a sentence about the cluster.
     pub(crate) async fn ask(&self, path: &[&str], query: &[(&str, &str)]) -> Result<Answer, Failed> {
+        self.get(path, query, ACCEPTED).await
+    }
+
+    /// Like [`Self::ask`], but a list has whole objects. Never use it for Secrets.
+    pub(crate) async fn ask_in_full(&self, path: &[&str], query: &[(&str, &str)]) -> Result<Answer, Failed> {
+        self.get(path, query, "application/json").await
+    }
+
+    async fn get(&self, path: &[&str], query: &[(&str, &str)], accepted: &str) -> Result<Answer, Failed> {
         let mut url = below(&self.url, path)?;
         if !query.is_empty() {
             url.query_pairs_mut().extend_pairs(query);
@@ -99,7 +108,7 @@ impl ApiServer {
         if let Some(header) = &self.authorization {
             question = question.header("authorization", header.clone());
         }
-        question = question.header("accept", SecretText::from(ACCEPTED.to_owned()));
+        question = question.header("accept", SecretText::from(accepted.to_owned()));
         let answer = self.asker.ask(question).await?;
         match answer.status.as_u16() {
             200 => Ok(answer),

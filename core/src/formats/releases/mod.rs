@@ -12,6 +12,7 @@ mod document;
 mod estimate;
 mod expectation;
 mod generated;
+mod health;
 mod history;
 mod hooks;
 mod lists;
@@ -32,6 +33,7 @@ mod text;
 pub use claims::claims_of;
 pub use commands::{Capabilities, Helm, HelmUnsupported, UpgradeOptions};
 pub use expectation::Expectation;
+pub use health::{down, is_observed, release_of, unready};
 pub use history::{History, HistoryUnreadable, Revision, RevisionStatus};
 pub use manifest::{Manifest, ManifestError};
 pub use model::{

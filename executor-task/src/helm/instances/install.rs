@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use plumbline_core::formats::catalog::VolumePolicy;
 use plumbline_core::formats::protocol::{InstanceDone, Operation, OutputKey};
-use plumbline_core::formats::releases::{History, Patience, unready};
+use plumbline_core::formats::releases::{Action, History, Patience, unready};
 use plumbline_core::provisioning::previews::Shape;
 
 use super::claims::Claims;
@@ -45,6 +46,9 @@ pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<I
             return Ok(unmade(shape));
         }
     }
+    if let Some(why) = deleted_claim(attempt, &compared) {
+        return Ok(refused(why));
+    }
     let claims = Claims::of(attempt, compared.rendered.as_slice());
     if let Some(why) = claims.refusal(&history).await? {
         return Ok(refused(why));
@@ -59,6 +63,14 @@ pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<I
         return Err(explained(error, attempt.patience()));
     }
     Ok(InstanceDone { outputs: outputs(attempt).await?, ..InstanceDone::default() })
+}
+
+/// No person approves the upgrade of an instance, so only the volume policy can allow it to delete a claim.
+fn deleted_claim(attempt: Attempt<'_>, compared: &Compared) -> Option<String> {
+    let mut deleted = compared.plan.changes.iter().filter(|change| change.action == Action::Delete);
+    let claim = deleted.find(|change| change.key.kind == "PersistentVolumeClaim")?;
+    (attempt.order.volumes == VolumePolicy::Retain)
+        .then(|| format!("the upgrade would delete {}, and the service's volume policy is retain", claim.key))
 }
 
 /// Only one attempt runs at a time, so a pending revision was left by an earlier attempt and is rolled back at once.
