@@ -267,6 +267,10 @@ GRANT SELECT (id, business_unit_id) ON clusters TO plumbline_reconciler;
 GRANT SELECT, INSERT, UPDATE ON release_scans TO plumbline_reconciler;
 GRANT SELECT, UPDATE (scanned_at, error) ON release_scans TO plumbline_outbound;
 GRANT SELECT, INSERT, UPDATE, DELETE ON unknown_releases TO plumbline_outbound;
+-- Executors report retained volumes, and cluster scans remove those that are gone.
+GRANT SELECT ON retained_volumes TO plumbline_api, plumbline_reconciler;
+GRANT INSERT ON retained_volumes TO plumbline_callback;
+GRANT SELECT, DELETE ON retained_volumes TO plumbline_outbound;
 -- Whoever claims short tasks orders the runs of modules, and approves those that no rule wants a person for.
 GRANT INSERT ON workspaces, runs, run_steps TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT, INSERT, UPDATE (attempt, is_announced) ON ordered_runs TO plumbline_worker, plumbline_reconciler;

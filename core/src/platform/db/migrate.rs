@@ -77,6 +77,8 @@ migrations! {
     1102 "run_lists";
     1103 "workspace_names";
     1104 "pull_request_runs";
+    1105 "stateful_instances";
+    1106 "instance_health";
 }
 
 const CREATE_TABLE: &str = "

@@ -105,4 +105,6 @@ sealed_columns! {
     { Config "tasks" "payload.plan_sealed", id "id", row "subject_id", value "payload ->> 'plan_sealed'",
       set "payload = jsonb_set(sealed_row.payload, '{plan_sealed}', to_jsonb(fresh.new))",
       bound to "tasks" "payload" }
+    { Instances "instances" "secrets_sealed", id "id", row "id", value "secrets_sealed",
+      set "secrets_sealed = fresh.new", bound to "instances" "secrets_sealed" }
 }
