@@ -22,6 +22,11 @@ pub fn pull_request(public_url: &str, id: impl Display) -> String {
     format!("{}pull-requests/{id}", home(public_url))
 }
 
+/// A service instance's page.
+pub fn instance(public_url: &str, id: impl Display) -> String {
+    format!("{}instances/{id}", home(public_url))
+}
+
 /// The page that accepts an invitation. The token is in the fragment, which browsers do not send to servers.
 pub fn invitation(public_url: &str, token: &str) -> String {
     format!("{}invite#token={token}", home(public_url))

@@ -39,6 +39,14 @@ words! {
         Cancelled => "cancelled",
         /// The real world is not as the state says, and was at the last look.
         Drifted => "drifted",
+        /// A service instance was installed.
+        InstanceReady => "instance_ready",
+        /// An instance is down, or its installation, upgrade or resize failed permanently.
+        InstanceFailed => "instance_failed",
+        /// An instance's TTL is about to expire.
+        InstanceExpiring => "instance_expiring",
+        /// A failed upgrade halted a service's rollout.
+        RolloutHalted => "rollout_halted",
     }
 }
 

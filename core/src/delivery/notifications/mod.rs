@@ -1,4 +1,4 @@
-//! Telling people and programs what became of runs: in Slack and Teams, by mail, and to a webhook of the unit's own.
+//! Notifications about runs, service instances and rollouts: in Slack and Teams, by mail, and to a webhook.
 //!
 //! Invariants: a message is a task that commits with what it tells, one for each channel that the unit has set up, so it
 //! is neither lost nor sent for nothing, and a dead channel keeps no other one waiting. The task holds what happened, with
@@ -20,6 +20,7 @@ mod tests;
 
 pub use crate::formats::notifications::{Channel, Event};
 pub use model::{
-    DriftFacts, DriftedResource, Encryption, Errand, News, Notice, PlannedCounts, RunFacts, WorkspaceFacts,
+    DriftFacts, DriftedResource, Encryption, Errand, InstanceFacts, InstanceFailure, News, Notice,
+    PlannedCounts, RunFacts, ServiceNotice, WorkspaceFacts,
 };
 pub use rules::{encryption_at, wait_after};

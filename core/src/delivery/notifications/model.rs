@@ -1,4 +1,4 @@
-//! What is told about runs, as plain data.
+//! Notifications as plain data.
 
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::{Channel, Event};
 use crate::delivery::runs::{EndReason, RunStatus};
-use crate::formats::ids::{RunId, UserId, WorkspaceId};
+use crate::formats::ids::{InstanceId, RunId, UserId, WorkspaceId};
 use crate::formats::plans::{DriftType, PlanDrift, ResourceDrift};
 use crate::formats::protocol::RunCommand;
 
@@ -152,14 +152,67 @@ impl std::fmt::Display for PlannedCounts {
     }
 }
 
+/// What happened to a service instance or to a service's rollout.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ServiceNotice {
+    /// The same on every channel and at every attempt, so that receivers can deduplicate.
+    pub id: Uuid,
+    /// The event.
+    pub event: Event,
+    /// When it occurred.
+    pub occurred_at: DateTime<Utc>,
+    /// Slug of the business unit that is notified.
+    pub business_unit: String,
+    /// Name of the catalog service.
+    pub service_type: String,
+    /// `None` for a rollout.
+    pub instance: Option<InstanceFacts>,
+}
+
+/// What a notification reports about an instance.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InstanceFacts {
+    /// Instance ID.
+    pub id: InstanceId,
+    /// Release name.
+    pub name: String,
+    /// Size name.
+    pub size: String,
+    /// Endpoint for connecting to the instance.
+    pub endpoint: Option<String>,
+    /// When the TTL expires.
+    pub expires_at: Option<DateTime<Utc>>,
+    /// What failed. Only `instance_failed` has it.
+    pub failure: Option<InstanceFailure>,
+    /// The cause of the failure.
+    pub error: Option<String>,
+}
+
+/// The kind of an `instance_failed` event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum InstanceFailure {
+    /// The installation failed permanently.
+    Provision,
+    /// An upgrade or its health check failed permanently.
+    Upgrade,
+    /// A resize was refused or failed permanently.
+    Resize,
+    /// A workload is not ready.
+    Down,
+}
+
 /// The payload of a task: one message on one channel.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Errand {
     /// Where it goes.
     pub integration: Channel,
-    /// What it tells; without it somebody tries the channel.
+    /// The event of a run. A task without either notice tests the channel.
     #[serde(default)]
     pub notice: Option<Notice>,
+    /// The event of an instance or a rollout.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub service_notice: Option<ServiceNotice>,
 }
 
 /// How a host that takes mail is spoken to.

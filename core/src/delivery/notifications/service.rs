@@ -1,11 +1,12 @@
-//! Announcing what became of a run. What a feature calls that moves runs.
+//! Queues notifications, in the transaction of the change that they report.
 
 use serde_json::json;
+use uuid::Uuid;
 
-use super::model::{DriftFacts, Errand, News, Notice, PlannedCounts, RunFacts};
+use super::model::{DriftFacts, Errand, InstanceFacts, News, Notice, PlannedCounts, RunFacts, ServiceNotice};
 use super::{Channel, Event, rules, store};
 use crate::delivery::runs::Run;
-use crate::formats::ids::IdSource;
+use crate::formats::ids::{BusinessUnitId, IdSource};
 use crate::platform::config;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, NewTask, TaskKind};
@@ -29,6 +30,32 @@ pub(crate) async fn announce_drift(
     enqueue(tx, ids, run, News::Drifted, Some(drift)).await
 }
 
+/// Queues a message about an instance of a service or, without `instance`, about its rollout.
+pub(crate) async fn announce_service(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    unit: BusinessUnitId,
+    event: Event,
+    service_type: &str,
+    instance: Option<InstanceFacts>,
+) -> Result<(), DbError> {
+    let channels = subscribed(tx, unit, event).await?;
+    if channels.is_empty() {
+        return Ok(());
+    }
+    let (occurred_at, business_unit) = store::unit_scene(tx, unit).await?;
+    let instance =
+        instance.map(|facts| InstanceFacts { error: facts.error.as_deref().map(rules::excerpt), ..facts });
+    let (id, service_type): (Uuid, String) = (ids.mint(), service_type.to_owned());
+    let notice = ServiceNotice { id, event, occurred_at, business_unit, service_type, instance };
+    for integration in channels {
+        let errand = Errand { integration, notice: None, service_notice: Some(notice.clone()) };
+        // The subject is not the instance: its tasks delay its upgrades, and are cancelled when it is deleted.
+        tasks::service::enqueue(tx, ids, &task(unit, id, id, &errand)).await?;
+    }
+    Ok(())
+}
+
 async fn enqueue(
     tx: &Tx<'_>,
     ids: IdSource,
@@ -38,25 +65,34 @@ async fn enqueue(
 ) -> Result<(), DbError> {
     let Some(event) = news.event() else { return Ok(()) };
     let unit = run.business_unit_id;
-    let set = config::service::shown_of_unit(tx, unit, &rules::asked_settings()).await?;
-    let wants = |channel: &Channel| {
-        let is_set_up = channel.needs().iter().any(|all| all.iter().all(|setting| set.has(setting)));
-        is_set_up && set.text(channel.events()).is_some_and(|events| rules::is_wanted(&events, event))
-    };
-    let channels: Vec<Channel> = Channel::ALL.iter().copied().filter(wants).collect();
+    let channels = subscribed(tx, unit, event).await?;
     if channels.is_empty() {
         return Ok(());
     }
     let notice = Notice { drift, ..describe(tx, ids, run, event, news).await? };
     for integration in channels {
-        let dedupe_key = format!("notification:{}:{}", notice.id, integration.as_str());
+        let errand = Errand { integration, notice: Some(notice.clone()), service_notice: None };
         // Not the run's own: whoever cancels a run withdraws its tasks.
-        let mut task = NewTask::new(TaskKind::Notification, unit, run.workspace_id, dedupe_key);
-        task.payload = json!(Errand { integration, notice: Some(notice.clone()) });
-        task.priority = PRIORITY;
-        tasks::service::enqueue(tx, ids, &task).await?;
+        tasks::service::enqueue(tx, ids, &task(unit, run.workspace_id.0, notice.id, &errand)).await?;
     }
     Ok(())
+}
+
+/// The unit's configured channels that want the event.
+async fn subscribed(tx: &Tx<'_>, unit: BusinessUnitId, event: Event) -> Result<Vec<Channel>, DbError> {
+    let set = config::service::shown_of_unit(tx, unit, &rules::asked_settings()).await?;
+    let wants = |channel: &Channel| {
+        let is_set_up = channel.needs().iter().any(|all| all.iter().all(|setting| set.has(setting)));
+        is_set_up && set.text(channel.events()).is_some_and(|events| rules::is_wanted(&events, event))
+    };
+    Ok(Channel::ALL.iter().copied().filter(wants).collect())
+}
+
+fn task(unit: BusinessUnitId, subject: Uuid, notice_id: Uuid, errand: &Errand) -> NewTask {
+    let dedupe_key = format!("notification:{notice_id}:{}", errand.integration.as_str());
+    let mut task = NewTask::new(TaskKind::Notification, unit, subject, dedupe_key);
+    (task.payload, task.priority) = (json!(errand), PRIORITY);
+    task
 }
 
 async fn describe(

@@ -44,6 +44,17 @@ pub(super) async fn scene(query: &impl Query, run: RunId) -> Result<Scene, DbErr
     })
 }
 
+const UNIT_SCENE: &str = "SELECT plumbline_now(), slug FROM business_units WHERE id = $1";
+
+/// The current time and the unit's slug.
+pub(super) async fn unit_scene(
+    query: &impl Query,
+    unit: BusinessUnitId,
+) -> Result<(DateTime<Utc>, String), DbError> {
+    let row = query.query_one(UNIT_SCENE, &[&unit]).await?;
+    Ok((row.get(0), row.get(1)))
+}
+
 const NAME: &str = "SELECT coalesce(nullif(display_name, ''), email) FROM users WHERE id = $1";
 
 /// What people call somebody; `None` if they are gone.

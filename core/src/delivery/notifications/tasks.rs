@@ -107,6 +107,14 @@ pub async fn open(deps: &Deps, task: &ClaimedTask) -> Result<Result<Delivery, St
 }
 
 async fn say(deps: &Deps, task: &ClaimedTask, errand: &Errand) -> Result<Said, FailedAttempt> {
+    if let Some(notice) = &errand.service_notice {
+        let message = Message::of_service(notice, &deps.public_url);
+        return Ok(Said {
+            id: notice.id,
+            message,
+            for_programs: webhook::render_service(notice, &deps.public_url),
+        });
+    }
     let conn = deps.db.conn().await.map_err(database)?;
     let Some(notice) = &errand.notice else {
         let (id, unit) = (task.lease.task_id.into(), task.business_unit_id);

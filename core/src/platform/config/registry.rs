@@ -15,8 +15,12 @@ const TOKEN: Kind = Kind::Secret(SecretShape::Token { chars_min: 8 });
 const HOOK: Kind = Kind::Secret(SecretShape::HttpsUrl);
 const NOTHING: Fallback = Fallback::Nothing;
 const EVENTS: Kind = Kind::Words(Event::WORDS);
-const EVERYTHING: Fallback =
-    Fallback::Text("awaiting_approval,auto_approved,failed,applied,cancelled,drifted");
+const EVERYTHING: Fallback = Fallback::Text(
+    "awaiting_approval,auto_approved,failed,applied,cancelled,drifted,instance_ready,instance_failed,instance_expiring,\
+     rollout_halted",
+);
+const ACTIONABLE: Fallback =
+    Fallback::Text("awaiting_approval,failed,drifted,instance_failed,instance_expiring,rollout_halted");
 
 macro_rules! settings {
     ($($(#[doc = $doc:literal])+ $id:ident: $level:ident $name:literal, $kind:expr, $default:expr;)*) => {
@@ -170,7 +174,7 @@ settings! {
     /// PEM CA certificates to trust for the SMTP server, in addition to the public CAs.
     SMTP_AUTHORITIES: Unit "smtp.authorities", Kind::Text(TextShape::Certificates), NOTHING;
     /// Comma-separated events to send by email.
-    SMTP_EVENTS: Unit "smtp.events", EVENTS, Fallback::Text("awaiting_approval,failed,drifted");
+    SMTP_EVENTS: Unit "smtp.events", EVENTS, ACTIONABLE;
 
     /// Secret that the Git host uses to sign webhook deliveries.
     WEBHOOK_SECRET: Unit "webhook.secret", Kind::Secret(SecretShape::Token { chars_min: 16 }), NOTHING;

@@ -5,6 +5,7 @@
 
 pub mod mail;
 mod outages;
+mod services;
 pub mod slack;
 pub mod teams;
 pub mod webhook;
@@ -119,16 +120,25 @@ fn remedy(drift: &DriftFacts, workspace: &str) -> String {
 }
 
 fn headline(notice: &Notice) -> (&'static str, String) {
-    let name = &notice.workspace.name;
-    let undone = notice.run.command == RunCommand::Destroy;
-    match notice.event {
-        Event::AwaitingApproval => ("⏸️", format!("Plan ready, waiting for approval: {name}")),
-        Event::AutoApproved => ("✅", format!("No changes, approved automatically: {name}")),
-        Event::Failed => ("❌", format!("Run failed: {name}")),
-        Event::Applied if undone => ("✅", format!("Destroyed: {name}")),
-        Event::Applied => ("✅", format!("Applied: {name}")),
-        Event::Cancelled => ("🚫", format!("Run cancelled: {name}")),
-        Event::Drifted => ("🔀", format!("Drift detected: {name}")),
+    let (icon, heading) = heading(notice.event);
+    let is_destroyed = notice.event == Event::Applied && notice.run.command == RunCommand::Destroy;
+    let heading = if is_destroyed { "Destroyed" } else { heading };
+    (icon, format!("{heading}: {}", notice.workspace.name))
+}
+
+/// The icon and the start of the title.
+fn heading(event: Event) -> (&'static str, &'static str) {
+    match event {
+        Event::AwaitingApproval => ("⏸️", "Plan ready, waiting for approval"),
+        Event::AutoApproved => ("✅", "No changes, approved automatically"),
+        Event::Failed => ("❌", "Run failed"),
+        Event::Applied => ("✅", "Applied"),
+        Event::Cancelled => ("🚫", "Run cancelled"),
+        Event::Drifted => ("🔀", "Drift detected"),
+        Event::InstanceReady => ("✅", "Instance ready"),
+        Event::InstanceFailed => ("❌", "Instance failed"),
+        Event::InstanceExpiring => ("⏳", "Instance about to expire"),
+        Event::RolloutHalted => ("🛑", "Rollout halted"),
     }
 }
 

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use sha2::Sha256;
 use uuid::Uuid;
 
-use crate::delivery::notifications::Notice;
+use crate::delivery::notifications::{Notice, ServiceNotice};
 use crate::formats::links;
 use crate::formats::runs::run_url;
 
@@ -20,6 +20,16 @@ pub fn render(notice: &Notice, triggered_by: Option<&str>, public_url: &str) -> 
         json!(notice.run.triggered_by.map(|id| json!({ "id": id, "name": triggered_by })));
     body["run"]["url"] = json!(run_url(public_url, notice.run.id));
     body["run"]["html_url"] = json!(links::run(public_url, notice.run.id));
+    body
+}
+
+/// The body for an event of an instance or a rollout.
+pub fn render_service(notice: &ServiceNotice, public_url: &str) -> Value {
+    let mut body = json!(notice);
+    body["version"] = json!(VERSION);
+    if let Some(instance) = &notice.instance {
+        body["instance"]["html_url"] = json!(links::instance(public_url, instance.id));
+    }
     body
 }
 
