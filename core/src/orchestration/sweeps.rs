@@ -42,6 +42,7 @@ pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
         run("repositories.dependencies", repositories::dependencies::sweep(deps)).await,
         run("runs.plan_expiry", runs::sweeps::expire_plans(deps)).await,
         run("instances.expiry", instances::sweeps::expire(deps)).await,
+        run("instances.expiry_warnings", instances::sweeps::warn_of_expiry(deps)).await,
         run("instances.removals", instances::sweeps::resume_removals(deps)).await,
         run("instances.rollouts", instances::rollouts::advance(deps)).await,
         run("instances.releases", instances::releases::enqueue_due(deps)).await,

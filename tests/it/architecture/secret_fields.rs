@@ -52,7 +52,7 @@ const HARMLESS_ENDS: [&str; 8] = ["_prefix", "_hash", "_age", "_sealed", "_id", 
 const PLAIN: [&str; 5] = ["String", "str", "u8", "Bytes", "Value"];
 
 /// Fields that are called so and hold none, and why.
-const NO_SECRETS: [(&str, &str); 24] = [
+const NO_SECRETS: [(&str, &str); 25] = [
     ("core/src/state_backend/inventory/breakdown.rs InventoryGroup", "an account, a region or an asset type"),
     ("cli/src/api/views/git.rs ForgeIdentity", "the public name of a forge account"),
     ("cli/src/commands/repositories.rs EditArgs", "the name or ID of a credential"),
@@ -69,6 +69,7 @@ const NO_SECRETS: [(&str, &str); 24] = [
     ),
     ("cli/src/commands/variables.rs SetArgs", "a secret comes from a file or stdin, and is refused here"),
     ("core/src/provisioning/catalog/model.rs OutputSource", "where a secret is, not what it says"),
+    ("core/src/provisioning/catalog/model.rs Service", "names and lengths of generated secrets"),
     ("core/src/platform/config/views.rs HistoryEntry", "the history holds no secret's values"),
     ("core/src/platform/config/views.rs SettingView", "its value is absent for secrets"),
     ("core/src/formats/configurations/model.rs Module", "names of variables"),

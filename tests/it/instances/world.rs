@@ -1,12 +1,14 @@
 //! A catalog, the units that order from it, and executors that the tests play.
 
+use chrono::{DateTime, Utc};
 use http::{Method, StatusCode};
-use plumbline_core::formats::ids::BusinessUnitId;
+use plumbline_core::formats::ids::{BusinessUnitId, ClusterId};
 use plumbline_core::formats::protocol::InstanceBundle;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
-use plumbline_core::provisioning::instances::{rollouts, sweeps};
+use plumbline_core::provisioning::instances::observations::{self, Observed};
+use plumbline_core::provisioning::instances::{releases, rollouts, sweeps};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
@@ -19,7 +21,7 @@ pub(super) const CATALOG: &str = "
 services:
   web:
     description: A web server
-    helm: { chart: web, repo: 'https://charts.example.com', version: 1.0.0, cluster: main }
+    helm: { chart: web, repo: 'https://charts.example.com', version: 1.0.0, cluster: main, namespace: 'services-{unit}' }
     sizes: { small: { values: { replicas: 1 } }, large: { values: { replicas: 3 } } }
     inputs: { type: object, additionalProperties: false, properties: { colour: { enum: [red, blue] } } }
     ttl: { default: 7d, maximum: 30d }
@@ -171,6 +173,32 @@ impl World {
 
     pub(super) async fn status(&self, id: &str) -> String {
         self.instance(id).await["status"].as_str().unwrap().to_owned()
+    }
+
+    /// The kinds of an instance's events, oldest first.
+    pub(super) async fn events(&self, id: &str) -> Vec<String> {
+        let events = self.instance(id).await["events"].take();
+        events
+            .as_array()
+            .unwrap()
+            .iter()
+            .rev()
+            .map(|event| event["kind"].as_str().unwrap().to_owned())
+            .collect()
+    }
+
+    /// The database's time.
+    pub(super) async fn now(&self) -> DateTime<Utc> {
+        releases::now(&self.plane.deps).await.unwrap()
+    }
+
+    /// Records the result of a cluster scan.
+    pub(super) async fn observe(&self, began_at: DateTime<Utc>, observed: &Observed) {
+        let conn = self.plane.db().conn().await.unwrap();
+        let cluster: ClusterId = conn.query_one("SELECT id FROM clusters", &[]).await.unwrap().get(0);
+        observations::record(&self.plane.as_function(Function::Outbound), cluster, began_at, observed)
+            .await
+            .unwrap();
     }
 
     /// The next attempt that is due.

@@ -51,6 +51,10 @@ impl Inputs {
             let place = if place.is_empty() { String::new() } else { format!("{place}: ") };
             return invalid(format!("{place}{error}"));
         }
+        // A chart that passes an input to `tpl` would let it read every other value.
+        if !service.secrets.is_empty() && asked.to_string().contains("{{") {
+            return invalid("must not contain {{, because this service has generated secrets".into());
+        }
         Ok(Self::from_stored(asked))
     }
 }

@@ -8,6 +8,7 @@
 mod error;
 mod inputs;
 mod model;
+mod placeholders;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
@@ -21,7 +22,8 @@ pub use crate::formats::catalog::{ChartTarget, Module};
 pub use error::CatalogError;
 pub use inputs::{Inputs, merge};
 pub use model::{
-    Catalog, CatalogChange, CatalogFile, CatalogVersion, Chart, HealthCheck, Lifetime, NewCatalog,
-    OutputSource, Rollout, RolloutState, Service, ServiceChange, ServiceView, Size, Target,
+    Catalog, CatalogChange, CatalogFile, CatalogVersion, Chart, GeneratedSecret, HealthCheck, Lifetime,
+    NewCatalog, OutputSource, Rollout, RolloutState, Service, ServiceChange, ServiceView, Size, Target,
 };
+pub use placeholders::{Placeholders, secret_names};
 pub use rules::{compare, parse, placed, targets};

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::delivery::approval_rules::Window;
-use crate::formats::catalog::{ChartTarget, Module};
+use crate::formats::catalog::{ChartTarget, Module, VolumePolicy};
 use crate::formats::ids::{InstanceId, UserId};
 use crate::formats::text::words;
 use crate::targets::state_stores::StateBackend;
@@ -59,6 +59,31 @@ pub struct Service {
     /// Connection details such as credentials, by output name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub outputs: BTreeMap<String, OutputSource>,
+    /// Secrets generated once per instance, by name. Chart values refer to them as `{secret.NAME}`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub secrets: BTreeMap<String, GeneratedSecret>,
+    /// What happens to an instance's volume claims when it is deleted. Defaults to `retain`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub volumes: Option<VolumePolicy>,
+}
+
+/// A random string of letters and digits that is generated once per instance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GeneratedSecret {
+    /// Number of characters, from 16 to 128. Defaults to 32.
+    #[serde(default = "secret_length")]
+    pub length: u16,
+}
+
+impl Default for GeneratedSecret {
+    fn default() -> Self {
+        Self { length: secret_length() }
+    }
+}
+
+fn secret_length() -> u16 {
+    32
 }
 
 fn one() -> u16 {
@@ -78,20 +103,21 @@ pub struct Chart {
     pub version: String,
     /// Name of a cluster registered in the business unit that operates the catalog.
     pub cluster: String,
-    /// Namespace for releases. `{unit}` is replaced with the business unit's slug.
+    /// Namespace for new instances. `{unit}` is replaced with the business unit's slug and `{release}` with the release name,
+    /// which gives each instance its own namespace.
     #[serde(default = "namespace")]
     pub namespace: String,
     /// Installation timeout, such as `10m`.
     #[serde(default = "timeout")]
     pub timeout: String,
-    /// Chart values shared by all sizes.
+    /// Chart values shared by all sizes. Strings support `{release}`, `{namespace}`, `{unit}` and `{secret.NAME}`.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub values: Map<String, Value>,
 }
 
 fn namespace() -> String {
-    "services-{unit}".into()
+    "services-{release}".into()
 }
 
 fn timeout() -> String {

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::inputs::merge;
 use super::model::{CatalogFile, Chart, Service, ServiceChange, Size, Target};
-use super::{ChartTarget, Module};
+use super::{ChartTarget, Module, secret_names};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::releases::{ChartSource, chart_source, check_namespace, parse_timeout};
 use crate::formats::shapes::differences;
@@ -21,6 +21,8 @@ const FILE_BYTES_MAX: usize = 512 << 10;
 const SERVICES_MAX: usize = 200;
 const SIZES_MAX: usize = 20;
 const OUTPUTS_MAX: usize = 20;
+const SECRETS_MAX: usize = 20;
+const SECRET_CHARS: std::ops::RangeInclusive<u16> = 16..=128;
 const NAME_CHARS_MAX: usize = 30;
 const DESCRIPTION_CHARS_MAX: usize = 500;
 const IN_FLIGHT_MAX: u16 = 50;
@@ -82,7 +84,7 @@ fn check(name: &str, service: &Service) -> Result<(), Wrong> {
         return Err(wrong(".description", "must be one line of 1 to 500 characters"));
     }
     match (&service.helm, &service.terraform) {
-        (Some(chart), None) => check_helm(chart)?,
+        (Some(chart), None) => check_helm(chart).and_then(|()| check_secrets(service, chart))?,
         (None, Some(module)) => check_module(service, module)?,
         _ => return Err(wrong("", "must have either helm or terraform")),
     }
@@ -135,9 +137,34 @@ fn check_helm(chart: &Chart) -> Result<(), Wrong> {
     if !is_line(&chart.cluster, 100) {
         return Err(wrong(".helm.cluster", "must be the name of a registered cluster"));
     }
-    let namespace = chart.namespace.replace("{unit}", "u");
+    let namespace = chart.namespace.replace("{unit}", "u").replace("{release}", "r");
     check_namespace(&namespace).map_err(|why| wrong(".helm.namespace", why))?;
     parse_timeout(&chart.timeout).map_err(|why| wrong(".helm.timeout", why))?;
+    Ok(())
+}
+
+fn check_secrets(service: &Service, chart: &Chart) -> Result<(), Wrong> {
+    if service.secrets.len() > SECRETS_MAX {
+        return Err(wrong(".secrets", "has more than 20 secrets"));
+    }
+    for (name, secret) in &service.secrets {
+        let is_plain = name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_-".contains(&b));
+        if !is_plain || !is_line(name, NAME_CHARS_MAX) {
+            return Err(wrong(
+                format!(".secrets.{name}"),
+                "must be 1 to 30 letters, digits, dashes or underscores",
+            ));
+        }
+        if !SECRET_CHARS.contains(&secret.length) {
+            return Err(wrong(format!(".secrets.{name}.length"), "must be between 16 and 128"));
+        }
+    }
+    let sizes = service.sizes.iter().map(|(name, size)| (format!(".sizes.{name}.values"), &size.values));
+    for (place, values) in sizes.chain([(".helm.values".to_owned(), &chart.values)]) {
+        if let Some(name) = secret_names(values).iter().find(|name| !service.secrets.contains_key(*name)) {
+            return Err(wrong(place, format!("uses {{secret.{name}}}, which is not declared in secrets")));
+        }
+    }
     Ok(())
 }
 
@@ -161,6 +188,9 @@ fn check_module(service: &Service, module: &Module) -> Result<(), Wrong> {
     if service.endpoint.is_some() || !service.outputs.is_empty() || service.health.helm_test {
         let why = "uses its own endpoint_output and outputs; service-level endpoint, outputs and health are for Helm";
         return Err(wrong(".terraform", why));
+    }
+    if !service.secrets.is_empty() || service.volumes.is_some() {
+        return Err(wrong(".terraform", "cannot be combined with secrets or volumes, which are for Helm"));
     }
     if module.outputs.len() > OUTPUTS_MAX {
         return Err(wrong(".terraform.outputs", "has more than 20 outputs"));

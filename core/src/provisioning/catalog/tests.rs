@@ -1,6 +1,6 @@
 use serde_json::{Value, json};
 
-use super::{Inputs, compare, parse, targets};
+use super::{Inputs, Placeholders, compare, parse, targets};
 use crate::formats::text_files::decode;
 
 const GOOD: &str = "
@@ -37,6 +37,11 @@ fn a_good_file_is_read_and_what_is_wrong_is_named_with_its_place() {
         ("sizes:", "sises:", "`sises`; the nearest known key is `sizes`"),
         ("days: [sat]", "days: [someday]", "services.postgres.maintenance_window.days: a day must be mon,"),
         ("c: 2", "c: 2, c: 3", "duplicate key `c`"),
+        ("c: 2", "c: ['{secret.admin}']", "services.postgres.helm.values uses {secret.admin}"),
+        ("d: 3", "d: 'x{secret.}'", "services.postgres.sizes.small.values uses {secret.}"),
+        ("ttl:", "secrets: { admin: { length: 15 } }\n    ttl:", "services.postgres.secrets.admin.length"),
+        ("ttl:", "secrets: { 'a b': {} }\n    ttl:", "services.postgres.secrets.a b"),
+        ("cluster: main", "cluster: main, namespace: '{size}'", "services.postgres.helm.namespace"),
     ] {
         let error = parse(&GOOD.replacen(was, is, 1)).expect_err(place);
         assert!(error.field == "catalog" && error.reason.contains(place), "{place}: {}", error.reason);
@@ -58,6 +63,7 @@ fn sizes_lie_over_the_chart_and_each_has_its_own_digest() {
     assert_ne!(before.0, before.1);
     // Only what is installed counts, and only for the size that it is installed for.
     assert_eq!(digests(&GOOD.replace("A database", "The database")), before);
+    assert_eq!(digests(&GOOD.replace("cluster: main", "cluster: main, namespace: 'db-{unit}'")), before);
     let after = digests(&GOOD.replace("d: 3", "d: 4"));
     assert!(after.0 != before.0 && after.1 == before.1);
     let after = digests(&GOOD.replace("1.2.3", "1.2.4"));
@@ -77,6 +83,23 @@ fn inputs_are_what_the_schema_allows_and_nothing_else() {
     for asked in [json!({ "replicas": 6 }), json!({ "replicas": "3" }), json!({ "image": "evil" })] {
         assert_eq!(check(asked.clone()).expect_err("refused").field, "inputs", "{asked}");
     }
+}
+
+#[test]
+fn placeholders_are_replaced_once_and_other_templates_are_kept() {
+    let secrets = [("admin".to_owned(), "{unit}".to_owned())].into();
+    let placeholders = Placeholders { release: "r", namespace: "n", unit: "u", secrets: &secrets };
+    let kept = "{{ .Release.Name }} {{namespace}} ${release} {other} {release";
+    let Value::Object(mut values) = json!({
+        "{unit}": [{ "host": "{release}{unit}.{namespace}" }, 1], "auth": "{\"p\":{secret.admin}}", "kept": kept,
+    }) else {
+        panic!("an object")
+    };
+    placeholders.fill(&mut values);
+    assert_eq!(
+        json!(values),
+        json!({ "{unit}": [{ "host": "ru.n" }, 1], "auth": "{\"p\":{unit}}", "kept": kept })
+    );
 }
 
 #[test]
@@ -103,6 +126,8 @@ fn a_module_is_checked_as_its_workspace_would_be() {
         ("disk", "a disk", "invalid variable \"a disk\""),
         ("disk: 1", r#"disk: "\0""#, "NUL"),
         ("D,", "D, endpoint: here,", "endpoint_output"),
+        ("D,", "D, secrets: { admin: {} },", "secrets or volumes"),
+        ("D,", "D, volumes: retain,", "secrets or volumes"),
         ("D,", "D, helm: { chart: a, version: 1.0.0, cluster: a },", "either helm or terraform"),
     ] {
         let error = parse(&good.replacen(was, is, 1)).expect_err(place);

@@ -35,6 +35,9 @@ pub enum InstanceError {
     /// Its size cannot be changed at the moment, and why.
     #[error("the instance cannot be resized now: {0}")]
     NotResizable(&'static str),
+    /// A ready instance cannot be installed again at the moment, and why.
+    #[error("the instance cannot be retried now: {0}")]
+    NotRetryable(&'static str),
     /// The task is about something that is not to be done any more.
     #[error("the task no longer applies: the instance's status is now {status}")]
     Outdated {

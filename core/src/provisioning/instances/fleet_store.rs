@@ -1,6 +1,6 @@
 //! SQL of the fleet at a glance.
 
-use super::{Fleet, FleetService, UnknownRelease, UnseenCluster};
+use super::{Fleet, FleetService, UnknownRelease, UnseenCluster, volumes_store};
 use crate::platform::db::{DbError, Query, Row};
 use crate::provisioning::catalog;
 
@@ -16,7 +16,8 @@ const SERVICES: &str = "
            (SELECT count(*) FROM instances i JOIN service_sizes z ON z.service = i.service AND z.name = i.size
             WHERE i.service = s.name AND i.status = 'ready' AND i.installed_digest IS DISTINCT FROM z.digest) AS behind,
            (SELECT count(DISTINCT i.id) FROM tasks t JOIN instances i ON i.id = t.subject_id
-            WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND i.service = s.name) AS in_flight
+            WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND i.service = s.name) AS in_flight,
+           (SELECT count(*) FROM instances i WHERE i.service = s.name AND i.status = 'ready' AND i.health = 'down') AS down
     FROM services s
     WHERE s.is_offered OR EXISTS (SELECT 1 FROM instances i WHERE i.service = s.name AND i.status <> 'deleted')
     ORDER BY s.name";
@@ -45,6 +46,7 @@ pub(super) async fn read(query: &impl Query) -> Result<Fleet, DbError> {
         services,
         unknown_releases: query.query(UNKNOWN, &[&UNKNOWN_MAX]).await?.iter().map(unknown).collect(),
         unseen_clusters: query.query(UNSEEN, &[]).await?.iter().map(unseen).collect(),
+        retained_volumes: volumes_store::list(query, None).await?,
     })
 }
 
@@ -56,5 +58,6 @@ fn service(row: &Row) -> Result<FleetService, DbError> {
         instances: statuses.into_iter().zip(counts).collect(),
         behind: row.get("behind"),
         in_flight: row.get("in_flight"),
+        down: row.get("down"),
     })
 }

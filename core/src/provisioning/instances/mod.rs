@@ -5,6 +5,8 @@
 //! cluster did not find it or does not know it.
 
 #[cfg(feature = "store")]
+mod definitions_store;
+#[cfg(feature = "store")]
 mod ending;
 #[cfg(feature = "store")]
 mod error;
@@ -12,15 +14,25 @@ mod error;
 pub mod fleet;
 #[cfg(feature = "store")]
 mod fleet_store;
+#[cfg(feature = "store")]
+mod health;
+#[cfg(feature = "store")]
+mod health_store;
 mod lifecycle;
 mod model;
 #[cfg(feature = "store")]
 pub mod modules;
 #[cfg(feature = "store")]
+mod notices;
+#[cfg(feature = "store")]
+pub mod observations;
+#[cfg(feature = "store")]
 pub mod releases;
 #[cfg(feature = "store")]
 pub mod rollouts;
 mod rules;
+#[cfg(feature = "store")]
+mod secrets;
 #[cfg(feature = "store")]
 pub mod service;
 #[cfg(feature = "store")]
@@ -34,13 +46,17 @@ pub mod tasks;
 #[cfg(test)]
 mod tests;
 #[cfg(feature = "store")]
+mod volumes;
+#[cfg(feature = "store")]
+mod volumes_store;
+#[cfg(feature = "store")]
 pub(crate) mod wishes;
 
 #[cfg(feature = "store")]
 pub use error::InstanceError;
 pub use lifecycle::InstanceStatus;
 pub use model::{
-    Fleet, FleetService, Instance, InstanceChange, InstanceDetail, InstanceEvent, NewInstance,
-    RevealedOutputs, UnknownRelease, UnseenCluster,
+    Fleet, FleetService, Instance, InstanceChange, InstanceDetail, InstanceEvent, InstanceHealth,
+    NewInstance, RetainedVolume, RevealedOutputs, UnknownRelease, UnseenCluster,
 };
 pub use rules::{lifetime, release_name, way_to_deleting};

@@ -8,9 +8,22 @@ use serde_json::{Map, Value};
 
 use super::InstanceStatus;
 use crate::formats::ids::{BusinessUnitId, InstanceId, TaskId, UserId};
+use crate::formats::text::words;
 use crate::provisioning::catalog::Rollout;
 use crate::targets::cloud_accounts::MaskedSecret;
 use crate::targets::workspaces::present;
+
+words! {
+    /// Whether an instance's workloads are ready.
+    InstanceHealth {
+        /// All workloads are ready.
+        Healthy => "healthy",
+        /// A workload is not ready.
+        Down => "down",
+        /// The instance has not been checked, does not have the status `ready`, or is a Terraform module.
+        Unknown => "unknown",
+    }
+}
 
 /// An instance of a catalog service, owned by a business unit.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
@@ -28,6 +41,12 @@ pub struct Instance {
     pub inputs: Map<String, Value>,
     /// Current status.
     pub status: InstanceStatus,
+    /// Result of the latest health check. The status stays `ready` while the instance is down.
+    pub health: InstanceHealth,
+    /// What is not ready, if the instance is down.
+    pub health_reason: Option<String>,
+    /// When the health was last checked.
+    pub health_checked_at: Option<DateTime<Utc>>,
     /// The most recent error, if an operation on the instance failed.
     pub error: Option<String>,
     /// Helm release name, or the name passed to the Terraform module.
@@ -60,6 +79,27 @@ pub struct InstanceDetail {
     pub outputs: BTreeMap<String, MaskedSecret>,
     /// Recent events, newest first.
     pub events: Vec<InstanceEvent>,
+    /// Volume claims that stayed in the cluster when the instance was deleted.
+    pub retained_volumes: Vec<RetainedVolume>,
+}
+
+/// A PersistentVolumeClaim of a deleted instance. It is never removed automatically or given to another instance.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct RetainedVolume {
+    /// ID of the deleted instance.
+    pub instance_id: InstanceId,
+    /// Name of the catalog service.
+    pub service_type: String,
+    /// Cluster name.
+    pub cluster: String,
+    /// Kubernetes namespace.
+    pub namespace: String,
+    /// Name of the claim.
+    pub claim: String,
+    /// Requested storage, such as `10Gi`.
+    pub storage: Option<String>,
+    /// When the instance was deleted.
+    pub retained_at: DateTime<Utc>,
 }
 
 /// An event in an instance's history.
@@ -131,6 +171,8 @@ pub struct FleetService {
     pub behind: i64,
     /// Number of instances with an upgrade or post-upgrade health check in progress.
     pub in_flight: i64,
+    /// Number of ready instances that are down.
+    pub down: i64,
 }
 
 /// A Helm release in an instance namespace that belongs to no instance. It is never removed automatically.
@@ -166,4 +208,6 @@ pub struct Fleet {
     pub unknown_releases: Vec<UnknownRelease>,
     /// Clusters whose most recent release scan failed.
     pub unseen_clusters: Vec<UnseenCluster>,
+    /// Volume claims of deleted instances that are still in a cluster, newest first, up to 1,000.
+    pub retained_volumes: Vec<RetainedVolume>,
 }

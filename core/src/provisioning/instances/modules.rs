@@ -159,7 +159,7 @@ impl Step<'_> {
 
     async fn order(&self) -> Result<(), InstanceError> {
         let (tx, instance) = (self.tx, &self.found.instance);
-        let target = begin(tx, self.task, self.operation, &self.found).await?;
+        let target = begin(tx, self.task, self.operation, &self.found).await?.target;
         let (Target::Module(mut module), Some(operator)) = (target, self.found.operator_id) else {
             return Err(InstanceError::NotFound("module"));
         };
@@ -213,7 +213,7 @@ impl Step<'_> {
                 return self.park(RUN_PAUSE).await;
             }
             RunStatus::AwaitingApproval => return self.decide(run, read).await,
-            RunStatus::Applied => Ended::Done(Installed { endpoint: read.endpoint, outputs_sealed: None }),
+            RunStatus::Applied => Ended::Done(Installed { endpoint: read.endpoint, ..Installed::default() }),
             RunStatus::Planned => match read.shape {
                 Some(shape) => Ended::Previewed(shape),
                 None if run.has_changes == Some(false) => Ended::Done(Installed::default()),
@@ -251,7 +251,7 @@ impl Step<'_> {
     }
 
     async fn end(&self, ended: Ended) -> Result<(), InstanceError> {
-        Box::pin(ending::end(self.tx, self.deps, self.task, &self.found.instance, ended)).await
+        Box::pin(ending::end(self.tx, self.deps, self.task, &self.found, ended)).await
     }
 }
 

@@ -17,6 +17,9 @@ const NAMES_CHARS_MAX: usize = RELEASE_CHARS_MAX - 2 - 8;
 const NAMESPACE_CHARS_MAX: usize = 63;
 /// What a name that is cut keeps of its hash.
 const HASH_CHARS: usize = 4;
+/// The end of a release name, which is unique: a dash and eight characters of the instance ID.
+const SUFFIX_CHARS: usize = 9;
+const HEALTH_REASON_CHARS_MAX: usize = 500;
 /// The longest life that can be asked for, in seconds: ten years.
 const TTL_SECONDS_MAX: u64 = 10 * 365 * 24 * 60 * 60;
 
@@ -89,11 +92,26 @@ pub(super) fn is_wanted(operation: Operation, status: InstanceStatus) -> bool {
     }
 }
 
-/// Where a unit's releases go: the catalog's pattern, as a name that Kubernetes takes whatever the slug is.
-pub(super) fn namespace(pattern: &str, unit: &str) -> String {
-    let name = pattern.replace("{unit}", unit);
+/// An executor's or a scan's explanation as one line of limited length.
+pub(super) fn health_reason(unready: &str) -> String {
+    unready.chars().map(|c| if c.is_control() { ' ' } else { c }).take(HEALTH_REASON_CHARS_MAX).collect()
+}
+
+/// Whether the catalog's pattern gives each instance its own namespace.
+pub(super) fn is_own_namespace(pattern: &str) -> bool {
+    pattern.contains("{release}")
+}
+
+/// The namespace of a new instance: the catalog's pattern as a valid Kubernetes name, whatever the slug is.
+pub(super) fn namespace(pattern: &str, unit: &str, release: &str) -> String {
+    let name = pattern.replace("{unit}", unit).replace("{release}", release);
     if name.len() <= NAMESPACE_CHARS_MAX && !name.ends_with('-') {
         return name;
+    }
+    if is_own_namespace(pattern) {
+        // The short hash alone could give two instances one namespace.
+        let suffix = &release[release.len().saturating_sub(SUFFIX_CHARS)..];
+        return cut(&name, (NAMESPACE_CHARS_MAX - SUFFIX_CHARS).min(name.len())) + suffix;
     }
     cut(&name, NAMESPACE_CHARS_MAX.min(name.len() + HASH_CHARS + 1))
 }

@@ -1,6 +1,5 @@
 //! Use cases of people: order, look, change, retry, delete.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -8,8 +7,8 @@ use serde_json::{Value, json};
 use super::store::{self, InsertInstance, StoredInstance};
 use super::wishes::{Cause, Wish};
 use super::{
-    Instance, InstanceChange, InstanceDetail, InstanceError, InstanceStatus, NewInstance, RevealedOutputs,
-    modules, rules,
+    Instance, InstanceChange, InstanceDetail, InstanceError, InstanceHealth, InstanceStatus, NewInstance,
+    RevealedOutputs, modules, rules, secrets, volumes_store,
 };
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, InstanceId};
@@ -18,7 +17,6 @@ use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::page::{Page, PageRequest};
-use crate::platform::secrets::{Domain, Place, SealError};
 use crate::platform::tasks::{self, TaskKind};
 use crate::provisioning::catalog;
 use crate::provisioning::catalog::Inputs;
@@ -53,6 +51,8 @@ pub async fn create(
     }
     let slug = business_units::service::find_slug(tx, unit).await?.unwrap_or_default();
     let id: InstanceId = deps.ids.mint();
+    let release_name = rules::release_name(&slug, &new.service_type, id);
+    let pattern = found.service.helm.as_ref().map(|chart| chart.namespace.as_str());
     let insert = InsertInstance {
         id,
         unit,
@@ -60,12 +60,13 @@ pub async fn create(
         size: &new.size,
         inputs: json!(inputs.as_map()),
         cluster_id: found.cluster_id,
-        namespace: found.service.helm.map(|chart| rules::namespace(&chart.namespace, &slug)),
-        release_name: &rules::release_name(&slug, &new.service_type, id),
-        ttl_seconds: ttl.map(|seconds| Duration::from_secs(seconds).as_secs_f64()),
+        namespace: pattern.map(|pattern| rules::namespace(pattern, &slug, &release_name)),
+        has_own_namespace: pattern.is_some_and(rules::is_own_namespace),
+        release_name: &release_name,
         requested_by: ctx.actor.user_id(),
     };
     store::insert(tx, &insert).await?;
+    store::set_ttl(tx, id, ttl.map(|seconds| Duration::from_secs(seconds).as_secs_f64())).await?;
     store::add_event(tx, deps.ids, (unit, id), ("requested", "Creation requested"), None).await?;
     let made = store::find(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?.instance;
     Wish::of(ctx).enqueue(tx, deps.ids, (&made).into(), TaskKind::InstanceProvision).await?;
@@ -89,9 +90,11 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<InstanceDetai
     let conn = deps.db.conn().await?;
     let found = store::find(&conn, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?;
     let events = store::events(&conn, id, EVENTS_MAX).await?;
-    let names = open_outputs(deps, &found)?.into_keys().chain(module_outputs(&found).iter().cloned());
+    let retained_volumes = volumes_store::list(&conn, Some(id)).await?;
+    let names =
+        secrets::open_outputs(&deps.keys, &found)?.into_keys().chain(module_outputs(&found).iter().cloned());
     let outputs = names.map(|name| (name, MaskedSecret::hidden())).collect();
-    Ok(InstanceDetail { instance: found.instance, outputs, events })
+    Ok(InstanceDetail { instance: found.instance, outputs, events, retained_volumes })
 }
 
 /// The instances of the scope, newest first.
@@ -114,7 +117,7 @@ pub async fn reveal(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<RevealedOu
         .await?
         .ok_or(InstanceError::NotFound("instance"))?;
     let outputs = match module_outputs(&found) {
-        [] => open_outputs(deps, &found)?,
+        [] => secrets::open_outputs(&deps.keys, &found)?,
         offered => modules::outputs(deps, id, true)
             .await?
             .into_iter()
@@ -189,16 +192,22 @@ pub async fn update(
         .await
 }
 
-/// Builds a failed instance once more.
+/// Installs an instance again: one that failed, or a ready one that is down or whose last upgrade failed.
 pub async fn retry(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<Instance, InstanceError> {
     ctx.require(Permission::OrderInstances)?;
-    let before = lock(tx, ctx, id).await?.instance;
+    let found = lock(tx, ctx, id).await?;
+    let before = &found.instance;
     let to = InstanceStatus::Provisioning;
-    if before.status != InstanceStatus::Failed || !store::advance(tx, id, to, None).await? {
+    if before.status == InstanceStatus::Ready {
+        require_repairable(tx, &found).await?;
+        let wish = Wish { cause: Cause::Retry {}, ..Wish::of(ctx) };
+        wish.enqueue(tx, deps.ids, before.into(), TaskKind::InstanceUpgrade).await?;
+    } else if before.status == InstanceStatus::Failed && store::advance(tx, id, to, None).await? {
+        Wish::of(ctx).enqueue(tx, deps.ids, before.into(), TaskKind::InstanceProvision).await?;
+    } else {
         return Err(InstanceError::Status { from: before.status, to });
     }
     let place = (before.business_unit_id, id);
-    Wish::of(ctx).enqueue(tx, deps.ids, (&before).into(), TaskKind::InstanceProvision).await?;
     store::add_event(tx, deps.ids, place, ("retried", "Retry requested"), None).await?;
     let after = store::find(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?.instance;
     record(tx, &ctx.actor, &after, Action::InstanceRetry, json!({ "error": before.error })).await?;
@@ -258,32 +267,25 @@ async fn require_resizable(tx: &Tx<'_>, instance: &Instance) -> Result<(), Insta
     Ok(())
 }
 
+async fn require_repairable(tx: &Tx<'_>, found: &StoredInstance) -> Result<(), InstanceError> {
+    let instance = &found.instance;
+    let why = if store::is_upgrading(tx, instance.id).await? {
+        "an upgrade is in progress; wait until it finishes"
+    } else if instance.health != InstanceHealth::Down && instance.error.is_none() {
+        "it is not down and its last upgrade did not fail"
+    } else if found.reinstallable().is_none() {
+        "it would install a version whose rollout is halted or paused; contact a catalog operator"
+    } else {
+        return Ok(());
+    };
+    Err(InstanceError::NotRetryable(why))
+}
+
 async fn lock(tx: &Tx<'_>, ctx: &Ctx, id: InstanceId) -> Result<StoredInstance, InstanceError> {
     let found = store::lock(tx, ctx.scope, id).await?.ok_or(InstanceError::NotFound("instance"))?;
     business_units::service::require_in_use::<InstanceError>(tx, ctx, found.instance.business_unit_id)
         .await?;
     Ok(found)
-}
-
-fn place(id: InstanceId) -> Place {
-    Place { table: "instances", column: "outputs_sealed", row: id.0 }
-}
-
-pub(super) fn seal_outputs(
-    deps: &Deps,
-    id: InstanceId,
-    outputs: &BTreeMap<String, String>,
-) -> Result<Option<String>, SealError> {
-    if outputs.is_empty() {
-        return Ok(None);
-    }
-    deps.keys.seal(Domain::Instances, place(id), &json!(outputs).to_string()).map(Some)
-}
-
-fn open_outputs(deps: &Deps, instance: &StoredInstance) -> Result<BTreeMap<String, String>, SealError> {
-    let Some(sealed) = &instance.outputs_sealed else { return Ok(BTreeMap::new()) };
-    let text = deps.keys.open(Domain::Instances, place(instance.instance.id), sealed)?;
-    serde_json::from_str(text.expose()).map_err(|_| SealError::Unreadable("invalid instance outputs"))
 }
 
 /// Writes down what was done to an instance.

@@ -3,12 +3,13 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{Instance, InstanceEvent, InstanceStatus};
+use super::definitions_store::Definition;
+use super::{Instance, InstanceEvent, InstanceHealth, InstanceStatus};
 use crate::formats::ids::{BusinessUnitId, ClusterId, IdSource, InstanceId, TaskId, UserId};
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query, Row, Tx};
 use crate::platform::page::PageRequest;
-use crate::provisioning::catalog::{Inputs, Service, Target};
+use crate::provisioning::catalog::{Inputs, RolloutState, Service};
 
 /// A row, with what the catalog says of its service and size now.
 #[derive(Clone)]
@@ -20,11 +21,29 @@ pub(super) struct StoredInstance {
     pub(super) operator_id: Option<BusinessUnitId>,
     /// Whether an attempt has begun to install the target, and its task has neither got there nor been given up.
     pub(super) is_installing: bool,
+    pub(super) has_own_namespace: bool,
     pub(super) outputs_sealed: Option<String>,
+    pub(super) secrets_sealed: Option<String>,
     /// What the catalog says; also of what is no longer offered.
     pub(super) service: Service,
-    pub(super) target: Target,
-    digest: Vec<u8>,
+    pub(super) rollout: RolloutState,
+    /// The catalog's definition of the instance's size.
+    pub(super) current: Definition,
+    /// The last definition that was healthy on this instance. `None` for a module.
+    proven: Option<Definition>,
+}
+
+impl StoredInstance {
+    /// What to install outside of a rollout. A halt or a pause keeps the catalog's definition from an instance that had another
+    /// one; `None` if that other one is unknown.
+    pub(super) fn reinstallable(&self) -> Option<&Definition> {
+        match &self.proven {
+            _ if self.rollout == RolloutState::Rolling => Some(&self.current),
+            Some(proven) if proven.digest != self.current.digest => Some(proven),
+            None if self.instance.is_behind => None,
+            Some(_) | None => Some(&self.current),
+        }
+    }
 }
 
 macro_rules! select {
@@ -34,7 +53,8 @@ macro_rules! select {
                     i.installed_version, i.installed_digest IS DISTINCT FROM z.digest AS is_behind, i.endpoint, i.expires_at,
                     i.requested_by, i.created_at, i.status_changed_at, i.cluster_id, i.outputs_sealed,
                     i.installing_digest IS NOT DISTINCT FROM z.digest AS is_installing, s.operator_id, s.definition, z.target,
-                    z.digest
+                    encode(z.digest, 'hex') AS digest, s.rollout_state, i.proven_definition, i.has_own_namespace,
+                    i.secrets_sealed, i.health, i.health_reason, i.health_checked_at
              FROM instances i
              JOIN services s ON s.name = i.service
              JOIN service_sizes z ON z.service = i.service AND z.name = i.size ",
@@ -48,6 +68,10 @@ fn instance(row: &Row) -> Result<StoredInstance, DbError> {
     let unreadable = |error: serde_json::Error| DbError::Row(format!("invalid service definition: {error}"));
     let status = InstanceStatus::parse(&status)
         .ok_or_else(|| DbError::Row(format!("unknown instance status {status:?}")))?;
+    let is_ready = status == InstanceStatus::Ready;
+    let health = InstanceHealth::parse(row.get("health")).filter(|_| is_ready);
+    let service: Service = serde_json::from_value(row.get("definition")).map_err(unreadable)?;
+    let proven: Option<Value> = row.get("proven_definition");
     Ok(StoredInstance {
         instance: Instance {
             id: row.get("id"),
@@ -56,11 +80,14 @@ fn instance(row: &Row) -> Result<StoredInstance, DbError> {
             size: row.get("size"),
             inputs: Inputs::from_stored(row.get("inputs")).as_map().clone(),
             status,
+            health: health.unwrap_or(InstanceHealth::Unknown),
+            health_reason: health.and_then(|_| row.get("health_reason")),
+            health_checked_at: health.and_then(|_| row.get("health_checked_at")),
             error: row.get("error"),
             release_name: row.get("release_name"),
             namespace: row.get("namespace"),
             chart_version: row.get("installed_version"),
-            is_behind: status == InstanceStatus::Ready && row.get::<_, bool>("is_behind"),
+            is_behind: is_ready && row.get::<_, bool>("is_behind"),
             endpoint: row.get("endpoint"),
             expires_at: row.get("expires_at"),
             requested_by: row.get("requested_by"),
@@ -70,10 +97,18 @@ fn instance(row: &Row) -> Result<StoredInstance, DbError> {
         cluster_id: row.get("cluster_id"),
         operator_id: row.get("operator_id"),
         is_installing: row.get("is_installing"),
-        digest: row.get("digest"),
+        has_own_namespace: row.get("has_own_namespace"),
         outputs_sealed: row.get("outputs_sealed"),
-        service: serde_json::from_value(row.get("definition")).map_err(unreadable)?,
-        target: serde_json::from_value(row.get("target")).map_err(unreadable)?,
+        secrets_sealed: row.get("secrets_sealed"),
+        rollout: RolloutState::parse(row.get("rollout_state"))
+            .ok_or_else(|| DbError::Row("unknown rollout state".into()))?,
+        current: Definition {
+            digest: row.get("digest"),
+            target: serde_json::from_value(row.get("target")).map_err(unreadable)?,
+            outputs: service.outputs.clone(),
+        },
+        proven: proven.map(serde_json::from_value).transpose().map_err(unreadable)?,
+        service,
     })
 }
 
@@ -145,15 +180,15 @@ pub(super) struct InsertInstance<'a> {
     pub(super) inputs: Value,
     pub(super) cluster_id: Option<ClusterId>,
     pub(super) namespace: Option<String>,
+    pub(super) has_own_namespace: bool,
     pub(super) release_name: &'a str,
-    pub(super) ttl_seconds: Option<f64>,
     pub(super) requested_by: Option<UserId>,
 }
 
 const INSERT: &str = "
-    INSERT INTO instances (id, business_unit_id, service, size, inputs, cluster_id, namespace, release_name, expires_at,
+    INSERT INTO instances (id, business_unit_id, service, size, inputs, cluster_id, namespace, release_name, has_own_namespace,
                            requested_by)
-    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, plumbline_now() + make_interval(secs => $9), $10)";
+    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)";
 
 pub(super) async fn insert(tx: &Tx<'_>, new: &InsertInstance<'_>) -> Result<(), DbError> {
     tx.execute(
@@ -167,7 +202,7 @@ pub(super) async fn insert(tx: &Tx<'_>, new: &InsertInstance<'_>) -> Result<(), 
             &new.cluster_id,
             &new.namespace,
             &new.release_name,
-            &new.ttl_seconds,
+            &new.has_own_namespace,
             &new.requested_by,
         ],
     )
@@ -202,25 +237,22 @@ pub(super) async fn set_size(tx: &Tx<'_>, id: InstanceId, size: &str) -> Result<
     Ok(())
 }
 
+// The warning is due 24 hours before the expiry, or with a quarter of the TTL left if that is later.
 const SET_TTL: &str = "
-    UPDATE instances SET expires_at = plumbline_now() + make_interval(secs => $2) WHERE id = $1";
+    UPDATE instances
+    SET expires_at = plumbline_now() + make_interval(secs => $2),
+        expiry_warning_at = plumbline_now() + make_interval(secs => $2 - least($2 / 4, 24 * 60 * 60))
+    WHERE id = $1";
 
 pub(super) async fn set_ttl(tx: &Tx<'_>, id: InstanceId, seconds: Option<f64>) -> Result<(), DbError> {
     tx.execute(SET_TTL, &[&id, &seconds]).await?;
     Ok(())
 }
 
-// Pinned as the attempt has read it: the catalog may say something else by now. Until that is installed nobody knows what is, for
-// neither a killed helm nor terraform goes back: the instance is behind whatever the catalog says, also what it had before.
-const BEGIN_INSTALL: &str = "
-    UPDATE instances SET installed_digest = NULL, installing_digest = $2, installing_version = $3 WHERE id = $1";
+const SET_SECRETS: &str = "UPDATE instances SET secrets_sealed = $2 WHERE id = $1";
 
-pub(super) async fn begin_install(tx: &Tx<'_>, found: &StoredInstance) -> Result<(), DbError> {
-    let version = match &found.target {
-        Target::Chart(chart) => &chart.version,
-        Target::Module(module) => &module.version,
-    };
-    tx.execute(BEGIN_INSTALL, &[&found.instance.id, &found.digest, version]).await?;
+pub(super) async fn set_secrets(tx: &Tx<'_>, id: InstanceId, sealed: &str) -> Result<(), DbError> {
+    tx.execute(SET_SECRETS, &[&id, &sealed]).await?;
     Ok(())
 }
 
@@ -235,6 +267,8 @@ const INSTALLED: &str = "
 pub(super) struct Installed {
     pub(super) endpoint: Option<String>,
     pub(super) outputs_sealed: Option<String>,
+    /// Names of the outputs that were changed or removed.
+    pub(super) changed_outputs: Vec<String>,
 }
 
 /// What the attempt that began last was to install is installed.
@@ -252,11 +286,10 @@ pub(super) async fn upgrade_failed(tx: &Tx<'_>, id: InstanceId, error: &str) -> 
     Ok(())
 }
 
-const FORGET: &str =
-    "UPDATE instances SET endpoint = NULL, outputs_sealed = NULL, error = NULL WHERE id = $1";
+const FORGET: &str = "UPDATE instances SET endpoint = NULL, outputs_sealed = NULL, secrets_sealed = NULL, error = NULL WHERE id = $1";
 
-/// Nothing opens any more what is gone.
-pub(super) async fn forget_outputs(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
+/// Erases the endpoint, outputs and generated secrets of a deleted instance.
+pub(super) async fn erase_credentials(tx: &Tx<'_>, id: InstanceId) -> Result<(), DbError> {
     tx.execute(FORGET, &[&id]).await?;
     Ok(())
 }

@@ -7,16 +7,19 @@ use serde_json::json;
 
 use super::service::entry;
 use super::wishes::{Subject, Wish};
-use super::{InstanceError, sweeps_store};
+use super::{InstanceError, notices, store, sweeps_store};
 use crate::Deps;
+use crate::delivery::notifications::Event;
 use crate::formats::ids::{BusinessUnitId, InstanceId};
-use crate::platform::access::Actor;
+use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::{self, Action};
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, TaskKind};
 
 /// Instances that one tick moves; the others come with the next ones.
 const BATCH: i64 = 1_000;
+/// Expiry warnings of one tick. Each takes a transaction.
+const WARNINGS_MAX: i64 = 200;
 /// Rest after the first removal that was given up, and the longest.
 const REMOVAL_SECONDS: f64 = 60.0;
 const REMOVAL_SECONDS_MAX: f64 = 24.0 * 60.0 * 60.0;
@@ -42,6 +45,30 @@ async fn expire_these(tx: &Tx<'_>, deps: &Deps, ids: Vec<InstanceId>) -> Result<
     });
     audit::service::record_all(tx, entries.collect()).await?;
     Ok(expired.len())
+}
+
+/// Warns business units of instances that are about to expire, once per expiry time.
+pub async fn warn_of_expiry(deps: &Deps) -> Result<usize, InstanceError> {
+    let due = sweeps_store::list_expiring(&deps.db.conn().await?, WARNINGS_MAX).await?;
+    let mut warned = Moved::default();
+    for id in due {
+        warned.note(id, deps.db.transaction(async |tx| warn(tx, deps, id).await).await)?;
+    }
+    Ok(warned.finish(deps).await)
+}
+
+async fn warn(tx: &Tx<'_>, deps: &Deps, id: InstanceId) -> Result<bool, InstanceError> {
+    if !sweeps_store::claim_warning(tx, id).await? {
+        return Ok(false);
+    }
+    let instance =
+        store::find(tx, Scope::All, id).await?.ok_or(InstanceError::NotFound("instance"))?.instance;
+    let Some(expires_at) = instance.expires_at else { return Ok(false) };
+    let message =
+        format!("Expires at {}; extend the TTL to keep it", expires_at.format("%Y-%m-%d %H:%M UTC"));
+    store::add_event(tx, deps.ids, (instance.business_unit_id, id), ("expiring", &message), None).await?;
+    notices::announce(tx, deps.ids, &instance, Event::InstanceExpiring).await?;
+    Ok(true)
 }
 
 /// Goes on removing what should be gone and nobody works on.

@@ -62,6 +62,28 @@ pub(super) async fn expire(
     Ok(rows.iter().map(|row| (subject(row), row.get("expires_at"))).collect())
 }
 
+const EXPIRING: &str = "
+    SELECT id FROM instances
+    WHERE status IN ('ready', 'failed') AND expiry_warning_at <= plumbline_now() AND expires_at > plumbline_now()
+    ORDER BY expiry_warning_at LIMIT $1";
+
+/// Instances whose expiry warning is due.
+pub(super) async fn list_expiring(query: &impl Query, limit: i64) -> Result<Vec<InstanceId>, DbError> {
+    Ok(query.query(EXPIRING, &[&limit]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+// Since the list was read, a user may have extended or deleted the instance, or another sweep may have sent the warning.
+const CLAIM_WARNING: &str = "
+    UPDATE instances SET expiry_warning_at = NULL
+    WHERE id = (
+        SELECT id FROM instances WHERE id = $1 AND status IN ('ready', 'failed') AND expiry_warning_at <= plumbline_now()
+        FOR UPDATE SKIP LOCKED)";
+
+/// Marks the warning as sent. `false` if it is no longer due, or the instance is locked.
+pub(super) async fn claim_warning(tx: &Tx<'_>, id: InstanceId) -> Result<bool, DbError> {
+    Ok(tx.execute(CLAIM_WARNING, &[&id]).await? == 1)
+}
+
 const STRANDED: &str = "
     SELECT id, business_unit_id FROM instances i
     WHERE status = 'deleting'
@@ -169,7 +191,7 @@ pub(super) async fn list_behind(
 const IN_FLIGHT: &str = "
     SELECT count(DISTINCT i.id) AS count, coalesce(bool_or(t.last_error IS NOT NULL), false) AS is_in_doubt
     FROM tasks t JOIN instances i ON i.id = t.subject_id JOIN business_units u ON u.id = i.business_unit_id
-    WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND NOT t.payload ? 'resize' AND i.service = $1
+    WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND NOT t.payload ?| ARRAY['resize', 'retry'] AND i.service = $1
       AND (u.frozen_at IS NULL OR t.status = 'running' OR t.kind = 'instance_verify')";
 
 /// What the rollout of a service has under way.
@@ -194,11 +216,12 @@ pub(super) async fn now(query: &impl Query) -> Result<DateTime<Utc>, DbError> {
 const UNSEEN: &str = "
     SELECT c.business_unit_id, c.id FROM clusters c
     LEFT JOIN release_scans s ON s.cluster_id = c.id
-    WHERE EXISTS (SELECT 1 FROM instances i WHERE i.cluster_id = c.id AND i.status <> 'deleted')
+    WHERE (EXISTS (SELECT 1 FROM instances i WHERE i.cluster_id = c.id AND i.status <> 'deleted')
+           OR EXISTS (SELECT 1 FROM retained_volumes v JOIN instances i ON i.id = v.instance_id WHERE i.cluster_id = c.id))
       AND (s.asked_at IS NULL OR s.asked_at <= plumbline_now() - make_interval(secs => $1))
     ORDER BY s.asked_at NULLS FIRST";
 
-/// Clusters with instances that nobody was asked to look at for a while, and whose they are.
+/// Clusters with instances or retained volumes whose next scan is due, each with its business unit.
 pub(super) async fn list_unseen_clusters(
     query: &impl Query,
     seconds: f64,

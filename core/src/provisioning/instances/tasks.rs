@@ -3,21 +3,25 @@
 
 use std::time::Duration;
 
+use super::definitions_store::{self, Definition};
 pub use super::ending::dead_lettered;
 use super::ending::{self, Ended};
-use super::service::seal_outputs;
 use super::store::{self, Installed, StoredInstance};
 use super::wishes::Cause;
-use super::{InstanceError, InstanceStatus, rules};
+use super::{InstanceError, InstanceStatus, health, rules, secrets};
 use crate::Deps;
 use crate::formats::ids::{ClusterId, InstanceId};
-use crate::formats::protocol::{AttemptFailed, InstanceDone, InstanceOrder, Operation, OutputKey};
+use crate::formats::protocol::{
+    AttemptFailed, InstanceDone, InstanceHealthReport, InstanceOrder, Operation, OutputKey,
+};
 use crate::formats::releases::ReleaseName;
 use crate::platform::access::Scope;
 use crate::platform::attempts::{self, InstanceCaller};
+use crate::platform::business_units;
 use crate::platform::db::{DbError, Query, Tx};
+use crate::platform::secrets::Keyring;
 use crate::platform::tasks::{self, ClaimedTask, TaskError, TaskKind};
-use crate::provisioning::catalog::{self, Target, merge, placed};
+use crate::provisioning::catalog::{self, Placeholders, Target, merge, placed, secret_names};
 use crate::provisioning::previews::{self, Shape};
 
 /// What a kind of task does to an instance.
@@ -30,6 +34,15 @@ pub fn operation_of(kind: TaskKind) -> Option<Operation> {
         TaskKind::InstancePreview => Some(Operation::Preview),
         _ => None,
     }
+}
+
+/// The service and the cluster of a Helm instance. `None` for a Terraform module or an unknown ID.
+pub async fn find_service_and_cluster(
+    query: &impl Query,
+    id: InstanceId,
+) -> Result<Option<(String, ClusterId)>, DbError> {
+    let found = store::find(query, Scope::All, id).await?;
+    Ok(found.and_then(|found| Some((found.instance.service_type, found.cluster_id?))))
 }
 
 /// Locks an instance before its task is locked; its service first, where the end of the task may halt that.
@@ -50,28 +63,45 @@ pub(super) async fn lock(
     store::lock(tx, Scope::All, id).await
 }
 
-/// Begins an executor's attempt and says what it is to do. Refused unless the instance still is where the task wants it.
+/// [`begin_attempt_with_secrets`] without keys. It fails for an instance that has generated secrets.
 pub async fn begin_attempt(
     tx: &Tx<'_>,
     task: &ClaimedTask,
     operation: Operation,
 ) -> Result<(InstanceOrder, ClusterId), InstanceError> {
+    let (order, cluster_id, _) = begin_attempt_with_secrets(tx, &Keyring::empty(), task, operation).await?;
+    Ok((order, cluster_id))
+}
+
+/// Begins an executor's attempt, unless the instance's status has changed. Returns the order, its cluster, and the instance's
+/// generated secrets, which the executor must mask.
+pub async fn begin_attempt_with_secrets(
+    tx: &Tx<'_>,
+    keys: &Keyring,
+    task: &ClaimedTask,
+    operation: Operation,
+) -> Result<(InstanceOrder, ClusterId, Vec<String>), InstanceError> {
     let id = InstanceId(task.subject_id);
     let found = lock(tx, task.kind, id).await?.ok_or(InstanceError::NotFound("instance"))?;
-    let target = begin(tx, task, operation, &found).await?;
+    let definition = begin(tx, task, operation, &found).await?;
     if store::is_busy(tx, id, task.lease.task_id).await? {
         return Err(InstanceError::Busy);
     }
-    let instance = found.instance;
+    let instance = &found.instance;
     let (Target::Chart(mut target), Some(cluster_id), Some(namespace)) =
-        (target, found.cluster_id, instance.namespace)
+        (definition.target, found.cluster_id, instance.namespace.as_deref())
     else {
         return Err(InstanceError::NotFound("chart"));
     };
+    let generated = secrets::ensure(tx, keys, &found, secret_names(&target.values), operation).await?;
+    let unit = business_units::service::find_slug(tx, instance.business_unit_id).await?.unwrap_or_default();
+    let release = instance.release_name.as_str();
+    // Before the inputs are merged, so that an input cannot refer to a secret.
+    Placeholders { release, namespace, unit: &unit, secrets: &generated }.fill(&mut target.values);
     merge(&mut target.values, &instance.inputs);
-    let outputs = found.service.outputs.into_iter().map(|(name, source)| OutputKey {
+    let outputs = definition.outputs.into_iter().map(|(name, source)| OutputKey {
         name,
-        secret: placed(&source.secret, &instance.release_name, &namespace),
+        secret: placed(&source.secret, release, namespace),
         key: source.key,
     });
     let order = InstanceOrder {
@@ -80,10 +110,13 @@ pub async fn begin_attempt(
         target,
         helm_test: found.service.health.helm_test,
         outputs: outputs.collect(),
-        release: ReleaseName { namespace, name: instance.release_name },
+        release: ReleaseName { namespace: namespace.to_owned(), name: release.to_owned() },
         seen_shapes: seen_shapes(tx, task).await?,
+        volumes: found.service.volumes.unwrap_or_default(),
+        has_own_namespace: found.has_own_namespace,
+        was_installed: instance.chart_version.is_some(),
     };
-    Ok((order, cluster_id))
+    Ok((order, cluster_id, generated.into_values().collect()))
 }
 
 /// What every attempt on a locked instance begins with. Returns what it is to install, or to compare with.
@@ -92,15 +125,15 @@ pub(super) async fn begin(
     task: &ClaimedTask,
     operation: Operation,
     found: &StoredInstance,
-) -> Result<Target, InstanceError> {
+) -> Result<Definition, InstanceError> {
     let instance = &found.instance;
     if !rules::is_wanted(operation, instance.status) {
         return Err(InstanceError::Outdated { status: instance.status });
     }
     if let Cause::Preview(preview) = Cause::of(task) {
-        return previews::service::find_target(tx, preview, instance)
-            .await?
-            .ok_or(InstanceError::NotFound("preview"));
+        let target = previews::service::find_target(tx, preview, instance).await?;
+        let target = target.ok_or(InstanceError::NotFound("preview"))?;
+        return Ok(Definition { target, ..found.current.clone() });
     }
     // What is in flight is finished: the attempt before may have left it in the middle.
     if is_of_rollout(task) && !(found.is_installing && task.attempts > 1) {
@@ -112,10 +145,16 @@ pub(super) async fn begin(
     if instance.status == InstanceStatus::Requested {
         store::advance(tx, instance.id, InstanceStatus::Provisioning, None).await?;
     }
+    let definition = match (operation, Cause::of(task)) {
+        (Operation::Provision, _) | (Operation::Upgrade, Cause::Retry {}) => {
+            found.reinstallable().ok_or(InstanceError::RolloutStopped)?
+        }
+        _ => &found.current,
+    };
     if matches!(operation, Operation::Provision | Operation::Upgrade) {
-        store::begin_install(tx, found).await?;
+        definitions_store::begin_install(tx, instance.id, definition).await?;
     }
-    Ok(found.target.clone())
+    Ok(definition.clone())
 }
 
 fn is_of_rollout(task: &ClaimedTask) -> bool {
@@ -135,17 +174,38 @@ pub(super) async fn seen_shapes(
 
 /// The attempt has done what it was to do, or has found that it must not.
 pub async fn done(deps: &Deps, caller: &InstanceCaller, done: &InstanceDone) -> Result<(), InstanceError> {
-    let outputs_sealed = seal_outputs(deps, caller.instance_id, &done.outputs)?;
-    report(deps, caller, |StoredInstance { instance, service, .. }| match &done.unmade {
-        Some(shape) if caller.operation == Operation::Preview => Ended::Previewed(shape.clone()),
-        Some(shape) => Ended::permanent(&shape.refusal()),
-        None => {
+    let outputs_sealed = secrets::seal_outputs(&deps.keys, caller.instance_id, &done.outputs)?;
+    report(deps, caller, |found| match (&done.refused, &done.unmade, caller.operation) {
+        (Some(why), ..) => Ended::Refused(why.clone()),
+        (None, Some(shape), Operation::Preview) => Ended::Previewed(shape.clone()),
+        (None, Some(shape), _) => Ended::permanent(&shape.refusal()),
+        (None, None, Operation::Deprovision) => Ended::Removed(done.volumes.clone()),
+        (None, None, _) => {
+            let StoredInstance { instance, service, .. } = found;
             let place = service.endpoint.as_ref().zip(instance.namespace.as_ref());
             let endpoint = place.map(|(text, namespace)| placed(text, &instance.release_name, namespace));
-            Ended::Done(Installed { endpoint, outputs_sealed })
+            let changed_outputs = secrets::changed_outputs(&deps.keys, found, &done.outputs);
+            Ended::Done(Installed { endpoint, outputs_sealed, changed_outputs })
         }
     })
     .await
+}
+
+/// Records whether the instance's workloads are ready. Ignored while the instance is being installed or deleted.
+pub async fn report_health(
+    deps: &Deps,
+    caller: &InstanceCaller,
+    report: &InstanceHealthReport,
+) -> Result<(), InstanceError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let found = store::lock(&tx, Scope::All, caller.instance_id).await?;
+    let instance = found.ok_or(InstanceError::NotFound("instance"))?.instance;
+    tasks::service::lock_held(&tx, caller.lease).await.map_err(lost)?;
+    if instance.status == InstanceStatus::Ready {
+        health::record(&tx, deps.ids, &instance, report.unready.as_deref(), None).await?;
+    }
+    Ok(tx.commit().await?)
 }
 
 /// The attempt has not worked. Every kind of failure is tried again while there are attempts: what a cluster says today it may
@@ -168,7 +228,7 @@ async fn report(
     let found =
         lock(&tx, caller.kind, caller.instance_id).await?.ok_or(InstanceError::NotFound("instance"))?;
     let task = tasks::service::lock_held(&tx, caller.lease).await.map_err(lost)?;
-    ending::end(&tx, deps, &task, &found.instance, ended(&found)).await?;
+    ending::end(&tx, deps, &task, &found, ended(&found)).await?;
     attempts::request_stop(&tx, caller.executor_id, "the attempt has ended").await?;
     tx.commit().await?;
     deps.waker.wake(Duration::ZERO).await;

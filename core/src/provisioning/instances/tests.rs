@@ -81,8 +81,20 @@ fn lives_are_within_what_the_catalog_allows() {
 #[test]
 fn every_slug_has_a_namespace_of_its_own_that_kubernetes_takes() {
     let slugs = ["blue".to_owned(), "blue-".to_owned(), "a".repeat(62), "a".repeat(63)];
-    let names = slugs.map(|slug| super::rules::namespace("services-{unit}", &slug));
+    let names = slugs.map(|slug| super::rules::namespace("services-{unit}", &slug, "r"));
     assert_eq!(names[0], "services-blue");
     assert!(names.iter().all(|name| crate::formats::releases::check_namespace(name).is_ok()), "{names:?}");
     assert_eq!(std::collections::BTreeSet::from(names).len(), 4);
+}
+
+#[test]
+fn a_shortened_namespace_of_an_instance_ends_like_its_release() {
+    let unit = "a".repeat(63);
+    let release = release_name(&unit, "postgres", id("0badcafe"));
+    assert_eq!(super::rules::namespace("services-{release}", &unit, &release), format!("services-{release}"));
+    let name = super::rules::namespace("{unit}-{release}-data", &unit, &release);
+    assert!(
+        crate::formats::releases::check_namespace(&name).is_ok() && name.ends_with("-0badcafe"),
+        "{name}"
+    );
 }

@@ -20,6 +20,8 @@ pub(crate) enum Cause {
     Request {},
     /// The same, for another size.
     Resize { from: String, to: String },
+    /// The unit wants a ready instance installed again, because it is down or its upgrade failed.
+    Retry {},
     /// A sweep. Its upgrades are the rollout: they keep to its state, its window and its previews.
     Sweep {},
     /// Somebody wants to see what a catalog would do.

@@ -40,6 +40,7 @@ impl From<InstanceError> for Problem {
             }
             InstanceError::Status { .. }
             | InstanceError::NotResizable(_)
+            | InstanceError::NotRetryable(_)
             | InstanceError::Outdated { .. }
             | InstanceError::RolloutStopped => Self::new(
                 StatusCode::CONFLICT,

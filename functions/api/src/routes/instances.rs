@@ -108,7 +108,7 @@ async fn update_instance(
     Ok(Json(changed))
 }
 
-/// Delete an instance and all of its data.
+/// Delete an instance. Its volume claims are retained or deleted according to the service's volume policy.
 #[utoipa::path(delete, path = "/instances/{id}", tag = "instances", params(("id" = Uuid, Path)),
     responses((status = 202, body = Instance, description = "The instance is being deleted, or is already deleted.")))]
 async fn delete_instance(
@@ -132,12 +132,14 @@ async fn get_instance_outputs(
     Ok(Json(service::reveal(&deps, &ctx, id).await?))
 }
 
-/// Retry provisioning a failed instance.
+/// Install an instance again. It must have failed, be down, or have a failed upgrade.
+///
+/// While the rollout is halted or paused, an instance gets the definition that was last healthy on it instead of the catalog's.
 #[utoipa::path(post, path = "/instances/{id}/retry", tag = "instances",
     params(("id" = Uuid, Path), ("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 202, body = Instance, description = "Provisioning is queued."),
-        (status = 409, description = "The instance has not failed."),
+        (status = 202, body = Instance, description = "The installation is queued."),
+        (status = 409, description = "The instance needs no retry, or an upgrade is in progress."),
     ))]
 async fn retry_instance(
     State(deps): State<Deps>,

@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::formats::protocol::{AttemptFailed, HeartbeatAnswer, InstanceDone};
+use plumbline_core::formats::protocol::{AttemptFailed, HeartbeatAnswer, InstanceDone, InstanceHealthReport};
 use plumbline_core::orchestration::executors;
 use plumbline_core::provisioning::instances;
 
@@ -19,6 +19,15 @@ pub(crate) async fn heartbeat(
 ) -> Result<Json<HeartbeatAnswer>, Problem> {
     let answer = executors::service::heartbeat(&deps, caller.executor_id, caller.lease).await;
     answer.map(Json).map_err(of_executor)
+}
+
+pub(crate) async fn health(
+    State(deps): State<Deps>,
+    InstanceAttempt(caller): InstanceAttempt,
+    Body(report): Body<InstanceHealthReport>,
+) -> Result<StatusCode, Problem> {
+    instances::tasks::report_health(&deps, &caller, &report).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 pub(crate) async fn done(

@@ -64,6 +64,7 @@ fn table() -> Vec<Route> {
         post_at("/fail", ends::fail),
         post_at("/instance/identity-token", identity_tokens::issue_for_instance),
         post_at("/instance/heartbeat", instances::heartbeat),
+        post_at("/instance/health", instances::health),
         post_at("/instance/done", instances::done),
         post_at("/instance/fail", instances::fail),
         post_at("/inventory/heartbeat", inventory::heartbeat),

@@ -418,6 +418,7 @@ rows! {
     "POST /executor/v1/apply/complete"                                 system RunEnd;
     "POST /executor/v1/instance/identity-token"                        system IdentityTokenIssue;
     "POST /executor/v1/instance/heartbeat"                             nothing PROGRESS;
+    "POST /executor/v1/instance/health"                                nothing PROGRESS;
     "POST /executor/v1/instance/done"                                  system InstanceTaskDone;
     "POST /executor/v1/instance/fail"                                  nothing PROGRESS;
     "POST /executor/v1/inventory/heartbeat"                            nothing SCANNING;

@@ -1,10 +1,10 @@
 WITH open AS (
     SELECT * FROM unnest($1::text[], $2::integer[]) AS open (service, in_flight_max)
 ), flying AS (
-    -- An upgrade is over once its instance has been looked at. A tenant's resize is none: it must not keep the fleet waiting.
+    -- An upgrade is over once its instance has been looked at. A tenant's resize or retry must not keep the fleet waiting.
     SELECT i.service, count(DISTINCT i.id) AS flying, bool_or(t.last_error IS NOT NULL) AS is_in_doubt
     FROM tasks t JOIN instances i ON i.id = t.subject_id JOIN business_units u ON u.id = i.business_unit_id
-    WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND NOT t.payload ? 'resize'
+    WHERE t.kind IN ('instance_upgrade', 'instance_verify') AND NOT t.payload ?| ARRAY['resize', 'retry']
       -- Nor must an upgrade that a tenant's freeze holds.
       AND (u.frozen_at IS NULL OR t.status = 'running' OR t.kind = 'instance_verify')
     GROUP BY i.service

@@ -1,0 +1,29 @@
+//! The health of Helm instances. Only a change to or from `down` adds an event.
+
+use chrono::{DateTime, Utc};
+
+use super::{Instance, health_store, notices, rules, store};
+use crate::delivery::notifications::InstanceFailure;
+use crate::formats::ids::IdSource;
+use crate::platform::db::{DbError, Tx};
+
+/// Records a health check of a locked instance. `unready` is `None` if it is healthy; `checked_at` defaults to now.
+pub(super) async fn record(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    instance: &Instance,
+    unready: Option<&str>,
+    checked_at: Option<DateTime<Utc>>,
+) -> Result<(), DbError> {
+    let reason = unready.map(rules::health_reason);
+    let was_down = health_store::set(tx, instance.id, reason.as_deref(), checked_at).await?;
+    let place = (instance.business_unit_id, instance.id);
+    match (was_down, reason) {
+        (false, Some(reason)) => {
+            store::add_event(tx, ids, place, ("down", &format!("Down: {reason}")), None).await?;
+            notices::announce_failure(tx, ids, instance, InstanceFailure::Down, &reason).await
+        }
+        (true, None) => store::add_event(tx, ids, place, ("recovered", "Healthy again"), None).await,
+        (true, Some(_)) | (false, None) => Ok(()),
+    }
+}

@@ -1,0 +1,50 @@
+//! Notifications about an instance, queued for its business unit in the caller's transaction.
+
+use super::Instance;
+use crate::delivery::notifications::{self, Event, InstanceFacts, InstanceFailure};
+use crate::formats::ids::IdSource;
+use crate::platform::db::{DbError, Tx};
+
+/// Reports that the instance is ready or about to expire.
+pub(super) async fn announce(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    instance: &Instance,
+    event: Event,
+) -> Result<(), DbError> {
+    send(tx, ids, instance, event, facts(instance)).await
+}
+
+pub(super) async fn announce_failure(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    instance: &Instance,
+    failure: InstanceFailure,
+    error: &str,
+) -> Result<(), DbError> {
+    let facts = InstanceFacts { failure: Some(failure), error: Some(error.to_owned()), ..facts(instance) };
+    send(tx, ids, instance, Event::InstanceFailed, facts).await
+}
+
+async fn send(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    instance: &Instance,
+    event: Event,
+    facts: InstanceFacts,
+) -> Result<(), DbError> {
+    let (unit, service) = (instance.business_unit_id, &instance.service_type);
+    notifications::service::announce_service(tx, ids, unit, event, service, Some(facts)).await
+}
+
+fn facts(instance: &Instance) -> InstanceFacts {
+    InstanceFacts {
+        id: instance.id,
+        name: instance.release_name.clone(),
+        size: instance.size.clone(),
+        endpoint: instance.endpoint.clone(),
+        expires_at: instance.expires_at,
+        failure: None,
+        error: None,
+    }
+}

@@ -1,0 +1,69 @@
+//! Records what a cluster scan observed: which instances are down, and which retained volumes still exist.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use chrono::{DateTime, Utc};
+
+use super::sweeps::Moved;
+use super::{InstanceError, InstanceStatus, health, health_store, store, volumes};
+use crate::Deps;
+use crate::formats::ids::{ClusterId, InstanceId};
+use crate::platform::access::Scope;
+
+/// Health changes that one scan records; the next scan records the rest.
+const CHANGES_MAX: i64 = 500;
+
+/// The result of a complete scan of one cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Observed {
+    /// Why a release is not ready, by `namespace/release`.
+    pub unready: BTreeMap<String, String>,
+    /// Namespace and name of every PersistentVolumeClaim.
+    pub claims: BTreeSet<(String, String)>,
+}
+
+/// Sets the health of the cluster's ready instances that have no task and no newer report; one that is absent from `unready` is
+/// healthy. Stops reporting the volumes that were retained before `began_at` and are gone.
+pub async fn record(
+    deps: &Deps,
+    cluster_id: ClusterId,
+    began_at: DateTime<Utc>,
+    observed: &Observed,
+) -> Result<(), InstanceError> {
+    let conn = deps.db.conn().await?;
+    let changes = health_store::confirm(&conn, cluster_id, began_at, &observed.unready, CHANGES_MAX).await?;
+    drop(conn);
+    let mut changed = Moved::default();
+    for (id, reason) in changes {
+        changed.note(id, change_health(deps, id, reason.as_deref(), began_at).await)?;
+    }
+    changed.finish(deps).await;
+    deps.db
+        .transaction(async |tx| {
+            volumes::forget_gone(tx, deps.ids, cluster_id, began_at, &observed.claims).await
+        })
+        .await
+        .map_err(InstanceError::from)
+}
+
+async fn change_health(
+    deps: &Deps,
+    id: InstanceId,
+    unready: Option<&str>,
+    began_at: DateTime<Utc>,
+) -> Result<bool, InstanceError> {
+    deps.db
+        .transaction(async |tx| {
+            let Some(found) = store::lock(tx, Scope::All, id).await? else { return Ok(false) };
+            let instance = found.instance;
+            if instance.status != InstanceStatus::Ready
+                || instance.health_checked_at >= Some(began_at)
+                || store::has_task(tx, id).await?
+            {
+                return Ok(false);
+            }
+            health::record(tx, deps.ids, &instance, unready, Some(began_at)).await?;
+            Ok(true)
+        })
+        .await
+}
