@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use chrono::Utc;
 use clap::Subcommand;
 use plumbline_core::provisioning::catalog::{self, CatalogChange};
-use plumbline_core::provisioning::instances::{UnknownRelease, UnseenCluster};
+use plumbline_core::provisioning::instances::{RetainedVolume, UnknownRelease, UnseenCluster};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -195,6 +195,8 @@ struct Fleet {
     services: Vec<FleetService>,
     unknown_releases: Vec<UnknownRelease>,
     unseen_clusters: Vec<UnseenCluster>,
+    #[serde(default)]
+    retained_volumes: Vec<RetainedVolume>,
 }
 
 #[derive(Deserialize)]
@@ -204,6 +206,7 @@ struct FleetService {
     instances: BTreeMap<String, i64>,
     behind: i64,
     in_flight: i64,
+    down: Option<i64>,
 }
 
 #[derive(Deserialize)]
@@ -228,7 +231,8 @@ pub async fn run_fleet(app: &App, command: FleetCommand) -> anyhow::Result<Outco
 }
 
 fn show_fleet(screen: &Screen, fleet: Fleet) -> anyhow::Result<()> {
-    let mut table = Table::new(&["SERVICE", "ROLLOUT", "READY", "OUTDATED", "IN FLIGHT", "OTHER", "REASON"]);
+    let mut table =
+        Table::new(&["SERVICE", "ROLLOUT", "READY", "DOWN", "OUTDATED", "IN FLIGHT", "OTHER", "REASON"]);
     for service in fleet.services {
         let ready = service.instances.get("ready").copied().unwrap_or(0);
         let others: Vec<String> = service
@@ -241,6 +245,7 @@ fn show_fleet(screen: &Screen, fleet: Fleet) -> anyhow::Result<()> {
             service.service_type,
             screen.status(&service.rollout.state),
             ready.to_string(),
+            service.down.map(|down| down.to_string()).unwrap_or_default(),
             service.behind.to_string(),
             service.in_flight.to_string(),
             others.join(", "),
@@ -251,6 +256,7 @@ fn show_fleet(screen: &Screen, fleet: Fleet) -> anyhow::Result<()> {
     for cluster in fleet.unseen_clusters {
         screen.note(&format!("Cannot scan cluster {}: {}", cluster.cluster, cluster.error));
     }
+    super::instances::show_retained(screen, fleet.retained_volumes)?;
     if fleet.unknown_releases.is_empty() {
         return Ok(());
     }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, bail};
 use chrono::{DateTime, Utc};
 use clap::{Args, Subcommand};
+use plumbline_core::provisioning::instances::RetainedVolume;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use uuid::Uuid;
@@ -19,6 +20,8 @@ use crate::output::{Screen, Table, ago, confirm, facts};
 
 /// Between two looks at an instance that somebody waits for.
 const PAUSE: Duration = Duration::from_secs(1);
+/// The events that start or end the retry of a ready instance.
+const RETRY_EVENTS: [&str; 4] = ["retried", "verified", "given_up", "deleting"];
 
 /// `plumb instance …`
 #[derive(Debug, Subcommand)]
@@ -41,7 +44,7 @@ pub enum InstanceCommand {
         #[command(flatten)]
         watch: Watch,
     },
-    /// Show an instance's status and recent events.
+    /// Show an instance's status, health, retained volumes and recent events.
     Status {
         /// Instance ID.
         id: Uuid,
@@ -55,11 +58,11 @@ pub enum InstanceCommand {
         /// Name of a single output to print the value of (default: all outputs).
         name: Option<String>,
     },
-    /// Retry the installation of a failed instance.
+    /// Reinstall an instance that failed, is down, or whose last upgrade failed.
     Retry {
         /// Instance ID.
         id: Uuid,
-        /// Wait until the instance is ready.
+        /// Wait until the instance is ready and healthy.
         #[arg(long, short)]
         wait: bool,
     },
@@ -77,7 +80,7 @@ pub enum InstanceCommand {
         /// New size, as listed by `plumb catalog show`.
         size: String,
     },
-    /// Delete an instance and all its data.
+    /// Delete an instance. Its volumes are retained or deleted, as the service's volume policy specifies.
     Delete {
         /// Instance ID.
         id: Uuid,
@@ -115,6 +118,8 @@ struct Instance {
     service_type: String,
     size: String,
     status: String,
+    health: Option<String>,
+    health_reason: Option<String>,
     error: Option<String>,
     release_name: String,
     namespace: Option<String>,
@@ -128,6 +133,8 @@ struct Instance {
     outputs: BTreeMap<String, Value>,
     #[serde(default)]
     events: Vec<Event>,
+    #[serde(default)]
+    retained_volumes: Vec<RetainedVolume>,
 }
 
 #[derive(Deserialize)]
@@ -157,7 +164,12 @@ pub async fn run(app: &App, command: InstanceCommand) -> anyhow::Result<Outcome>
         InstanceCommand::Retry { id, wait } => {
             let call = app.client.call(routes::RETRY_INSTANCE, [&id.to_string()]).creates(None);
             let instance = call.send().await?;
-            if wait { until(app, instance, "ready").await } else { show(app, &instance) }
+            let Instance { status, .. } = instance.read()?;
+            match (wait, status.as_str()) {
+                (false, _) => show(app, &instance),
+                (true, "ready") => until_repaired(app, id).await,
+                (true, _) => until(app, instance, "ready").await,
+            }
         }
         InstanceCommand::Extend { id, ttl } => {
             let ttl = if ttl == "forever" { Value::Null } else { ttl.into() };
@@ -165,7 +177,13 @@ pub async fn run(app: &App, command: InstanceCommand) -> anyhow::Result<Outcome>
         }
         InstanceCommand::Resize { id, size } => change(app, id, json!({ "size": size })).await,
         InstanceCommand::Delete { id, yes, wait } => {
-            if !yes && !confirm(&format!("Delete instance {id} and all its data?"), "--yes").await? {
+            if !yes
+                && !confirm(
+                    &format!("Delete instance {id} and its credentials? Its data may be lost."),
+                    "--yes",
+                )
+                .await?
+            {
                 return app.say("Nothing was deleted.");
             }
             let instance = app.client.call(routes::DELETE_INSTANCE, [&id.to_string()]).send().await?;
@@ -231,6 +249,24 @@ async fn until(app: &App, mut document: Document, wanted: &str) -> anyhow::Resul
     }
 }
 
+/// Waits for the retry of a ready instance. Its status does not change, so the result is read from its events.
+async fn until_repaired(app: &App, id: Uuid) -> anyhow::Result<Outcome> {
+    let progress = app.screen.progress();
+    loop {
+        let document = app.client.call(routes::GET_INSTANCE, [&id.to_string()]).send().await?;
+        let instance: Instance = document.read()?;
+        let latest =
+            instance.events.iter().map(|event| event.kind.as_str()).find(|kind| RETRY_EVENTS.contains(kind));
+        if latest != Some("retried") {
+            drop(progress);
+            let shown = show(app, &document)?;
+            return Ok(if latest == Some("verified") { shown } else { Outcome::Failed });
+        }
+        progress.now(&format!("{} is being reinstalled", instance.service_type));
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
 async fn outputs(app: &App, id: Uuid, name: Option<&str>) -> anyhow::Result<Outcome> {
     #[derive(Deserialize)]
     struct Revealed {
@@ -252,7 +288,8 @@ async fn outputs(app: &App, id: Uuid, name: Option<&str>) -> anyhow::Result<Outc
 }
 
 fn list(screen: &Screen, page: Page<Instance>) -> anyhow::Result<()> {
-    let mut table = Table::new(&["ID", "SERVICE", "SIZE", "STATUS", "VERSION", "EXPIRES", "ENDPOINT"]);
+    let mut table =
+        Table::new(&["ID", "SERVICE", "SIZE", "STATUS", "HEALTH", "VERSION", "EXPIRES", "ENDPOINT"]);
     for instance in page.items {
         let version = instance.chart_version.clone().unwrap_or_default();
         let version = if instance.is_behind { format!("{version} (outdated)") } else { version };
@@ -261,6 +298,7 @@ fn list(screen: &Screen, page: Page<Instance>) -> anyhow::Result<()> {
             instance.service_type,
             instance.size,
             screen.status(&instance.status),
+            instance.health.unwrap_or_default(),
             version,
             instance.expires_at.map(when).unwrap_or_default(),
             instance.endpoint.unwrap_or_default(),
@@ -280,10 +318,12 @@ fn show(app: &App, document: &Document) -> anyhow::Result<Outcome> {
 fn describe(screen: &Screen, instance: Instance) -> anyhow::Result<()> {
     let outputs: Vec<&str> = instance.outputs.keys().map(String::as_str).collect();
     let behind = if instance.is_behind { ", upgrade available" } else { "" };
+    let reason = instance.health_reason.map(|reason| format!(": {reason}")).unwrap_or_default();
     screen.print(&facts(&[
         ("Instance", Some(instance.id)),
         ("Service", Some(format!("{}, {}", instance.service_type, instance.size))),
         ("Status", Some(screen.status(&instance.status))),
+        ("Health", instance.health.map(|health| format!("{health}{reason}"))),
         ("Error", instance.error),
         ("Endpoint", instance.endpoint),
         ("Outputs", (!outputs.is_empty()).then(|| outputs.join(", "))),
@@ -292,6 +332,7 @@ fn describe(screen: &Screen, instance: Instance) -> anyhow::Result<()> {
         ("Expires", instance.expires_at.map(when)),
         ("Ordered", Some(when(instance.created_at))),
     ]))?;
+    show_retained(screen, instance.retained_volumes)?;
     if instance.events.is_empty() {
         return Ok(());
     }
@@ -301,6 +342,29 @@ fn describe(screen: &Screen, instance: Instance) -> anyhow::Result<()> {
         table.row([ago(Some(event.at), Utc::now()), event.kind, event.message]);
     }
     table.shrinking("MESSAGE").print(screen, "", None)
+}
+
+/// Lists the volume claims that deleted instances left behind, if there are any.
+pub(super) fn show_retained(screen: &Screen, volumes: Vec<RetainedVolume>) -> anyhow::Result<()> {
+    if volumes.is_empty() {
+        return Ok(());
+    }
+    screen.print("")?;
+    screen.note(
+        "These volume claims were retained. Delete them with kubectl when their data is no longer needed:",
+    );
+    let mut table = Table::new(&["CLUSTER", "CLAIM", "STORAGE", "SERVICE", "INSTANCE", "RETAINED"]);
+    for volume in volumes {
+        table.row([
+            volume.cluster,
+            format!("{}/{}", volume.namespace, volume.claim),
+            volume.storage.unwrap_or_default(),
+            volume.service_type,
+            volume.instance_id.to_string(),
+            when(volume.retained_at),
+        ]);
+    }
+    table.print(screen, "", None)
 }
 
 #[cfg(test)]

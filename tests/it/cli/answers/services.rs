@@ -8,6 +8,7 @@ use super::world::id;
 
 pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     let instance = json!({ "id": id('L'), "service_type": "web", "size": "small", "status": "ready", "error": null,
+        "health": "down", "health_reason": "no pod is ready",
         "release_name": "blue-web-1", "namespace": "services-blue", "chart_version": "1.0.0", "is_behind": true,
         "endpoint": "http://web", "expires_at": "2027-01-31T00:00:00Z", "created_at": "2020-01-31T12:00:00Z" });
     let change = json!({ "version": 3, "services": [
@@ -17,8 +18,10 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     let group =
         json!({ "service_type": "web", "shape": ["create Job x"], "instances": 7, "examples": [id('L')] });
     let rollout = json!({ "state": "halted", "reason": "it does not start" });
+    let volume = json!({ "instance_id": id('L'), "service_type": "web", "cluster": "main", "namespace": "services-blue",
+        "claim": "data-0", "storage": "1Gi", "retained_at": "2020-01-31T12:00:00Z" });
     let fleet = json!({ "services": [{ "service_type": "web", "rollout": rollout, "instances": { "ready": 9, "failed": 1 },
-        "behind": 7, "in_flight": 0 }], "unknown_releases": [], "unseen_clusters": [] });
+        "behind": 7, "in_flight": 0, "down": 2 }], "unknown_releases": [], "unseen_clusters": [], "retained_volumes": [volume] });
     vec![
         ("GET /catalog", 200, json!({ "version": 3, "services": [service] })),
         ("POST /catalog/diff", 200, change.clone()),
@@ -40,7 +43,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
 }
 
 const CHANGED: &str = "SERVICE CHANGE UPGRADES FIELDS\nweb changed 7 helm.version";
-const READY: &str = "Instance L\nService web, small\nStatus ready\nEndpoint http://web\n\
+const READY: &str = "Instance L\nService web, small\nStatus ready\nHealth down: no pod is ready\nEndpoint http://web\n\
     Version 1.0.0, upgrade available\nRelease services-blue/blue-web-1\nExpires 2027-01-31 00:00 UTC\nOrdered 2020-01-31 12:00 UTC";
 
 pub(super) fn rows() -> Vec<Row> {
@@ -80,7 +83,8 @@ pub(super) fn rows() -> Vec<Row> {
             "fleet status",
             "GET /fleet",
             Get("GET /fleet"),
-            "SERVICE ROLLOUT READY OUTDATED IN FLIGHT OTHER REASON\nweb halted 9 7 0 1 failed it does not start",
+            "SERVICE ROLLOUT READY DOWN OUTDATED IN FLIGHT OTHER REASON\nweb halted 9 2 7 0 1 failed it does not start\n\n\
+             CLUSTER CLAIM STORAGE SERVICE INSTANCE RETAINED\nmain services-blue/data-0 1Gi web L 2020-01-31 12:00 UTC",
         ),
         (
             "fleet pause web --reason holidays",
@@ -98,7 +102,7 @@ pub(super) fn rows() -> Vec<Row> {
             "instance list --service web",
             "GET /instances?service_type=web",
             Get("GET /instances"),
-            "ID SERVICE SIZE STATUS VERSION EXPIRES ENDPOINT\nL web small ready 1.0.0 (outdated) 2027-01-31 00:00 UTC http://web",
+            "ID SERVICE SIZE STATUS HEALTH VERSION EXPIRES ENDPOINT\nL web small ready down 1.0.0 (outdated) 2027-01-31 00:00 UTC http://web",
         ),
         (
             "instance order web --size small --ttl 7d --input storage.size=10",
