@@ -19,11 +19,12 @@ impl Shape {
     /// Of a plan in Terraform's JSON format, which those of releases have, too.
     pub fn of(plan: &Value, release: &str, namespace: Option<&str>) -> Self {
         let unnamed = |line: String| {
-            let line = line.replace(release, "{release}");
-            match namespace {
+            // The namespace first: its name can contain the release's.
+            let line = match namespace {
                 Some(namespace) => line.replacen(&format!(" {namespace}/"), " {namespace}/", 1),
                 None => line,
-            }
+            };
+            line.replace(release, "{release}")
         };
         let resources = plan["resource_changes"].as_array().into_iter().flatten();
         let mut lines: Vec<String> = resources.flat_map(lines_of).map(unnamed).collect();

@@ -103,13 +103,16 @@ impl Charts {
         Self { url: serve(Router::new().route("/{door}/{name}", get(file))).await }
     }
 
-    /// The catalog of a case, with its service renamed to `web` and one more line in its `helm` block.
-    pub(super) fn case_catalog(&self, case: &str, helm_setting: &str) -> String {
+    /// The catalog of a case, with its service renamed to `web` and one more setting. `helm.NAME` goes in its `helm` block.
+    pub(super) fn case_catalog(&self, case: &str, setting: &str) -> String {
+        let line =
+            setting.strip_prefix("helm.").map_or_else(|| setting.to_owned(), |inner| format!("  {inner}"));
         std::fs::read_to_string(format!("{CASES}/{case}/catalog.yaml"))
             .unwrap()
             .replace(&format!("  {case}:\n"), "  web:\n")
             .replace("REPOSITORY", &format!("{}/public", self.url))
-            .replace("cluster: real", &format!("cluster: main\n      {helm_setting}"))
+            .replace("cluster: real", "cluster: main")
+            .replace("    sizes:", &format!("    {line}\n    sizes:"))
     }
 
     /// A catalog that offers one version, in one namespace for each unit.

@@ -136,7 +136,7 @@ async fn every_kind_of_claim_is_retained_and_is_refused_to_the_next_order_in_a_s
     for helm in helms() {
         let live = start(&helm, "fixed-names", MORE_CLAIMS).await;
         let (world, namespace) = (&live.world, unique("shared"));
-        let catalog = live.charts.case_catalog("fixed-names", &format!("namespace: {namespace}"));
+        let catalog = live.charts.case_catalog("fixed-names", &format!("helm.namespace: {namespace}"));
         world.apply(&catalog).await;
         let (first, _) = ready(&live).await;
         create_claim(&live, &namespace, "mounted");
@@ -145,7 +145,7 @@ async fn every_kind_of_claim_is_retained_and_is_refused_to_the_next_order_in_a_s
 
         // Helm itself refuses the claims that were objects of the first release.
         kubectl(&namespace, "delete pvc files kept");
-        world.apply(&catalog.replace("cluster: main", "cluster: main\n      volumes: delete")).await;
+        world.apply(&catalog.replace("    sizes:", "    volumes: delete\n    sizes:")).await;
         let refused_order = async |cause: &str| {
             let id = world.order().await;
             live.settle().await;

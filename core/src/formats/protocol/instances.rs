@@ -111,7 +111,8 @@ pub struct InstanceBundle {
 impl std::fmt::Debug for InstanceBundle {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("InstanceBundle")
-            .field("order", &self.order)
+            .field("instance_id", &self.order.instance_id)
+            .field("operation", &self.order.operation)
             .field("attempt", &self.attempt)
             .finish_non_exhaustive()
     }

@@ -45,7 +45,8 @@ pub(super) async fn issue(
     task: &ClaimedTask,
     operation: Operation,
 ) -> Result<InstanceBundle, ExecutorError> {
-    let (order, cluster_id) = instances::tasks::begin_attempt(tx, task, operation).await?;
+    let (order, cluster_id, generated) =
+        instances::tasks::begin_attempt_with_secrets(tx, &deps.keys, task, operation).await?;
     let wall_clock = deps.limits.instance_wall_clock;
     let (token, lease) = trade::redeem_without_run(tx, deps, ticket, nonce, wall_clock).await?;
     let business_unit =
@@ -64,7 +65,7 @@ pub(super) async fn issue(
         cluster: granted.cluster,
         chart_login,
         business_unit,
-        secrets: granted.secrets,
+        secrets: [granted.secrets, generated].concat(),
         traceparent: task.traceparent.as_ref().map(|trace| trace.as_str().to_owned()),
     })
 }

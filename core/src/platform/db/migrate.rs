@@ -79,6 +79,7 @@ migrations! {
     1104 "pull_request_runs";
     1105 "stateful_instances";
     1106 "instance_health";
+    1107 "helm_applies";
 }
 
 const CREATE_TABLE: &str = "

@@ -90,7 +90,7 @@ async fn a_helm_that_fails_is_never_a_plan_without_changes() {
     let Some(helm) = one_helm() else { return };
     let mut shop = HelmWorld::start(helm.clone());
     shop.install();
-    for (command, code) in [("package", 1), ("upgrade", 1), ("upgrade", 2)] {
+    for (command, code) in [("package", 1), ("history", 2), ("get", 1), ("upgrade", 1), ("upgrade", 2)] {
         let tools = open_directory();
         let script =
             format!("#!/bin/sh\n[ \"$1\" = {command} ] && exit {code}\nexec {} \"$@\"\n", helm.display());
