@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::formats::ids::InstanceId;
-use crate::platform::db::{DbError, Tx};
+use crate::platform::db::{DbError, Query as _, Tx};
 use crate::provisioning::catalog::{OutputSource, Target};
 
 /// What the catalog specified for one size at some time. Placeholders are not replaced, so it contains no secret.
