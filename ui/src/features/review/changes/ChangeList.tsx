@@ -1,15 +1,16 @@
-import { Fragment, type ReactNode, useEffect, useMemo, useRef } from "react";
+import { Fragment, type ReactNode, useDeferredValue, useEffect, useMemo, useRef } from "react";
 import type { Schema } from "@/api/types";
 import { ErrorNotice } from "@/components/Await";
 import { Button } from "@/components/Button";
-import { number } from "@/text/format";
+import { money, number } from "@/text/format";
 import { type Changes, type Run, useFindings, useCosts } from "../queries";
-import { type Annotations, ChangeRow } from "./ChangeRow";
+import { ChangeRow, type Findings } from "./ChangeRow";
 import styles from "./Changes.module.css";
 
 type Change = Schema<"PlanChange">;
 type Group = [id: string, title: string, note?: string];
 
+const FIRST_ROWS = 12;
 const INVOCATIONS: Group = [
   "invocation",
   "Provider actions",
@@ -42,7 +43,17 @@ interface Props {
 /** The loaded changes by group, each in the server's order. */
 export function ChangeList({ run, changes, items, startsOpen }: Props): ReactNode {
   const [reports, costs] = [useFindings(run), useCosts(run)];
-  const annotations = useMemo(() => annotationsOf(reports.data, costs.data), [reports.data, costs.data]);
+  const findings = useMemo(() => findingsByResource(reports.data), [reports.data]);
+  const prices = useMemo(
+    () => new Map(costs.data?.resources?.map((cost) => [cost.address, cost])),
+    [costs.data],
+  );
+  const priceOf = ({ kind, address }: Change): string | undefined => {
+    const change = kind === "resource" && prices.get(address)?.monthly_change;
+    return change ? money(change, costs.data?.currency ?? "", { signed: true }) : undefined;
+  };
+  // The first screen is shown before the other rows are rendered.
+  const rowsMax = useDeferredValue(Infinity, FIRST_ROWS);
   const groups = (run.command === "drift" ? DRIFT_CHECK_GROUPS : GROUPS)
     .map(([id, title, note]) => ({ id, title, note, rows: items.filter((item) => groupOf(item) === id) }))
     .filter(({ rows }) => rows.length > 0);
@@ -60,16 +71,18 @@ export function ChangeList({ run, changes, items, startsOpen }: Props): ReactNod
               {group.note && <span>{group.note}</span>}
             </div>
             <ul className={styles.rows}>
-              {group.rows.map((change) => (
+              {group.rows.slice(0, rowsMax).map((change) => (
                 <ChangeRow
                   key={`${change.address} ${change.deposed}`}
                   runId={run.id}
-                  {...{ change, annotations, startsOpen }}
+                  price={priceOf(change)}
+                  findings={findings.size > 0 ? findings : undefined}
+                  {...{ change, startsOpen }}
                 />
               ))}
             </ul>
           </section>
-          {group === largest && <More changes={changes} />}
+          {group === largest && group.rows.length <= rowsMax && <More changes={changes} />}
         </Fragment>
       ))}
       {!largest && <More changes={changes} />}
@@ -109,15 +122,11 @@ function groupOf({ kind, action, import_id }: Change): string {
   return import_id ? "import" : "move";
 }
 
-function annotationsOf(reports: Schema<"GateReport">[] = [], costs?: Schema<"RunCosts">): Annotations {
-  const findings: Annotations["findings"] = new Map();
+function findingsByResource(reports: Schema<"GateReport">[] = []): Findings {
+  const findings: Findings = new Map();
   for (const finding of reports.flatMap((report) => report.findings)) {
     if (finding.resource)
       findings.set(finding.resource, [...(findings.get(finding.resource) ?? []), finding]);
   }
-  return {
-    findings,
-    costs: new Map(costs?.resources?.map((cost) => [cost.address, cost.monthly_change])),
-    currency: costs?.currency ?? "",
-  };
+  return findings;
 }

@@ -5,7 +5,7 @@ import { Icon } from "@/components/Icon";
 import { Link } from "@/components/Link";
 import { Tag } from "@/components/Status";
 import { revealHidden } from "@/text/diff";
-import { count, money } from "@/text/format";
+import { count } from "@/text/format";
 import { AttributeDiff } from "../AttributeDiff";
 import { FindingLine } from "../checks/FindingLine";
 import { arrange } from "./attributes";
@@ -19,16 +19,15 @@ const DESTROYED_ATTRIBUTES_MAX = 3;
 const rank = ({ severity, waived }: Schema<"Finding">): number =>
   waived ? 3 : { block: 0, warn: 1, info: 2 }[severity];
 
-export interface Annotations {
-  findings: Map<string, Schema<"Finding">[]>;
-  costs: Map<string, number | null | undefined>;
-  currency: string;
-}
+export type Findings = Map<string, Schema<"Finding">[]>;
 
 interface Props {
   runId: string;
   change: Schema<"PlanChange">;
-  annotations: Annotations;
+  /** The change of the monthly cost. */
+  price?: string;
+  /** Those of the whole plan, by resource. */
+  findings?: Findings;
   /** Undefined opens the rows that a reviewer must not miss. */
   startsOpen?: boolean;
 }
@@ -36,7 +35,8 @@ interface Props {
 export const ChangeRow = memo(function ChangeRow({
   runId,
   change,
-  annotations,
+  price,
+  findings: allFindings,
   startsOpen,
 }: Props): ReactNode {
   const { path, can } = useUnit();
@@ -45,11 +45,10 @@ export const ChangeRow = memo(function ChangeRow({
   const isOpen = chosen ?? startsOpen ?? (isDangerous(change) || kind === "output" || kind === "drift");
   const [sign, word, tone] = lookOf(change);
   const isResource = kind === "resource";
-  const cost = isResource && annotations.costs.get(address);
   // A scan names a resource without its instance keys.
   const names = isResource ? new Set([address, address.replaceAll(/\[("(\\.|[^"\\])*"|\d+)\]/g, "")]) : [];
   const findings = [...names]
-    .flatMap((name) => annotations.findings.get(name) ?? [])
+    .flatMap((name) => allFindings?.get(name) ?? [])
     .sort((a, b) => rank(a) - rank(b));
   const notes = notesOf(change);
   const { shown, folded } = arrange(change);
@@ -85,9 +84,7 @@ export const ChangeRow = memo(function ChangeRow({
               <Icon name="warning" /> {danger}
             </Tag>
           ))}
-          {cost ? (
-            <span className="nowrap">{money(cost, annotations.currency, { signed: true })}/mo</span>
-          ) : null}
+          {price && <span className="nowrap">{price}/mo</span>}
         </div>
         <Link
           className={styles.link}
