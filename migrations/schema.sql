@@ -696,8 +696,18 @@ CREATE TABLE instances (
     requested_by uuid,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     status_changed_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    has_own_namespace boolean DEFAULT false NOT NULL,
+    secrets_sealed text,
+    health text DEFAULT 'unknown'::text NOT NULL,
+    health_reason text,
+    health_checked_at timestamp with time zone,
+    previous_digest bytea,
+    attempted_definition jsonb,
+    proven_definition jsonb,
+    expiry_warning_at timestamp with time zone,
     CONSTRAINT instances_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT instances_cluster_id_fkey FOREIGN KEY (cluster_id) REFERENCES clusters(id),
+    CONSTRAINT instances_health_check CHECK ((health = ANY (ARRAY['healthy'::text, 'down'::text, 'unknown'::text]))),
     CONSTRAINT instances_installed_digest_check CHECK ((length(installed_digest) = 32)),
     CONSTRAINT instances_installing_digest_check CHECK ((length(installing_digest) = 32)),
     CONSTRAINT instances_pkey PRIMARY KEY (id),
@@ -1212,6 +1222,16 @@ CREATE TABLE resources (
     CONSTRAINT resources_unit UNIQUE (business_unit_id, id)
 );
 
+CREATE TABLE retained_volumes (
+    business_unit_id uuid NOT NULL,
+    instance_id uuid NOT NULL,
+    claim text NOT NULL,
+    storage text,
+    retained_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT retained_volumes_business_unit_id_instance_id_fkey FOREIGN KEY (business_unit_id, instance_id) REFERENCES instances(business_unit_id, id),
+    CONSTRAINT retained_volumes_pkey PRIMARY KEY (instance_id, claim)
+);
+
 CREATE TABLE run_approvals (
     business_unit_id uuid NOT NULL,
     run_id uuid NOT NULL,
@@ -1322,6 +1342,7 @@ CREATE TABLE runs (
     hold_reason text,
     authors text[] DEFAULT '{}'::text[] NOT NULL,
     commit_subject text,
+    apply_differences text[] DEFAULT '{}'::text[] NOT NULL,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
@@ -1827,6 +1848,7 @@ CREATE TABLE workspaces (
     fingerprint bytea,
     push_run_id uuid,
     held_by_pull_request_id uuid,
+    helm_release jsonb,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
@@ -1923,6 +1945,8 @@ CREATE INDEX instances_of_cluster ON public.instances USING btree (cluster_id) W
 CREATE INDEX instances_of_unit ON public.instances USING btree (business_unit_id, id DESC);
 
 CREATE INDEX instances_removing ON public.instances USING btree (status_changed_at) WHERE (status = 'deleting'::text);
+
+CREATE INDEX instances_to_warn ON public.instances USING btree (expiry_warning_at) WHERE (status = ANY (ARRAY['ready'::text, 'failed'::text]));
 
 CREATE INDEX inventory_counts_of_unit ON public.inventory_counts USING btree (business_unit_id);
 
