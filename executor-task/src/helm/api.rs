@@ -63,6 +63,15 @@ impl ApiError {
             Self::Unreachable(_) => None,
         }
     }
+
+    /// Whether the server found the object invalid. Server-side apply reports a schema violation as an internal error.
+    pub(super) fn is_invalid(&self) -> bool {
+        matches!(self.code(), Some(400 | 413 | 422)) || self.to_string().contains("typed patch object")
+    }
+
+    pub(super) fn is_webhook_down(&self) -> bool {
+        self.code() == Some(500) && self.to_string().contains("failed calling webhook")
+    }
 }
 
 impl From<ApiError> for StepError {
@@ -167,21 +176,24 @@ impl Api<'_> {
     pub(super) async fn dry_run_create(&self, target: Target<'_>, body: &Value) -> Result<(), ApiError> {
         let mut url = self.url(target, None).await?;
         url.query_pairs_mut().extend_pairs([("dryRun", "All"), ("fieldManager", "helm")]);
-        // Server-side apply rejects unknown fields.
+        self.send(Method::POST, url, Some(("application/json", body))).await?;
+        // Server-side apply also rejects unknown fields and duplicate list keys, but not an object that exists.
         if self.client.options.applies_server_side() {
-            url.query_pairs_mut().append_pair("fieldValidation", "Strict");
+            let name = body["metadata"]["name"].as_str().unwrap_or_default();
+            self.dry_run_patch(target, name, PatchType::Apply, body).await?;
         }
-        self.send(Method::POST, url, Some(("application/json", body))).await.map(drop)
+        Ok(())
     }
 
     /// The object as the server would store it after a patch. Changes nothing.
     pub(super) async fn dry_run_patch(
         &self,
-        object: &Object,
+        target: Target<'_>,
+        name: &str,
         patch_type: PatchType,
         patch: &Value,
     ) -> Result<Value, ApiError> {
-        let mut url = self.url(Target::of(object), Some(&object.key.name)).await?;
+        let mut url = self.url(target, Some(name)).await?;
         url.query_pairs_mut().extend_pairs([("dryRun", "All"), ("fieldManager", "helm")]);
         if patch_type == PatchType::Apply {
             url.query_pairs_mut().append_pair("force", "true");
@@ -329,7 +341,7 @@ fn url_of(path: &[&str]) -> Result<Url, ApiError> {
 fn content_type(patch_type: PatchType) -> &'static str {
     match patch_type {
         PatchType::Apply => "application/apply-patch+yaml",
-        PatchType::Strategic => "application/strategic-merge-patch+json",
+        PatchType::Strategic | PatchType::Takeover => "application/strategic-merge-patch+json",
         PatchType::Merge => "application/merge-patch+json",
     }
 }

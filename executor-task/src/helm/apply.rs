@@ -6,7 +6,7 @@ use chrono::Utc;
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::protocol::{ApplyBegun, ApplyDone, ArtifactKind, PlanReference};
 use plumbline_core::formats::releases::{
-    Action, History, Operation, Patience, ReleaseName, Revision, UpgradeOptions,
+    History, Operation, Patience, ReleaseName, Revision, UpgradeOptions,
 };
 use reqwest::Method;
 use serde_json::json;
@@ -148,11 +148,10 @@ pub(super) async fn upgrade(
     compared: &Compared,
     log: &Log,
 ) -> Result<(), StepError> {
-    let plan = &compared.plan;
-    // Undoing a first install would delete the objects that it adopted.
-    let adopts = plan.operation == Operation::Install
-        && plan.changes.iter().any(|change| change.action == Action::Adopt);
-    let options = UpgradeOptions { creates_namespace: compared.lacks_namespace, rolls_back: !adopts };
+    // Undoing a first install uninstalls the release.
+    let would_lose_data = compared.plan.operation == Operation::Install && compared.has_existing_data();
+    let options =
+        UpgradeOptions { creates_namespace: compared.lacks_namespace, rolls_back: !would_lose_data };
     let chart = package.chart().unwrap_or_default();
     let args = client.options.upgrade_with(release, &package.values(), patience, options, &chart);
     client.guarded(release, Some(package)).helm(log, args, Reach::Cluster).await

@@ -2,16 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures::stream::{self, StreamExt as _};
 use plumbline_core::formats::releases::{
-    Evidence, Fact, History, LiveRelease, Manifest, Object, ObjectKey, Part, PatchType, ReleaseName,
-    ReleasePlan, WantedRelease,
+    Action, Evidence, Fact, History, LiveRelease, Manifest, Object, ObjectKey, ReleaseName, ReleasePlan,
+    WantedRelease, claims_of,
 };
 use serde_json::{Value, json};
 
-use super::api::{Api, ApiError, REQUESTS_MAX, Target};
+use super::api::{Api, ApiError, Target};
 use super::client::Client;
-use super::dry_run::{DryRunner, Updated};
+use super::dry_run::DryRunner;
 use super::package::Package;
 use super::render::{Rendered, Renderer};
 use crate::error::StepError;
@@ -78,6 +77,16 @@ impl Compared {
             .map_err(|conflicts| StepError::Permanent(conflicts.to_string()))
     }
 
+    /// Whether the release takes over objects, or claims that its StatefulSets would delete with them.
+    pub(super) fn has_existing_data(&self) -> bool {
+        let owns_claims = |set: &Object| {
+            set.body["spec"]["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] == "Delete"
+                && !claims_of(&set.body, &self.evidence.claims).is_empty()
+        };
+        self.plan.changes.iter().any(|change| change.action == Action::Adopt)
+            || self.rendered.iter().flat_map(Manifest::resources).any(owns_claims)
+    }
+
     /// The long values of the rendered and the last Secrets.
     pub(super) fn secret_values(&self) -> Vec<String> {
         self.rendered.iter().chain([&self.last[0]]).flat_map(Manifest::secret_values).collect()
@@ -107,7 +116,12 @@ pub(super) async fn compare_render(
         client.given(log, release, base).await
     };
     let (rendered, last) = tokio::join!(Box::pin(renderer.render(finds_generated)), last);
-    compare_manifests(client, api, release, history, rendered?, last?).await
+    let interrupted = match history.latest() {
+        Some(latest) if history.recovery().is_some() => client.given(log, release, latest).await?,
+        _ => Default::default(),
+    };
+    let [interrupted, _] = interrupted;
+    compare_manifests(client, api, release, history, rendered?, last?, interrupted).await
 }
 
 /// Compares a rendered chart with the last manifest and its hooks, and with the cluster.
@@ -118,8 +132,9 @@ pub(super) async fn compare_manifests(
     history: &History,
     rendered: Option<Rendered>,
     mut last: [Manifest; 2],
+    interrupted: Manifest,
 ) -> Result<Compared, CompareError> {
-    let mut evidence = Evidence::default();
+    let mut evidence = Evidence { interrupted, ..Evidence::default() };
     let (chart, mut rendered) = match rendered {
         Some(Rendered { chart, manifest, second }) => {
             evidence.second_render = second;
@@ -127,19 +142,23 @@ pub(super) async fn compare_manifests(
         }
         None => Default::default(),
     };
-    for manifest in rendered.iter_mut().chain(&mut last).chain(&mut evidence.second_render) {
+    let others = evidence.second_render.iter_mut().chain([&mut evidence.interrupted]);
+    for manifest in rendered.iter_mut().chain(&mut last).chain(others) {
         client.mask_secrets_of(manifest);
         set_scopes(api, manifest).await?;
     }
-    let mut live = api.live(&rendered.iter().chain([&last[0]]).collect::<Vec<_>>()).await?;
+    let manifests: Vec<&Manifest> = rendered.iter().chain([&last[0], &evidence.interrupted]).collect();
+    let mut live = api.live(&manifests).await?;
     client.mask_secrets_of(&Manifest::of_secrets(&live, &release.namespace));
-    evidence.claims = claims(api, &last[0]).await?;
+    evidence.claims = claims(api, &manifests).await?;
     let (mut lacks_namespace, mut custom_resources) = (false, BTreeSet::new());
     if let Some(next) = &rendered {
-        lacks_namespace = history.latest().is_none() && check_namespace(api, release, &mut evidence).await?;
-        let runner = DryRunner { api, release, applies_server_side: client.options.applies_server_side() };
-        let is_install = history.latest().is_none();
-        custom_resources = dry_runs(runner, [next, &last[0]], is_install, &mut live, &mut evidence).await?;
+        let (is_install, applies_server_side) =
+            (history.latest().is_none(), client.options.applies_server_side());
+        lacks_namespace = is_install && check_namespace(api, release, &mut evidence).await?;
+        let runner = DryRunner { api, release, applies_server_side, is_install };
+        let dry_runs = runner.run_all([next, &last[0]], &mut live, &mut evidence).await;
+        custom_resources = dry_runs.map_err(|rejected| rejection(&rejected))?;
     }
     let wanted = rendered.as_ref().map(|manifest| WantedRelease { chart: &chart, manifest });
     let there = LiveRelease { history, manifest: &last[0], hooks: &last[1], objects: &live };
@@ -168,17 +187,20 @@ async fn set_scopes(api: &Api<'_>, manifest: &mut Manifest) -> Result<(), ApiErr
 }
 
 /// The claims in the namespaces of the StatefulSets that have claim templates.
-async fn claims(api: &Api<'_>, last: &Manifest) -> Result<Vec<Value>, ApiError> {
-    let has_claims = |object: &&Object| {
-        object.key.is_stateful_set() && object.body["spec"]["volumeClaimTemplates"].is_array()
+async fn claims(api: &Api<'_>, manifests: &[&Manifest]) -> Result<Vec<Value>, ApiError> {
+    let mut sets: Vec<&Object> = manifests.iter().flat_map(|manifest| manifest.resources()).collect();
+    sets.retain(|set| set.key.is_stateful_set() && set.body["spec"]["volumeClaimTemplates"].is_array());
+    let deletes_claims = |set: &&Object| {
+        let policy = &set.body["spec"]["persistentVolumeClaimRetentionPolicy"];
+        policy["whenDeleted"] == "Delete" || policy["whenScaled"] == "Delete"
     };
-    let namespaces: BTreeSet<_> =
-        last.resources().filter(has_claims).map(|set| set.key.namespace.as_deref()).collect();
     let mut claims = Vec::new();
-    for namespace in namespaces {
-        claims.extend(
-            api.list(Target { api_version: "v1", kind: "PersistentVolumeClaim", namespace }, "").await?,
-        );
+    for namespace in sets.iter().map(|set| set.key.namespace.as_deref()).collect::<BTreeSet<_>>() {
+        match api.list(Target { api_version: "v1", kind: "PersistentVolumeClaim", namespace }, "").await {
+            // Helm itself does not need this permission.
+            Err(error) if error.code() == Some(403) && !sets.iter().any(deletes_claims) => {}
+            listed => claims.extend(listed?),
+        }
     }
     Ok(claims)
 }
@@ -207,81 +229,9 @@ async fn check_namespace(
     Ok(true)
 }
 
-enum Outcome {
-    Updated(usize, Box<Updated>),
-    Unvalidated(String),
-    Done,
-}
-
-/// Runs the dry run of each object, and refreshes `live` with what it started from. Returns the custom resources.
-async fn dry_runs(
-    runner: DryRunner<'_>,
-    [next, last]: [&Manifest; 2],
-    is_install: bool,
-    live: &mut [Value],
-    evidence: &mut Evidence,
-) -> Result<BTreeSet<ObjectKey>, CompareError> {
-    let last: BTreeMap<&ObjectKey, &Object> = last.resources().map(|object| (&object.key, object)).collect();
-    let mut positions = BTreeMap::new();
-    for (at, body) in live.iter().enumerate() {
-        let namespace = body["metadata"]["namespace"].as_str().map(str::to_owned);
-        positions.extend(ObjectKey::of(body, "").map(|key| (ObjectKey { namespace, ..key }, at)));
-    }
-    let is_changed = |object: &Object| last.get(&object.key).is_none_or(|last| last.body != object.body);
-    let objects = next.objects().iter().filter(|object| match object.part {
-        Part::Resource => true,
-        // Helm 3 skips a CRD that exists, and Helm 4 applies it.
-        Part::Definition => {
-            is_install && (runner.applies_server_side || !positions.contains_key(&object.key))
-        }
-        Part::Hook { .. } | Part::Test => false,
-    });
-    let objects: Vec<&Object> = objects.collect();
-    let before: &[Value] = live;
-    let run = async |object: &Object| {
-        // The server would validate and prune it with the old schema.
-        if is_changed(object) && objects.iter().any(|other| other.defines(&object.key) && is_changed(other)) {
-            return Ok(Outcome::Unvalidated("its CRD is installed or changed by this plan".into()));
-        }
-        let last = last.get(&object.key).copied();
-        match positions.get(&object.key).copied() {
-            None => Ok(runner.create(object).await?.map_or(Outcome::Done, Outcome::Unvalidated)),
-            // The plan reports the ownership conflict.
-            Some(at)
-                if object.part == Part::Resource && last.is_none() && !runner.release.owns(&before[at]) =>
-            {
-                Ok(Outcome::Done)
-            }
-            Some(at) => Ok(Outcome::Updated(at, Box::new(runner.update(object, last, &before[at]).await?))),
-        }
-    };
-    let outcomes: Vec<Result<Outcome, ApiError>> =
-        stream::iter(objects.iter().map(|object| run(object))).buffered(REQUESTS_MAX).collect().await;
-    let (mut custom_resources, mut rejected) = (BTreeSet::new(), Vec::new());
-    for (Object { key, .. }, outcome) in objects.iter().copied().zip(outcomes) {
-        match outcome {
-            Ok(Outcome::Updated(at, updated)) => {
-                custom_resources.extend((updated.patch_type == PatchType::Merge).then(|| key.clone()));
-                live[at] = updated.live;
-                evidence.dry_runs.insert(key.clone(), updated.dry_run);
-            }
-            Ok(Outcome::Unvalidated(why)) => {
-                evidence.facts.push(Fact::warning(key, &format!("not validated by the API server: {why}")));
-            }
-            Ok(Outcome::Done) => {}
-            Err(error) => rejected.push((runner.api.shown(&key.to_string()), error)),
-        }
-    }
-    if rejected.is_empty() { Ok(custom_resources) } else { Err(rejection(&rejected)) }
-}
-
 /// A refusal, unless the server failed for reasons of its own.
 fn rejection(rejected: &[(String, ApiError)]) -> CompareError {
-    let is_refusal = |error: &ApiError| {
-        // Server-side apply reports a schema violation as an internal error.
-        matches!(error.code(), Some(400 | 403 | 413 | 422))
-            || error.to_string().contains("typed patch object")
-    };
+    let is_refusal = |error: &ApiError| error.is_invalid() || error.code() == Some(403);
     let describe = |(object, error): &(String, ApiError)| {
         let verb = if is_refusal(error) { "the API server rejected" } else { "failed to compare" };
         format!("{verb} {object}: {error}")

@@ -1,9 +1,14 @@
 //! Asks the API server what would become of each object of a manifest. Nothing here changes the cluster.
 
-use plumbline_core::formats::releases::{DryRun, Object, Part, PatchType, ReleaseName, patch};
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::stream::{self, StreamExt as _};
+use plumbline_core::formats::releases::{
+    DryRun, Evidence, Fact, Manifest, Object, ObjectKey, Part, PatchType, ReleaseName, helm_3_fields, patch,
+};
 use serde_json::Value;
 
-use super::api::{Api, ApiError, Target};
+use super::api::{Api, ApiError, REQUESTS_MAX, Target};
 
 /// Attempts for an object that keeps changing between its read and its dry run.
 const ATTEMPTS_MAX: u32 = 4;
@@ -11,11 +16,18 @@ const ATTEMPTS_MAX: u32 = 4;
 const STAND_IN_NAMESPACE: &str = "default";
 
 /// The dry run of an existing object.
-pub(super) struct Updated {
+struct Updated {
     /// The object that the dry run started from.
-    pub(super) live: Value,
-    pub(super) dry_run: DryRun,
-    pub(super) patch_type: PatchType,
+    live: Value,
+    dry_run: DryRun,
+    patch_type: PatchType,
+}
+
+enum Outcome {
+    /// With the object's position among the live ones.
+    Updated(usize, Box<Updated>),
+    Unvalidated(String),
+    Done,
 }
 
 /// The dry runs of one release.
@@ -24,16 +36,86 @@ pub(super) struct DryRunner<'a> {
     pub(super) api: &'a Api<'a>,
     pub(super) release: &'a ReleaseName,
     pub(super) applies_server_side: bool,
+    pub(super) is_install: bool,
 }
 
 impl DryRunner<'_> {
-    /// Updates `live` from `last`, the object in the last manifest, to `next`.
-    pub(super) async fn update(
+    /// Adds the dry run of each object to `evidence`, and refreshes `live` with what it started from. Returns the custom
+    /// resources, or each object that failed.
+    pub(super) async fn run_all(
         self,
-        next: &Object,
-        last: Option<&Object>,
-        live: &Value,
-    ) -> Result<Updated, ApiError> {
+        [next, last]: [&Manifest; 2],
+        live: &mut [Value],
+        evidence: &mut Evidence,
+    ) -> Result<BTreeSet<ObjectKey>, Vec<(String, ApiError)>> {
+        let last: BTreeMap<&ObjectKey, &Object> =
+            last.resources().map(|object| (&object.key, object)).collect();
+        let mut positions = BTreeMap::new();
+        for (at, body) in live.iter().enumerate() {
+            let namespace = body["metadata"]["namespace"].as_str().map(str::to_owned);
+            positions.extend(ObjectKey::of(body, "").map(|key| (ObjectKey { namespace, ..key }, at)));
+        }
+        let is_changed = |object: &Object| last.get(&object.key).is_none_or(|last| last.body != object.body);
+        let objects = next.objects().iter().filter(|object| match object.part {
+            Part::Resource => true,
+            // Helm 3 skips a CRD that exists, and Helm 4 applies it.
+            Part::Definition => {
+                self.is_install && (self.applies_server_side || !positions.contains_key(&object.key))
+            }
+            Part::Hook { .. } | Part::Test => false,
+        });
+        let objects: Vec<&Object> = objects.collect();
+        let skips_unchanged = !self.applies_server_side && objects.iter().any(|object| is_changed(object));
+        let before: &[Value] = live;
+        let run = async |object: &Object| {
+            // The server would validate and prune it with the old schema.
+            if is_changed(object)
+                && objects.iter().any(|other| other.defines(&object.key) && is_changed(other))
+            {
+                return Ok(Outcome::Unvalidated("its CRD is installed or changed by this plan".into()));
+            }
+            let last = last.get(&object.key).copied();
+            match positions.get(&object.key).copied() {
+                None => Ok(self.create(object).await?.map_or(Outcome::Done, Outcome::Unvalidated)),
+                // The plan reports the ownership conflict.
+                Some(at)
+                    if object.part == Part::Resource && last.is_none() && !self.release.owns(&before[at]) =>
+                {
+                    Ok(Outcome::Done)
+                }
+                Some(at) => match self.update(object, last, &before[at]).await {
+                    // Helm 3 skips an unchanged object, and the other changes may repair the webhook.
+                    Err(error) if error.is_webhook_down() && skips_unchanged && !is_changed(object) => {
+                        Ok(Outcome::Unvalidated(error.to_string()))
+                    }
+                    updated => Ok(Outcome::Updated(at, Box::new(updated?))),
+                },
+            }
+        };
+        let outcomes: Vec<Result<Outcome, ApiError>> =
+            stream::iter(objects.iter().map(|object| run(object))).buffered(REQUESTS_MAX).collect().await;
+        let (mut custom_resources, mut rejected) = (BTreeSet::new(), Vec::new());
+        for (Object { key, .. }, outcome) in objects.iter().copied().zip(outcomes) {
+            match outcome {
+                Ok(Outcome::Updated(at, updated)) => {
+                    custom_resources.extend((updated.patch_type == PatchType::Merge).then(|| key.clone()));
+                    live[at] = updated.live;
+                    evidence.dry_runs.insert(key.clone(), updated.dry_run);
+                }
+                Ok(Outcome::Unvalidated(why)) => {
+                    evidence
+                        .facts
+                        .push(Fact::warning(key, &format!("not validated by the API server: {why}")));
+                }
+                Ok(Outcome::Done) => {}
+                Err(error) => rejected.push((self.api.shown(&key.to_string()), error)),
+            }
+        }
+        if rejected.is_empty() { Ok(custom_resources) } else { Err(rejected) }
+    }
+
+    /// Updates `live` from `last`, the object in the last manifest, to `next`.
+    async fn update(self, next: &Object, last: Option<&Object>, live: &Value) -> Result<Updated, ApiError> {
         let (mut live, mut attempts) = (live.clone(), 0);
         loop {
             let (patch_type, dry_run) = self.update_once(next, last, &live).await?;
@@ -53,15 +135,20 @@ impl DryRunner<'_> {
         last: Option<&Object>,
         live: &Value,
     ) -> Result<(PatchType, DryRun), ApiError> {
-        let (next_body, last_body) = (self.submitted(next), last.map(|last| self.submitted(last)));
+        let next_body = next.submitted_with_nulls(self.release);
+        let last_body = last.map(|last| last.submitted(self.release));
         let send = async |patch_type, to: &Value| {
-            self.api.dry_run_patch(next, patch_type, &patch(patch_type, last_body.as_ref(), to)).await
+            let patch = patch(patch_type, last_body.as_ref(), to, live);
+            self.api.dry_run_patch(Target::of(next), &next.key.name, patch_type, &patch).await
         };
-        let mut patch_type = self.patch_type(next, live);
+        let mut patch_type = match helm_3_fields(live) {
+            _ if !self.applies_server_side => PatchType::Strategic,
+            Some(_) if next.part != Part::Definition => PatchType::Takeover,
+            _ => PatchType::Apply,
+        };
         let mut result = send(patch_type, &next_body).await;
         // Custom resources have no strategic merge.
-        if patch_type == PatchType::Strategic && result.as_ref().is_err_and(|error| error.code() == Some(415))
-        {
+        if patch_type != PatchType::Apply && result.as_ref().is_err_and(|error| error.code() == Some(415)) {
             patch_type = PatchType::Merge;
             result = send(patch_type, &next_body).await;
         }
@@ -76,48 +163,27 @@ impl DryRunner<'_> {
         Ok((patch_type, DryRun { next: result, last: reapplied }))
     }
 
-    /// Helm 4 first takes over the fields of an object that Helm 3 wrote, which a dry run cannot do. Without that,
-    /// server-side apply would not remove the fields that left the chart.
-    fn patch_type(self, object: &Object, live: &Value) -> PatchType {
-        let mut managers = live["metadata"]["managedFields"].as_array().into_iter().flatten();
-        let is_from_helm_3 =
-            managers.any(|entry| entry["manager"] == "helm" && entry["operation"] == "Update");
-        if self.applies_server_side && (object.part == Part::Definition || !is_from_helm_3) {
-            PatchType::Apply
-        } else {
-            PatchType::Strategic
-        }
-    }
-
     /// Validates a new object. Returns why that was not possible, if it needs something that the apply may create first.
-    pub(super) async fn create(self, object: &Object) -> Result<Option<String>, ApiError> {
-        let (target, mut body) = (Target::of(object), self.submitted(object));
+    async fn create(self, object: &Object) -> Result<Option<String>, ApiError> {
+        let (target, mut body) = (Target::of(object), object.submitted_with_nulls(self.release));
         let Err(error) = self.api.dry_run_create(target, &body).await else { return Ok(None) };
         let message = error.to_string();
-        if message.contains(&format!("namespaces \"{}\" not found", target.namespace.unwrap_or_default())) {
+        // The namespace's name can be masked in the message.
+        if error.code() == Some(404) && message.starts_with("namespaces ") {
             body["metadata"]["namespace"] = STAND_IN_NAMESPACE.into();
             let elsewhere = Target { namespace: Some(STAND_IN_NAMESPACE), ..target };
             // Permissions, quotas and admission policies of that namespace do not apply.
             return match self.api.dry_run_create(elsewhere, &body).await {
-                Err(error)
-                    if matches!(error.code(), Some(400 | 422)) && !error.to_string().contains("denied") =>
-                {
-                    Err(error)
-                }
+                Err(error) if error.is_invalid() && !error.to_string().contains("denied") => Err(error),
                 _ => Ok(None),
             };
         }
         let needs_more = match error.code() {
             Some(404) => true,
             Some(403) => message.contains("not found") || message.contains("was found"),
-            Some(500) => message.contains("failed calling webhook"),
-            _ => false,
+            _ => error.is_webhook_down(),
         };
         if needs_more { Ok(Some(message)) } else { Err(error) }
-    }
-
-    fn submitted(self, object: &Object) -> Value {
-        if object.part == Part::Definition { object.body.clone() } else { object.submitted(self.release) }
     }
 }
 

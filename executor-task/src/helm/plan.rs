@@ -120,7 +120,7 @@ async fn compare(
         .await?;
     let (plan, rendered) = (&compared.plan, compared.rendered.as_ref());
     plan.facts.iter().filter_map(Fact::as_warning).for_each(|warning| log.warn(&warning));
-    let text = plan.text();
+    let text = plan.scrubbed_text(&|text| session.secrets.redact_text(text));
     log.write(text.as_bytes());
 
     let reviewed = Reviewed {

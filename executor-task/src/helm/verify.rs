@@ -23,8 +23,9 @@ pub(super) async fn differences(
         let (Some(body), Some(_)) = (&change.before, &change.template) else { continue };
         let (key, api_version) = (&change.key, body["apiVersion"].as_str().unwrap_or_default());
         let target = Target { api_version, kind: &key.kind, namespace: key.namespace.as_deref() };
+        let is_wanted = before.rendered.iter().flat_map(Manifest::resources).any(|object| object.key == *key);
         let live = api.get(target, &key.name).await?;
-        if live.is_some_and(|live| live["metadata"]["deletionTimestamp"].is_null()) {
+        if !is_wanted && live.is_some_and(|live| live["metadata"]["deletionTimestamp"].is_null()) {
             found.push(format!("{key} was not deleted"));
         }
     }
@@ -35,12 +36,15 @@ pub(super) async fn differences(
     let history = client.history(log, release).await?;
     let latest =
         history.latest().ok_or_else(|| StepError::Permanent(format!("{release} is not installed")))?;
-    let [installed, _] = client.given(log, release, latest).await?;
+    let [mut installed, _] = client.given(log, release, latest).await?;
+    // A null can mean one thing at creation and another in an update.
+    installed.ignore_nulls();
     found.extend(expected.render_differences(&installed, &release.namespace));
     let compare = async || {
         let rendered = Rendered { chart: latest.chart.clone(), manifest: installed.clone(), second: None };
         let last = [installed.clone(), Manifest::default()];
-        Box::pin(compare_manifests(client, api, release, &history, Some(rendered), last)).await
+        Box::pin(compare_manifests(client, api, release, &history, Some(rendered), last, Manifest::default()))
+            .await
     };
     let mut after = compare().await?;
     if patch_custom_resources(api, release, expected, &after, log).await? {

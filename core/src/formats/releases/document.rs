@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::changes::attribute_changes;
-use super::generated::GENERATED;
+use super::generated::is_generated;
 use super::model::{Action, Fact, ObjectChange, ReleasePlan};
 use crate::formats::plans::REASON_GENERATED;
 
@@ -45,8 +45,7 @@ fn resource(change: &ObjectChange) -> Value {
     }
     if change.action == Action::Update {
         let changes = attribute_changes(change.before.as_ref(), change.after.as_ref());
-        let is_generated = |value: &Value| value == GENERATED;
-        if !changes.is_empty() && changes.iter().all(|change| change.after.is_some_and(is_generated)) {
+        if !changes.is_empty() && changes.iter().all(|change| is_generated(change.after, change.before)) {
             entry["action_reason"] = REASON_GENERATED.into();
         }
     }

@@ -1,12 +1,12 @@
 //! What an approved plan said, kept so that its apply can be checked against it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::changes::attribute_changes;
-use super::generated::{GENERATED, Generated, counterparts};
+use super::generated::{Generated, counterparts, is_generated};
 use super::manifest::Manifest;
 use super::model::{Action, ObjectChange, ReleasePlan};
 use super::objects::{Object, ObjectKey};
@@ -15,13 +15,15 @@ use super::secrets::settled;
 /// Fields that one difference names.
 const PATHS_MAX: usize = 5;
 
+/// The paths of the fields that change in an object, with their values before.
+type Fields = BTreeMap<String, Value>;
+
 /// It holds the values of Secrets. Its results name objects and fields only.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Expectation {
     created: BTreeSet<ObjectKey>,
     deleted: BTreeSet<ObjectKey>,
-    /// The fields that change in each updated object.
-    updated: Vec<(ObjectKey, Vec<String>)>,
+    updated: Vec<(ObjectKey, Fields)>,
     /// The template and body of each rendered resource, with generated values marked.
     rendered: Vec<(Option<String>, Value)>,
 }
@@ -58,9 +60,13 @@ impl Expectation {
             .collect();
         for (change, mut paths) in updates(later) {
             let planned = self.updated.iter().find(|(key, _)| *key == change.key);
-            paths.retain(|path| planned.is_none_or(|(_, planned)| !planned.contains(path)));
+            paths.retain(|path, before| planned.is_none_or(|(_, planned)| planned.get(path) != Some(before)));
             if !paths.is_empty() {
-                found.push(format!("the apply also changed {} of {}", list(&paths), change.key));
+                found.push(format!(
+                    "the apply made an unplanned change to {} of {}",
+                    list(paths.into_keys()),
+                    change.key
+                ));
             }
         }
         found
@@ -83,10 +89,10 @@ impl Expectation {
                 continue;
             };
             let changes = attribute_changes(Some(&planned.body), Some(&actual.body)).into_iter();
-            let changes = changes.filter(|change| change.before.is_none_or(|value| value != GENERATED));
+            let changes = changes.filter(|change| !is_generated(change.before, change.after));
             let paths: Vec<String> = changes.map(|change| change.path).collect();
             if !paths.is_empty() {
-                found.push(format!("{} of {} was rendered differently", list(&paths), actual.key));
+                found.push(format!("{} of {} was rendered differently", list(paths), actual.key));
             }
         }
         let paired: BTreeSet<&ObjectKey> = pairs.iter().flatten().map(|object| &object.key).collect();
@@ -106,8 +112,9 @@ impl ReleasePlan {
     pub fn remaining_differences(&self) -> Vec<String> {
         let missing =
             with_action(self, Action::Create).map(|change| format!("{} does not exist", change.key));
-        let different = updates(self)
-            .map(|(change, paths)| format!("{} of {} does not match the manifest", list(&paths), change.key));
+        let different = updates(self).map(|(change, paths)| {
+            format!("{} of {} does not match the manifest", list(paths.into_keys()), change.key)
+        });
         missing.chain(different).collect()
     }
 }
@@ -116,14 +123,21 @@ fn with_action(plan: &ReleasePlan, action: Action) -> impl Iterator<Item = &Obje
     plan.changes.iter().filter(move |change| change.action == action)
 }
 
-fn updates(plan: &ReleasePlan) -> impl Iterator<Item = (&ObjectChange, Vec<String>)> {
+fn updates(plan: &ReleasePlan) -> impl Iterator<Item = (&ObjectChange, Fields)> {
     with_action(plan, Action::Update).chain(with_action(plan, Action::Adopt)).map(|change| {
         let changes = attribute_changes(change.before.as_ref(), change.after.as_ref());
-        (change, changes.into_iter().map(|change| change.path).collect())
+        (
+            change,
+            changes
+                .into_iter()
+                .map(|field| (field.path, field.before.cloned().unwrap_or_default()))
+                .collect(),
+        )
     })
 }
 
-fn list(paths: &[String]) -> String {
+fn list(paths: impl IntoIterator<Item = String>) -> String {
+    let paths: Vec<String> = paths.into_iter().collect();
     match paths.len().saturating_sub(PATHS_MAX) {
         0 => paths.join(", "),
         more => format!("{} and {more} more", paths[..PATHS_MAX].join(", ")),

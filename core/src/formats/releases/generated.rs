@@ -10,7 +10,7 @@ use super::objects::Object;
 use super::secrets::settled;
 
 /// Replaces a generated value in a plan.
-pub(super) const GENERATED: &str = "(generated on every render)";
+const GENERATED: &str = "(generated on every render)";
 
 /// The objects that differ between two renders.
 #[derive(Default)]
@@ -52,6 +52,17 @@ pub(super) fn counterparts<'a>(first: &[&Object], second: &[&'a Object]) -> Vec<
     found
 }
 
+/// Whether a value differs from a marked one only where that is generated.
+pub(super) fn is_generated(marked: Option<&Value>, actual: Option<&Value>) -> bool {
+    let Some(marked) = marked.and_then(Value::as_str) else { return false };
+    let has_same_lines = |actual: &str| {
+        let (marked, actual) = (marked.split('\n'), actual.split('\n'));
+        marked.clone().count() == actual.clone().count()
+            && marked.zip(actual).all(|(marked, actual)| marked == actual || marked == GENERATED)
+    };
+    marked == GENERATED || actual.and_then(Value::as_str).is_some_and(has_same_lines)
+}
+
 fn mark(field: &str, body: &mut Value, first: &Value, second: &Value) {
     if first == second {
         return;
@@ -75,6 +86,16 @@ fn mark(field: &str, body: &mut Value, first: &Value, second: &Value) {
                     mark(field, item, first, second);
                 }
             }
+        }
+        // One generated line must not hide a change in the rest of a file.
+        (Value::String(text), Value::String(first), Value::String(second))
+            if text == first && first.split('\n').count() == second.split('\n').count() =>
+        {
+            let lines = first.split('\n').zip(second.split('\n'));
+            *text = lines
+                .map(|(one, other)| if one == other { one } else { GENERATED })
+                .collect::<Vec<_>>()
+                .join("\n");
         }
         (body, ..) => *body = GENERATED.into(),
     }

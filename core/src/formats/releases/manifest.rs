@@ -110,6 +110,11 @@ impl Manifest {
         }
     }
 
+    /// Makes null fields mean "not set", not "reset", in dry runs.
+    pub fn ignore_nulls(&mut self) {
+        self.objects.iter_mut().for_each(|object| object.with_nulls = None);
+    }
+
     /// The Secrets among objects that were read from the cluster.
     pub fn of_secrets(live: &[Value], namespace: &str) -> Self {
         let secrets = live.iter().filter(|body| body["kind"] == "Secret");

@@ -42,7 +42,7 @@ pub use model::{
 };
 pub use objects::{Object, ObjectKey, Part};
 pub use output::without_secret_data;
-pub use patch::{PatchType, patch};
+pub use patch::{PatchType, helm_3_fields, patch};
 pub use plan::{NOT_INSTALLED, plan_uninstall, plan_upgrade, unmasked_document};
 pub use policy_secrets::add_secret_values;
 pub(crate) use rules::{check_namespace, parse_timeout};

@@ -40,6 +40,8 @@ pub struct Evidence {
     pub second_render: Option<Manifest>,
     /// The PersistentVolumeClaims in the namespaces of the release's StatefulSets.
     pub claims: Vec<Value>,
+    /// The manifest of an interrupted revision. The apply first rolls it back, which deletes what it added.
+    pub interrupted: Manifest,
     /// More facts for the plan, such as warnings.
     pub facts: Vec<Fact>,
 }

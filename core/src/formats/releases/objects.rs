@@ -110,15 +110,18 @@ pub struct Object {
     pub template: Option<String>,
     /// All of it, without empty fields.
     pub body: Value,
+    /// The body as rendered, if it has null fields. Helm sends them, which resets those fields.
+    pub(super) with_nulls: Option<Value>,
 }
 
 impl Object {
     /// `None` if the body has no kind or name.
-    pub(super) fn new(body: Value, template: Option<&str>, namespace: &str) -> Option<Self> {
-        let body = without_nulls(body);
+    pub(super) fn new(rendered: Value, template: Option<&str>, namespace: &str) -> Option<Self> {
+        let body = without_nulls(rendered.clone());
+        let with_nulls = (rendered != body).then_some(rendered);
         let key = ObjectKey::of(&body, namespace)?;
         let part = part(&body, template);
-        Some(Self { key, part, template: template.map(str::to_owned), body })
+        Some(Self { key, part, template: template.map(str::to_owned), body, with_nulls })
     }
 
     /// Its `apiVersion`.

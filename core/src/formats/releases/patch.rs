@@ -3,7 +3,8 @@
 use serde_json::{Map, Value, json};
 
 use super::lists::merge_key;
-use super::objects::{MANAGED_BY, Object, RELEASE_NAME, RELEASE_NAMESPACE};
+use super::objects::{MANAGED_BY, Object, ObjectKey, Part, RELEASE_NAME, RELEASE_NAMESPACE, without_nulls};
+use super::secrets::settle;
 use super::settings::ReleaseName;
 
 /// How an existing object is updated.
@@ -13,14 +14,28 @@ pub enum PatchType {
     Apply,
     /// A strategic merge patch, as Helm 3 sends for built-in kinds.
     Strategic,
+    /// A strategic merge patch in place of Helm 4's first update of an object that Helm 3 wrote. Helm takes over the
+    /// object's fields before it applies, which a dry run cannot do, so server-side apply would not remove any.
+    Takeover,
     /// A JSON merge patch, for custom resources.
     Merge,
 }
 
 impl Object {
-    /// The object as Helm submits it, with the release's ownership metadata.
+    /// The object with the release's ownership metadata, without null fields.
     pub fn submitted(&self, release: &ReleaseName) -> Value {
-        let mut body = self.body.clone();
+        self.with_ownership(self.body.clone(), release)
+    }
+
+    /// The same with null fields, as Helm submits it.
+    pub fn submitted_with_nulls(&self, release: &ReleaseName) -> Value {
+        self.with_ownership(self.with_nulls.as_ref().unwrap_or(&self.body).clone(), release)
+    }
+
+    fn with_ownership(&self, mut body: Value, release: &ReleaseName) -> Value {
+        if self.part == Part::Definition {
+            return body;
+        }
         let metadata = &mut body["metadata"];
         for (field, name, value) in [
             ("labels", MANAGED_BY, "Helm"),
@@ -41,51 +56,106 @@ impl Object {
 }
 
 /// The patch that sets every field of `next`, and removes those that only `last` has. Other fields are left alone.
-pub fn patch(patch_type: PatchType, last: Option<&Value>, next: &Value) -> Value {
-    if patch_type == PatchType::Apply {
-        return next.clone();
+pub fn patch(patch_type: PatchType, last: Option<&Value>, next: &Value, live: &Value) -> Value {
+    let (mut last, mut next) = (last.cloned().unwrap_or_default(), next.clone());
+    match (patch_type, ObjectKey::of(&next, "")) {
+        (PatchType::Apply, _) => return next,
+        // Helm 3 sends only what changed in a custom resource, so a null that stays resets nothing.
+        (PatchType::Merge, _) => (last, next) = (without_nulls(last), without_nulls(next)),
+        // Helm 3 leaves the keys that were dropped from `stringData`, and Helm 4 removes them all.
+        (PatchType::Takeover, Some(key)) if key.is_secret() && last.is_object() => {
+            settle(&key, &mut next);
+            let owned =
+                helm_3_fields(live).and_then(|fields| fields["f:data"].as_object()).into_iter().flatten();
+            let owned =
+                owned.filter_map(|(name, _)| Some((name.strip_prefix("f:")?.to_owned(), Value::Null)));
+            last["data"] = Value::Object(owned.collect());
+            if next["data"].is_null() {
+                next["data"] = json!({});
+            }
+        }
+        (PatchType::Strategic | PatchType::Takeover, _) => {}
     }
-    let kind = (patch_type == PatchType::Strategic).then(|| next["kind"].as_str().unwrap_or_default());
-    field_patch(kind, ("", ""), last.unwrap_or(&Value::Null), next)
+    Patcher { patch_type, kind: next["kind"].as_str().unwrap_or_default() }.field(("", ""), &last, &next)
 }
 
-/// `kind` is set for a strategic merge patch. The items of a list have the list's name as their `field`.
-fn field_patch(kind: Option<&str>, (parent, field): (&str, &str), last: &Value, next: &Value) -> Value {
-    match next {
-        // The only map that is replaced, not merged.
-        Value::Object(_) if kind == Some("PodDisruptionBudget") && field == "selector" => next.clone(),
-        Value::Object(fields) => {
-            let removed = last.as_object().into_iter().flat_map(Map::keys);
-            let mut patch: Map<_, _> = removed.map(|name| (name.clone(), Value::Null)).collect();
-            for (name, value) in fields {
-                patch.insert(name.clone(), field_patch(kind, (field, name), &last[name], value));
-            }
-            // Drops the defaults of another strategy type.
-            if kind == Some("Deployment") && (parent, field) == ("spec", "strategy") && !fields.is_empty() {
-                patch.insert("$retainKeys".into(), fields.keys().cloned().collect());
-            }
-            Value::Object(patch)
-        }
-        Value::Array(items) => {
-            let Some(key) = kind.and(merge_key(parent, field)) else { return next.clone() };
-            let last = last.as_array().map_or(&[][..], Vec::as_slice);
-            // Items with the same key, such as one port for TCP and UDP, would be merged into one.
-            if has_duplicates(items, key) || has_duplicates(last, key) {
-                return items.iter().cloned().chain([json!({ "$patch": "replace" })]).collect();
-            }
-            let set = items.iter().map(|item| {
-                let earlier = last.iter().find(|earlier| earlier[key] == item[key]);
-                field_patch(kind, (parent, field), earlier.unwrap_or(&Value::Null), item)
-            });
-            let removed = last.iter().filter(|earlier| items.iter().all(|item| item[key] != earlier[key]));
-            set.chain(removed.map(|earlier| json!({ key: earlier[key], "$patch": "delete" }))).collect()
-        }
-        _ => next.clone(),
-    }
+/// The fields of a live object that Helm wrote without server-side apply.
+pub fn helm_3_fields(live: &Value) -> Option<&Value> {
+    let mut entries = live["metadata"]["managedFields"].as_array()?.iter();
+    entries
+        .find(|entry| entry["manager"] == "helm" && entry["operation"] == "Update")
+        .map(|entry| &entry["fieldsV1"])
 }
 
-fn has_duplicates(items: &[Value], key: &str) -> bool {
-    items.iter().enumerate().any(|(at, item)| items[..at].iter().any(|other| other[key] == item[key]))
+#[derive(Clone, Copy)]
+struct Patcher<'a> {
+    patch_type: PatchType,
+    kind: &'a str,
+}
+
+impl Patcher<'_> {
+    /// `place` is the name of the parent and of the field. The items of a list have the list's place.
+    fn field(self, place @ (parent, field): (&str, &str), last: &Value, next: &Value) -> Value {
+        let is_strategic = self.patch_type != PatchType::Merge;
+        match next {
+            // The only map that is replaced, not merged.
+            Value::Object(_) if self.kind == "PodDisruptionBudget" && field == "selector" => next.clone(),
+            Value::Object(fields) => {
+                let removed = last.as_object().into_iter().flat_map(Map::keys);
+                let mut patch: Map<_, _> = removed.map(|name| (name.clone(), Value::Null)).collect();
+                for (name, value) in fields {
+                    patch.insert(name.clone(), self.field((field, name), &last[name], value));
+                }
+                if is_strategic {
+                    patch.extend(self.directive(place, last, fields));
+                }
+                Value::Object(patch)
+            }
+            Value::Array(items) => match merge_key(parent, field).filter(|_| is_strategic) {
+                Some(key) => self.list(place, key, last.as_array().map_or(&[], Vec::as_slice), items),
+                None => next.clone(),
+            },
+            _ => next.clone(),
+        }
+    }
+
+    fn directive(
+        self,
+        place: (&str, &str),
+        last: &Value,
+        next: &Map<String, Value>,
+    ) -> Option<(String, Value)> {
+        // These hold one of several alternatives, and lose the fields of any other.
+        if place == ("spec", "volumes") || (self.kind == "Deployment" && place == ("spec", "strategy")) {
+            let set: Vec<&String> =
+                next.iter().filter(|(_, value)| !value.is_null()).map(|(name, _)| name).collect();
+            return (!set.is_empty()).then(|| ("$retainKeys".into(), json!(set)));
+        }
+        // The only list of plain values that is merged.
+        let finalizers = next.get("finalizers")?.as_array().filter(|_| place.1 == "metadata")?;
+        let removed: Vec<&Value> =
+            last["finalizers"].as_array()?.iter().filter(|one| !finalizers.contains(one)).collect();
+        (!removed.is_empty()).then(|| ("$deleteFromPrimitiveList/finalizers".into(), json!(removed)))
+    }
+
+    fn list(self, place: (&str, &str), key: &str, last: &[Value], next: &[Value]) -> Value {
+        let count =
+            |items: &[Value], like: &Value| items.iter().filter(|item| item[key] == like[key]).count();
+        // Items with the same key, such as one port for TCP and UDP, would be merged into one.
+        if [last, next].iter().any(|items| items.iter().any(|item| count(items, item) > 1)) {
+            // Helm 3 deletes by key, so removing one of them removes all.
+            let stays = |item: &&Value| {
+                self.patch_type == PatchType::Takeover || count(next, item) >= count(last, item)
+            };
+            return next.iter().filter(stays).cloned().chain([json!({ "$patch": "replace" })]).collect();
+        }
+        let set = next.iter().map(|item| match last.iter().find(|earlier| earlier[key] == item[key]) {
+            Some(earlier) => self.field(place, earlier, item),
+            None => item.clone(),
+        });
+        let removed = last.iter().filter(|earlier| count(next, earlier) == 0);
+        set.chain(removed.map(|earlier| json!({ key: earlier[key], "$patch": "delete" }))).collect()
+    }
 }
 
 /// Removes empty fields that a controller fills in right after every apply.
@@ -96,7 +166,7 @@ fn remove_placeholders(body: &mut Value) {
     }
     let remove_empty_bundle = |holder: Option<&mut Value>| {
         if let Some(Value::Object(holder)) = holder {
-            holder.retain(|name, value| name != "caBundle" || value != "");
+            holder.retain(|name, value| name != "caBundle" || !(value.is_null() || value == ""));
         }
     };
     for webhook in body.get_mut("webhooks").and_then(Value::as_array_mut).into_iter().flatten() {

@@ -117,9 +117,21 @@ impl<'a> Planner<'a> {
             fact("status", latest.map(|latest| latest.status.as_str()), Some("deployed")),
         ];
         facts.extend(self.hooks(wanted.manifest, self.there.hooks, operation));
-        let (mut changes, mut conflicts) = (Vec::new(), Vec::new());
+        let rolled_back =
+            self.evidence.interrupted.resources().filter(|object| !self.last.contains_key(&object.key));
+        let rolled_back = rolled_back.filter_map(|object| self.removal(object, operation));
+        let mut changes: Vec<ObjectChange> =
+            rolled_back.filter(|change| change.action == Action::Delete).collect();
+        let deleted: BTreeSet<ObjectKey> = changes.iter().map(|change| change.key.clone()).collect();
+        let mut conflicts = Vec::new();
         for object in wanted.manifest.objects() {
             match object.part {
+                Part::Resource if deleted.contains(&object.key) => {
+                    changes.push(ObjectChange {
+                        after: Some(self.rendered(object, None)),
+                        ..plain(object, Action::Create)
+                    });
+                }
                 Part::Resource => match self.change(object) {
                     Some(change) => changes.push(change),
                     None => conflicts.push(object.key.clone()),

@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::changes::{AttributeChange, attribute_changes};
 use super::model::{Action, Fact, Operation, ReleasePlan};
+use crate::formats::plans::Scrub;
 
 /// Lines that one field may take on each side.
 const FIELD_LINES_MAX: usize = 40;
@@ -15,12 +16,17 @@ const LINE_CHARS_MAX: usize = 300;
 impl ReleasePlan {
     /// The plan as people read it. The counts stand at its end.
     pub fn text(&self) -> String {
+        self.scrubbed_text(&|_| None)
+    }
+
+    /// The same with each value scrubbed before it is shortened: half of a secret would not be recognized later.
+    pub fn scrubbed_text(&self, scrub: Scrub<'_>) -> String {
         let mut text = String::new();
-        self.write(&mut text).expect("a String takes everything");
+        self.write(&mut text, scrub).expect("a String takes everything");
         text
     }
 
-    fn write(&self, out: &mut String) -> std::fmt::Result {
+    fn write(&self, out: &mut String, scrub: Scrub<'_>) -> std::fmt::Result {
         let operation = match self.operation {
             Operation::Install => "will be installed",
             Operation::Upgrade => "will be upgraded",
@@ -32,7 +38,7 @@ impl ReleasePlan {
             let (sign, word) = words(change.action);
             writeln!(out, "\n  {sign} {} {word}", change.key)?;
             if change.after.is_some() {
-                write_changes(out, change.before.as_ref(), change.after.as_ref())?;
+                write_changes(out, change.before.as_ref(), change.after.as_ref(), scrub)?;
             }
         }
         for change in &self.changes {
@@ -40,7 +46,7 @@ impl ReleasePlan {
             let word = if change.before.is_some() { "changed" } else { "removed" };
             writeln!(out, "\n  ! {} was {word} outside of Helm", change.key)?;
             if change.before.is_some() {
-                write_changes(out, Some(given), change.before.as_ref())?;
+                write_changes(out, Some(given), change.before.as_ref(), scrub)?;
             }
         }
         let count = |action: Action| self.changes.iter().filter(|change| change.action == action).count();
@@ -71,8 +77,8 @@ fn write_fact(out: &mut String, fact: &Fact) -> std::fmt::Result {
     let (removed, added): (Vec<_>, Vec<_>) = (before.skip(1).collect(), after.clone().skip(1).collect());
     if !removed.is_empty() || !added.is_empty() {
         writeln!(out, "  {}: {}", fact.name, after.take(1).collect::<String>())?;
-        write_lines(out, '-', &removed, usize::MAX)?;
-        return write_lines(out, '+', &added, usize::MAX);
+        removed.iter().try_for_each(|line| writeln!(out, "        - {line}"))?;
+        return added.iter().try_for_each(|line| writeln!(out, "        + {line}"));
     }
     match (&fact.before, &fact.after) {
         (Some(before), Some(after)) if before == after => writeln!(out, "  {}: {after}", fact.name),
@@ -82,25 +88,31 @@ fn write_fact(out: &mut String, fact: &Fact) -> std::fmt::Result {
     }
 }
 
-fn write_changes(out: &mut String, before: Option<&Value>, after: Option<&Value>) -> std::fmt::Result {
+fn write_changes(
+    out: &mut String,
+    before: Option<&Value>,
+    after: Option<&Value>,
+    scrub: Scrub<'_>,
+) -> std::fmt::Result {
     // The schema of a new CRD can have tens of thousands of fields.
     let is_shown =
         |change: &&AttributeChange<'_>| before.is_some() || !change.path.contains(".openAPIV3Schema.");
     attribute_changes(before, after)
         .iter()
         .filter(is_shown)
-        .try_for_each(|change| write_attribute(out, change))
+        .try_for_each(|change| write_attribute(out, change, scrub))
 }
 
-fn write_attribute(out: &mut String, change: &AttributeChange<'_>) -> std::fmt::Result {
+fn write_attribute(out: &mut String, change: &AttributeChange<'_>, scrub: Scrub<'_>) -> std::fmt::Result {
     let path = &change.path;
+    let cut = |line: &str| cut(scrub(line).as_deref().unwrap_or(line));
     if let (Some(Value::String(before)), Some(Value::String(after))) = (change.before, change.after)
         && (before.contains('\n') || after.contains('\n'))
     {
         writeln!(out, "      {path}:")?;
         let (removed, added) = changed_lines(before, after);
-        write_lines(out, '-', &removed, FIELD_LINES_MAX)?;
-        return write_lines(out, '+', &added, FIELD_LINES_MAX);
+        write_lines(out, '-', &removed, cut)?;
+        return write_lines(out, '+', &added, cut);
     }
     let short = |value: &Value| cut(&value.to_string());
     match (change.before, change.after) {
@@ -131,11 +143,16 @@ fn changed_lines<'a>(before: &'a str, after: &'a str) -> (Vec<&'a str>, Vec<&'a 
     (before, after)
 }
 
-fn write_lines(out: &mut String, sign: char, lines: &[&str], lines_max: usize) -> std::fmt::Result {
-    for line in lines.iter().take(lines_max) {
+fn write_lines(
+    out: &mut String,
+    sign: char,
+    lines: &[&str],
+    cut: impl Fn(&str) -> String,
+) -> std::fmt::Result {
+    for line in lines.iter().take(FIELD_LINES_MAX) {
         writeln!(out, "        {sign} {}", cut(line))?;
     }
-    match lines.len().saturating_sub(lines_max) {
+    match lines.len().saturating_sub(FIELD_LINES_MAX) {
         0 => Ok(()),
         more => writeln!(out, "        {sign} … {more} more lines"),
     }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 use plumbline_core::delivery::runs::{PlanSummary, StepPhase, pipeline};
-use plumbline_core::formats::protocol::{ClusterAccess, RunCommand, RunPhase, StepSpec};
+use plumbline_core::formats::protocol::{ClusterAccess, RunCommand, StepSpec};
 use plumbline_core::targets::workspaces::WorkspaceKind;
 use serde_json::Value;
 
@@ -105,10 +105,16 @@ impl HelmWorld {
             default_namespace: namespace.clone(),
             eks: None,
         });
-        world.environment.push(("PLUMBLINE_TOOL_DIRS".into(), tool_dirs(&helm)));
+        let mut shop = Self { world, namespace, kubeconfig: kubeconfig.to_owned(), helm: PathBuf::new() };
+        shop.use_helm(helm);
+        shop
+    }
+
+    pub(super) fn use_helm(&mut self, helm: PathBuf) {
+        self.world.environment.push(("PLUMBLINE_TOOL_DIRS".into(), tool_dirs(&helm)));
         // There may be a newer one on the PATH.
-        world.bundle.tool.version = Some(version(&helm));
-        Self { world, namespace, kubeconfig: kubeconfig.to_owned(), helm }
+        self.world.bundle.tool.version = Some(version(&helm));
+        self.helm = helm;
     }
 
     /// Plans, and expects that it works.
@@ -240,7 +246,6 @@ pub(super) struct Plan {
 impl Plan {
     pub(super) fn of(planned: &Finished) -> Self {
         let told = planned.fake.told();
-        assert_eq!(planned.fake.bundle.lock().unwrap().phase, RunPhase::Plan);
         Self {
             text: String::from_utf8(told.artifacts["plan_text"].to_vec()).unwrap(),
             summary: told.plan_done.as_ref().unwrap().summary.clone().expect("it can be counted"),

@@ -2,7 +2,7 @@ use serde_json::{Value, json};
 
 use crate::formats::plans::{Known, PlanDrift, PlanSummary, find_drift, summarise};
 use crate::formats::releases::{
-    Action, Conflicts, History, LiveRelease, Manifest, ReleaseName, ReleasePlan, WantedRelease,
+    Action, Conflicts, Evidence, History, LiveRelease, Manifest, ReleaseName, ReleasePlan, WantedRelease,
     plan_uninstall, plan_upgrade,
 };
 use crate::formats::yaml::{Dialect, from_slice};
@@ -274,4 +274,53 @@ fn an_upgrade_reads_the_keep_policy_from_the_live_object_and_an_uninstall_from_t
         assert_eq!(actions(&there.upgrade("").unwrap()), [upgrade]);
         assert_eq!(actions(&plan_uninstall(&release(), there.live())), [uninstall]);
     }
+}
+
+#[test]
+fn a_generated_line_is_tolerated_and_does_not_hide_a_change_in_the_same_file() {
+    let file = |cookie: &str, auth: bool| {
+        format!(
+            "{{apiVersion: v1, kind: ConfigMap, metadata: {{name: a}}, data: {{f: \"cookie={cookie}\\nauth={auth}\"}}}}"
+        )
+    };
+    let parse = |text: String| Manifest::parse(text.as_bytes(), "team").unwrap();
+    let there = There::deployed(&file("a", true), &[&file("a", true)]);
+    for (auth, mismatches) in [(true, 0), (false, 1)] {
+        let evidence = Evidence { second_render: Some(parse(file("c", auth))), ..Evidence::default() };
+        let wanted = WantedRelease { chart: "web-1.0.0", manifest: &parse(file("b", auth)) };
+
+        let plan = evidence.plan(&release(), Some(wanted), there.live()).unwrap();
+
+        assert!(plan.text().contains("+ (generated on every render)"), "{}", plan.text());
+        assert_eq!(plan.text().contains("+ auth=false"), !auth);
+        assert_eq!(drift(&plan).counts(), [0, 0, mismatches]);
+    }
+}
+
+#[test]
+fn what_an_interrupted_revision_added_is_planned_as_a_deletion() {
+    let claim = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}}";
+    let there = There { history: history("pending-upgrade"), ..There::deployed("", &[claim]) };
+    let manifest = Manifest::parse(claim.as_bytes(), "team").unwrap();
+    let evidence = Evidence { interrupted: manifest.clone(), ..Evidence::default() };
+
+    let plan = evidence.plan(
+        &release(),
+        Some(WantedRelease { chart: "web-1.0.0", manifest: &manifest }),
+        there.live(),
+    );
+
+    assert_eq!(actions(&plan.unwrap()), [Action::Delete, Action::Create]);
+}
+
+#[test]
+fn a_long_secret_is_scrubbed_before_its_line_is_shortened() {
+    let token = "t".repeat(400);
+    let chart =
+        format!("{{apiVersion: v1, kind: ConfigMap, metadata: {{name: a}}, data: {{url: 'x?{token}'}}}}");
+    let plan = There::nothing().upgrade(&chart).unwrap();
+
+    let text = plan.scrubbed_text(&|text| Some(text.replace(&token, "(secret)")));
+
+    assert!(text.contains("data.url: \"x?(secret)\""), "{text}");
 }

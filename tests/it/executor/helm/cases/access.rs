@@ -22,7 +22,7 @@ async fn credentials_for_one_namespace_install_a_chart_and_a_denied_verb_fails_t
         assert_eq!(shop.object("configmap", "settings")["data"]["colour"], "blue");
 
         shop.world.commit(&[("chart/templates/quota.yaml", QUOTA)]);
-        assert_contains(&shop.refused().await, &["resourcequotas \"limits\" is forbidden", "cannot "]);
+        assert_contains(&shop.refused().await, &["cannot create resource \"resourcequotas\"", "cannot "]);
     }
 }
 

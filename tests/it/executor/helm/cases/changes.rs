@@ -1,9 +1,9 @@
 //! What the plan of an upgrade shows, and what it rejects.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmWorld, Plan, helms};
+use crate::executor::helm::world::{HelmWorld, Plan, helms, helms_of};
 
 /// The case, installed, with its second values committed.
 fn before_upgrade(helm: std::path::PathBuf, case: &str) -> HelmWorld {
@@ -85,5 +85,38 @@ async fn a_switch_to_the_recreate_strategy_is_planned_only_if_helm_can_apply_it(
             let rejected = format!("the API server rejected {}: ", shop.address("Deployment", "web"));
             assert_contains(&shop.refused().await, &[&rejected, "spec.strategy.rollingUpdate: Forbidden"]);
         }
+    }
+}
+
+/// Helm's result differs by its version and by the version that wrote the objects, so the cluster is the oracle.
+#[tokio::test(flavor = "multi_thread")]
+async fn nulls_finalizers_secret_keys_and_duplicate_ports_of_a_helm_3_release_are_planned_as_helm_applies_them()
+ {
+    for helm in helms() {
+        let mut shop = HelmWorld::of_cases(helms_of("3").remove(0), &["patch-details"]);
+        shop.install_case();
+        shop.use_helm(helm);
+        shop.commit_second_values();
+        shop.patch("deployment", "web", &json!({ "spec": { "replicas": 2 } }));
+
+        let planned = shop.plan().await;
+        let document: Value = serde_json::from_slice(&planned.fake.told().artifacts["plan_json"]).unwrap();
+        shop.applied(&planned).await;
+
+        let changes = document["resource_changes"].as_array().unwrap();
+        for (kind, name, pointer) in [
+            ("Deployment", "web", "/spec/replicas"),
+            ("ConfigMap", "settings", "/metadata/finalizers"),
+            ("Service", "dns", "/spec/ports"),
+        ] {
+            let change = &changes.iter().find(|change| change["type"] == kind).unwrap()["change"];
+            assert_ne!(change["before"].pointer(pointer), change["after"].pointer(pointer), "{kind}");
+            assert_eq!(change["after"].pointer(pointer), shop.object(kind, name).pointer(pointer), "{kind}");
+        }
+        let secret = &changes.iter().find(|change| change["type"] == "Secret").unwrap()["change"]["after"];
+        assert_eq!(
+            secret["data"]["dropped"].is_null(),
+            shop.object("secret", "login")["data"]["dropped"].is_null()
+        );
     }
 }
