@@ -74,10 +74,10 @@ services:
           database: app
           username: app
           password: '{secret.password}'
-          postgresPassword: '{secret.admin}'
+          postgresPassword: '{secret.admin_password}'
     secrets:
       password: { length: 32 }
-      admin: { length: 32 }
+      admin_password: { length: 32 }
     volumes: retain
     sizes:
       small:
