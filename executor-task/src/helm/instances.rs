@@ -14,7 +14,7 @@ use plumbline_core::formats::protocol::{InstanceBundle, InstanceDone, InstanceOr
 use plumbline_core::formats::releases::{Patience, release_of};
 use serde_json::{Value, json};
 
-use super::api::{Api, Target};
+use super::api::{Api, ApiError, Target};
 use super::client::{Client, Reach};
 use super::package::Package;
 use super::repositories::{FIRST, Repositories};
@@ -142,6 +142,14 @@ impl<'a> Attempt<'a> {
             self.client.session.stop.check()?;
         }
         Ok(true)
+    }
+}
+
+/// `None` if the API server responded with 403.
+fn unless_denied<T>(result: Result<T, ApiError>) -> Result<Option<T>, StepError> {
+    match result {
+        Err(error) if error.code() == Some(403) => Ok(None),
+        result => result.map(Some).map_err(StepError::from),
     }
 }
 

@@ -169,7 +169,8 @@ async fn the_delete_policy_deletes_the_claims_of_a_ready_and_a_failed_instance_a
         world.apply(&catalog).await;
         let (id, namespace) = ready(&live).await;
         create_claim(&live, &namespace, "mounted");
-        assert_eq!(delete(&live, &id).await, [""; 0]);
+        create_claim(&live, &namespace, &format!("data-{}-0", live.release(&id).await));
+        assert_eq!(delete(&live, &id).await, ["mounted 1Gi"]);
         assert_eq!(names(&namespace, "pvc"), ["mounted"]);
         assert!(names("default", "namespaces").contains(&namespace), "it still has a claim");
 

@@ -1,13 +1,15 @@
 //! Which PersistentVolumeClaims belong to an instance.
 //!
 //! A claim belongs to the instance whose label it has. The label is put only on claims that the chart creates, as objects
-//! or through a StatefulSet, never on a claim that it only mounts, and it is never overwritten.
+//! or through a StatefulSet, and on claims whose name contains the unique release name. It is never overwritten.
 
 use chrono::DateTime;
+use plumbline_core::formats::catalog::VolumePolicy;
+use plumbline_core::formats::protocol::Operation;
 use plumbline_core::formats::releases::{History, Manifest, Object, Part, claims_of, release_of};
 use serde_json::{Value, json};
 
-use super::{Attempt, INSTANCE_LABEL, name, owner};
+use super::{Attempt, name, owner, unless_denied};
 use crate::error::StepError;
 use crate::helm::api::Target;
 
@@ -18,6 +20,15 @@ pub(super) struct Claims<'a> {
     attempt: Attempt<'a>,
     /// The chart's claims, and its StatefulSets that have claim templates.
     sources: Vec<&'a Object>,
+}
+
+/// The live claims that concern an instance.
+#[derive(Clone)]
+pub(super) struct Found {
+    /// The instance's claims, including those that the credentials may not label.
+    pub(super) own: Vec<Value>,
+    /// The unlabelled claims of others, such as an operator, if the instance has its own namespace.
+    pub(super) others: Vec<Value>,
 }
 
 impl<'a> Claims<'a> {
@@ -35,11 +46,18 @@ impl<'a> Claims<'a> {
     /// Why the chart must not be installed: it would use a claim with another instance's data.
     pub(super) async fn refusal(&self, history: &History) -> Result<Option<String>, StepError> {
         let attempt = self.attempt;
+        if self.sources.is_empty() {
+            return Ok(None);
+        }
+        let Some(claims) = self.list().await? else {
+            let is_provision = attempt.order.operation == Operation::Provision;
+            return Ok(is_provision.then(|| denied(attempt, "list", "check for another instance's data")));
+        };
         let is_new = !attempt.order.was_installed && history.latest().is_none();
-        Ok(self.existing().await?.iter().find_map(|claim| {
+        Ok(claims.iter().filter(|claim| self.is_from_chart(claim)).find_map(|claim| {
             let whose = match attempt.other_owner(claim) {
                 Some(other) => format!("belongs to instance {other}"),
-                None if is_new && owner(claim).is_none() && self.predates_instance(claim) => {
+                None if is_new && owner(claim).is_none() && !self.has_release_name(claim) && self.predates_instance(claim) => {
                     "was not created for this instance".to_owned()
                 }
                 None => return None,
@@ -53,47 +71,82 @@ impl<'a> Claims<'a> {
         }))
     }
 
-    /// Labels the chart's claims that have no owner yet.
+    /// Labels the claims of a chart that has any, as far as the credentials allow.
     pub(super) async fn label(&self) -> Result<(), StepError> {
-        let Attempt { api, order, .. } = self.attempt;
-        let is_foreign = |object: &Value| release_of(object).is_some_and(|release| release != order.release);
-        let mut claims = self.existing().await?;
-        claims.retain(|claim| owner(claim).is_none() && !is_foreign(claim));
-        if claims.is_empty() {
-            return Ok(());
-        }
-        // In a shared namespace, another release may have won the race for a StatefulSet's name.
-        let sets = api.list(self.attempt.target("apps/v1", "StatefulSet"), "").await?;
-        let foreign: Vec<&Value> =
-            sets.iter().filter(|set| is_foreign(set)).flat_map(|set| claims_of(set, &claims)).collect();
-        let patch = json!({ "metadata": { "labels": self.attempt.labels() } });
-        for claim in claims.iter().filter(|claim| !foreign.contains(claim)) {
-            match api.merge_patch(target(self.attempt), name(claim), &patch).await {
-                Err(error) if error.code() != Some(404) => return Err(error.into()),
-                _ => {}
-            }
+        if !self.sources.is_empty() {
+            self.find_and_label().await?;
         }
         Ok(())
     }
 
-    /// The claims that have the instance's label, including those of earlier versions of the chart.
-    pub(super) async fn labelled(&self) -> Result<Vec<Value>, StepError> {
-        let selector = format!("{INSTANCE_LABEL}={}", self.attempt.order.instance_id);
-        match self.attempt.api.list(target(self.attempt), &selector).await {
-            // Credentials that may not list claims have never labelled any, and a stateless chart does not need more.
-            Err(error) if error.code() == Some(403) && self.sources.is_empty() => Ok(Vec::new()),
-            listed => listed.map_err(StepError::from),
+    /// `None` if the credentials may not list claims.
+    pub(super) async fn find_and_label(&self) -> Result<Option<Found>, StepError> {
+        let attempt = self.attempt;
+        let Some(mut claims) = self.list().await? else { return Ok(None) };
+        claims.retain(|claim| attempt.other_owner(claim).is_none());
+        let is_foreign =
+            |object: &Value| release_of(object).is_some_and(|release| release != attempt.order.release);
+        let is_candidate = |claim: &Value| !attempt.owns(claim) && self.is_from_chart(claim);
+        // In a shared namespace, another release may have won the race for a StatefulSet's name.
+        let mut sets = None;
+        if claims.iter().any(is_candidate) {
+            sets = unless_denied(attempt.api.list(attempt.target("apps/v1", "StatefulSet"), "").await)?;
         }
+        let is_uncontested = |claim: &Value| {
+            let uses = |set: &Value| !claims_of(set, std::slice::from_ref(claim)).is_empty();
+            sets.as_ref().is_some_and(|sets| !sets.iter().any(|set| is_foreign(set) && uses(set)))
+        };
+        let (own, mut others): (Vec<Value>, Vec<Value>) = claims.into_iter().partition(|claim| {
+            let is_named = self.has_release_name(claim) || (is_candidate(claim) && is_uncontested(claim));
+            attempt.owns(claim) || (is_named && !is_foreign(claim))
+        });
+        let labels = json!({ "metadata": { "labels": attempt.labels() } });
+        for claim in &own {
+            if !attempt.owns(claim) {
+                patch(attempt, claim, &labels).await?;
+            }
+        }
+        if !attempt.order.has_own_namespace {
+            others.clear();
+        }
+        Ok(Some(Found { own, others }))
     }
 
-    /// The live claims with the names that the chart uses, regardless of their owner.
-    async fn existing(&self) -> Result<Vec<Value>, StepError> {
-        if self.sources.is_empty() {
-            return Ok(Vec::new());
+    /// The claims according to the manifests, for credentials that may not list them. Fails if the volume policy
+    /// requires a change to them.
+    pub(super) fn expected(&self) -> Result<Found, StepError> {
+        let mut own = Vec::new();
+        for source in &self.sources {
+            let spec = &source.body["spec"];
+            if self.attempt.order.volumes == VolumePolicy::Delete
+                || spec["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] == "Delete"
+            {
+                return Err(StepError::Permanent(denied(self.attempt, "list", "apply the volume policy")));
+            }
+            if is_claim(source) {
+                own.push(source.body.clone());
+            }
+            let start = spec["ordinals"]["start"].as_u64().unwrap_or(0);
+            for template in spec["volumeClaimTemplates"].as_array().into_iter().flatten() {
+                for ordinal in start..start + spec["replicas"].as_u64().unwrap_or(1) {
+                    let claim = format!("{}-{}-{ordinal}", name(template), source.key.name);
+                    own.push(json!({ "metadata": { "name": claim }, "spec": template["spec"] }));
+                }
+            }
         }
-        let mut claims = self.attempt.api.list(target(self.attempt), "").await?;
-        claims.retain(|claim| self.sources.iter().any(|source| creates(source, claim)));
-        Ok(claims)
+        Ok(Found { own, others: Vec::new() })
+    }
+
+    async fn list(&self) -> Result<Option<Vec<Value>>, StepError> {
+        unless_denied(self.attempt.api.list(target(self.attempt), "").await)
+    }
+
+    fn is_from_chart(&self, claim: &Value) -> bool {
+        self.sources.iter().any(|source| creates(source, claim))
+    }
+
+    fn has_release_name(&self, claim: &Value) -> bool {
+        name(claim).contains(self.attempt.order.release.name.as_str())
     }
 
     /// An earlier attempt may have been killed before it labelled a claim, but it cannot have created the claim before
@@ -112,6 +165,22 @@ impl<'a> Claims<'a> {
 /// The claims in the release's namespace.
 pub(super) fn target(attempt: Attempt<'_>) -> Target<'_> {
     attempt.target("v1", KIND)
+}
+
+/// Returns false if the credentials may not patch the claim. A claim that is gone is no error.
+pub(super) async fn patch(attempt: Attempt<'_>, claim: &Value, body: &Value) -> Result<bool, StepError> {
+    match attempt.api.merge_patch(target(attempt), name(claim), body).await {
+        Err(error) if error.code() == Some(404) => Ok(true),
+        result => unless_denied(result).map(|patched| patched.is_some()),
+    }
+}
+
+/// The message for a missing permission on claims.
+pub(super) fn denied(attempt: Attempt<'_>, verb: &str, purpose: &str) -> String {
+    format!(
+        "cannot {purpose}: the cluster's credentials need the verb {verb} on persistentvolumeclaims in namespace {}",
+        attempt.order.release.namespace
+    )
 }
 
 pub(super) fn is_claim(object: &Object) -> bool {

@@ -1,8 +1,9 @@
 //! Checks an instance's workloads, and reports their health after a failure.
 
 use plumbline_core::formats::protocol::InstanceHealthReport;
-use plumbline_core::formats::releases::{History, RevisionStatus, unready};
+use plumbline_core::formats::releases::{History, RevisionStatus, down, unready};
 use reqwest::Method;
+use serde_json::Value;
 
 use super::Attempt;
 use crate::error::StepError;
@@ -30,7 +31,7 @@ async fn check(attempt: Attempt<'_>) -> Result<(), StepError> {
     if let Some(latest) = history.latest().filter(|latest| latest.status != RevisionStatus::Deployed) {
         return Err(StepError::Permanent(format!("{latest} is not deployed")));
     }
-    if let Some(why) = first_unready(attempt, &history).await? {
+    if let Some(why) = first_problem(attempt, &history, unready).await? {
         return Err(StepError::Permanent(why));
     }
     if order.helm_test {
@@ -44,15 +45,24 @@ async fn try_report(attempt: Attempt<'_>) -> Result<(), StepError> {
     let Attempt { client, order, log, .. } = attempt;
     client.session.stop.check()?;
     let history = client.history(log, &order.release).await?;
-    let report = InstanceHealthReport { unready: first_unready(attempt, &history).await? };
+    let report = InstanceHealthReport { unready: first_problem(attempt, &history, first_down).await? };
     client.session.callback.tell(Method::POST, "health", &report).await
 }
 
-async fn first_unready(attempt: Attempt<'_>, history: &History) -> Result<Option<String>, StepError> {
+/// The same rule as the cluster scan's, so that the two agree.
+fn first_down(objects: &[Value]) -> Option<String> {
+    objects.iter().find_map(|object| down(object["kind"].as_str()?, object))
+}
+
+async fn first_problem(
+    attempt: Attempt<'_>,
+    history: &History,
+    find: fn(&[Value]) -> Option<String>,
+) -> Result<Option<String>, StepError> {
     let Attempt { client, api, order, log } = attempt;
     let Some(revision) = history.base() else {
         return Ok(Some(format!("{} is no longer installed", order.release)));
     };
     let [manifest, _] = client.given(log, &order.release, revision).await?;
-    Ok(unready(&api.live(&[&manifest]).await?))
+    Ok(find(&api.live(&[&manifest]).await?))
 }

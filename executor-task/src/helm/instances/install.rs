@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use plumbline_core::formats::catalog::VolumePolicy;
 use plumbline_core::formats::protocol::{InstanceDone, Operation, OutputKey};
 use plumbline_core::formats::releases::{Action, History, Patience, unready};
 use plumbline_core::provisioning::previews::Shape;
@@ -46,7 +45,7 @@ pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<I
             return Ok(unmade(shape));
         }
     }
-    if let Some(why) = deleted_claim(attempt, &compared) {
+    if let Some(why) = data_loss(&compared) {
         return Ok(refused(why));
     }
     let claims = Claims::of(attempt, compared.rendered.as_slice());
@@ -55,6 +54,11 @@ pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<I
     }
     if let Some(why) = namespaces::ensure(attempt).await? {
         return Ok(refused(why));
+    }
+    // The new manifest may no longer name these claims.
+    if let Some(base) = history.base() {
+        let last = client.given(log, &order.release, base).await?;
+        Box::pin(Claims::of(attempt, &last).label()).await?;
     }
     if let Err(error) = Box::pin(install(attempt, package, &compared, &claims)).await {
         if order.operation == Operation::Upgrade {
@@ -65,12 +69,19 @@ pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<I
     Ok(InstanceDone { outputs: outputs(attempt).await?, ..InstanceDone::default() })
 }
 
-/// No person approves the upgrade of an instance, so only the volume policy can allow it to delete a claim.
-fn deleted_claim(attempt: Attempt<'_>, compared: &Compared) -> Option<String> {
+/// No person approves the upgrade of an instance, so it must neither delete a claim nor leave one behind: a renamed
+/// StatefulSet would start on empty volumes and look healthy.
+fn data_loss(compared: &Compared) -> Option<String> {
     let mut deleted = compared.plan.changes.iter().filter(|change| change.action == Action::Delete);
-    let claim = deleted.find(|change| change.key.kind == "PersistentVolumeClaim")?;
-    (attempt.order.volumes == VolumePolicy::Retain)
-        .then(|| format!("the upgrade would delete {}, and the service's volume policy is retain", claim.key))
+    if let Some(claim) = deleted.find(|change| change.key.kind == "PersistentVolumeClaim") {
+        return Some(format!("the upgrade would delete {} and its data", claim.key));
+    }
+    let mut facts = compared.plan.facts.iter();
+    let claim = facts.find_map(|fact| fact.name.strip_prefix("kept PersistentVolumeClaim "))?;
+    Some(format!(
+        "the upgrade would delete the StatefulSet that uses PersistentVolumeClaim {claim}; \
+         ask a catalog admin to keep the StatefulSet and its name"
+    ))
 }
 
 /// Only one attempt runs at a time, so a pending revision was left by an earlier attempt and is rolled back at once.

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{Attempt, claims, is_terminating, owner_references};
+use super::{Attempt, claims, is_terminating, owner_references, unless_denied};
 use crate::error::StepError;
-use crate::helm::api::{ApiError, Target};
+use crate::helm::api::Target;
 
 const NAMESPACES: Target<'static> = Target { api_version: "v1", kind: "Namespace", namespace: None };
 /// The longest wait for the garbage collector to reach the pods of an uninstalled release.
@@ -83,12 +83,4 @@ async fn has_no_pods(attempt: Attempt<'_>) -> Result<bool, StepError> {
     };
     attempt.wait_until(COLLECTED_WITHIN, is_settled).await?;
     Ok(is_empty)
-}
-
-/// `None` if the API server responded with 403.
-fn unless_denied<T>(result: Result<T, ApiError>) -> Result<Option<T>, StepError> {
-    match result {
-        Err(error) if error.code() == Some(403) => Ok(None),
-        result => result.map(Some).map_err(StepError::from),
-    }
 }

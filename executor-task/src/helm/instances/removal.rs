@@ -12,7 +12,7 @@ use super::{Attempt, is_terminating, name, namespaces, retention};
 use crate::error::StepError;
 use crate::helm::client::Reach;
 
-/// Returns the instance's claims, ordered by name.
+/// Returns the instance's claims and the others in its own namespace, ordered by name.
 pub(super) async fn run(attempt: Attempt<'_>) -> Result<Vec<VolumeReport>, StepError> {
     let Attempt { client, api, order, log } = attempt;
     let history = client.history(log, &order.release).await?;
@@ -22,11 +22,10 @@ pub(super) async fn run(attempt: Attempt<'_>) -> Result<Vec<VolumeReport>, StepE
     };
     let claims = Claims::of(attempt, &manifests);
     // Once the release is gone, a repeated attempt has only the labels.
-    claims.label().await?;
-    let before = claims.labelled().await?;
+    let before = claims.find_and_label().await?.map_or_else(|| claims.expected(), Ok)?;
     let is_retaining = order.volumes == VolumePolicy::Retain;
     if is_retaining {
-        retention::detach(attempt, &before).await?;
+        retention::detach(attempt, &[before.own.as_slice(), before.others.as_slice()].concat()).await?;
         if let Some(latest) = history.latest()
             && manifests[0].resources().any(claims::is_claim)
         {
@@ -38,11 +37,11 @@ pub(super) async fn run(attempt: Attempt<'_>) -> Result<Vec<VolumeReport>, StepE
     client.guarded(&order.release, None).helm(log, args, Reach::Cluster).await?;
 
     // A StatefulSet that was still starting may have created another claim.
-    claims.label().await?;
-    let after = claims.labelled().await?;
+    let after = claims.find_and_label().await?.unwrap_or_else(|| before.clone());
     let mut volumes: BTreeMap<&str, VolumeReport> =
-        before.iter().map(|claim| (name(claim), report(claim, false))).collect();
-    for claim in &after {
+        before.own.iter().chain(&before.others).map(|claim| (name(claim), report(claim, false))).collect();
+    volumes.extend(after.others.iter().map(|claim| (name(claim), report(claim, !is_terminating(claim)))));
+    for claim in &after.own {
         if !is_retaining {
             api.delete(claims::target(attempt), name(claim)).await?;
         }

@@ -21,11 +21,18 @@ const OBSERVED_WITHIN: Duration = Duration::from_secs(30);
 /// What Helm writes between the documents of a stored manifest.
 const SEPARATOR: &str = "\n---\n";
 
-/// Removes the owner references of the claims, after changing the retention policies that would restore them.
+/// Removes the owner references of the claims, and changes the retention policies that would restore them.
 pub(super) async fn detach(attempt: Attempt<'_>, claims: &[Value]) -> Result<(), StepError> {
     const POLICY: &str = "persistentVolumeClaimRetentionPolicy";
     if claims.is_empty() {
         return Ok(());
+    }
+    // First, so that nothing has changed if the credentials may not patch claims.
+    let patch = json!({ "metadata": { "ownerReferences": null } });
+    for claim in claims {
+        if !owner_references(claim).is_empty() && !claims::patch(attempt, claim, &patch).await? {
+            return Err(StepError::Permanent(claims::denied(attempt, "patch", "retain the volume claims")));
+        }
     }
     let target = attempt.target("apps/v1", "StatefulSet");
     let retain = json!({ "spec": { POLICY: { "whenDeleted": "Retain", "whenScaled": "Retain" } } });
@@ -36,15 +43,18 @@ pub(super) async fn detach(attempt: Attempt<'_>, claims: &[Value]) -> Result<(),
             has_changed_policy = true;
         }
     }
+    if !has_changed_policy {
+        return Ok(());
+    }
     let is_seen = async || attempt.stateful_sets().await.map(|sets| sets.iter().all(is_observed));
-    if has_changed_policy && !attempt.wait_until(OBSERVED_WITHIN, is_seen).await? {
+    if !attempt.wait_until(OBSERVED_WITHIN, is_seen).await? {
         return Err(StepError::Transient(
             "the StatefulSet controller has not observed the policy that retains the volume claims".into(),
         ));
     }
-    let patch = json!({ "metadata": { "ownerReferences": null } });
-    for claim in claims.iter().filter(|claim| has_changed_policy || !owner_references(claim).is_empty()) {
-        attempt.api.merge_patch(claims::target(attempt), name(claim), &patch).await?;
+    // The controller may have restored a reference before it saw the new policy.
+    for claim in claims {
+        claims::patch(attempt, claim, &patch).await?;
     }
     Ok(())
 }
