@@ -2,6 +2,10 @@ ALTER TABLE instances
     ADD COLUMN health text NOT NULL DEFAULT 'unknown' CHECK (health IN ('healthy', 'down', 'unknown')),
     ADD COLUMN health_reason text,
     ADD COLUMN health_checked_at timestamptz,
+    -- Whether a scan has seen the release want pods since it was last installed or upgraded.
+    ADD COLUMN has_wanted_pods boolean NOT NULL DEFAULT false,
+    -- When the last notification that the instance is down was queued.
+    ADD COLUMN down_notified_at timestamptz,
     -- installed_digest before the latest attempt began. It is restored if that attempt changed nothing.
     ADD COLUMN previous_digest bytea,
     -- What the latest attempt installs, and the last of those that was healthy. Placeholders in their values are not replaced.

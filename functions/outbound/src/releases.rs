@@ -2,7 +2,7 @@
 //!
 //! Helm stores each revision in a Secret whose labels identify it, so the data of Secrets is never requested.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::ClusterId;
@@ -68,7 +68,7 @@ struct ClaimMeta {
     name: String,
 }
 
-/// Compares all releases with the instances, then records their health. A list that fails changes nothing.
+/// Compares all releases with the instances, then records their health. Only a failed list of releases fails the task.
 pub(crate) async fn scan(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let cluster_id = ClusterId(task.subject_id);
     let began_at = releases::now(deps).await?;
@@ -79,17 +79,32 @@ pub(crate) async fn scan(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
         },
         Err(why) => Err(Failed(why)),
     };
+    let retry = |error: InstanceError| FailedAttempt::Retry(error.to_string());
     let (server, found) = match listed {
         Ok(listed) => listed,
-        Err(Failed(why)) => return Err(releases::not_seen(deps, cluster_id, why).await),
-    };
-    let retry = |error: InstanceError| FailedAttempt::Retry(error.to_string());
-    let compared = releases::compare(deps, cluster_id, began_at, &found).await.map_err(retry)?;
-    match observe(&server).await {
-        Ok(observed) => observations::record(deps, cluster_id, began_at, &observed).await.map_err(retry)?,
         Err(Failed(why)) => {
-            tracing::warn!(cluster.id = %cluster_id, why, "cannot list workloads and volume claims; instance health is not updated");
+            observations::forget_health(deps, cluster_id, began_at).await.map_err(retry)?;
+            return Err(releases::not_seen(deps, cluster_id, why).await);
         }
+    };
+    // Before the comparison, which clears the last scan's error.
+    let (workloads, claims) = (list_workloads(&server).await, list_claims(&server).await);
+    let compared = releases::compare(deps, cluster_id, began_at, &found).await.map_err(retry)?;
+    let error = match (&workloads, &claims) {
+        (Err(Failed(why)), _) => Some(format!("cannot list workloads, so instance health is unknown: {why}")),
+        (_, Err(Failed(why))) => {
+            Some(format!("cannot list volume claims, so retained volumes are not updated: {why}"))
+        }
+        _ => None,
+    };
+    if let Some(error) = error {
+        observations::record_error(deps, cluster_id, &error).await.map_err(retry)?;
+    }
+    if let Ok(workloads) = workloads {
+        let observed = Observed { claims: claims.ok(), ..workloads };
+        observations::record(deps, cluster_id, began_at, &observed).await.map_err(retry)?;
+    } else {
+        observations::forget_health(deps, cluster_id, began_at).await.map_err(retry)?;
     }
     Ok(json!(compared))
 }
@@ -103,21 +118,30 @@ async fn list_releases(server: &ApiServer) -> Result<Vec<ReleaseName>, Failed> {
     Ok(found)
 }
 
-async fn observe(server: &ApiServer) -> Result<Observed, Failed> {
-    let (mut unready, mut claims) = (BTreeMap::new(), BTreeSet::new());
+async fn list_workloads(server: &ApiServer) -> Result<Observed, Failed> {
+    let mut observed = Observed::default();
     for (kind, resource) in WORKLOADS {
         list(server, &["apis", "apps", "v1", resource], MANAGED_BY_HELM, Detail::Full, |workload: Value| {
-            if let Some((release, why)) = release_of(&workload).zip(down(kind, &workload)) {
-                unready.entry(release.to_string()).or_insert(why);
+            let Some(release) = release_of(&workload) else { return };
+            if let Some(why) = down(kind, &workload) {
+                observed.unready.entry(release.to_string()).or_insert(why);
+            }
+            if workload["spec"]["replicas"].as_u64() != Some(0) {
+                observed.wanting_pods.insert(release.to_string());
             }
         })
         .await?;
     }
+    Ok(observed)
+}
+
+async fn list_claims(server: &ApiServer) -> Result<BTreeSet<(String, String)>, Failed> {
+    let mut claims = BTreeSet::new();
     list(server, &["api", "v1", "persistentvolumeclaims"], "", Detail::Metadata, |item: Item<ClaimMeta>| {
         claims.insert((item.metadata.namespace, item.metadata.name));
     })
     .await?;
-    Ok(Observed { unready, claims })
+    Ok(claims)
 }
 
 /// Passes each item to `take`, with one page in memory at a time.

@@ -87,6 +87,32 @@ async fn a_scan_marks_an_instance_down_and_recovered_once_and_yields_to_newer_re
 }
 
 #[tokio::test]
+async fn an_instance_that_stops_wanting_pods_is_down_until_an_upgrade_and_is_announced_once_an_hour() {
+    let (mut world, receiver) = subscribed().await;
+    let id = world.ready().await;
+    delivered(&world, &receiver).await;
+    let release = format!("services-blue/{}", world.instance(&id).await["release_name"].as_str().unwrap());
+    let running = Observed { wanting_pods: [release].into(), ..Observed::default() };
+    let announced = json!([["blue", "instance_failed", "down"]]);
+    for (wait, expected) in [(HOUR / 60, announced.clone()), (HOUR / 60, json!([])), (HOUR, announced)] {
+        world.plane.advance(wait).await;
+        world.operator = world.plane.member(world.blue, Role::Operator).await;
+        world.observe(world.now().await, &running).await;
+        world.observe(world.now().await, &Observed::default()).await;
+        assert_eq!(delivered(&world, &receiver).await, expected);
+    }
+    assert_eq!(world.count("SELECT count(*) FROM instance_events WHERE kind = 'down'").await, 3);
+    assert_eq!(world.instance(&id).await["health_reason"], "no workload is running");
+
+    world.call("PATCH", &format!("instances/{id}"), json!({ "size": "large" })).await;
+    for _upgrade_and_verify in 0..2 {
+        world.work().await.done().await;
+    }
+    world.observe(world.now().await, &Observed::default()).await;
+    assert_eq!(world.instance(&id).await["health"], "healthy");
+}
+
+#[tokio::test]
 async fn a_retry_during_a_halt_installs_the_last_healthy_definition() {
     let (world, receiver) = subscribed().await;
     let id = world.ready().await;

@@ -110,11 +110,13 @@ async fn a_retained_volume_is_reported_until_a_later_scan_finds_it_gone() {
 
     world.plane.advance(Duration::from_secs(1)).await;
     let existing =
-        Observed { claims: [("services-blue".into(), "data-0".into())].into(), ..Observed::default() };
-    world.observe(early, &Observed::default()).await;
+        Observed { claims: Some([("services-blue".into(), "data-0".into())].into()), ..Observed::default() };
+    let gone = Observed { claims: Some([].into()), ..Observed::default() };
+    world.observe(early, &gone).await;
+    world.observe(world.now().await, &Observed { claims: None, ..Observed::default() }).await;
     world.observe(world.now().await, &existing).await;
     assert_eq!(world.as_root("GET", "fleet", Value::Null).await.1["retained_volumes"], retained);
-    world.observe(world.now().await, &Observed::default()).await;
+    world.observe(world.now().await, &gone).await;
     assert_eq!(world.as_root("GET", "fleet", Value::Null).await.1["retained_volumes"], json!([]));
 }
 

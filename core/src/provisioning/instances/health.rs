@@ -21,7 +21,10 @@ pub(super) async fn record(
     match (was_down, reason) {
         (false, Some(reason)) => {
             store::add_event(tx, ids, place, ("down", &format!("Down: {reason}")), None).await?;
-            notices::announce_failure(tx, ids, instance, InstanceFailure::Down, &reason).await
+            if health_store::note_down_notification(tx, instance.id).await? {
+                notices::announce_failure(tx, ids, instance, InstanceFailure::Down, &reason).await?;
+            }
+            Ok(())
         }
         (true, None) => store::add_event(tx, ids, place, ("recovered", "Healthy again"), None).await,
         (true, Some(_)) | (false, None) => Ok(()),

@@ -1,9 +1,8 @@
 //! SQL of instance health.
 
-use std::collections::BTreeMap;
-
 use chrono::{DateTime, Utc};
 
+use super::observations::Observed;
 use super::rules;
 use crate::formats::ids::{ClusterId, InstanceId};
 use crate::platform::db::{DbError, Query, Tx};
@@ -25,17 +24,38 @@ pub(super) async fn set(
     Ok(tx.query_one(SET, &[&id, &reason, &checked_at]).await?.get(0))
 }
 
+const NOTE_DOWN_NOTIFICATION: &str = "
+    UPDATE instances SET down_notified_at = plumbline_now()
+    WHERE id = $1 AND (down_notified_at IS NULL OR down_notified_at <= plumbline_now() - interval '1 hour')";
+
+/// Records a notification that the instance is down. Returns false instead if there was one in the last hour.
+pub(super) async fn note_down_notification(tx: &Tx<'_>, id: InstanceId) -> Result<bool, DbError> {
+    Ok(tx.execute(NOTE_DOWN_NOTIFICATION, &[&id]).await? == 1)
+}
+
+const FORGET: &str = "
+    UPDATE instances SET health = 'unknown', health_reason = NULL
+    WHERE id IN (SELECT id FROM instances
+                 WHERE cluster_id = $1 AND status = 'ready' AND health <> 'unknown' AND health_checked_at < $2
+                 FOR NO KEY UPDATE SKIP LOCKED)";
+
+pub(super) async fn forget(tx: &Tx<'_>, cluster: ClusterId, began_at: DateTime<Utc>) -> Result<(), DbError> {
+    tx.execute(FORGET, &[&cluster, &began_at]).await?;
+    Ok(())
+}
+
 /// Stores a scan's result for the instances that neither went down nor recovered. Returns the others, each with its reason.
 pub(super) async fn confirm(
     query: &impl Query,
     cluster: ClusterId,
     began_at: DateTime<Utc>,
-    unready: &BTreeMap<String, String>,
+    observed: &Observed,
     limit: i64,
 ) -> Result<Vec<(InstanceId, Option<String>)>, DbError> {
-    let releases: Vec<&str> = unready.keys().map(String::as_str).collect();
-    let reasons: Vec<String> = unready.values().map(|why| rules::health_reason(why)).collect();
+    let releases: Vec<&str> = observed.unready.keys().map(String::as_str).collect();
+    let reasons: Vec<String> = observed.unready.values().map(|why| rules::health_reason(why)).collect();
+    let wanting: Vec<&str> = observed.wanting_pods.iter().map(String::as_str).collect();
     let sql = include_str!("sql/confirm_health.sql");
-    let rows = query.query(sql, &[&cluster, &began_at, &releases, &reasons, &limit]).await?;
+    let rows = query.query(sql, &[&cluster, &began_at, &releases, &reasons, &limit, &wanting]).await?;
     Ok(rows.iter().map(|row| (row.get("id"), row.get("reason"))).collect())
 }

@@ -16,11 +16,11 @@ use crate::targets::workspaces::present;
 words! {
     /// Whether an instance's workloads are ready.
     InstanceHealth {
-        /// All workloads are ready.
+        /// Every workload that wants pods has a ready pod.
         Healthy => "healthy",
-        /// A workload is not ready.
+        /// A workload has no ready pod, or no workload is running any more.
         Down => "down",
-        /// The instance has not been checked, does not have the status `ready`, or is a Terraform module.
+        /// The instance has not been or cannot be checked, does not have the status `ready`, or is a Terraform module.
         Unknown => "unknown",
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use chrono::{DateTime, Utc};
 
 use super::sweeps::Moved;
-use super::{InstanceError, InstanceStatus, health, health_store, store, volumes};
+use super::{InstanceError, InstanceStatus, health, health_store, store, sweeps_store, volumes};
 use crate::Deps;
 use crate::formats::ids::{ClusterId, InstanceId};
 use crate::platform::access::Scope;
@@ -13,17 +13,19 @@ use crate::platform::access::Scope;
 /// Health changes that one scan records; the next scan records the rest.
 const CHANGES_MAX: i64 = 500;
 
-/// The result of a complete scan of one cluster.
+/// The result of a scan of one cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Observed {
     /// Why a release is not ready, by `namespace/release`.
     pub unready: BTreeMap<String, String>,
-    /// Namespace and name of every PersistentVolumeClaim.
-    pub claims: BTreeSet<(String, String)>,
+    /// The releases that have a workload that wants pods, as `namespace/release`.
+    pub wanting_pods: BTreeSet<String>,
+    /// Namespace and name of every PersistentVolumeClaim. `None` if they could not be listed.
+    pub claims: Option<BTreeSet<(String, String)>>,
 }
 
 /// Sets the health of the cluster's ready instances that have no task and no newer report; one that is absent from `unready` is
-/// healthy. Stops reporting the volumes that were retained before `began_at` and are gone.
+/// healthy, unless it has stopped wanting pods. Stops reporting the volumes that were retained before `began_at` and are gone.
 pub async fn record(
     deps: &Deps,
     cluster_id: ClusterId,
@@ -31,19 +33,32 @@ pub async fn record(
     observed: &Observed,
 ) -> Result<(), InstanceError> {
     let conn = deps.db.conn().await?;
-    let changes = health_store::confirm(&conn, cluster_id, began_at, &observed.unready, CHANGES_MAX).await?;
+    let changes = health_store::confirm(&conn, cluster_id, began_at, observed, CHANGES_MAX).await?;
     drop(conn);
     let mut changed = Moved::default();
     for (id, reason) in changes {
         changed.note(id, change_health(deps, id, reason.as_deref(), began_at).await)?;
     }
     changed.finish(deps).await;
+    let Some(claims) = &observed.claims else { return Ok(()) };
     deps.db
-        .transaction(async |tx| {
-            volumes::forget_gone(tx, deps.ids, cluster_id, began_at, &observed.claims).await
-        })
+        .transaction(async |tx| volumes::forget_gone(tx, deps.ids, cluster_id, began_at, claims).await)
         .await
         .map_err(InstanceError::from)
+}
+
+/// Sets the health of the cluster's instances to unknown, unless it was checked since `began_at`.
+pub async fn forget_health(
+    deps: &Deps,
+    cluster_id: ClusterId,
+    began_at: DateTime<Utc>,
+) -> Result<(), InstanceError> {
+    Ok(deps.db.transaction(async |tx| health_store::forget(tx, cluster_id, began_at).await).await?)
+}
+
+/// Shows why a part of the scan failed in the fleet status, until the next scan.
+pub async fn record_error(deps: &Deps, cluster_id: ClusterId, why: &str) -> Result<(), InstanceError> {
+    Ok(deps.db.transaction(async |tx| sweeps_store::looked(tx, cluster_id, Some(why)).await).await?)
 }
 
 async fn change_health(

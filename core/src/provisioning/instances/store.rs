@@ -259,7 +259,7 @@ pub(super) async fn set_secrets(tx: &Tx<'_>, id: InstanceId, sealed: &str) -> Re
 const INSTALLED: &str = "
     UPDATE instances
     SET installed_digest = installing_digest, installed_version = installing_version, endpoint = $2, outputs_sealed = $3,
-        installing_digest = NULL, error = NULL
+        installing_digest = NULL, error = NULL, has_wanted_pods = false
     WHERE id = $1";
 
 /// How one gets to what was installed.
