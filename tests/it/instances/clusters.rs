@@ -5,19 +5,19 @@ use serde_json::{Value, json};
 use super::charts::LOGIN;
 use super::live::Live;
 use crate::api::cloud_accounts::aws;
-use crate::executor::helm::world::helms;
+use crate::executor::helm::world::{helms, one_helm};
 use crate::ports::reserved_port;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_service_is_ordered_resized_patched_and_cleans_itself_up() {
     for helm in helms() {
-        let live = Live::with(&helm).await;
+        let live = Live::real(&helm).await;
         let world = &live.world;
         let id = world.order().await;
         live.settle().await;
         let (release, path) = (live.release(&id).await, format!("instances/{id}"));
         let ready = world.instance(&id).await;
-        assert_eq!(ready["endpoint"], format!("http://{release}.services-blue.svc"), "{ready}");
+        assert_eq!(ready["endpoint"], format!("http://{release}.{}.svc", live.namespace), "{ready}");
         assert_eq!(live.pods(&id).await, "1×web:1.0.0");
         assert!(!ready.to_string().contains("hunter2"), "{ready}");
         let (_, revealed) = world.call("GET", &format!("{path}/outputs"), Value::Null).await;
@@ -27,7 +27,7 @@ async fn a_service_is_ordered_resized_patched_and_cleans_itself_up() {
         live.settle().await;
         assert_eq!(live.pods(&id).await, "3×web:1.0.0");
 
-        world.apply(&live.charts.catalog("2.0.0")).await;
+        world.apply(&live.catalog("2.0.0")).await;
         live.settle().await;
         let patched = world.instance(&id).await;
         assert_eq!(
@@ -45,9 +45,10 @@ async fn a_service_is_ordered_resized_patched_and_cleans_itself_up() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_private_chart_fails_with_the_reason_and_is_installed_once_the_catalogs_unit_has_a_login() {
-    let Some(live) = Live::start().await else { return };
+    let Some(helm) = one_helm() else { return };
+    let live = Live::real(&helm).await;
     let world = &live.world;
-    world.apply(&live.charts.catalog("1.0.0").replace("/public", "/private")).await;
+    world.apply(&live.catalog("1.0.0").replace("/public", "/private")).await;
     let id = world.order().await;
     live.settle().await;
     let failed = world.instance(&id).await;

@@ -22,6 +22,7 @@ use super::world::World;
 use crate::emulator::program::scratch;
 use crate::executor::helm::world::{kubectl, one_helm, tool_dirs};
 use crate::faults::checks::kill_below;
+use crate::kubernetes::{Cluster, unique};
 use crate::plane::TestPlane;
 
 const PATIENCE: Duration = Duration::from_secs(180);
@@ -32,24 +33,22 @@ pub(super) const HALTED: &str = "EXISTS (SELECT FROM services WHERE rollout_stat
 /// Each process tells the cluster who it is and what it was asked for.
 const HELM: &str = "#!/bin/sh\nHELM_KUBEASUSER=\"$$ $*\" exec \"$(dirname \"$0\")/real-helm\" \"$@\"\n";
 
-/// `C` is the built-in Kubernetes API, or `()` on a real API server.
+/// `C` is the built-in Kubernetes API, for tests that inject faults or need its EKS tokens, or `()` on a real API server.
 pub(super) struct Live<C = Server> {
     pub(super) world: World,
     pub(super) charts: Charts,
     pub(super) cluster: C,
     kubeconfig: PathBuf,
+    /// Where [`Self::catalog`] installs the instances of the test's unit.
+    pub(super) namespace: String,
     pub(super) launcher: LocalLauncher,
     pub(super) scratch: tempfile::TempDir,
 }
 
 impl Live {
-    /// `None`, and a line that says so, where there is no helm.
+    /// Version 1.0.0 is offered. `None`, and a line that says so, where there is no helm.
     pub(super) async fn start() -> Option<Self> {
-        Some(Self::with(&one_helm()?).await)
-    }
-
-    /// Version 1.0.0 is offered.
-    pub(super) async fn with(helm: &Path) -> Self {
+        let helm = &one_helm()?;
         let scratch = scratch();
         let at = |name: &str| scratch.path().join(name);
         std::fs::copy(helm, at("real-helm")).unwrap();
@@ -62,11 +61,22 @@ impl Live {
         let charts = Charts::serve(helm, at("charts")).await;
         let live = Self::assemble(scratch, cluster, kubeconfig, charts).await;
         live.world.apply(&live.charts.catalog("1.0.0")).await;
-        live
+        Some(live)
     }
 }
 
 impl Live<()> {
+    /// On the real API server, in a namespace of its own. Version 1.0.0 is offered.
+    pub(super) async fn real(helm: &Path) -> Self {
+        let scratch = scratch();
+        std::fs::copy(helm, scratch.path().join("helm")).unwrap();
+        let charts = Charts::serve(helm, scratch.path().join("charts")).await;
+        let mut live = Self::assemble(scratch, (), Cluster::shared().kubeconfig().to_owned(), charts).await;
+        live.namespace = unique("services");
+        live.world.apply(&live.catalog("1.0.0")).await;
+        live
+    }
+
     /// On a real API server, with the chart of a case plus `extra_template`. No catalog is applied yet.
     pub(super) async fn of_case(helm: &Path, kubeconfig: &Path, case: &str, extra_template: &str) -> Self {
         let scratch = scratch();
@@ -101,7 +111,11 @@ impl<C> Live<C> {
         let environment = environment.map(|(name, value)| (name.to_owned(), value)).into();
         let launcher =
             LocalLauncher::new(plumbline_tests::bin("executor-task"), at("executors"), environment);
-        Self { world, charts, cluster, kubeconfig, launcher, scratch }
+        Self { world, charts, cluster, kubeconfig, namespace: "services-blue".into(), launcher, scratch }
+    }
+
+    pub(super) fn catalog(&self, version: &str) -> String {
+        self.charts.catalog(version).replace("services-{unit}", &self.namespace)
     }
 
     /// One tick of the reconciler, which also claims.
@@ -176,7 +190,7 @@ impl<C> Live<C> {
 
     async fn ask(&self, program: PathBuf, line: &str) -> String {
         let mut command = tokio::process::Command::new(program);
-        command.args(line.split(' ')).args(["-n", "services-blue", "--kubeconfig"]).arg(&self.kubeconfig);
+        command.args(line.split(' ')).args(["-n", &self.namespace, "--kubeconfig"]).arg(&self.kubeconfig);
         let output = command.output().await.unwrap();
         assert!(output.status.success(), "{line}: {output:?}");
         String::from_utf8(output.stdout).unwrap()

@@ -4,11 +4,12 @@ use serde_json::{Value, json};
 
 use super::live::Live;
 use super::world::{CATALOG, World};
+use crate::executor::helm::world::one_helm;
 
 const IMAGE: &str = "update Deployment {namespace}/{release}: spec.template.spec.containers[0].image";
 
 /// How many have each shape.
-async fn groups(live: &Live, catalog: &str) -> Value {
+async fn groups(live: &Live<()>, catalog: &str) -> Value {
     let path = live.world.preview(catalog).await;
     live.settle().await;
     let (_, preview) = live.world.as_root("GET", &path, Value::Null).await;
@@ -19,12 +20,13 @@ async fn groups(live: &Live, catalog: &str) -> Value {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn instances_are_grouped_by_shape_and_one_that_nobody_saw_halts_the_rollout_unmade() {
-    let Some(live) = Live::start().await else { return };
+    let Some(helm) = one_helm() else { return };
+    let live = Live::real(&helm).await;
     let world = &live.world;
     let (plain, scaled) = (world.order().await, world.order().await);
     world.order_with(json!({ "odd": "2.0.0" })).await;
     live.settle().await;
-    let next = live.charts.catalog("2.0.0").replace("max_in_flight: 3", "max_in_flight: 1");
+    let next = live.catalog("2.0.0").replace("max_in_flight: 3", "max_in_flight: 1");
     let odd = json!([1, ["create ConfigMap {namespace}/{release}", IMAGE], null]);
     assert_eq!(groups(&live, &next).await, json!([[2, [IMAGE], null], odd]));
     assert_eq!(live.pods(&plain).await, "1×web:1.0.0", "a preview changes nothing");

@@ -3,10 +3,12 @@
 use serde_json::json;
 
 use super::live::Live;
+use crate::executor::helm::world::one_helm;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_error_of_an_instance_shows_no_value_of_its_secrets() {
-    let Some(live) = Live::start().await else { return };
+    let Some(helm) = one_helm() else { return };
+    let live = Live::real(&helm).await;
     let id = live.world.order_with(json!({ "odd": "quotes-a-secret" })).await;
     live.settle().await;
     let instance = live.world.instance(&id).await;

@@ -1,5 +1,6 @@
-//! CustomResourceDefinitions in `crds/`, and custom resources.
+//! CustomResourceDefinitions in `crds/` and `templates/`, and custom resources.
 
+use plumbline_core::formats::plans::RiskClass;
 use serde_json::json;
 
 use super::assert_contains;
@@ -51,5 +52,21 @@ async fn a_manual_edit_of_a_custom_resource_is_reverted() {
 
         Plan::of(&planned).assert_line(&["spec.level: 9 -> 1"]);
         assert_eq!(shop.object(&dials, "main")["spec"]["level"], 1);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_definition_below_templates_is_changed_and_its_deletion_is_a_stateful_destroy() {
+    for helm in helms() {
+        let shop = HelmWorld::of_cases(helm, &["crds-below-templates"]);
+        shop.install_case();
+
+        shop.commit_second_values();
+        Plan::of(&shop.plan().await).assert_counts([0, 1, 0]);
+
+        shop.world.commit(&[("values.yaml", &shop.read("values-3.yaml"))]);
+        let planned = shop.plan().await;
+        Plan::of(&planned).assert_line(&[&format!("- CustomResourceDefinition ledgers.{}", shop.group())]);
+        assert_eq!(planned.fake.told().plan_done.as_ref().unwrap().risk, Some(RiskClass::StatefulDestroy));
     }
 }

@@ -6,6 +6,7 @@ mod changes;
 mod definitions;
 mod drift;
 mod releases;
+mod secrets;
 
 use std::path::{Path, PathBuf};
 
