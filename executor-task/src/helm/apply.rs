@@ -150,8 +150,11 @@ pub(super) async fn upgrade(
 ) -> Result<(), StepError> {
     // Undoing a first install uninstalls the release.
     let would_lose_data = compared.plan.operation == Operation::Install && compared.has_existing_data();
-    let options =
-        UpgradeOptions { creates_namespace: compared.lacks_namespace, rolls_back: !would_lose_data };
+    let options = UpgradeOptions {
+        description: Some(&compared.description),
+        creates_namespace: compared.lacks_namespace,
+        rolls_back: !would_lose_data,
+    };
     let chart = package.chart().unwrap_or_default();
     let args = client.options.upgrade_with(release, &package.values(), patience, options, &chart);
     client.guarded(release, Some(package)).helm(log, args, Reach::Cluster).await

@@ -4,9 +4,14 @@ use std::fs::File;
 use std::io::{self, Read};
 
 use flate2::read::GzDecoder;
+use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::yaml::{self, Dialect};
 use serde::Deserialize;
 
+use crate::effect::digest;
+
+/// `helm dependency build` writes the current time into these. The charts that they pin are in the archive.
+const LOCK_FILES: [&str; 2] = ["Chart.lock", "requirements.lock"];
 /// Helm's own limit for an unpacked chart is 100 MiB.
 const UNPACKED_BYTES_MAX: u64 = 256 << 20;
 /// Template functions whose result differs with every call start with one of these.
@@ -28,6 +33,8 @@ const RANDOM_FUNCTIONS: [&str; 10] = [
 pub(super) struct Contents {
     /// Name and version, as `helm history` shows them.
     pub(super) name: String,
+    /// The [description] of a revision with this chart and these values.
+    pub(super) description: String,
     /// Whether the chart or a subchart may have a `crds` directory.
     pub(super) has_crds: bool,
     /// Whether a template may call a function that returns random values.
@@ -45,7 +52,7 @@ struct ChartFile {
 impl Contents {
     /// Values files count too, because charts pass values to `tpl`.
     pub(super) fn read(chart: &str, values: &[String]) -> io::Result<Self> {
-        let mut contents = Self::default();
+        let mut contents = Self { description: description(chart, values)?, ..Self::default() };
         for_each_file(chart, |path, file| {
             let mut bytes = Vec::new();
             file.read_to_end(&mut bytes)?;
@@ -81,8 +88,33 @@ impl Contents {
     }
 }
 
+/// The path and digest of each file in a chart archive, sorted. The archive's own bytes contain timestamps.
+pub(super) fn chart_files(chart: &str) -> io::Result<Vec<(Vec<u8>, Sha256Digest)>> {
+    let mut files = Vec::new();
+    for_each_file(chart, |path, content| {
+        let in_chart = path.splitn(2, |byte| *byte == b'/').nth(1).unwrap_or_default();
+        if !LOCK_FILES.iter().any(|name| name.as_bytes() == in_chart) {
+            files.push((path.to_vec(), digest(content)?));
+        }
+        Ok(())
+    })?;
+    files.sort_by(|one, other| one.0.cmp(&other.0));
+    Ok(files)
+}
+
+/// The description of a revision. It tells a later plan whether the chart and values are the same.
+fn description(chart: &str, values: &[String]) -> io::Result<String> {
+    let files = chart_files(chart)?;
+    let mut inputs: Vec<u8> =
+        files.iter().flat_map(|(path, content)| Sha256Digest::of_both(path, &content.0).0).collect();
+    for path in values {
+        inputs.extend(digest(File::open(path)?)?.0);
+    }
+    Ok(format!("Applied by Plumbline, inputs {:.16}", Sha256Digest::of(&inputs).to_string()))
+}
+
 /// Calls `visit` with the path and content of each file. Paths start with the chart's name.
-pub(super) fn for_each_file(
+fn for_each_file(
     chart: &str,
     mut visit: impl FnMut(&[u8], &mut dyn Read) -> io::Result<()>,
 ) -> io::Result<()> {

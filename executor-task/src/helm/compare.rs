@@ -57,13 +57,15 @@ pub(super) struct Compared {
     pub(super) plan: ReleasePlan,
     /// `None` for an uninstall.
     pub(super) rendered: Option<Manifest>,
+    /// For the new revision.
+    pub(super) description: String,
     pub(super) lacks_namespace: bool,
     /// The custom resources, which Helm 3 patches without looking at the live object.
     pub(super) custom_resources: BTreeSet<ObjectKey>,
     pub(super) evidence: Evidence,
     chart: String,
     /// The last manifest and its hooks.
-    last: [Manifest; 2],
+    pub(super) last: [Manifest; 2],
     live: Vec<Value>,
 }
 
@@ -135,10 +137,11 @@ pub(super) async fn compare_manifests(
     interrupted: Manifest,
 ) -> Result<Compared, CompareError> {
     let mut evidence = Evidence { interrupted, ..Evidence::default() };
-    let (chart, mut rendered) = match rendered {
-        Some(Rendered { chart, manifest, second }) => {
+    let (chart, description, mut rendered) = match rendered {
+        Some(Rendered { chart, description, manifest, second }) => {
             evidence.second_render = second;
-            (chart, Some(manifest))
+            evidence.has_same_inputs = history.base_description() == Some(&description);
+            (chart, description, Some(manifest))
         }
         None => Default::default(),
     };
@@ -165,7 +168,17 @@ pub(super) async fn compare_manifests(
     let plan = evidence
         .plan(release, wanted, there)
         .map_err(|conflicts| CompareError::Refused(conflicts.to_string()))?;
-    Ok(Compared { plan, rendered, lacks_namespace, custom_resources, evidence, chart, last, live })
+    Ok(Compared {
+        plan,
+        rendered,
+        description,
+        lacks_namespace,
+        custom_resources,
+        evidence,
+        chart,
+        last,
+        live,
+    })
 }
 
 /// Which kinds are cluster-scoped is known to the server, or to a CRD that is not installed yet.

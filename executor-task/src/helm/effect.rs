@@ -10,12 +10,9 @@ use plumbline_core::formats::plans::EffectBuilder;
 use plumbline_core::formats::releases::{Action, Manifest, Part, ReleasePlan};
 use serde_json::json;
 
-use super::archive::for_each_file;
+use super::archive::chart_files;
 use super::package::{Package, Reviewed};
 use crate::effect::digest;
-
-/// `helm dependency build` writes the current time into these. The charts that they pin are in the archive.
-const LOCK_FILES: [&str; 2] = ["Chart.lock", "requirements.lock"];
 
 /// Adds the release, its current revision, the chart and the values.
 pub(super) fn add_package(
@@ -55,18 +52,4 @@ pub(super) fn add_objects(effect: &mut EffectBuilder, plan: &ReleasePlan, render
         let action = format!("{:?}", change.action);
         effect.add_change(change.key.to_string(), Sha256Digest::of_both(&body, action.as_bytes()));
     }
-}
-
-/// The path and digest of each file in a chart archive, sorted. The archive's own bytes contain timestamps.
-fn chart_files(chart: &str) -> io::Result<Vec<(Vec<u8>, Sha256Digest)>> {
-    let mut files = Vec::new();
-    for_each_file(chart, |path, content| {
-        let in_chart = path.splitn(2, |byte| *byte == b'/').nth(1).unwrap_or_default();
-        if !LOCK_FILES.iter().any(|name| name.as_bytes() == in_chart) {
-            files.push((path.to_vec(), digest(content)?));
-        }
-        Ok(())
-    })?;
-    files.sort_by(|one, other| one.0.cmp(&other.0));
-    Ok(files)
 }

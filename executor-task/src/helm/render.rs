@@ -25,6 +25,8 @@ const CLOCK_TICK: Duration = Duration::from_secs(1);
 pub(super) struct Rendered {
     /// Name and version.
     pub(super) chart: String,
+    /// For the revision that installs it.
+    pub(super) description: String,
     /// With hooks and the objects of `crds/`.
     pub(super) manifest: Manifest,
     /// Another render, if one was asked for and may differ.
@@ -88,7 +90,7 @@ impl Renderer<'_> {
         if is_json {
             manifest.add_definitions(&offline);
         }
-        Ok(Some(Rendered { chart: contents.name, manifest, second }))
+        Ok(Some(Rendered { chart: contents.name, description: contents.description, manifest, second }))
     }
 
     /// The arguments of the render, and whether it prints JSON.

@@ -41,7 +41,12 @@ pub(super) async fn differences(
     installed.ignore_nulls();
     found.extend(expected.render_differences(&installed, &release.namespace));
     let compare = async || {
-        let rendered = Rendered { chart: latest.chart.clone(), manifest: installed.clone(), second: None };
+        let rendered = Rendered {
+            chart: latest.chart.clone(),
+            description: String::new(),
+            manifest: installed.clone(),
+            second: None,
+        };
         let last = [installed.clone(), Manifest::default()];
         Box::pin(compare_manifests(client, api, release, &history, Some(rendered), last, Manifest::default()))
             .await

@@ -36,3 +36,5 @@ pub use views::{ReadPlan, read_plan};
 
 /// The `action_reason` of an object of a Helm release that changes only in values that its chart generates on every render.
 pub(crate) const REASON_GENERATED: &str = "generated_on_every_render";
+/// The same for an object whose manifest changes although its chart and values do not.
+pub(crate) const REASON_RENDERED_DIFFERENTLY: &str = "rendered_differently";

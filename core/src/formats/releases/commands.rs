@@ -34,7 +34,9 @@ pub struct Capabilities {
 
 /// What an install may do beyond installing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct UpgradeOptions {
+pub struct UpgradeOptions<'a> {
+    /// Of the new revision, in place of Helm's own.
+    pub description: Option<&'a str>,
     /// Whether Helm creates the namespace. It needs the permission even if the namespace exists.
     pub creates_namespace: bool,
     /// Whether a release that does not become ready is rolled back. A first install is uninstalled.
@@ -170,7 +172,7 @@ impl Helm {
         patience: Patience,
         chart: &str,
     ) -> Vec<String> {
-        let options = UpgradeOptions { creates_namespace: true, rolls_back: true };
+        let options = UpgradeOptions { description: None, creates_namespace: true, rolls_back: true };
         self.upgrade_with(release, files, patience, options, chart)
     }
 
@@ -186,7 +188,7 @@ impl Helm {
         release: &ReleaseName,
         files: &[String],
         patience: Patience,
-        UpgradeOptions { creates_namespace, rolls_back }: UpgradeOptions,
+        UpgradeOptions { description, creates_namespace, rolls_back }: UpgradeOptions<'_>,
         chart: &str,
     ) -> Vec<String> {
         let mut options = vec![
@@ -194,6 +196,7 @@ impl Helm {
             format!("--history-max={REVISIONS_MAX}"),
             format!("--timeout={}s", patience.timeout_seconds),
         ];
+        options.extend(description.map(|text| format!("--description={text}")));
         let go_back = if self.is_3 { "--atomic" } else { "--rollback-on-failure" };
         if patience.wait {
             options.push("--wait".into());

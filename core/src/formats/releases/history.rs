@@ -1,5 +1,7 @@
 //! What `helm history` tells: which revision is live, which one an upgrade starts from, and what was left in the middle.
 
+use std::collections::BTreeMap;
+
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 
@@ -79,32 +81,50 @@ pub struct HistoryUnreadable(String);
 
 /// Every revision that Helm remembers, the oldest first. Empty for a release that is not there.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct History(Vec<Revision>);
+pub struct History {
+    revisions: Vec<Revision>,
+    descriptions: BTreeMap<u32, String>,
+}
 
 impl History {
     /// Reads the output of [`super::Helm::history`].
     pub fn parse(json: &[u8]) -> Result<Self, HistoryUnreadable> {
-        let mut revisions: Vec<Revision> =
+        #[derive(Deserialize)]
+        struct Entry {
+            #[serde(flatten)]
+            revision: Revision,
+            #[serde(default)]
+            description: String,
+        }
+        let mut entries: Vec<Entry> =
             serde_json::from_slice(json).map_err(|error| HistoryUnreadable(error.to_string()))?;
-        revisions.sort_by_key(|revision| revision.revision);
-        Ok(Self(revisions))
+        entries.sort_by_key(|entry| entry.revision.revision);
+        let descriptions =
+            entries.iter().map(|entry| (entry.revision.revision, entry.description.clone())).collect();
+        Ok(Self { revisions: entries.into_iter().map(|entry| entry.revision).collect(), descriptions })
+    }
+
+    /// The description of [`Self::base`].
+    pub fn base_description(&self) -> Option<&str> {
+        self.descriptions.get(&self.base()?.revision).map(String::as_str)
     }
 
     /// The newest revision. `None` if nothing is installed, also if Helm remembers what was.
     pub fn latest(&self) -> Option<&Revision> {
-        self.0.last().filter(|latest| latest.status != RevisionStatus::Uninstalled)
+        self.revisions.last().filter(|latest| latest.status != RevisionStatus::Uninstalled)
     }
 
     /// The revision whose objects Helm compares with new ones: the one that is deployed, else the newest.
     pub fn base(&self) -> Option<&Revision> {
         let latest = self.latest()?;
-        let deployed = self.0.iter().rev().find(|revision| revision.status == RevisionStatus::Deployed);
+        let deployed =
+            self.revisions.iter().rev().find(|revision| revision.status == RevisionStatus::Deployed);
         Some(deployed.unwrap_or(latest))
     }
 
     /// The revisions that the last command may have touched: a failed upgrade, its rollback, and the deployed one.
     pub fn recent(&self) -> Vec<&Revision> {
-        let mut recent: Vec<&Revision> = self.0.iter().rev().take(2).collect();
+        let mut recent: Vec<&Revision> = self.revisions.iter().rev().take(2).collect();
         let older_base = self.base().filter(|base| !recent.contains(base));
         recent.extend(older_base);
         recent
@@ -117,6 +137,6 @@ impl History {
         let was_whole = |revision: &&Revision| {
             matches!(revision.status, RevisionStatus::Deployed | RevisionStatus::Superseded)
         };
-        Some(self.0.iter().rev().find(was_whole).unwrap_or(latest).revision)
+        Some(self.revisions.iter().rev().find(was_whole).unwrap_or(latest).revision)
     }
 }

@@ -42,6 +42,8 @@ pub struct Evidence {
     pub claims: Vec<Value>,
     /// The manifest of an interrupted revision. The apply first rolls it back, which deletes what it added.
     pub interrupted: Manifest,
+    /// Whether the last manifest was rendered from the same chart and values.
+    pub has_same_inputs: bool,
     /// More facts for the plan, such as warnings.
     pub facts: Vec<Fact>,
 }
@@ -111,6 +113,9 @@ pub struct Fact {
 }
 
 const WARNING: &str = "warning for ";
+/// The warning for an object whose manifest changes by itself.
+pub(super) const RENDERED_DIFFERENTLY: &str = "the chart and values are unchanged, but render differently now; \
+    the chart may use lookup, the revision, or a value that it generated at the install";
 
 impl Fact {
     /// Something that a reviewer should know about an object. It is no change.

@@ -5,14 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::additions::remove_additions;
+use super::changes::attribute_changes;
 use super::claims::{self, claims_of};
 use super::estimate::estimate;
-use super::generated::Generated;
+use super::generated::{Generated, is_generated};
 use super::hooks;
 use super::manifest::Manifest;
 use super::model::{
-    Action, Conflicts, DryRun, Evidence, Fact, LiveRelease, ObjectChange, Operation, ReleasePlan,
-    WantedRelease,
+    Action, Conflicts, DryRun, Evidence, Fact, LiveRelease, ObjectChange, Operation, RENDERED_DIFFERENTLY,
+    ReleasePlan, WantedRelease,
 };
 use super::objects::{Object, ObjectKey, Part, without_nulls};
 use super::secrets::{masked, settle, settled};
@@ -146,6 +147,9 @@ impl<'a> Planner<'a> {
         let kept: BTreeSet<&ObjectKey> = wanted.manifest.resources().map(|object| &object.key).collect();
         let gone = self.there.manifest.resources().filter(|object| !kept.contains(&object.key));
         changes.extend(gone.filter_map(|object| self.removal(object, operation)));
+        if self.evidence.has_same_inputs {
+            facts.extend(self.rendered_differently(wanted.manifest, &changes));
+        }
         let objects = wanted.manifest.objects().iter().map(|object| self.rendered(object, None)).collect();
         Ok(self.finish(ReleasePlan { release: self.release.clone(), operation, facts, changes, objects }))
     }
@@ -268,6 +272,24 @@ impl<'a> Planner<'a> {
         };
         let before = Some((self.show)(&object.key, live, None));
         Some(ObjectChange { before, ..plain(object, if is_kept { Action::Forget } else { Action::Delete }) })
+    }
+
+    /// A warning for each change that comes from the manifest, unless it is marked as generated.
+    fn rendered_differently(&self, wanted: &Manifest, changes: &[ObjectChange]) -> Vec<Fact> {
+        let next: BTreeMap<_, _> = wanted
+            .resources()
+            .map(|object| (&object.key, self.generated.mark(object, settled(object))))
+            .collect();
+        let differs = |change: &&ObjectChange| {
+            let fields = attribute_changes(self.last.get(&change.key), next.get(&change.key));
+            change.action != Action::Keep
+                && fields.iter().any(|field| !is_generated(field.after, field.before))
+        };
+        changes
+            .iter()
+            .filter(differs)
+            .map(|change| Fact::warning(&change.key, RENDERED_DIFFERENTLY))
+            .collect()
     }
 
     fn hooks(&self, wanted: &Manifest, last: &Manifest, operation: Operation) -> Vec<Fact> {

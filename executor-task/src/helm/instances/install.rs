@@ -56,10 +56,7 @@ pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<I
         return Ok(refused(why));
     }
     // The new manifest may no longer name these claims.
-    if let Some(base) = history.base() {
-        let last = client.given(log, &order.release, base).await?;
-        Box::pin(Claims::of(attempt, &last).label()).await?;
-    }
+    Box::pin(Claims::of(attempt, &compared.last).label()).await?;
     if let Err(error) = Box::pin(install(attempt, package, &compared, &claims)).await {
         if order.operation == Operation::Upgrade {
             health::report(attempt).await;

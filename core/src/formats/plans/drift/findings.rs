@@ -2,7 +2,7 @@
 //!
 //! One manual change counts once. A planned change is tolerated if it only follows from other drift: each of its
 //! differences is unknown until the apply, or repeats an outside change of an attribute that the plan uses. That needs a
-//! counted cause, so it never makes a workspace clean. A change of values that a Helm chart generates is always tolerated.
+//! counted cause, so it never makes a workspace clean. What an unchanged Helm chart renders differently is always tolerated.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -11,7 +11,9 @@ use serde_json::Value;
 use super::list;
 use super::model::{DriftType, PlanDrift, ResourceDrift};
 use super::paths::{self, Difference, Path, Paths, differences, differences_from};
-use crate::formats::plans::{PlanAction, PlanUnreadable, REASON_GENERATED, Scrub, decode};
+use crate::formats::plans::{
+    PlanAction, PlanUnreadable, REASON_GENERATED, REASON_RENDERED_DIFFERENTLY, Scrub, decode,
+};
 
 /// Outside changes that are considered as causes of planned changes.
 const CAUSES_MAX: usize = 1_000;
@@ -257,7 +259,10 @@ fn add_planned_changes<'a>(
     }
     let has_cause = found.values().any(is_counted);
     for (address, mut finding, is_consequence) in pending {
-        if (is_consequence && has_cause) || finding.resource["action_reason"] == REASON_GENERATED {
+        let reason = finding.resource["action_reason"].as_str();
+        if (is_consequence && has_cause)
+            || matches!(reason, Some(REASON_GENERATED | REASON_RENDERED_DIFFERENTLY))
+        {
             finding.drift_type = DriftType::Tolerated;
         }
         if !found.get(address).is_some_and(is_counted) {

@@ -27,8 +27,8 @@ words! {
         Deleted => "deleted",
         /// Any other planned change: the code and the state disagree.
         Mismatch => "mismatch",
-        /// Listed but not counted: drift that the plan leaves alone, a change that only follows from other drift, or a value
-        /// that a Helm chart generates on every render.
+        /// Listed but not counted: drift that the plan leaves alone, a change that only follows from other drift, or what
+        /// an unchanged Helm chart renders differently.
         Tolerated => "tolerated",
     }
 }

@@ -50,3 +50,35 @@ async fn a_generated_password_and_a_manually_added_field_are_shown_and_tolerated
         assert_eq!(findings, [(deployment, DriftType::Tolerated), (secret, DriftType::Tolerated)]);
     }
 }
+
+/// The checksum is of one random value at the install, and of the stored password from then on.
+const CHECKSUM: &str = r#"
+{{- define "password" }}{{ lookup "v1" "Secret" .Release.Namespace "login" | dig "data" "password" (randAlpha 12) }}{{ end }}
+apiVersion: v1
+kind: Secret
+metadata: {name: login}
+data: {password: {{ include "password" . }}}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: settings}
+data: {checksum: "{{ include "password" . | sha256sum }}", colour: {{ .Values.colour | default "blue" }}}
+"#;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_unchanged_inputs_render_differently_is_explained_and_tolerated_until_the_inputs_change() {
+    for helm in helms() {
+        let mut shop = HelmWorld::of_cases(helm, &["made-up-password"]);
+        shop.world.commit(&[("chart/templates/login.yaml", CHECKSUM)]);
+        shop.applied(&shop.plan().await).await;
+
+        let (plan, drift) = check_drift(&mut shop).await;
+        plan.assert_counts([0, 1, 0]);
+        plan.assert_line(&[&shop.address("ConfigMap", "settings"), "chart and values are unchanged"]);
+        assert!(!drift.has_drift(), "{drift:?}");
+
+        shop.world.commit(&[("values.yaml", "colour: green\n")]);
+        let (plan, drift) = check_drift(&mut shop).await;
+        assert!(drift.has_drift() && !plan.text.contains("are unchanged"), "{}", plan.text);
+    }
+}

@@ -24,6 +24,7 @@ const REASONS: Partial<Record<string, string>> = {
   replace_because_cannot_update: "Cannot be updated in place",
   replace_by_request: "Replacement was requested for this run",
   generated_on_every_render: "The chart generates these values on every render",
+  rendered_differently: "The chart and values are unchanged, but render differently now",
   replace_by_triggers: "Triggered by replace_triggered_by",
   delete_because_no_resource_config: "No longer in the configuration",
   delete_because_no_module: "Its module is no longer in the configuration",
