@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use plumbline_core::formats::protocol::RunCommand;
 use plumbline_core::formats::releases::{
     Action, Evidence, Fact, History, LiveRelease, Manifest, Object, ObjectKey, ReleaseName, ReleasePlan,
     WantedRelease, claims_of,
@@ -154,20 +155,23 @@ pub(super) async fn compare_manifests(
     let mut live = api.live(&manifests).await?;
     client.mask_secrets_of(&Manifest::of_secrets(&live, &release.namespace));
     evidence.claims = claims(api, &manifests).await?;
-    let (mut lacks_namespace, mut custom_resources) = (false, BTreeSet::new());
+    let (mut lacks_namespace, mut custom_resources, mut rejected) = Default::default();
     if let Some(next) = &rendered {
         let (is_install, applies_server_side) =
             (history.latest().is_none(), client.options.applies_server_side());
         lacks_namespace = is_install && check_namespace(api, release, &mut evidence).await?;
         let runner = DryRunner { api, release, applies_server_side, is_install };
-        let dry_runs = runner.run_all([next, &last[0]], &mut live, &mut evidence).await;
-        custom_resources = dry_runs.map_err(|rejected| rejection(&rejected))?;
+        (custom_resources, rejected) = runner.run_all([next, &last[0]], &mut live, &mut evidence).await;
+        let warnings =
+            rejected.iter().map(|(key, error)| Fact::warning(key, &format!("an apply would fail: {error}")));
+        evidence.facts.extend(warnings);
     }
     let wanted = rendered.as_ref().map(|manifest| WantedRelease { chart: &chart, manifest });
     let there = LiveRelease { history, manifest: &last[0], hooks: &last[1], objects: &live };
     let plan = evidence
         .plan(release, wanted, there)
         .map_err(|conflicts| CompareError::Refused(conflicts.to_string()))?;
+    check_rejected(api, &plan, rejected, client.session.bundle.command == RunCommand::Drift)?;
     Ok(Compared {
         plan,
         rendered,
@@ -240,6 +244,27 @@ async fn check_namespace(
     let after = Some(format!("{name} will be created"));
     evidence.facts.push(Fact { name: "namespace".into(), before: None, after });
     Ok(true)
+}
+
+/// A rejected object fails the plan. A drift check goes on if it can still show the difference: a manual edit that Helm cannot
+/// revert, such as another port number, is the drift that matters most.
+fn check_rejected(
+    api: &Api<'_>,
+    plan: &ReleasePlan,
+    rejected: Vec<(ObjectKey, ApiError)>,
+    is_drift_check: bool,
+) -> Result<(), CompareError> {
+    let mut fatal = Vec::new();
+    for (key, error) in rejected {
+        let change = plan.changes.iter().find(|change| change.key == key && change.action != Action::Keep);
+        if !(is_drift_check && error.is_invalid() && change.is_some()) {
+            let is_edited = error.is_invalid()
+                && change.is_some_and(|change| change.given.is_some() && change.before.is_some());
+            let hint = if is_edited { ", which may have been edited outside of Helm" } else { "" };
+            fatal.push((api.shown(&format!("{key}{hint}")), error));
+        }
+    }
+    if fatal.is_empty() { Ok(()) } else { Err(rejection(&fatal)) }
 }
 
 /// A refusal, unless the server failed for reasons of its own.

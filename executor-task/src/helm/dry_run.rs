@@ -41,13 +41,13 @@ pub(super) struct DryRunner<'a> {
 
 impl DryRunner<'_> {
     /// Adds the dry run of each object to `evidence`, and refreshes `live` with what it started from. Returns the custom
-    /// resources, or each object that failed.
+    /// resources, and each object that failed.
     pub(super) async fn run_all(
         self,
         [next, last]: [&Manifest; 2],
         live: &mut [Value],
         evidence: &mut Evidence,
-    ) -> Result<BTreeSet<ObjectKey>, Vec<(String, ApiError)>> {
+    ) -> (BTreeSet<ObjectKey>, Vec<(ObjectKey, ApiError)>) {
         let last: BTreeMap<&ObjectKey, &Object> =
             last.resources().map(|object| (&object.key, object)).collect();
         let mut positions = BTreeMap::new();
@@ -108,10 +108,10 @@ impl DryRunner<'_> {
                         .push(Fact::warning(key, &format!("not validated by the API server: {why}")));
                 }
                 Ok(Outcome::Done) => {}
-                Err(error) => rejected.push((self.api.shown(&key.to_string()), error)),
+                Err(error) => rejected.push((key.clone(), error)),
             }
         }
-        if rejected.is_empty() { Ok(custom_resources) } else { Err(rejected) }
+        (custom_resources, rejected)
     }
 
     /// Updates `live` from `last`, the object in the last manifest, to `next`.

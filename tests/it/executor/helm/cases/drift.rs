@@ -1,4 +1,4 @@
-//! Differences that must not make a workspace drifted.
+//! Which differences make a workspace drifted.
 
 use plumbline_core::formats::plans::{DriftType, PlanDrift};
 use plumbline_core::formats::protocol::RunCommand;
@@ -80,5 +80,25 @@ async fn what_unchanged_inputs_render_differently_is_explained_and_tolerated_unt
         shop.world.commit(&[("values.yaml", "colour: green\n")]);
         let (plan, drift) = check_drift(&mut shop).await;
         assert!(drift.has_drift() && !plan.text.contains("are unchanged"), "{}", plan.text);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_edit_that_helm_cannot_revert_fails_a_plan_and_is_reported_by_a_drift_check() {
+    for helm in helms() {
+        let mut shop = HelmWorld::of_cases(helm, &["patch-details"]);
+        shop.world.commit(&[("values.yaml", "second: true\n")]);
+        shop.install_case();
+        let edit = json!([{ "op": "replace", "path": "/spec/ports/1/port", "value": 91 }]);
+        shop.kubectl(&["patch", "service/dns", "--type=json", "--patch", &edit.to_string()]);
+
+        let error = shop.refused().await;
+        let (plan, drift) = check_drift(&mut shop).await;
+
+        assert!(error.contains("edited outside of Helm") && error.contains("Duplicate value"), "{error}");
+        let service = shop.address("Service", "dns");
+        plan.assert_line(&[&service, "an apply would fail"]);
+        let finding = drift.findings.iter().find(|finding| finding.address == service);
+        assert_eq!(finding.map(|finding| finding.drift_type), Some(DriftType::Modified), "{drift:?}");
     }
 }
