@@ -701,6 +701,8 @@ CREATE TABLE instances (
     health text DEFAULT 'unknown'::text NOT NULL,
     health_reason text,
     health_checked_at timestamp with time zone,
+    has_wanted_pods boolean DEFAULT false NOT NULL,
+    down_notified_at timestamp with time zone,
     previous_digest bytea,
     attempted_definition jsonb,
     proven_definition jsonb,
