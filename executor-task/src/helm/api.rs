@@ -1,11 +1,10 @@
-//! The cluster's API, through `kubectl proxy` on a Unix socket. kubectl handles the kubeconfig, as it does for Helm.
+//! Requests to the cluster's API. [`Client::with_api`] makes the connection.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use plumbline_core::formats::protocol::RunPhase;
 use plumbline_core::formats::releases::{Manifest, Object, ObjectKey, Part, PatchType};
 use reqwest::header::{ACCEPT, CONTENT_TYPE};
 use reqwest::{Method, StatusCode};
@@ -16,15 +15,10 @@ use url::Url;
 use super::client::Client;
 use crate::callback::client_builder;
 use crate::error::StepError;
-use crate::logs::Log;
-use crate::session::{Stop, StopSignal};
 
 /// Concurrent requests.
 pub(super) const REQUESTS_MAX: usize = 8;
 const PROXY_URL: &str = "http://localhost";
-const PROXY_START_MAX: Duration = Duration::from_secs(30);
-const PROXY_START_POLL: Duration = Duration::from_millis(10);
-const PROXY_GRACE: Duration = Duration::from_secs(5);
 /// Longer than the 30 seconds that an admission webhook may take.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// Attempts of a request that the server throttles, one second apart.
@@ -88,49 +82,15 @@ pub(super) struct Api<'a> {
     resources: Mutex<BTreeMap<String, Value>>,
 }
 
-impl Client<'_> {
-    /// Runs `work` with a proxy, which ends with it.
-    pub(super) async fn with_api<T>(
-        &self,
-        log: &Log,
-        work: impl AsyncFnOnce(&Api<'_>) -> Result<T, StepError>,
-    ) -> Result<T, StepError> {
-        let socket = self.session.layout.tmp.join(format!("{:08x}.sock", rand::random::<u32>()));
-        let http = client_builder(PROXY_URL).unix_socket(socket.clone()).timeout(REQUEST_TIMEOUT).build();
+impl<'a> Api<'a> {
+    /// Sends every request to a proxy's socket.
+    pub(super) fn new(client: &'a Client<'a>, socket: &Path) -> Result<Self, StepError> {
+        let http = client_builder(PROXY_URL).unix_socket(socket).timeout(REQUEST_TIMEOUT).build();
         let http =
             http.map_err(|error| StepError::Permanent(format!("HTTP client setup failed: {error}")))?;
-        let api = Api { client: self, http, resources: Mutex::default() };
-        let (quit, signal) = StopSignal::new(PROXY_GRACE, RunPhase::Plan);
-        let mut proxy = Box::pin(self.proxy(&socket, &signal));
-        let is_listening = tokio::select! {
-            ended = &mut proxy => {
-                self.conclude(log, ended?)?;
-                return Err(StepError::Transient("kubectl proxy exited".into()));
-            }
-            started = tokio::time::timeout(PROXY_START_MAX, listening(&socket)) => started.is_ok(),
-        };
-        let working = async {
-            let result = if is_listening {
-                Box::pin(work(&api)).await
-            } else {
-                Err(StepError::Transient("kubectl proxy did not start".into()))
-            };
-            // It may have exited already.
-            let _ = quit.send(Some(Stop::Cancelled));
-            result
-        };
-        let (result, _) = tokio::join!(working, proxy);
-        result.or_else(|error| self.session.stop.check().and(Err(error)))
+        Ok(Self { client, http, resources: Mutex::default() })
     }
-}
 
-async fn listening(socket: &Path) {
-    while tokio::net::UnixStream::connect(socket).await.is_err() {
-        tokio::time::sleep(PROXY_START_POLL).await;
-    }
-}
-
-impl Api<'_> {
     /// `None` if the object or its kind does not exist.
     pub(super) async fn get(&self, target: Target<'_>, name: &str) -> Result<Option<Value>, ApiError> {
         found(async { self.send(Method::GET, self.url(target, Some(name)).await?, None).await }.await)

@@ -150,8 +150,9 @@ pub(super) async fn upgrade(
 ) -> Result<(), StepError> {
     // Undoing a first install uninstalls the release.
     let would_lose_data = compared.plan.operation == Operation::Install && compared.has_existing_data();
+    let description = compared.contents.description();
     let options = UpgradeOptions {
-        description: Some(&compared.description),
+        description: Some(&description),
         creates_namespace: compared.lacks_namespace,
         rolls_back: !would_lose_data,
     };

@@ -5,10 +5,9 @@ use std::io::{self, Read};
 
 use flate2::read::GzDecoder;
 use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::releases::top_level_entry;
 use plumbline_core::formats::yaml::{self, Dialect};
 use serde::Deserialize;
-
-use crate::effect::digest;
 
 /// `helm dependency build` writes the current time into these. The charts that they pin are in the archive.
 const LOCK_FILES: [&str; 2] = ["Chart.lock", "requirements.lock"];
@@ -33,8 +32,10 @@ const RANDOM_FUNCTIONS: [&str; 10] = [
 pub(super) struct Contents {
     /// Name and version, as `helm history` shows them.
     pub(super) name: String,
-    /// The [description] of a revision with this chart and these values.
-    pub(super) description: String,
+    /// The path and digest of each file, sorted. The archive's own bytes contain timestamps.
+    pub(super) files: Vec<(Vec<u8>, Sha256Digest)>,
+    /// The digest of each values file.
+    pub(super) values: Vec<Sha256Digest>,
     /// Whether the chart or a subchart may have a `crds` directory.
     pub(super) has_crds: bool,
     /// Whether a template may call a function that returns random values.
@@ -52,30 +53,47 @@ struct ChartFile {
 impl Contents {
     /// Values files count too, because charts pass values to `tpl`.
     pub(super) fn read(chart: &str, values: &[String]) -> io::Result<Self> {
-        let mut contents = Self { description: description(chart, values)?, ..Self::default() };
-        for_each_file(chart, |path, file| {
-            let mut bytes = Vec::new();
-            file.read_to_end(&mut bytes)?;
-            let path = String::from_utf8_lossy(path);
-            // Chart names and directories alternate.
-            let mut directories = path.split('/').skip(1).step_by(2);
-            match directories.find(|directory| *directory != "charts") {
-                Some("Chart.yaml") if path.matches('/').count() == 1 => {
-                    let file: ChartFile =
-                        yaml::from_slice(&bytes, Dialect::Helm).map_err(io::Error::other)?;
-                    contents.name = format!("{}-{}", file.name, file.version);
-                }
-                Some("crds") => contents.has_crds = true,
-                // A packed subchart.
-                None => (contents.has_crds, contents.is_random) = (true, true),
-                Some(_) => contents.scan(&bytes),
-            }
-            Ok(())
-        })?;
+        let mut contents = Self::default();
+        let mut archive = tar::Archive::new(GzDecoder::new(File::open(chart)?).take(UNPACKED_BYTES_MAX));
+        for entry in archive.entries()? {
+            let (mut entry, mut bytes) = (entry?, Vec::new());
+            entry.read_to_end(&mut bytes)?;
+            contents.add_file(&entry.path_bytes(), &bytes)?;
+        }
+        contents.files.sort_by(|one, other| one.0.cmp(&other.0));
         for path in values {
-            contents.scan(&std::fs::read(path)?);
+            let bytes = std::fs::read(path)?;
+            contents.scan(&bytes);
+            contents.values.push(Sha256Digest::of(&bytes));
         }
         Ok(contents)
+    }
+
+    /// The description of a revision. It tells a later plan whether the chart and values are the same.
+    pub(super) fn description(&self) -> String {
+        let files = self.files.iter().map(|(path, content)| Sha256Digest::of_both(path, &content.0));
+        let inputs: Vec<u8> = files.chain(self.values.iter().copied()).flat_map(|digest| digest.0).collect();
+        format!("Applied by Plumbline, inputs {:.16}", Sha256Digest::of(&inputs).to_string())
+    }
+
+    /// Paths start with the chart's name.
+    fn add_file(&mut self, raw_path: &[u8], bytes: &[u8]) -> io::Result<()> {
+        let path = String::from_utf8_lossy(raw_path);
+        let in_chart = path.split_once('/').unwrap_or_default().1;
+        if !LOCK_FILES.contains(&in_chart) {
+            self.files.push((raw_path.to_vec(), Sha256Digest::of(bytes)));
+        }
+        match top_level_entry(&path) {
+            _ if in_chart == "Chart.yaml" => {
+                let file: ChartFile = yaml::from_slice(bytes, Dialect::Helm).map_err(io::Error::other)?;
+                self.name = format!("{}-{}", file.name, file.version);
+            }
+            Some("crds") => self.has_crds = true,
+            // A packed subchart.
+            None => (self.has_crds, self.is_random) = (true, true),
+            Some(_) => self.scan(bytes),
+        }
+        Ok(())
     }
 
     fn scan(&mut self, bytes: &[u8]) {
@@ -86,43 +104,4 @@ impl Contents {
             self.uses_time |= word == "now";
         }
     }
-}
-
-/// The path and digest of each file in a chart archive, sorted. The archive's own bytes contain timestamps.
-pub(super) fn chart_files(chart: &str) -> io::Result<Vec<(Vec<u8>, Sha256Digest)>> {
-    let mut files = Vec::new();
-    for_each_file(chart, |path, content| {
-        let in_chart = path.splitn(2, |byte| *byte == b'/').nth(1).unwrap_or_default();
-        if !LOCK_FILES.iter().any(|name| name.as_bytes() == in_chart) {
-            files.push((path.to_vec(), digest(content)?));
-        }
-        Ok(())
-    })?;
-    files.sort_by(|one, other| one.0.cmp(&other.0));
-    Ok(files)
-}
-
-/// The description of a revision. It tells a later plan whether the chart and values are the same.
-fn description(chart: &str, values: &[String]) -> io::Result<String> {
-    let files = chart_files(chart)?;
-    let mut inputs: Vec<u8> =
-        files.iter().flat_map(|(path, content)| Sha256Digest::of_both(path, &content.0).0).collect();
-    for path in values {
-        inputs.extend(digest(File::open(path)?)?.0);
-    }
-    Ok(format!("Applied by Plumbline, inputs {:.16}", Sha256Digest::of(&inputs).to_string()))
-}
-
-/// Calls `visit` with the path and content of each file. Paths start with the chart's name.
-fn for_each_file(
-    chart: &str,
-    mut visit: impl FnMut(&[u8], &mut dyn Read) -> io::Result<()>,
-) -> io::Result<()> {
-    let mut archive = tar::Archive::new(GzDecoder::new(File::open(chart)?).take(UNPACKED_BYTES_MAX));
-    for entry in archive.entries()? {
-        let mut entry = entry?;
-        let path = entry.path_bytes().into_owned();
-        visit(&path, &mut entry)?;
-    }
-    Ok(())
 }

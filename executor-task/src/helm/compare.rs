@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use plumbline_core::formats::protocol::RunCommand;
 use plumbline_core::formats::releases::{
-    Action, Evidence, Fact, History, LiveRelease, Manifest, Object, ObjectKey, ReleaseName, ReleasePlan,
-    WantedRelease, claims_of,
+    Action, ClaimDeletion, Evidence, Fact, History, LiveRelease, Manifest, Object, ObjectKey, ReleaseName,
+    ReleasePlan, WantedRelease, claims_of,
 };
 use serde_json::{Value, json};
 
 use super::api::{Api, ApiError, Target};
+use super::archive::Contents;
 use super::client::Client;
 use super::dry_run::DryRunner;
 use super::package::Package;
@@ -58,13 +59,12 @@ pub(super) struct Compared {
     pub(super) plan: ReleasePlan,
     /// `None` for an uninstall.
     pub(super) rendered: Option<Manifest>,
-    /// For the new revision.
-    pub(super) description: String,
+    /// Of the chart and values. Empty for an uninstall.
+    pub(super) contents: Contents,
     pub(super) lacks_namespace: bool,
     /// The custom resources, which Helm 3 patches without looking at the live object.
     pub(super) custom_resources: BTreeSet<ObjectKey>,
     pub(super) evidence: Evidence,
-    chart: String,
     /// The last manifest and its hooks.
     pub(super) last: [Manifest; 2],
     live: Vec<Value>,
@@ -73,7 +73,8 @@ pub(super) struct Compared {
 impl Compared {
     /// The plan with the values of Secrets, for policies.
     pub(super) fn unmasked_document(&self, history: &History) -> Result<Value, StepError> {
-        let wanted = self.rendered.as_ref().map(|manifest| WantedRelease { chart: &self.chart, manifest });
+        let wanted =
+            self.rendered.as_ref().map(|manifest| WantedRelease { chart: &self.contents.name, manifest });
         let [manifest, hooks] = &self.last;
         let live = LiveRelease { history, manifest, hooks, objects: &self.live };
         (self.evidence.unmasked_document(&self.plan.release, wanted, live))
@@ -83,7 +84,7 @@ impl Compared {
     /// Whether the release takes over objects, or claims that its StatefulSets would delete with them.
     pub(super) fn has_existing_data(&self) -> bool {
         let owns_claims = |set: &Object| {
-            set.body["spec"]["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] == "Delete"
+            ClaimDeletion::of(&set.body).when_deleted
                 && !claims_of(&set.body, &self.evidence.claims).is_empty()
         };
         self.plan.changes.iter().any(|change| change.action == Action::Adopt)
@@ -138,11 +139,11 @@ pub(super) async fn compare_manifests(
     interrupted: Manifest,
 ) -> Result<Compared, CompareError> {
     let mut evidence = Evidence { interrupted, ..Evidence::default() };
-    let (chart, description, mut rendered) = match rendered {
-        Some(Rendered { chart, description, manifest, second }) => {
+    let (contents, mut rendered) = match rendered {
+        Some(Rendered { contents, manifest, second }) => {
             evidence.second_render = second;
-            evidence.has_same_inputs = history.base_description() == Some(&description);
-            (chart, description, Some(manifest))
+            evidence.has_same_inputs = history.base_description() == Some(contents.description().as_str());
+            (contents, Some(manifest))
         }
         None => Default::default(),
     };
@@ -166,23 +167,13 @@ pub(super) async fn compare_manifests(
             rejected.iter().map(|(key, error)| Fact::warning(key, &format!("an apply would fail: {error}")));
         evidence.facts.extend(warnings);
     }
-    let wanted = rendered.as_ref().map(|manifest| WantedRelease { chart: &chart, manifest });
+    let wanted = rendered.as_ref().map(|manifest| WantedRelease { chart: &contents.name, manifest });
     let there = LiveRelease { history, manifest: &last[0], hooks: &last[1], objects: &live };
     let plan = evidence
         .plan(release, wanted, there)
         .map_err(|conflicts| CompareError::Refused(conflicts.to_string()))?;
     check_rejected(api, &plan, rejected, client.session.bundle.command == RunCommand::Drift)?;
-    Ok(Compared {
-        plan,
-        rendered,
-        description,
-        lacks_namespace,
-        custom_resources,
-        evidence,
-        chart,
-        last,
-        live,
-    })
+    Ok(Compared { plan, rendered, contents, lacks_namespace, custom_resources, evidence, last, live })
 }
 
 /// Which kinds are cluster-scoped is known to the server, or to a CRD that is not installed yet.
@@ -206,16 +197,13 @@ async fn set_scopes(api: &Api<'_>, manifest: &mut Manifest) -> Result<(), ApiErr
 /// The claims in the namespaces of the StatefulSets that have claim templates.
 async fn claims(api: &Api<'_>, manifests: &[&Manifest]) -> Result<Vec<Value>, ApiError> {
     let mut sets: Vec<&Object> = manifests.iter().flat_map(|manifest| manifest.resources()).collect();
-    sets.retain(|set| set.key.is_stateful_set() && set.body["spec"]["volumeClaimTemplates"].is_array());
-    let deletes_claims = |set: &&Object| {
-        let policy = &set.body["spec"]["persistentVolumeClaimRetentionPolicy"];
-        policy["whenDeleted"] == "Delete" || policy["whenScaled"] == "Delete"
-    };
+    sets.retain(|set| set.has_claim_templates());
+    let can_delete = sets.iter().any(|set| ClaimDeletion::of(&set.body).is_possible());
     let mut claims = Vec::new();
     for namespace in sets.iter().map(|set| set.key.namespace.as_deref()).collect::<BTreeSet<_>>() {
         match api.list(Target { api_version: "v1", kind: "PersistentVolumeClaim", namespace }, "").await {
             // Helm itself does not need this permission.
-            Err(error) if error.code() == Some(403) && !sets.iter().any(deletes_claims) => {}
+            Err(error) if error.code() == Some(403) && !can_delete => {}
             listed => claims.extend(listed?),
         }
     }

@@ -2,37 +2,27 @@
 //! the data of Secrets.
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io;
 
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::plans::EffectBuilder;
 use plumbline_core::formats::releases::{Action, Manifest, Part, ReleasePlan};
 use serde_json::json;
 
-use super::archive::chart_files;
-use super::package::{Package, Reviewed};
-use crate::effect::digest;
+use super::archive::Contents;
+use super::package::Reviewed;
 
 /// Adds the release, its current revision, the chart and the values.
-pub(super) fn add_package(
-    effect: &mut EffectBuilder,
-    package: &Package<'_>,
-    reviewed: &Reviewed,
-) -> io::Result<()> {
+pub(super) fn add_package(effect: &mut EffectBuilder, contents: &Contents, reviewed: &Reviewed) {
     let revision = reviewed.latest.as_ref().map(ToString::to_string);
     effect.add("release", json!([reviewed.release, revision]).to_string());
     effect.add("options", json!(reviewed.patience).to_string());
-    if let Some(chart) = package.chart() {
-        for (path, content) in chart_files(&chart)? {
-            effect.add("chart", path);
-            effect.add("chart", content.0);
-        }
+    for (path, content) in &contents.files {
+        effect.add("chart", path);
+        effect.add("chart", content.0);
     }
-    for values in package.values() {
-        effect.add("values", digest(File::open(values)?)?.0);
+    for values in &contents.values {
+        effect.add("values", values.0);
     }
-    Ok(())
 }
 
 /// Adds the rendered objects and what happens to each object. Live objects do not count: their versions keep changing.

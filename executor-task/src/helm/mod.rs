@@ -15,6 +15,7 @@ mod effect;
 mod instances;
 mod package;
 mod plan;
+mod proxy;
 mod render;
 mod repositories;
 mod secrets;

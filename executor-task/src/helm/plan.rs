@@ -144,8 +144,7 @@ async fn compare(
     let mut done = publish(session, &at("package.zip"), log).await?;
     if let Some(mut effect) = effect {
         effect.add("tool version", format!("helm {}", client.version()));
-        add_package(&mut effect, package, &reviewed)
-            .map_err(StepError::machine("failed to read the chart package"))?;
+        add_package(&mut effect, &compared.contents, &reviewed);
         add_objects(&mut effect, plan, rendered);
         done.effect = Some(effect::finish(effect, session));
     }

@@ -23,10 +23,7 @@ const CLOCK_TICK: Duration = Duration::from_secs(1);
 
 /// A rendered chart.
 pub(super) struct Rendered {
-    /// Name and version.
-    pub(super) chart: String,
-    /// For the revision that installs it.
-    pub(super) description: String,
+    pub(super) contents: Contents,
     /// With hooks and the objects of `crds/`.
     pub(super) manifest: Manifest,
     /// Another render, if one was asked for and may differ.
@@ -90,7 +87,7 @@ impl Renderer<'_> {
         if is_json {
             manifest.add_definitions(&offline);
         }
-        Ok(Some(Rendered { chart: contents.name, description: contents.description, manifest, second }))
+        Ok(Some(Rendered { contents, manifest, second }))
     }
 
     /// The arguments of the render, and whether it prints JSON.

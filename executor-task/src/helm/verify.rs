@@ -3,6 +3,7 @@
 use plumbline_core::formats::releases::{Action, Expectation, Manifest, ReleaseName};
 
 use super::api::{Api, Target};
+use super::archive::Contents;
 use super::client::Client;
 use super::compare::{Compared, compare_manifests};
 use super::render::Rendered;
@@ -41,12 +42,8 @@ pub(super) async fn differences(
     installed.ignore_nulls();
     found.extend(expected.render_differences(&installed, &release.namespace));
     let compare = async || {
-        let rendered = Rendered {
-            chart: latest.chart.clone(),
-            description: String::new(),
-            manifest: installed.clone(),
-            second: None,
-        };
+        let contents = Contents { name: latest.chart.clone(), ..Contents::default() };
+        let rendered = Rendered { contents, manifest: installed.clone(), second: None };
         let last = [installed.clone(), Manifest::default()];
         Box::pin(compare_manifests(client, api, release, &history, Some(rendered), last, Manifest::default()))
             .await

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::ClusterId;
-use plumbline_core::formats::releases::{ReleaseName, down, release_of};
+use plumbline_core::formats::releases::{ReleaseName, down, release_of, wants_pods};
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_core::provisioning::instances::observations::{self, Observed};
 use plumbline_core::provisioning::instances::{InstanceError, releases};
@@ -126,7 +126,7 @@ async fn list_workloads(server: &ApiServer) -> Result<Observed, Failed> {
             if let Some(why) = down(kind, &workload) {
                 observed.unready.entry(release.to_string()).or_insert(why);
             }
-            if workload["spec"]["replicas"].as_u64() != Some(0) {
+            if wants_pods(kind, &workload) {
                 observed.wanting_pods.insert(release.to_string());
             }
         })

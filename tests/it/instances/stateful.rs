@@ -104,7 +104,7 @@ async fn two_instances_with_fixed_names_keep_their_passwords_and_report_their_vo
         let catalog = catalog.replace("label: first", "label: first, password: '{secret.password}'");
         world.apply(&catalog).await;
         let (first, namespace) = ready(&live).await;
-        let (_, other_namespace) = ready(&live).await;
+        let (second, other_namespace) = ready(&live).await;
         let passwords = || {
             [&namespace, &other_namespace]
                 .map(|at| kubectl(at, "get secret login -o jsonpath={.data.password}"))
@@ -128,6 +128,45 @@ async fn two_instances_with_fixed_names_keep_their_passwords_and_report_their_vo
         live.until("EXISTS (SELECT FROM instances WHERE status = 'deleted')").await;
         assert_eq!(retained(&live, &first).await, ["data-store-0 1Gi"]);
         assert_eq!(names(&namespace, "pvc"), ["data-store-0"]);
+
+        // No scan has seen this instance running.
+        kubectl(&other_namespace, "scale statefulset/store --replicas=0");
+        let is_down = async || {
+            live.scan().await;
+            world.instance(&second).await["health_reason"] == "no workload is running"
+        };
+        live.until_it("the instance is down", is_down).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn with_access_to_one_namespace_an_upgrade_that_would_lose_data_is_refused_and_claims_are_retained() {
+    let template = MORE_CLAIMS
+        .replace("{name: files}", "{name: '{{ .Values.claim | default `files` }}'}")
+        .replace("{name: store-1}", "{name: '{{ .Values.set | default `store-1` }}'}")
+        .replace("whenDeleted: Delete", "whenDeleted: Retain");
+    for helm in helms() {
+        let (namespace, kubeconfig) = (unique("limited"), tempfile::NamedTempFile::new().unwrap());
+        std::fs::write(&kubeconfig, Cluster::shared().namespace_kubeconfig(&namespace)).unwrap();
+        let live = Live::of_case(&helm, kubeconfig.path(), "fixed-names", &template).await;
+        let sizes = "    sizes:
+      new-claim: { values: { storage: 1Gi, claim: renamed } }
+      new-set: { values: { storage: 1Gi, set: renamed } }";
+        let catalog = live.charts.case_catalog("fixed-names", &format!("helm.namespace: {namespace}"));
+        live.world.apply(&catalog.replace("    sizes:", sizes)).await;
+        let (id, _) = ready(&live).await;
+
+        for (size, cause) in [
+            ("new-claim", format!("delete PersistentVolumeClaim {namespace}/files and its data")),
+            ("new-set", format!("StatefulSet that uses PersistentVolumeClaim {namespace}/data-store-1-0")),
+        ] {
+            live.world.call("PATCH", &format!("instances/{id}"), json!({ "size": size })).await;
+            live.settle().await;
+            assert!(error(&live, &id).await.contains(&cause), "{}", live.events().await);
+        }
+        assert_eq!(names(&namespace, "statefulsets"), ["store", "store-1"]);
+        let volumes = delete(&live, &id).await;
+        assert_eq!(volumes, ["data-store-0 1Gi", "data-store-1-0 2Gi", "files 3Gi", "kept 4Gi"]);
     }
 }
 

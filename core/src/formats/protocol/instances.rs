@@ -134,6 +134,9 @@ pub struct InstanceDone {
     /// The volume claims of a deprovisioned instance.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<VolumeReport>,
+    /// Whether the installed release has a workload that is not scaled to 0.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub wants_pods: bool,
 }
 
 /// What happened to a PersistentVolumeClaim in the instance's namespace.

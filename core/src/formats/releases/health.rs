@@ -18,6 +18,11 @@ pub fn down(kind: &str, workload: &Value) -> Option<String> {
     (wanted > 0 && ready == 0).then(|| format!("{kind} {}: 0 of {wanted} pods are ready", name(workload)))
 }
 
+/// Whether a rendered or live object is a workload that is not scaled to 0.
+pub fn wants_pods(kind: &str, workload: &Value) -> bool {
+    pod_counts(kind, workload).is_some() && workload["spec"]["replicas"] != 0
+}
+
 /// The release that manages a live object, according to Helm's ownership annotations.
 pub fn release_of(object: &Value) -> Option<ReleaseName> {
     let annotation = |key: &str| object["metadata"]["annotations"][key].as_str().map(str::to_owned);
@@ -98,5 +103,8 @@ mod tests {
         };
         assert_eq!(set(3, 0).as_deref(), Some("StatefulSet db: 0 of 3 pods are ready"));
         assert_eq!([set(3, 1), set(0, 0)], [None, None]);
+        let wants = |kind: &str, spec: Value| wants_pods(kind, &json!({ "spec": spec }));
+        assert!(wants("Deployment", json!({})) && wants("DaemonSet", json!({})));
+        assert!(!wants("Deployment", json!({ "replicas": 0 })) && !wants("Service", json!({})));
     }
 }

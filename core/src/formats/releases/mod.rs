@@ -30,17 +30,17 @@ mod settings;
 mod tests;
 mod text;
 
-pub use claims::claims_of;
+pub use claims::{ClaimDeletion, claims_of, expected_claims};
 pub use commands::{Capabilities, Helm, HelmUnsupported, UpgradeOptions};
 pub use expectation::Expectation;
-pub use health::{down, is_observed, release_of, unready};
+pub use health::{down, is_observed, release_of, unready, wants_pods};
 pub use history::{History, HistoryUnreadable, Revision, RevisionStatus};
 pub use manifest::{Manifest, ManifestError};
 pub use model::{
     Action, Conflicts, DryRun, Evidence, Fact, LiveRelease, ObjectChange, Operation, ReleasePlan,
     WantedRelease,
 };
-pub use objects::{Object, ObjectKey, Part};
+pub use objects::{Object, ObjectKey, Part, top_level_entry};
 pub use output::without_secret_data;
 pub use patch::{PatchType, helm_3_fields, patch};
 pub use plan::{NOT_INSTALLED, plan_uninstall, plan_upgrade, unmasked_document};

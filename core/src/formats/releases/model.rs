@@ -113,6 +113,7 @@ pub struct Fact {
 }
 
 const WARNING: &str = "warning for ";
+const KEPT: &str = "kept ";
 /// The warning for an object whose manifest changes by itself.
 pub(super) const RENDERED_DIFFERENTLY: &str = "the chart and values are unchanged, but render differently now; \
     the chart may use lookup, the revision, or a value that it generated at the install";
@@ -126,6 +127,17 @@ impl Fact {
     /// The object and the text, if this is a warning.
     pub fn as_warning(&self) -> Option<String> {
         Some(format!("{}: {}", self.name.strip_prefix(WARNING)?, self.after.as_ref()?))
+    }
+
+    /// A claim that outlives its StatefulSet.
+    pub(super) fn kept_claim(key: &ObjectKey) -> Self {
+        let text = Some("stays in the cluster with its data".to_owned());
+        Self { name: format!("{KEPT}{key}"), before: text.clone(), after: text }
+    }
+
+    /// The claim, if this says that one outlives its StatefulSet.
+    pub fn as_kept_claim(&self) -> Option<&str> {
+        self.name.strip_prefix(KEPT)
     }
 }
 

@@ -115,6 +115,11 @@ pub struct Object {
 }
 
 impl Object {
+    /// Whether it is a StatefulSet that creates claims.
+    pub fn has_claim_templates(&self) -> bool {
+        self.key.is_stateful_set() && super::claims::templates(&self.body).next().is_some()
+    }
+
     /// `None` if the body has no kind or name.
     pub(super) fn new(rendered: Value, template: Option<&str>, namespace: &str) -> Option<Self> {
         let body = without_nulls(rendered.clone());
@@ -192,7 +197,11 @@ fn part(body: &Value, template: Option<&str>) -> Part {
 /// Whether a path such as `app/charts/db/crds/a.yaml` is in the `crds` directory at the top of a chart or subchart.
 /// `templates/crds`, or a chart that is called `crds`, holds ordinary templates, which Helm updates and deletes.
 fn is_in_crds_directory(path: &str) -> bool {
+    top_level_entry(path) == Some("crds")
+}
+
+/// The file or directory at the top of the chart or subchart that a path is in. `None` for a packed subchart.
+pub fn top_level_entry(path: &str) -> Option<&str> {
     // Chart names and directories alternate.
-    let mut directories = path.split('/').skip(1).step_by(2);
-    directories.find(|directory| *directory != "charts") == Some("crds")
+    path.split('/').skip(1).step_by(2).find(|directory| *directory != "charts")
 }

@@ -190,8 +190,7 @@ impl<'a> Planner<'a> {
                     let before = Some(comparable(&object.key, claim.clone()));
                     deleted.push(ObjectChange { before, ..plain(&object, Action::Delete) });
                 } else if change.action == Action::Delete {
-                    let why = Some("stays in the cluster with its data");
-                    plan.facts.push(fact(&format!("kept {}", object.key), why, why));
+                    plan.facts.push(Fact::kept_claim(&object.key));
                 }
             }
         }

@@ -259,7 +259,7 @@ pub(super) async fn set_secrets(tx: &Tx<'_>, id: InstanceId, sealed: &str) -> Re
 const INSTALLED: &str = "
     UPDATE instances
     SET installed_digest = installing_digest, installed_version = installing_version, endpoint = $2, outputs_sealed = $3,
-        installing_digest = NULL, error = NULL, has_wanted_pods = false
+        installing_digest = NULL, error = NULL, has_wanted_pods = $4
     WHERE id = $1";
 
 /// How one gets to what was installed.
@@ -269,11 +269,14 @@ pub(super) struct Installed {
     pub(super) outputs_sealed: Option<String>,
     /// Names of the outputs that were changed or removed.
     pub(super) changed_outputs: Vec<String>,
+    /// Whether the instance is down once it has no workload that wants pods.
+    pub(super) wants_pods: bool,
 }
 
 /// What the attempt that began last was to install is installed.
 pub(super) async fn installed(tx: &Tx<'_>, id: InstanceId, installed: &Installed) -> Result<(), DbError> {
-    tx.execute(INSTALLED, &[&id, &installed.endpoint, &installed.outputs_sealed]).await?;
+    tx.execute(INSTALLED, &[&id, &installed.endpoint, &installed.outputs_sealed, &installed.wants_pods])
+        .await?;
     Ok(())
 }
 

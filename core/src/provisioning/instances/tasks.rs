@@ -185,7 +185,7 @@ pub async fn done(deps: &Deps, caller: &InstanceCaller, done: &InstanceDone) -> 
             let place = service.endpoint.as_ref().zip(instance.namespace.as_ref());
             let endpoint = place.map(|(text, namespace)| placed(text, &instance.release_name, namespace));
             let changed_outputs = secrets::changed_outputs(&deps.keys, found, &done.outputs);
-            Ended::Done(Installed { endpoint, outputs_sealed, changed_outputs })
+            Ended::Done(Installed { endpoint, outputs_sealed, changed_outputs, wants_pods: done.wants_pods })
         }
     })
     .await

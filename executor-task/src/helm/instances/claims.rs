@@ -6,7 +6,9 @@
 use chrono::DateTime;
 use plumbline_core::formats::catalog::VolumePolicy;
 use plumbline_core::formats::protocol::Operation;
-use plumbline_core::formats::releases::{History, Manifest, Object, Part, claims_of, release_of};
+use plumbline_core::formats::releases::{
+    ClaimDeletion, History, Manifest, Object, Part, claims_of, expected_claims, release_of,
+};
 use serde_json::{Value, json};
 
 use super::{Attempt, name, owner, unless_denied};
@@ -38,7 +40,7 @@ impl<'a> Claims<'a> {
             .iter()
             .flat_map(Manifest::objects)
             .filter(|object| object.part != Part::Test && object.key.namespace.as_ref() == namespace)
-            .filter(|object| is_claim(object) || has_claim_templates(object))
+            .filter(|object| is_claim(object) || object.has_claim_templates())
             .collect();
         Self { attempt, sources }
     }
@@ -117,22 +119,15 @@ impl<'a> Claims<'a> {
     pub(super) fn expected(&self) -> Result<Found, StepError> {
         let mut own = Vec::new();
         for source in &self.sources {
-            let spec = &source.body["spec"];
             if self.attempt.order.volumes == VolumePolicy::Delete
-                || spec["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] == "Delete"
+                || ClaimDeletion::of(&source.body).when_deleted
             {
                 return Err(StepError::Permanent(denied(self.attempt, "list", "apply the volume policy")));
             }
             if is_claim(source) {
                 own.push(source.body.clone());
             }
-            let start = spec["ordinals"]["start"].as_u64().unwrap_or(0);
-            for template in spec["volumeClaimTemplates"].as_array().into_iter().flatten() {
-                for ordinal in start..start + spec["replicas"].as_u64().unwrap_or(1) {
-                    let claim = format!("{}-{}-{ordinal}", name(template), source.key.name);
-                    own.push(json!({ "metadata": { "name": claim }, "spec": template["spec"] }));
-                }
-            }
+            own.extend(expected_claims(&source.body));
         }
         Ok(Found { own, others: Vec::new() })
     }
@@ -185,10 +180,6 @@ pub(super) fn denied(attempt: Attempt<'_>, verb: &str, purpose: &str) -> String 
 
 pub(super) fn is_claim(object: &Object) -> bool {
     object.key.group.is_empty() && object.key.kind == KIND
-}
-
-fn has_claim_templates(object: &Object) -> bool {
-    object.key.kind == "StatefulSet" && object.body["spec"]["volumeClaimTemplates"][0].is_object()
 }
 
 fn creates(source: &Object, claim: &Value) -> bool {

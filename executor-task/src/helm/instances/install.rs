@@ -6,7 +6,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use plumbline_core::formats::protocol::{InstanceDone, Operation, OutputKey};
-use plumbline_core::formats::releases::{Action, History, Patience, unready};
+use plumbline_core::formats::releases::{Action, Fact, History, Manifest, Patience, unready, wants_pods};
 use plumbline_core::provisioning::previews::Shape;
 
 use super::claims::Claims;
@@ -63,7 +63,9 @@ pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<I
         }
         return Err(explained(error, attempt.patience()));
     }
-    Ok(InstanceDone { outputs: outputs(attempt).await?, ..InstanceDone::default() })
+    let mut objects = compared.rendered.iter().flat_map(Manifest::resources);
+    let wants_pods = objects.any(|object| wants_pods(&object.key.kind, &object.body));
+    Ok(InstanceDone { outputs: outputs(attempt).await?, wants_pods, ..InstanceDone::default() })
 }
 
 /// No person approves the upgrade of an instance, so it must neither delete a claim nor leave one behind: a renamed
@@ -73,10 +75,9 @@ fn data_loss(compared: &Compared) -> Option<String> {
     if let Some(claim) = deleted.find(|change| change.key.kind == "PersistentVolumeClaim") {
         return Some(format!("the upgrade would delete {} and its data", claim.key));
     }
-    let mut facts = compared.plan.facts.iter();
-    let claim = facts.find_map(|fact| fact.name.strip_prefix("kept PersistentVolumeClaim "))?;
+    let claim = compared.plan.facts.iter().find_map(Fact::as_kept_claim)?;
     Some(format!(
-        "the upgrade would delete the StatefulSet that uses PersistentVolumeClaim {claim}; \
+        "the upgrade would delete the StatefulSet that uses {claim}; \
          ask a catalog admin to keep the StatefulSet and its name"
     ))
 }
@@ -101,8 +102,8 @@ async fn install(
     claims: &Claims<'_>,
 ) -> Result<(), StepError> {
     let Attempt { client, order, log, .. } = attempt;
-    let mut objects = compared.rendered.iter().flat_map(|manifest| manifest.resources());
-    let has_sets = objects.any(|object| object.key.kind == "StatefulSet");
+    let mut objects = compared.rendered.iter().flat_map(Manifest::resources);
+    let has_sets = objects.any(|object| object.key.is_stateful_set());
     let mut stuck = StuckPods::new(attempt);
     if has_sets {
         stuck.replace().await;

@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
-use plumbline_core::formats::releases::{Manifest, Object, is_observed};
+use plumbline_core::formats::releases::{ClaimDeletion, Manifest, Object, is_observed};
 use serde_json::{Value, json};
 
 use super::claims::{self, is_claim};
@@ -23,7 +23,6 @@ const SEPARATOR: &str = "\n---\n";
 
 /// Removes the owner references of the claims, and changes the retention policies that would restore them.
 pub(super) async fn detach(attempt: Attempt<'_>, claims: &[Value]) -> Result<(), StepError> {
-    const POLICY: &str = "persistentVolumeClaimRetentionPolicy";
     if claims.is_empty() {
         return Ok(());
     }
@@ -35,10 +34,11 @@ pub(super) async fn detach(attempt: Attempt<'_>, claims: &[Value]) -> Result<(),
         }
     }
     let target = attempt.target("apps/v1", "StatefulSet");
-    let retain = json!({ "spec": { POLICY: { "whenDeleted": "Retain", "whenScaled": "Retain" } } });
+    let policy = json!({ "whenDeleted": "Retain", "whenScaled": "Retain" });
+    let retain = json!({ "spec": { "persistentVolumeClaimRetentionPolicy": policy } });
     let mut has_changed_policy = false;
     for set in attempt.stateful_sets().await? {
-        if ["whenDeleted", "whenScaled"].iter().any(|event| set["spec"][POLICY][*event] == "Delete") {
+        if ClaimDeletion::of(&set).is_possible() {
             attempt.api.merge_patch(target, name(&set), &retain).await?;
             has_changed_policy = true;
         }
