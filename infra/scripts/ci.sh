@@ -15,7 +15,8 @@ export CARGO_TERM_COLOR=${CARGO_TERM_COLOR:-never}
 table=$(mktemp)
 output=$(mktemp)
 reasons=$(mktemp)
-trap 'rm -f "$table" "$output" "$reasons"' EXIT
+failed_tests=$(mktemp)
+trap 'rm -f "$table" "$output" "$reasons" "$failed_tests"' EXIT
 failures=0
 began=$SECONDS
 
@@ -34,6 +35,7 @@ check() {
       grep -E '^ *(error|FAIL|TIMEOUT|thread .* panicked)|No space left|: warning' "$output" | cut -c 1-300 | head -n 12
       tail -n 4 "$output" | cut -c 1-300
     } >>"$reasons"
+    grep '^failed: ' "$output" | cut -c 1-200 | head -n 5 >>"$failed_tests"
   fi
   printf '%5d s  %-8s %s\n' "$((SECONDS - from))" "$word" "$name" >>"$table"
 }
@@ -93,6 +95,7 @@ cat "$reasons"
 printf '\n'
 cat "$table"
 printf '%5d s  total\n\n' "$((SECONDS - began))"
+cat "$failed_tests"
 say "disk: $(df -Ph . | awk 'NR == 2 { print $4 " free of " $2 }')"
 say "steps: $failures failed"
 say "extended tests: $extended_counts"

@@ -53,7 +53,8 @@ def main() -> int:
         print(f"{spent // 1000:7}  {tests[module]:5}  {module}")
 
     allowed = arguments.allowed_skips and arguments.allowed_skips.read_text().splitlines()
-    failed = skipped = 0
+    failures: list[str] = []
+    skipped = 0
     for case in cases:
         reasons = skip_reasons(case)
         unexpected = set() if allowed is None else reasons.difference(allowed)
@@ -61,9 +62,12 @@ def main() -> int:
             label = "error: unexpected skip" if reason in unexpected else "skipped"
             print(f"{label}: {case.get('name')}: {reason}")
         if unexpected or any(part.tag in ("failure", "error") for part in case):
-            failed += 1
+            failures.append(f"{module_of(case)}: {case.get('name')}")
         elif reasons:
             skipped += 1
+    for name in failures:
+        print(f"failed: {name}")
+    failed = len(failures)
     print(f"{len(cases) - failed - skipped} passed, {failed + missing} failed, {skipped} skipped")
     return 1 if failed or missing else 0
 
