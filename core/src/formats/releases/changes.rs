@@ -89,7 +89,12 @@ fn walk_items<'a>(
     for name in before_names.iter().chain(new) {
         let before = item(&before_names, name).map(|at| &before[at]);
         let after = item(&after_names, name).map(|at| &after[at]);
-        walk(&format!("{path}[{name}]"), field, before, after, found);
+        let (item_path, first) = (format!("{path}[{name}]"), found.len());
+        walk(&item_path, field, before, after, found);
+        // The path of an added or removed variable's value already has its name.
+        if field == "env" && found.len() > first + 1 && found[first].path == join(&item_path, "name") {
+            found.remove(first);
+        }
     }
     if shared(&before_names, &after_names) != shared(&after_names, &before_names) {
         // Containers start in their order, and variables may use those before them.

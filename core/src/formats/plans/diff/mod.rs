@@ -139,7 +139,14 @@ impl<'a> Walk<'a> {
         {
             for (at, (name, before, after)) in pairs.into_iter().enumerate() {
                 self.trail.push_named(at, name);
+                let first = self.found.len();
                 self.compare(before, after, None);
+                // The paths of an added or removed item's other fields already have its name.
+                if self.found.len() > first + 1 {
+                    let name_path = format!("{}.name", self.trail);
+                    let fields = self.found.split_off(first);
+                    self.found.extend(fields.into_iter().filter(|field| field.path != name_path));
+                }
                 self.trail.pop();
             }
             return;

@@ -117,6 +117,7 @@ fn list_items_of_kubernetes_objects_are_paired_by_name_unless_they_were_reordere
         paths(json!([{ "name": "logs" }, { "name": "web", "image": "v2" }])),
         ["containers[logs].name", "containers[proxy].name", "containers[web].image"]
     );
+    assert_eq!(paths(json!([{ "name": "proxy" }])), ["containers[web].image"]);
     assert_eq!(
         paths(json!([{ "name": "proxy" }, { "name": "web", "image": "v1" }])),
         ["containers[0].image", "containers[0].name", "containers[1].image", "containers[1].name"]

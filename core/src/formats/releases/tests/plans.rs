@@ -156,13 +156,13 @@ fn a_change_shows_the_fields_that_change_and_no_others() {
     let text = There::deployed(CHART, &[LIVE]).upgrade(&next).unwrap().text();
     let container = "spec.template.spec.containers[web]";
     for line in [
-        format!("      {container}.env[A].name: \"A\" -> null"),
+        format!("      {container}.env[A].value: \"1\" -> null"),
         format!("      {container}.image: \"web:1\" -> \"web:2\""),
         format!("      {container}.resources.limits.cpu: \"1\" -> \"500m\""),
     ] {
         assert!(text.contains(&line), "{text}");
     }
-    assert_eq!(text.matches(container).count(), 4, "{text}");
+    assert_eq!(text.matches(container).count(), 3, "{text}");
     assert!(text.ends_with("Plan: 0 to create, 1 to change, 0 to delete.\n"), "{text}");
 }
 
