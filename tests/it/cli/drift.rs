@@ -90,6 +90,23 @@ async fn a_scan_shows_the_report_and_fails_unless_its_result_was_recorded() {
 }
 
 #[tokio::test]
+async fn a_helm_report_counts_tolerated_differences_and_gives_the_reason_for_each() {
+    let finding = |address: &str, action: &str| {
+        json!({ "address": address, "type": "", "provider": "", "drift_type": "tolerated",
+            "planned_action": action, "attributes": [], "detected_at": "2020-01-31T12:00:00Z" })
+    };
+    let findings = [finding("Secret shop/login", "update"), finding("Deployment shop/web", "no_op")];
+    let server = FakeServer::start().await;
+    let clean = report(workspace("web", "clean", None), &findings);
+    server.on("GET", &format!("/drift/{WORKSPACE}"), [Reply::json(&clean)]);
+
+    let shown = Plumb::signed_in(&server).await.run(&["drift", "show", WORKSPACE]).await;
+
+    let parts = ["2 tolerated", "added outside of Helm", "Deployment", "generated on every render", "Secret"];
+    assert!(parts.map(|part| shown.stdout.find(part).expect(part)).is_sorted(), "{shown:?}");
+}
+
+#[tokio::test]
 async fn a_fleet_scan_without_workspace_ids_waits_and_fails_only_for_checks_in_progress() {
     let mut checking = workspace("web", "unknown", None);
     checking["is_checking"] = json!(true);

@@ -1,5 +1,7 @@
 //! Drift summaries and reports as text and CSV. Only a current result is ever shown as clean.
 
+use std::collections::BTreeMap;
+
 use chrono::Utc;
 use plumbline_core::delivery::drift::{DriftCounts, DriftFinding, DriftReport, DriftSummary, WorkspaceDrift};
 use plumbline_core::formats::plans::DriftType;
@@ -76,27 +78,44 @@ pub(super) fn summary(screen: &Screen, summary: DriftSummary) -> anyhow::Result<
 pub(super) fn report(screen: &Screen, report: DriftReport) -> anyhow::Result<()> {
     let DriftReport { workspace, resources, is_truncated, .. } = report;
     let checked = workspace.checked_at.map_or_else(|| "never".into(), |at| ago(Some(at), Utc::now()));
+    let (tolerated, drifted): (Vec<_>, Vec<_>) =
+        resources.into_iter().partition(|finding| finding.drift_type == DriftType::Tolerated);
+    // Tolerated differences have no stored count.
+    let more = match tolerated.len() {
+        0 => String::new(),
+        count => format!(", {}{count} tolerated", if is_truncated { "at least " } else { "" }),
+    };
     screen.print(&facts(&[
         ("workspace", Some(workspace.workspace_name.clone())),
         ("status", Some(status(screen, &workspace))),
         ("stale reason", workspace.stale_reason.clone()),
         ("checked", Some(checked)),
         ("run", workspace.run_id.map(|id| id.to_string())),
-        ("resources", counts(&workspace).map(totals)),
+        ("resources", counts(&workspace).map(|counts| format!("{}{more}", totals(counts)))),
     ]))?;
-    let (tolerated, drifted): (Vec<_>, Vec<_>) =
-        resources.into_iter().partition(|finding| finding.drift_type == DriftType::Tolerated);
     findings(screen, "Drift:", drifted)?;
-    findings(
-        screen,
-        "Tolerated differences (not reverted by an apply, or caused by other drift):",
-        tolerated,
-    )?;
+    let mut by_reason: BTreeMap<&str, Vec<DriftFinding>> = BTreeMap::new();
+    for finding in tolerated {
+        by_reason.entry(why_tolerated(&finding)).or_default().push(finding);
+    }
+    for (reason, group) in by_reason {
+        findings(screen, &format!("Tolerated differences ({reason}):"), group)?;
+    }
     if is_truncated {
         screen.print("\nOnly some resources are listed. The counts are exact.")?;
     }
     let steps = next_steps(&workspace);
     if steps.is_empty() { Ok(()) } else { screen.print(&format!("\n{steps}")) }
+}
+
+/// The objects of a Helm release have no provider.
+fn why_tolerated(finding: &DriftFinding) -> &'static str {
+    match (finding.provider.is_empty(), finding.planned_action.as_str()) {
+        (true, "no_op") => "added outside of Helm and kept by an apply",
+        (true, _) => "generated on every render, or rendered differently from the same chart and values",
+        (false, "no_op") => "not reverted by an apply",
+        (false, _) => "caused by other drift",
+    }
 }
 
 fn findings(screen: &Screen, heading: &str, findings: Vec<DriftFinding>) -> anyhow::Result<()> {
