@@ -139,10 +139,12 @@ impl Run {
 
     /// The label of a change that was made outside of the workspace's runs.
     pub fn outside_change(&self) -> &'static str {
-        match self.workspace_kind.as_deref() {
-            Some("helm") => "changed outside of Helm",
-            _ => "changed outside of Terraform",
-        }
+        if self.is_helm() { "changed outside of Helm" } else { "changed outside of Terraform" }
+    }
+
+    /// Whether it belongs to a Helm workspace.
+    pub fn is_helm(&self) -> bool {
+        self.workspace_kind.as_deref() == Some("helm")
     }
 
     /// Whether it is the finished plan of a pull request, which can be approved before the merge.

@@ -6,6 +6,7 @@ mod follow;
 mod gates;
 mod logs;
 pub(super) mod plans;
+mod releases;
 mod trigger;
 mod view;
 
@@ -55,7 +56,7 @@ pub enum RunCommand {
     Show {
         /// Run ID.
         run: Uuid,
-        /// Show the full Terraform plan output. With --json, print the plan summary instead of the run.
+        /// Show the full plan output. With --json, print the plan summary instead of the run.
         #[arg(long)]
         plan: bool,
     },

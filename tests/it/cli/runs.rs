@@ -76,6 +76,52 @@ async fn an_apply_that_differs_from_its_plan_ends_with_a_warning() {
     }
 }
 
+const RELEASE_PLAN: &str = r#"Release shop/web will be upgraded
+  hook Job shop/migrate: runs at pre-upgrade
+        - args: ["add-column"]
+        + args: ["drop-all-tables"]
+  warning for Dial shop/main: not validated by the API server
+
+  ~ Secret shop/login will be changed
+      data.password: "(sensitive value)" -> "(generated on every render)"
+
+  ! Deployment shop/web was changed outside of Helm
+      metadata.labels.debug: "1"
+"#;
+
+#[tokio::test]
+async fn a_helm_run_shows_hook_fields_warnings_manual_edits_and_why_an_object_always_changes() {
+    let mut planned = run("plan", "planned");
+    planned["workspace_kind"] = json!("helm");
+    let changes = json!({ "items": [
+        { "address": "Secret shop/login", "kind": "resource", "action": "update", "reason": "generated_on_every_render" },
+        { "address": "output.hook Job shop/migrate", "kind": "output", "action": "update" },
+    ] });
+    let details = ["+ args: [\"drop-all-tables\"]", "warning for Dial", "! Deployment shop/web was changed"];
+    let names = ["Hook fields and warnings are not shown", "~ hook Job shop/migrate"];
+    for (text, parts) in [
+        (Reply::bytes(RELEASE_PLAN.into()), &details[..]),
+        (Reply::problem(403, "forbidden", "your role cannot read logs"), &names[..]),
+    ] {
+        let server = FakeServer::start().await;
+        server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&planned)]);
+        server.on("GET", &format!("/runs/{RUN}/plan/changes"), [Reply::json(&changes)]);
+        server.on("GET", &format!("/runs/{RUN}/plan/text"), [text]);
+
+        let ran = Plumb::signed_in(&server).await.run(&["run", "show", RUN]).await;
+
+        let always = [
+            "Plan: 2 to create, 1 to change, 0 to delete, 1 release-level change.\n",
+            "~ Secret shop/login  (the chart generates a new value on every render",
+        ];
+        assert!(
+            ran.code == 0 && always.iter().chain(parts).all(|part| ran.stdout.contains(*part)),
+            "{ran:?}"
+        );
+        assert!(!ran.stdout.contains("output") && !ran.stdout.contains("data.password"), "{ran:?}");
+    }
+}
+
 #[tokio::test]
 async fn the_exit_code_says_how_a_run_ended() {
     for (command, status, code) in [

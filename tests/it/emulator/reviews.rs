@@ -201,7 +201,9 @@ async fn a_definition_below_templates_is_planned_and_no_secret_value_of_a_chart_
 
     review.commit(&[("values.yaml", "{short: led, pin: Zq7pinW3xy, extra: YQ==}")]).await;
     let changed = review.plumb("run plan app", 0).await;
-    assert!(changed.contains("0 to add, 1 to change, 0 to destroy"), "{changed}");
+    assert!(changed.contains("0 to create, 1 to change, 0 to delete"), "{changed}");
+    let shown = review.plumb("run show RUN", 0).await;
+    assert!(shown.contains("will be upgraded\n  chart: ") && !shown.contains("will be changed"), "{shown}");
 
     review.commit(&[("values.yaml", "{short: ldg, pin: Zq7pinW3xy, extra: forgot-to-encode!}")]).await;
     let failed = review.plumb("run plan app", 1).await + &review.plumb("run logs RUN", 0).await;
@@ -211,8 +213,8 @@ async fn a_definition_below_templates_is_planned_and_no_secret_value_of_a_chart_
     review.commit(&[("values.yaml", "{pin: Zq7pinW3xy, extra: YQ==}")]).await;
     let deletion = "- CustomResourceDefinition ledgers.example.com  (stateful destroy)";
     let waiting = review.plumb("run apply app --auto-approve-if-no-changes", 3).await;
-    assert!(waiting.contains("1 to destroy") && waiting.contains(deletion), "{waiting}");
+    assert!(waiting.contains("1 to delete") && waiting.contains(deletion), "{waiting}");
     review.plumb("reject RUN", 0).await;
     let destroy = review.plumb("run destroy app", 3).await;
-    assert!(destroy.contains("2 to destroy") && destroy.contains(deletion), "{destroy}");
+    assert!(destroy.contains("2 to delete") && destroy.contains(deletion), "{destroy}");
 }

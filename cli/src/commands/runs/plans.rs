@@ -6,6 +6,7 @@ use clap::Args;
 use serde_json::Value;
 use uuid::Uuid;
 
+use super::releases;
 use super::view::summary;
 use crate::api::views::{AttributeChange, Plan, PlanChange, Run};
 use crate::api::{Page, routes};
@@ -41,16 +42,17 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
     let call = app.client.call(routes::LIST_PLAN_CHANGES, [&id]).query("risk", args.risk);
     let call = call.query("action", args.action).query("address", args.address);
     let changes = call.page(&args.page).send().await?;
-    let mut outside_change = "";
+    let (mut outside_change, mut is_helm) = ("", false);
     if !app.screen.json {
         let run: Run = app.client.call(routes::GET_RUN, [&id]).send().await?.read()?;
-        outside_change = run.outside_change();
+        (outside_change, is_helm) = (run.outside_change(), run.is_helm());
         let plan: Plan = app.client.call(routes::GET_PLAN, [&id]).send().await?.read()?;
         app.screen.print(&format!("{}\n{}", heading(&run), risk(&plan)))?;
     }
     app.show(&changes, |screen, page: Page<PlanChange>| {
-        for change in &page.items {
-            screen.print(&format!("\n{}", described(screen, change, outside_change)))?;
+        for change in page.items {
+            let change = if is_helm { releases::without_output_prefix(change) } else { change };
+            screen.print(&format!("\n{}", described(screen, &change, outside_change)))?;
         }
         if let Some(next) = page.next_cursor {
             screen.note(&format!("Next page: --cursor {next}"));
@@ -61,6 +63,9 @@ pub(super) async fn changes(app: &App, args: ChangesArgs) -> anyhow::Result<Outc
 
 /// The plan's summary and what it does to each resource, the most dangerous first.
 pub(in crate::commands) async fn plan(app: &App, run: &Run) -> anyhow::Result<String> {
+    if run.is_helm() {
+        return releases::plan(app, run).await;
+    }
     // A check that found drift lists the outside changes, which have no risk. Its report has the mismatches too.
     let found_drift = run.command == "drift" && !run.is_clean_drift_check();
     let call =
@@ -95,14 +100,20 @@ pub(in crate::commands) async fn plan(app: &App, run: &Run) -> anyhow::Result<St
     Ok(lines.join("\n"))
 }
 
-/// The plan as Terraform prints it.
+/// The full plan below its summary.
 pub(super) async fn plan_text(app: &App, run: &Run) -> anyhow::Result<String> {
-    let text = app.client.call(routes::GET_PLAN_TEXT, [&run.id]).download().await?.text().await?;
+    let text = download_text(app, run).await?;
     Ok(format!("{}\n\n{text}", heading(run)))
 }
 
+pub(super) async fn download_text(app: &App, run: &Run) -> anyhow::Result<String> {
+    let response = app.client.call(routes::GET_PLAN_TEXT, [&run.id]).download().await?;
+    // The URL is presigned, so it must not appear in an error.
+    Ok(response.text().await.map_err(reqwest::Error::without_url)?)
+}
+
 /// The summary above a full plan, which may list differences that a drift check tolerates.
-fn heading(run: &Run) -> String {
+pub(super) fn heading(run: &Run) -> String {
     let note = if run.is_clean_drift_check() { " Any differences below are tolerated." } else { "" };
     format!("{}{note}", summary(run))
 }
@@ -118,11 +129,11 @@ fn words(name: &str) -> String {
     name.replace('_', " ")
 }
 
-fn dangers(change: &PlanChange) -> Vec<String> {
+pub(super) fn dangers(change: &PlanChange) -> Vec<String> {
     change.risk.iter().filter(|risk| NAMED.contains(&risk.as_str())).map(|risk| words(risk)).collect()
 }
 
-fn headline(screen: &Screen, change: &PlanChange, notes: &[String]) -> String {
+pub(super) fn headline(screen: &Screen, change: &PlanChange, notes: &[String]) -> String {
     let notes = if notes.is_empty() { String::new() } else { format!("  ({})", notes.join(", ")) };
     let (mark, tone) = mark(&change.action);
     format!("  {} {}{notes}", screen.paint(tone, &format!("{mark:>3}")), change.address)

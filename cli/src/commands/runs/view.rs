@@ -241,16 +241,23 @@ pub(super) fn summary(run: &Run) -> String {
         return "No drift.".into();
     }
     if run.has_changes == Some(false) {
-        return "No changes. The infrastructure matches the configuration.".into();
+        let subject = if run.is_helm() { "release" } else { "infrastructure" };
+        return format!("No changes. The {subject} matches the configuration.");
     }
-    let mut text = format!("{} to add, {} to change, {} to destroy", plan.add, plan.change, plan.destroy);
+    let [add, destroy, import, forget, outputs] = if run.is_helm() {
+        let release = if plan.outputs == 1 { "release-level change" } else { "release-level changes" };
+        ["to create", "to delete", "to adopt", "to orphan", release]
+    } else {
+        ["to add", "to destroy", "to import", "to forget", "outputs to change"]
+    };
+    let mut text = format!("{} {add}, {} to change, {} {destroy}", plan.add, plan.change, plan.destroy);
     let more = [
         (plan.replace, "of these replaced"),
-        (plan.import, "to import"),
+        (plan.import, import),
         (plan.moved, "to move"),
-        (plan.forget, "to forget"),
+        (plan.forget, forget),
         (plan.read, "to read"),
-        (plan.outputs, "outputs to change"),
+        (plan.outputs, outputs),
         (plan.drift, run.outside_change()),
         (plan.deferred, "deferred"),
     ];

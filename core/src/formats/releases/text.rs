@@ -1,4 +1,4 @@
-//! A plan as people read it.
+//! A plan as people read it. `plumb run show` prints its first paragraph and the lines that start with `  ! `.
 
 use std::fmt::Write as _;
 
