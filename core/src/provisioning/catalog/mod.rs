@@ -4,10 +4,12 @@
 //! Invariants: a version of the file is never changed. What is installed for a size has a digest, and an instance whose own digest
 //! differs is behind the catalog. A service whose rollout is halted or paused starts no upgrade.
 
+mod chart_values;
 #[cfg(feature = "store")]
 mod error;
 mod inputs;
 mod model;
+mod nesting;
 mod placeholders;
 mod rules;
 #[cfg(feature = "store")]

@@ -45,6 +45,49 @@ pub fn secret_names(values: &Map<String, Value>) -> BTreeSet<String> {
     names
 }
 
+/// Finds a near miss of a declared secret's placeholder. Returns its path, such as `.auth.password`, and the secret's name.
+pub(super) fn misspelled_secret(
+    values: &Map<String, Value>,
+    is_declared: &dyn Fn(&str) -> bool,
+) -> Option<(String, String)> {
+    values.iter().find_map(|(key, value)| {
+        // YAML reads an unquoted `{secret.NAME}` as a map with one key and no value.
+        if value.is_null()
+            && let Some(name) = intended_secret(key, is_declared)
+        {
+            return Some((String::new(), name));
+        }
+        misspelled_in(value, is_declared).map(|(path, name)| (format!(".{key}{path}"), name))
+    })
+}
+
+fn misspelled_in(value: &Value, is_declared: &dyn Fn(&str) -> bool) -> Option<(String, String)> {
+    match value {
+        Value::String(text) => {
+            // Only near misses remain after the valid placeholders are replaced.
+            let mut lookup =
+                |name: &str| is_declared(name.strip_prefix(SECRET_PREFIX)?).then(|| "-".to_owned());
+            let rest = replaced(text, &mut lookup);
+            let name = rest
+                .split('{')
+                .skip(1)
+                .find_map(|part| intended_secret(part.split_once('}')?.0, is_declared))?;
+            Some((String::new(), name))
+        }
+        Value::Array(items) => items.iter().enumerate().find_map(|(index, item)| {
+            misspelled_in(item, is_declared).map(|(path, name)| (format!("[{index}]{path}"), name))
+        }),
+        Value::Object(fields) => misspelled_secret(fields, is_declared),
+        Value::Null | Value::Bool(_) | Value::Number(_) => None,
+    }
+}
+
+/// The declared secret that `secret.NAME` or `secrets.NAME` refers to.
+fn intended_secret(text: &str, is_declared: &dyn Fn(&str) -> bool) -> Option<String> {
+    let (prefix, name) = text.trim().split_once('.')?;
+    (matches!(prefix, "secret" | "secrets") && is_declared(name)).then(|| name.to_owned())
+}
+
 fn replace_in(value: &mut Value, lookup: &mut impl FnMut(&str) -> Option<String>) {
     match value {
         Value::String(text) => *text = replaced(text, lookup),

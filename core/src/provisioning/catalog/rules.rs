@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::inputs::merge;
 use super::model::{CatalogFile, Chart, Service, ServiceChange, Size, Target};
-use super::{ChartTarget, Module, secret_names};
+use super::{ChartTarget, Module, chart_values, nesting};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::releases::{ChartSource, chart_source, check_namespace, parse_timeout};
 use crate::formats::shapes::differences;
@@ -37,7 +37,9 @@ pub fn parse(text: &str) -> Result<CatalogFile, InvalidField> {
     if text.len() > FILE_BYTES_MAX {
         return Err(invalid("is larger than 512 KiB".into()));
     }
-    let file = read(text).map_err(|error| invalid(error.to_string()))?;
+    let root = yaml::parse(text.as_bytes(), Dialect::Strict).map_err(|error| invalid(error.to_string()))?;
+    let file = read(&root)
+        .map_err(|error| invalid(nesting::misplaced_key(&root).unwrap_or_else(|| error.to_string())))?;
     if file.services.len() > SERVICES_MAX {
         return Err(invalid("has more than 200 services".into()));
     }
@@ -48,12 +50,11 @@ pub fn parse(text: &str) -> Result<CatalogFile, InvalidField> {
 }
 
 /// Only chart values get Helm's types. In Terraform variables and input schemas, `no` and `0644` are text.
-fn read(text: &str) -> Result<CatalogFile, YamlError> {
+fn read(root: &Node) -> Result<CatalogFile, YamlError> {
     let values = |parent: Option<&Node>| match parent.and_then(|parent| parent.get("values")) {
         Some(values) => values.to_helm_map(Dialect::Strict),
         None => Ok(Map::new()),
     };
-    let root = yaml::parse(text.as_bytes(), Dialect::Strict)?;
     let mut file: CatalogFile = root.read()?;
     for (name, service) in root.get("services").into_iter().flat_map(|services| services.pairs()) {
         let Some(Service { helm: Some(chart), sizes, .. }) = file.services.get_mut(name) else { continue };
@@ -84,7 +85,11 @@ fn check(name: &str, service: &Service) -> Result<(), Wrong> {
         return Err(wrong(".description", "must be one line of 1 to 500 characters"));
     }
     match (&service.helm, &service.terraform) {
-        (Some(chart), None) => check_helm(chart).and_then(|()| check_secrets(service, chart))?,
+        (Some(chart), None) => {
+            check_helm(chart)?;
+            check_secrets(service)?;
+            chart_values::check(service, chart)?;
+        }
         (None, Some(module)) => check_module(service, module)?,
         _ => return Err(wrong("", "must have either helm or terraform")),
     }
@@ -143,7 +148,7 @@ fn check_helm(chart: &Chart) -> Result<(), Wrong> {
     Ok(())
 }
 
-fn check_secrets(service: &Service, chart: &Chart) -> Result<(), Wrong> {
+fn check_secrets(service: &Service) -> Result<(), Wrong> {
     if service.secrets.len() > SECRETS_MAX {
         return Err(wrong(".secrets", "has more than 20 secrets"));
     }
@@ -157,12 +162,6 @@ fn check_secrets(service: &Service, chart: &Chart) -> Result<(), Wrong> {
         }
         if !SECRET_CHARS.contains(&secret.length) {
             return Err(wrong(format!(".secrets.{name}.length"), "must be between 16 and 128"));
-        }
-    }
-    let sizes = service.sizes.iter().map(|(name, size)| (format!(".sizes.{name}.values"), &size.values));
-    for (place, values) in sizes.chain([(".helm.values".to_owned(), &chart.values)]) {
-        if let Some(name) = secret_names(values).iter().find(|name| !service.secrets.contains_key(*name)) {
-            return Err(wrong(place, format!("uses {{secret.{name}}}, which is not declared in secrets")));
         }
     }
     Ok(())

@@ -49,6 +49,53 @@ fn a_good_file_is_read_and_what_is_wrong_is_named_with_its_place() {
 }
 
 #[test]
+fn unused_secrets_and_misspelled_placeholders_are_refused() {
+    let declared = GOOD.replace("ttl:", "secrets: { admin: {} }\n    ttl:");
+    let reason = parse(&declared).unwrap_err().reason;
+    assert!(
+        reason.contains("services.postgres.secrets.admin is not used; write '{secret.admin}'"),
+        "{reason}"
+    );
+
+    let used = declared.replace("d: 3", "d: '{secret.admin}'");
+    parse(&used.replace("c: 2", "c: '{{ .Values.secrets.admin }} ${secret.other}'")).unwrap();
+    for typo in [
+        "'{secrets.admin}'",
+        "{secret.admin}",
+        "'{{ secret.admin }}'",
+        "'${secret.admin}'",
+        "'{ secret.admin }'",
+    ] {
+        let value = format!("c: [{typo}]");
+        let reason = parse(&used.replace("c: 2", &value)).unwrap_err().reason;
+        let expected =
+            "services.postgres.helm.values.b.c[0] has a misspelled placeholder; write '{secret.admin}'";
+        assert!(reason.contains(expected), "{typo}: {reason}");
+        parse(&GOOD.replace("c: 2", &value)).expect("the service declares no secrets");
+    }
+}
+
+#[test]
+fn a_key_at_the_wrong_level_is_refused_with_the_right_level() {
+    parse(&GOOD.replace("a: 1", "a: 1, volumes: [data]")).unwrap();
+    for (before, key, expected) in [
+        ("a: 1", "volumes: delete, ", "helm.values.volumes is a volume policy"),
+        ("a: 9", "volumes: Retain, ", "sizes.large.values.volumes is a volume policy"),
+        (
+            "cluster:",
+            "secrets: {}, ",
+            "helm.secrets is at the wrong level; move it to services.postgres.secrets",
+        ),
+        ("values: { a: 9", "volumes: delete, ", "move it to services.postgres.volumes"),
+        ("ttl:", "values: {}\n    ", "move it to services.postgres.helm.values"),
+        ("services:", "volumes: delete\n", "move it to services.NAME.volumes (line 2)"),
+    ] {
+        let reason = parse(&GOOD.replacen(before, &format!("{key}{before}"), 1)).unwrap_err().reason;
+        assert!(reason.contains(expected), "{expected}: {reason}");
+    }
+}
+
+#[test]
 fn sizes_lie_over_the_chart_and_each_has_its_own_digest() {
     let file = parse(GOOD).expect("a good file");
     let targets = targets(&file.services["postgres"]);
