@@ -107,6 +107,8 @@ async fn answer(
         ("/version", _) => (StatusCode::OK, json!({ "gitVersion": "v1.33.1+k3s1" })),
         ("/api", true) => (StatusCode::OK, json!({ "kind": "APIVersions", "versions": ["v1"] })),
         ("/api", false) => (StatusCode::UNAUTHORIZED, json!({ "message": "Unauthorized hunter2" })),
+        ("/api/v1/namespaces/default/secrets", true) => (StatusCode::OK, json!({ "items": [] })),
+        (path, true) if path.ends_with("/secrets") => (StatusCode::FORBIDDEN, json!({})),
         _ => (StatusCode::NOT_FOUND, json!({})),
     };
     let body = Full::new(Bytes::from(body.to_string()));

@@ -1,4 +1,4 @@
-//! Trying a kubeconfig: whether the API server answers, is the one that the kubeconfig knows, and lets its user in.
+//! Tests a kubeconfig: the API server is reachable and trusted, accepts the credentials, and allows access to the default namespace.
 
 use chrono::Utc;
 use plumbline_core::Deps;
@@ -48,15 +48,29 @@ pub(crate) async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
 }
 
 async fn try_out(deps: &Deps, trial: ClusterTrial) -> Result<String, Failed> {
+    let namespace = trial.default_namespace.clone();
     let server = ApiServer::of(deps, trial).await?;
     // Anybody may ask most servers for their version, so it shows nothing about the user.
     read::<Api>("the API server", &server.ask(&["api"], &[]).await?)?;
+    check_namespace_access(&server, &namespace).await?;
     let answer = server.ask(&["version"], &[]).await?;
     let version: Version = read("the API server", &answer)?;
     let text = version.git_version;
     // `v1.33.1+k3s1`
     let plain: String = text.chars().take_while(|c| *c != '+').collect();
     word(&plain).map(str::to_owned).ok_or_else(|| Failed("cannot parse the API server's version".into()))
+}
+
+/// Every Helm operation lists the Secrets that store the namespace's releases.
+async fn check_namespace_access(server: &ApiServer, namespace: &str) -> Result<(), Failed> {
+    let path = ["api", "v1", "namespaces", namespace, "secrets"];
+    let listed = server.ask(&path, &[("labelSelector", "owner=helm"), ("limit", "1")]).await;
+    listed.map(drop).map_err(|Failed(why)| {
+        Failed(format!(
+            "cannot list Secrets in namespace `{namespace}`, which Helm requires: {why}; grant access or change \
+             the cluster's default namespace"
+        ))
+    })
 }
 
 /// The API server of a registered cluster, and what lets in.

@@ -59,6 +59,21 @@ async fn a_kubeconfig_gets_in_by_token_password_or_certificate_and_the_server_sa
 }
 
 #[tokio::test]
+async fn credentials_without_access_to_the_default_namespace_fail_the_test() {
+    let Some(cluster) = FakeCluster::start().await else { return };
+    let desk = desk().await;
+    *cluster.known.lock().unwrap() = format!("Bearer {TOKEN}");
+    let kubeconfig = cluster.kubeconfig("ca.pem", json!({ "token": TOKEN }));
+    let new = json!({ "name": "narrow", "kubeconfig": kubeconfig, "default_namespace": "shop" });
+    let made = desk.register("clusters", new).await;
+
+    let denied = desk.try_out(&format!("clusters/{}/test", made["id"].as_str().unwrap())).await;
+
+    assert!(detail(&denied).starts_with("cannot list Secrets in namespace `shop`"), "{denied}");
+    assert!(detail(&denied).contains("(403)"), "{denied}");
+}
+
+#[tokio::test]
 async fn a_user_that_is_not_known_and_a_server_that_is_another_are_told_apart() {
     let Some(cluster) = FakeCluster::start().await else { return };
     let mut desk = desk().await;

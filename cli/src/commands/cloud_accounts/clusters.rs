@@ -60,7 +60,7 @@ pub enum ClusterCommand {
         #[arg(long)]
         yes: bool,
     },
-    /// Test that the stored kubeconfig can access the cluster's API server.
+    /// Test that the stored kubeconfig can access the API server and list Secrets in the default namespace.
     Test {
         /// Cluster name or ID.
         cluster: String,

@@ -161,6 +161,8 @@ pub struct ClusterTrial {
     pub server_name: Option<String>,
     /// How its user gets in.
     pub way_in: WayIn,
+    /// The namespace for Helm releases that do not specify one.
+    pub default_namespace: String,
 }
 
 /// How the user of a kubeconfig gets in.
@@ -214,7 +216,7 @@ pub async fn open_cluster_trial(
             Err(why) => return Ok(Err(why.to_owned())),
         },
     };
-    Ok(Ok(kubeconfig.trial(way_in)))
+    Ok(Ok(kubeconfig.trial(way_in, &cluster.fields.default_namespace)))
 }
 
 /// The stored credentials that an inventory scan uses.

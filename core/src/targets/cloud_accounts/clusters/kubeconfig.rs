@@ -209,7 +209,11 @@ impl Kubeconfig {
     }
 
     /// What a test has to know beside that.
-    pub(in crate::targets::cloud_accounts) fn trial(&self, way_in: WayIn) -> ClusterTrial {
+    pub(in crate::targets::cloud_accounts) fn trial(
+        &self,
+        way_in: WayIn,
+        default_namespace: &str,
+    ) -> ClusterTrial {
         let server = self.0.clusters.first().map(|one| &one.cluster);
         ClusterTrial {
             server_url: self.server_url().to_owned(),
@@ -218,6 +222,7 @@ impl Kubeconfig {
             is_unchecked: server.is_some_and(|one| one.insecure_skip_tls_verify),
             server_name: server.and_then(|one| one.tls_server_name.clone()),
             way_in,
+            default_namespace: default_namespace.to_owned(),
         }
     }
 
