@@ -51,6 +51,7 @@ pub struct Workspace {
     pub tf_working_dir: String,
     #[serde(default)]
     pub var_files: Vec<String>,
+    pub cluster_id: Option<String>,
     pub terraform_workspace: Option<String>,
     pub tool: Option<String>,
     pub tool_version: Option<String>,

@@ -259,7 +259,7 @@ pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome
         WorkspaceCommand::List(args) => list(app, args).await,
         WorkspaceCommand::Show { workspace } => {
             let document = get(app, &workspace).await?;
-            app.show(&document, |screen, workspace: Workspace| screen.print(&view::describe(app, &workspace)))
+            view::show(app, &document).await
         }
         WorkspaceCommand::Create { name, kind, fields } => create::run(app, name, kind, &fields).await,
         WorkspaceCommand::Discover(args) => import::discover(app, &args).await,
@@ -311,7 +311,7 @@ async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) ->
     let current: Workspace = document.read()?;
     let call = app.client.call(routes::UPDATE_WORKSPACE, [&current.id]).if_match(&document);
     let updated = call.body(body).send().await?;
-    app.show(&updated, |screen, workspace: Workspace| screen.print(&view::describe(app, &workspace)))
+    view::show(app, &updated).await
 }
 
 async fn delete(app: &App, text: &str, force: bool, yes: bool) -> anyhow::Result<Outcome> {

@@ -66,6 +66,29 @@ async fn an_unknown_name_suggests_similar_ones() {
 }
 
 #[tokio::test]
+async fn a_helm_workspace_is_shown_with_its_cluster_and_without_terraform_settings() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let mut shop = workspace(ID, "shop", "prod");
+    shop["kind"] = json!("helm");
+    shop["tool"] = json!("terraform");
+    shop["cluster_id"] = json!(OTHER);
+    server.on("GET", &format!("/workspaces/{ID}"), [Reply::json(&shop)]);
+    let replies = [Reply::json(&json!({ "name": "eu-main" })), Reply::problem(403, "forbidden", "Denied.")];
+    server.on("GET", &format!("/clusters/{OTHER}"), replies);
+
+    for cluster in ["eu-main", OTHER] {
+        let ran = plumb.run(&["workspace", "show", ID]).await;
+
+        assert!(
+            ran.stdout.lines().any(|line| line.starts_with("cluster") && line.ends_with(cluster)),
+            "{ran:?}"
+        );
+        assert!(!ran.stdout.contains("terraform") && !ran.stdout.contains("state writes"), "{ran:?}");
+    }
+}
+
+#[tokio::test]
 async fn import_waits_for_its_task_and_prints_what_came_of_it() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;

@@ -1,10 +1,12 @@
 //! How workspaces look.
 
 use chrono::{DateTime, Utc};
+use serde_json::Value;
 
-use crate::api::Page;
 use crate::api::views::Workspace;
+use crate::api::{Document, Page, routes};
 use crate::app::App;
+use crate::outcome::Outcome;
 use crate::output::{Screen, Table, Tone, ago, facts};
 
 pub(super) fn table(screen: &Screen, page: Page<Workspace>) -> anyhow::Result<()> {
@@ -45,12 +47,31 @@ fn drift(workspace: &Workspace, status: &str, now: DateTime<Utc>) -> String {
     format!("{status}{}{doubt}", seen.unwrap_or_default())
 }
 
-pub(super) fn describe(app: &App, workspace: &Workspace) -> String {
+/// Prints one workspace.
+pub(super) async fn show(app: &App, document: &Document) -> anyhow::Result<Outcome> {
+    let mut cluster = None;
+    if !app.screen.json
+        && let Some(id) = document.read::<Workspace>()?.cluster_id
+    {
+        cluster = Some(cluster_name(app, &id).await.unwrap_or(id));
+    }
+    app.show(document, |screen, workspace: Workspace| screen.print(&describe(app, &workspace, cluster)))
+}
+
+/// `None` if the cluster cannot be read, as with a workspace-scoped key.
+async fn cluster_name(app: &App, id: &str) -> Option<String> {
+    let document = app.client.call(routes::GET_CLUSTER, [id]).send().await.ok()?;
+    let cluster: Value = document.read().ok()?;
+    cluster["name"].as_str().map(str::to_owned)
+}
+
+fn describe(app: &App, workspace: &Workspace, cluster: Option<String>) -> String {
+    let is_helm = workspace.kind == "helm";
+    let terraform_only = |value: Option<String>| value.filter(|_| !is_helm);
     let screen = &app.screen;
     let now = Utc::now();
-    let tool = workspace
-        .tool
-        .as_ref()
+    let tool = if is_helm { Some("helm") } else { workspace.tool.as_deref() };
+    let tool = tool
         .map(|tool| format!("{tool} {}", workspace.tool_version.as_deref().unwrap_or("(newest available)")));
     let tags: Vec<String> = workspace.tags.iter().map(|(key, value)| format!("{key}={value}")).collect();
     let blocked = workspace.blocked.as_ref().map(|blocked| {
@@ -67,6 +88,7 @@ pub(super) fn describe(app: &App, workspace: &Workspace) -> String {
         ("workspace", Some(workspace.name.clone())),
         ("id", Some(workspace.id.clone())),
         ("kind", Some(workspace.kind.clone())),
+        ("cluster", cluster.or_else(|| is_helm.then(|| "none".to_owned()))),
         ("environment", Some(workspace.environment.clone())),
         ("region", Some(workspace.region.clone())),
         ("account", Some(workspace.aws_account_id.clone())),
@@ -76,8 +98,8 @@ pub(super) fn describe(app: &App, workspace: &Workspace) -> String {
         ("terraform.workspace", workspace.terraform_workspace.clone()),
         ("tool", tool),
         ("tags", (!tags.is_empty()).then(|| tags.join(", "))),
-        ("state writes", workspace.state_writes.clone()),
-        ("state backend", workspace.state_backend.clone()),
+        ("state writes", terraform_only(workspace.state_writes.clone())),
+        ("state backend", terraform_only(workspace.state_backend.clone())),
         ("drift", workspace.drift_status.as_ref().map(|status| drift(workspace, status, now))),
         ("active run", workspace.active_run_id.clone()),
         ("blocked", blocked),
