@@ -63,6 +63,7 @@ impl Problem {
             ("too-many-waiting", _) => {
                 "List pending runs: plumb run list --status pending; cancel one: plumb run cancel RUN"
             }
+            ("instance-status", _) => "Check the instance's status and events: plumb instance status ID",
             ("wrong-credentials", _) => "",
             (_, 401) => "Sign in: plumb login",
             (_, 403) => "Check your roles with `plumb whoami`, or select another --business-unit SLUG.",

@@ -241,9 +241,10 @@ fn show_fleet(screen: &Screen, fleet: Fleet) -> anyhow::Result<()> {
             .filter(|(status, _)| *status != "ready")
             .map(|(status, count)| format!("{count} {status}"))
             .collect();
+        let is_current = service.rollout.state == "rolling" && service.behind == 0 && service.in_flight == 0;
         table.row([
             service.service_type,
-            screen.status(&service.rollout.state),
+            if is_current { "up to date".to_owned() } else { screen.status(&service.rollout.state) },
             ready.to_string(),
             service.down.map(|down| down.to_string()).unwrap_or_default(),
             service.behind.to_string(),

@@ -27,17 +27,17 @@ async fn a_file_is_checked_without_a_server_and_what_is_wrong_is_named_with_its_
 
 #[tokio::test]
 async fn a_watch_shows_each_change_once_until_ctrl_c() {
-    let fleet = |state: &str| {
-        let service = json!({ "service_type": "web", "rollout": { "state": state }, "instances": {}, "behind": 0, "in_flight": 0 });
+    let fleet = |behind: u32| {
+        let service = json!({ "service_type": "web", "rollout": { "state": "rolling" }, "instances": {}, "behind": behind, "in_flight": 0 });
         Reply::json(&json!({ "services": [service], "unknown_releases": [], "unseen_clusters": [] }))
     };
     let server = FakeServer::start().await;
-    server.on("GET", "/fleet", ["rolling", "rolling", "halted"].map(fleet));
+    server.on("GET", "/fleet", [1, 1, 0].map(fleet));
     let plumb = Plumb::signed_in(&server).await;
     let child = plumb.command(&["fleet", "status", "--watch"]).spawn().unwrap();
     eventually("it has shown three looks", || server.asked("GET", "/fleet").len() > 3).await;
     kill(Pid::from_raw(child.id().unwrap().cast_signed()), Signal::SIGINT).unwrap();
     let ran = ran(child.wait_with_output().await.unwrap());
-    let shown = ["rolling", "halted", "\x1b"].map(|text| ran.stdout.matches(text).count());
+    let shown = ["rolling", "up to date", "\x1b"].map(|text| ran.stdout.matches(text).count());
     assert_eq!((ran.code, shown), (130, [1, 1, 0]), "{ran:?}");
 }

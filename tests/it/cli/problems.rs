@@ -26,6 +26,19 @@ async fn a_problem_document_becomes_one_sentence_its_facts_and_what_to_do() {
 }
 
 #[tokio::test]
+async fn a_refused_instance_retry_points_to_the_status_command() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let id = "0190f3c2-0000-7000-8000-0000000000ab";
+    let refusal = Reply::problem(409, "instance-status", "The instance cannot be retried now.");
+    server.on("POST", &format!("/instances/{id}/retry"), [refusal]);
+
+    let ran = plumb.run(&["instance", "retry", id]).await;
+
+    assert!(ran.stderr.ends_with("plumb instance status ID\n"), "{ran:?}");
+}
+
+#[tokio::test]
 async fn a_server_that_is_not_there_is_named_with_what_to_check() {
     let url = format!("http://127.0.0.1:{}", crate::ports::reserved_port());
 
