@@ -42,35 +42,34 @@ pub(crate) async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, Faile
     };
     let context = Some(trial.context.clone());
     Ok(json!(match try_out(deps, trial).await {
-        Ok(version) => ClusterTest { ok: true, detail: None, context, server_version: Some(version) },
+        Ok((version, warning)) =>
+            ClusterTest { ok: true, detail: warning, context, server_version: Some(version) },
         Err(Failed(why)) => ClusterTest { ok: false, detail: Some(why), context, server_version: None },
     }))
 }
 
-async fn try_out(deps: &Deps, trial: ClusterTrial) -> Result<String, Failed> {
+/// Returns the Kubernetes version and a warning.
+async fn try_out(deps: &Deps, trial: ClusterTrial) -> Result<(String, Option<String>), Failed> {
     let namespace = trial.default_namespace.clone();
     let server = ApiServer::of(deps, trial).await?;
     // Anybody may ask most servers for their version, so it shows nothing about the user.
     read::<Api>("the API server", &server.ask(&["api"], &[]).await?)?;
-    check_namespace_access(&server, &namespace).await?;
     let answer = server.ask(&["version"], &[]).await?;
     let version: Version = read("the API server", &answer)?;
     let text = version.git_version;
     // `v1.33.1+k3s1`
     let plain: String = text.chars().take_while(|c| *c != '+').collect();
-    word(&plain).map(str::to_owned).ok_or_else(|| Failed("cannot parse the API server's version".into()))
+    let version = word(&plain).ok_or_else(|| Failed("cannot parse the API server's version".into()))?;
+    Ok((version.to_owned(), namespace_warning(&server, &namespace).await))
 }
 
-/// Every Helm operation lists the Secrets that store the namespace's releases.
-async fn check_namespace_access(server: &ApiServer, namespace: &str) -> Result<(), Failed> {
+/// Helm stores releases in Secrets. This is no failure, because releases can name another namespace.
+async fn namespace_warning(server: &ApiServer, namespace: &str) -> Option<String> {
     let path = ["api", "v1", "namespaces", namespace, "secrets"];
-    let listed = server.ask(&path, &[("labelSelector", "owner=helm"), ("limit", "1")]).await;
-    listed.map(drop).map_err(|Failed(why)| {
-        Failed(format!(
-            "cannot list Secrets in namespace `{namespace}`, which Helm requires: {why}; grant access or change \
-             the cluster's default namespace"
-        ))
-    })
+    let Failed(why) = server.ask(&path, &[("labelSelector", "owner=helm"), ("limit", "1")]).await.err()?;
+    Some(format!(
+        "Helm cannot use the default namespace {namespace}, because listing its Secrets failed: {why}"
+    ))
 }
 
 /// The API server of a registered cluster, and what lets in.

@@ -59,7 +59,7 @@ async fn a_kubeconfig_gets_in_by_token_password_or_certificate_and_the_server_sa
 }
 
 #[tokio::test]
-async fn credentials_without_access_to_the_default_namespace_fail_the_test() {
+async fn credentials_without_access_to_the_default_namespace_pass_with_a_warning() {
     let Some(cluster) = FakeCluster::start().await else { return };
     let desk = desk().await;
     *cluster.known.lock().unwrap() = format!("Bearer {TOKEN}");
@@ -69,8 +69,9 @@ async fn credentials_without_access_to_the_default_namespace_fail_the_test() {
 
     let denied = desk.try_out(&format!("clusters/{}/test", made["id"].as_str().unwrap())).await;
 
-    assert!(detail(&denied).starts_with("cannot list Secrets in namespace `shop`"), "{denied}");
-    assert!(detail(&denied).contains("(403)"), "{denied}");
+    assert_eq!(denied["ok"], true, "{denied}");
+    let warning = denied["detail"].as_str().unwrap();
+    assert!(warning.contains("default namespace shop") && warning.contains("(403)"), "{denied}");
 }
 
 #[tokio::test]

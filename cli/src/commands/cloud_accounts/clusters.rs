@@ -124,7 +124,10 @@ pub(super) async fn run(app: &App, command: ClusterCommand) -> anyhow::Result<Ou
             let asked = (routes::TEST_CLUSTER, "testing the cluster connection");
             CLUSTER
                 .test(app, asked, &cluster, no_wait, |found| {
-                    vec![format!("Test passed: connected to Kubernetes {}.", text(found, "server_version"))]
+                    let version = text(found, "server_version");
+                    let mut lines = vec![format!("Test passed: connected to Kubernetes {version}.")];
+                    lines.extend(found["detail"].as_str().map(|warning| format!("Warning: {warning}")));
+                    lines
                 })
                 .await
         }

@@ -2,8 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
-
 use super::model::{Chart, Service};
 use super::placeholders::{misspelled_secret, secret_names};
 
@@ -13,11 +11,6 @@ pub(super) fn check(service: &Service, chart: &Chart) -> Result<(), (String, Str
     let mut used: BTreeSet<String> = BTreeSet::new();
     let sizes = service.sizes.iter().map(|(name, size)| (format!(".sizes.{name}.values"), &size.values));
     for (place, values) in sizes.chain([(".helm.values".to_owned(), &chart.values)]) {
-        let volumes = values.get("volumes").and_then(Value::as_str).unwrap_or_default();
-        if ["retain", "delete"].iter().any(|policy| volumes.eq_ignore_ascii_case(policy)) {
-            let why = "is a volume policy, not a chart value; move it to the service, next to helm";
-            return Err((format!("{place}.volumes"), why.to_owned()));
-        }
         let names = secret_names(values);
         if let Some(name) = names.iter().find(|name| !is_declared(name.as_str())) {
             let why = format!(

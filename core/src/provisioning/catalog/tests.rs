@@ -77,10 +77,7 @@ fn unused_secrets_and_misspelled_placeholders_are_refused() {
 
 #[test]
 fn a_key_at_the_wrong_level_is_refused_with_the_right_level() {
-    parse(&GOOD.replace("a: 1", "a: 1, volumes: [data]")).unwrap();
     for (before, key, expected) in [
-        ("a: 1", "volumes: delete, ", "helm.values.volumes is a volume policy"),
-        ("a: 9", "volumes: Retain, ", "sizes.large.values.volumes is a volume policy"),
         (
             "cluster:",
             "secrets: {}, ",

@@ -9,7 +9,8 @@ export const KIND_MEANINGS: Record<Schema<"DriftType">, string> = {
   modified: "Changed outside Plumbline. The next apply reverts the change.",
   deleted: "Deleted outside Plumbline. The next apply creates them again.",
   mismatch: "Other planned changes, such as a commit that has not been applied.",
-  tolerated: "Differences that an apply leaves alone, or that follow from other drift. They are not counted.",
+  tolerated:
+    "Differences that an apply leaves alone, that follow from other drift, or that a chart generates on every render. They are not counted.",
 };
 
 /** A stale result is never shown as clean. */

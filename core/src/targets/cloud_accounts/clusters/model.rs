@@ -121,7 +121,7 @@ impl ClusterChange {
 pub struct ClusterTest {
     /// Whether the test passed.
     pub ok: bool,
-    /// The reason, if the test failed.
+    /// The reason if the test failed, or a warning if it passed.
     pub detail: Option<String>,
     /// The name of the kubeconfig context.
     pub context: Option<String>,
