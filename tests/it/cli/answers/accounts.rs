@@ -119,7 +119,7 @@ pub(super) fn rows() -> Vec<Row> {
             "cluster test A",
             "POST /clusters/A/test",
             Get("GET /tasks/T"),
-            "Test passed: connected to Kubernetes v1.33.1.",
+            "Test passed: connected to Kubernetes v1.33.1.\nWarning: it can be read",
         ),
     ];
     rows.extend(alike());
