@@ -57,6 +57,9 @@ async function oneTimeSecret(page: Page): Promise<string> {
   return secret;
 }
 
+// Its name, GMT+5:45, makes an exact time wider than its column on a phone at any hour.
+test.use({ timezoneId: "Asia/Kathmandu" });
+
 test("a new unit's sections are empty, and each role sees only its own", async ({ page, pageAs, unit }) => {
   await signIn(page, unit.admin);
   await page.goto(unit.path("settings"));

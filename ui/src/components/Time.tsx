@@ -13,7 +13,7 @@ export function Time({ at, exact = false }: { at: string | null | undefined; exa
   if (!at) return <None />;
   const [relative, absolute] = [relativeTime(at, Date.now()), dateTime(at)];
   return (
-    <time className="nowrap" dateTime={at} title={exact ? relative : absolute}>
+    <time className={exact ? undefined : "nowrap"} dateTime={at} title={exact ? relative : absolute}>
       {exact ? absolute : relative}
     </time>
   );
