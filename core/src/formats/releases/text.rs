@@ -83,7 +83,8 @@ fn write_fact(out: &mut String, fact: &Fact) -> std::fmt::Result {
     match (&fact.before, &fact.after) {
         (Some(before), Some(after)) if before == after => writeln!(out, "  {}: {after}", fact.name),
         (Some(before), Some(after)) => writeln!(out, "  {}: {before} -> {after}", fact.name),
-        (Some(only), None) | (None, Some(only)) => writeln!(out, "  {}: {only}", fact.name),
+        (Some(before), None) => writeln!(out, "  {}: {before} -> (none)", fact.name),
+        (None, Some(after)) => writeln!(out, "  {}: {after}", fact.name),
         (None, None) => Ok(()),
     }
 }

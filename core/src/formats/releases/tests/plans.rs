@@ -249,6 +249,7 @@ fn what_leaves_a_chart_goes_unless_it_says_that_it_stays() {
     let end = plan_uninstall(&release(), there.live());
     assert_eq!(actions(&end), [Action::Delete, Action::Forget, Action::Delete]);
     assert_eq!((summary(&end).destroy, summary(&end).forget, summary(&end).outputs), (2, 1, 2));
+    assert!(end.text().contains("\n  status: deployed -> (none)\n"), "{}", end.text());
     assert_eq!(actions(&plan_uninstall(&release(), There::nothing().live())), []);
 }
 
