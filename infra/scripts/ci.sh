@@ -10,6 +10,8 @@ need_git
 unset RUSTFLAGS RUSTDOCFLAGS CARGO_BUILD_TARGET TF_CLI_ARGS TF_LOG TF_DATA_DIR
 # Makes unexpected skips fail.
 export CI=true
+# Creating the incremental cache slows a first build and takes gigabytes, so CI uses only one that exists.
+[ -n "$(ls -A "$BIN/incremental" 2>/dev/null)" ] || export CARGO_INCREMENTAL=0
 export CARGO_TERM_COLOR=${CARGO_TERM_COLOR:-never}
 
 table=$(mktemp)
