@@ -159,6 +159,7 @@ test("an admin force-unlocks the state and resolves the late writes", async ({
   await button(page, "Promote").first().click();
   await submit(page, "Promote state");
   await expect(row(page, "Current")).toContainText("Version 3");
+  await expect(row(page, "Unresolved")).toHaveCount(1);
   await button(page, "Discard").click();
   await submit(page, "Discard state");
   await expect(row(page, "Discarded")).toBeVisible();
