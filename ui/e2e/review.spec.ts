@@ -43,12 +43,12 @@ test("a Terraform plan shows what is dangerous, why, its cost and the missing ap
   await signIn(page, seeded.users.admin);
   await page.goto(`/u/default/runs/${seeded.runs.flagship}`);
   const verdict = region(page, "Verdict");
-  await expect(verdict).toContainText("Destroys 1 resource, replaces 1 and widens permissions.");
+  await expect(verdict).toContainText("Destroys 1 resource, replaces 1 and widens access.");
   await expect(verdict).toContainText("+$32.41");
   await expect(verdict).toContainText("Replace terraform_data.database");
   await expect(verdict).toContainText("1 violation");
 
-  await expect(region(page, "Resources").getByRole("listitem").first()).toContainText("Widens permissions");
+  await expect(region(page, "Resources").getByRole("listitem").first()).toContainText("Widens access");
   const database = row(page, "terraform_data.database");
   await expect(database).toContainText('"postgres-15" → "postgres-17" forces replacement');
   await expect(database).toContainText("Backup retention is 7 of the required 14 days");

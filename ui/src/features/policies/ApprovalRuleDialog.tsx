@@ -20,9 +20,9 @@ export const RISKS: Record<Schema<"RiskClass">, string> = {
   tag_only: "a plan with any change",
   additive: "a plan that changes more than tags",
   in_place: "a plan that updates resources or does something riskier",
-  replace: "a plan that replaces or destroys resources or widens permissions",
-  destroy: "a plan that destroys resources or data or widens permissions",
-  iam_widening: "a plan that widens permissions or destroys data",
+  replace: "a plan that replaces or destroys resources or widens access",
+  destroy: "a plan that destroys resources or data or widens access",
+  iam_widening: "a plan that widens access or destroys data",
   stateful_destroy: "a plan that destroys data",
 };
 

@@ -54,7 +54,7 @@ test("widening is uncertain only if every such change is loaded and uncertain", 
       { changes: [{ risk: "iam_widening", changes }], risk: { highest: "iam_widening", classes: [] } },
       rows,
     ).text;
-  expect(widening(1, row)).toBe("May widen permissions.");
-  expect(widening(2, row)).toBe("Widens permissions.");
-  expect(widening(2, row, { ...row, attributes: [] })).toBe("Widens permissions.");
+  expect(widening(1, row)).toBe("May widen access.");
+  expect(widening(2, row)).toBe("Widens access.");
+  expect(widening(2, row, { ...row, attributes: [] })).toBe("Widens access.");
 });

@@ -65,7 +65,7 @@ export function planSentence(run: Facts, plan?: Plan, leading: Schema<"PlanChang
   const mayWiden = isPast ? "may have widened" : "may widen";
   const losses = clauses(["destroy", summary.destroy - summary.replace], ["replace", summary.replace]);
   const others = [
-    ...(widens ? [`${isUncertain ? mayWiden : verb("widen")} permissions`] : []),
+    ...(widens ? [`${isUncertain ? mayWiden : verb("widen")} access`] : []),
     ...clause("invoke", summary.invoke ?? 0, "provider action"),
     ...clause("include", summary.unknown, "unrecognized change"),
   ];

@@ -26,7 +26,7 @@ export const TRIGGERS: Record<string, string> = {
 
 export const RISKS: Record<Schema<"RiskClass">, string> = {
   stateful_destroy: "Destroys data",
-  iam_widening: "Widens permissions",
+  iam_widening: "Widens access",
   destroy: "Destroys",
   replace: "Replaces",
   in_place: "In place",

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{Facts, documents};
+use super::{Facts, documents, firewalls};
 use crate::formats::plans::PlanAction;
 use crate::formats::plans::redaction::{MASK, MASK_CHANGED};
 
@@ -75,7 +75,10 @@ pub(super) fn widens(facts: &Facts<'_>) -> bool {
     if facts.action == PlanAction::NoOp || facts.action == PlanAction::Forget {
         return false;
     }
-    gives || frees || facts.changed.iter().any(|name| attribute_widens(facts, name))
+    gives
+        || frees
+        || firewalls::opens(facts)
+        || facts.changed.iter().any(|name| attribute_widens(facts, name))
 }
 
 fn attribute_widens(facts: &Facts<'_>, name: &str) -> bool {

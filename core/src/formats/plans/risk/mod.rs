@@ -4,6 +4,7 @@
 
 mod access;
 mod documents;
+mod firewalls;
 mod stateful;
 
 use std::collections::BTreeSet;

@@ -7,6 +7,7 @@ mod counts;
 mod drift;
 mod effects;
 mod findings;
+mod firewalls;
 mod goldens;
 mod redaction;
 mod sensitive;

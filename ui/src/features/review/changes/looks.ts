@@ -51,7 +51,7 @@ export function dangersOf(change: Change): string[] {
   if (action === "unknown") return ["Effect unknown"];
   return risk
     .filter((name) => name === "stateful_destroy" || name === "iam_widening")
-    .map((name) => (name === "iam_widening" && onlyMayWiden(change) ? "May widen permissions" : RISKS[name]));
+    .map((name) => (name === "iam_widening" && onlyMayWiden(change) ? "May widen access" : RISKS[name]));
 }
 
 export function isDangerous({ risk }: Change): boolean {
