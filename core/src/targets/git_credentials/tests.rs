@@ -14,18 +14,27 @@ fn block(bytes: &[u8]) -> Vec<u8> {
 
 /// A private key in OpenSSH format, with bytes that mean nothing.
 fn ssh_key(kind: &str, values: &[&[u8]], cipher: &str, second_check: u32) -> String {
-    let public = [block(kind.as_bytes()), block(values[0]), block(values[1])].concat();
+    let public_values = match kind {
+        "ssh-rsa" => &[values[1], values[0]],
+        _ => &values[..values.len() - 1],
+    };
+    let public: Vec<u8> =
+        [kind.as_bytes()].iter().chain(public_values).flat_map(|value| block(value)).collect();
     let mut private = [7_u32.to_be_bytes(), second_check.to_be_bytes()].concat();
     private.extend(block(kind.as_bytes()));
     values.iter().for_each(|value| private.extend(block(value)));
     private.extend(block(b"a comment"));
-    private.extend([1, 2, 3]);
-    let function = if cipher == "none" { "none" } else { "bcrypt" };
+    private.extend((1..).take(private.len().next_multiple_of(16) - private.len()));
+    let (function, options) = if cipher == "none" {
+        ("none", vec![])
+    } else {
+        ("bcrypt", [block(b"salt"), vec![0, 0, 0, 16]].concat())
+    };
     let bytes = [
         b"openssh-key-v1\0".to_vec(),
         block(cipher.as_bytes()),
         block(function.as_bytes()),
-        block(b""),
+        block(&options),
         1_u32.to_be_bytes().to_vec(),
         block(&public),
         block(&private),
@@ -35,7 +44,7 @@ fn ssh_key(kind: &str, values: &[&[u8]], cipher: &str, second_check: u32) -> Str
 }
 
 fn ed25519() -> String {
-    ssh_key("ssh-ed25519", &[&[5; 32], &[6; 64]], "none", 7)
+    ssh_key("ssh-ed25519", &[&[5; 32], &[5; 64]], "none", 7)
 }
 
 fn host_key() -> String {
@@ -160,16 +169,17 @@ fn ssh_keys_are_checked_and_brought_into_one_spelling() {
     assert_eq!(stored.secret.unwrap().masked_tail, None, "the end of a key is a part of it");
     assert!(stored.public_key.unwrap().starts_with("ssh-ed25519 AAAA"));
     let long = [vec![0], vec![255; 256]].concat();
-    let rsa = |modulus: &[u8]| ssh_key("ssh-rsa", &[&[1, 0, 1], modulus, &[3], &[4], &[5], &[6]], "none", 7);
+    let rsa = |modulus: &[u8]| ssh_key("ssh-rsa", &[modulus, &[1, 0, 1], &[3], &[4], &[5], &[6]], "none", 7);
     assert!(with(&rsa(&long), &pinned).is_ok());
     let cut = ed25519().replace("-----END", "AAAA-----END");
     for (bad, says) in [
         ("nonsense".to_owned(), "OpenSSH format"),
         (app_key(), "OpenSSH format"),
-        (ssh_key("ssh-ed25519", &[&[5; 32], &[6; 64]], "aes256-ctr", 7), "passphrase"),
-        (ssh_key("ssh-ed25519", &[&[5; 32], &[6; 64]], "none", 8), "corrupted"),
-        (ssh_key("ssh-dss", &[&[5; 32], &[6; 64]], "none", 7), "unsupported key type"),
-        (rsa(&[255; 128]), "2,048 bits"),
+        (ssh_key("ssh-ed25519", &[&[5; 32], &[5; 64]], "aes256-ctr", 7), "passphrase"),
+        (ssh_key("ssh-ed25519", &[&[5; 32], &[5; 64]], "none", 8), "corrupted"),
+        (ssh_key("ssh-dss", &[&[1], &[2], &[3], &[4], &[5]], "none", 7), "unsupported key type"),
+        (ssh_key("ssh-ed25519", &[&[5; 32], &[6; 64]], "none", 7), "corrupted"),
+        (rsa(&long[..256]), "2,048 bits"),
         (cut, "OpenSSH format"),
     ] {
         let (field, reason) = with(&bad, &pinned).map(|_| ()).unwrap_err();
