@@ -238,7 +238,7 @@ fn runs() -> Vec<Row> {
         ("run download R plan_text", "GET /runs/R/artifacts/plan_text", Bytes, "\"the plan\""),
         (
             "approve R --yes --no-wait --comment fine",
-            r#"POST /approvals/R/approve {"comment":"fine","digest":"abababab"}"#,
+            r#"POST /approvals/R/approve {"comment":"fine","digest":"abababababababababababababababababababababababababababababababab"}"#,
             Get("POST /approvals/R/approve"),
             "Plan: 2 to add, 1 to change, 0 to destroy.\n+ terraform_data.web (iam widening)\n\
              Approved run R. Follow it: plumb run logs R --follow",

@@ -1,5 +1,7 @@
 //! The command line and the server agree on what can be called.
 
+use std::sync::LazyLock;
+
 use plumbline_cli::api::routes::{Method, TABLE};
 use serde_json::{Value, json};
 
@@ -21,6 +23,37 @@ fn unserved(table: &[(Method, &str)], document: &Value) -> Vec<String> {
         .filter(|(method, template)| !is_served(*method, template))
         .map(|(method, template)| format!("{} {template}", method.as_str()))
         .collect()
+}
+
+/// Why a request body does not match its operation's schema in the OpenAPI document.
+pub(super) fn body_violation(method: &str, path: &str, body: &Value) -> Option<String> {
+    static DOCUMENT: LazyLock<Value> =
+        LazyLock::new(|| include_str!("../../../docs/openapi.json").parse().expect("JSON"));
+    let is_match = |template: &str| {
+        template.split('/').count() == path.split('/').count()
+            && template
+                .split('/')
+                .zip(path.split('/'))
+                .all(|(part, given)| part == given || part.starts_with('{'))
+    };
+    let items = DOCUMENT["paths"].as_object()?.iter().filter(|(template, _)| is_match(template));
+    let (_, item) = items.min_by_key(|(template, _)| template.matches('{').count())?;
+    let mut schema =
+        item[method.to_lowercase()]["requestBody"]["content"]["application/json"].get("schema")?.clone();
+    schema["components"] = DOCUMENT["components"].clone();
+    let validator = jsonschema::validator_for(&schema).expect("a valid schema");
+    // The CLI leaves it to the server to report an argument that is missing.
+    let error =
+        validator.iter_errors(body).find(|error| !error.schema_path().as_str().ends_with("/required"))?;
+    Some(format!("{}: {error}", error.instance_path()))
+}
+
+#[test]
+fn a_misspelled_or_mistyped_field_violates_the_schema() {
+    let violation = |body| body_violation("POST", "/api/v1/approvals/7/reject", &body);
+    assert_eq!(violation(json!({ "comment": "no" })), None);
+    assert!(violation(json!({ "coment": "no" })).is_some_and(|reason| reason.contains("coment")));
+    assert!(violation(json!({ "comment": 7 })).is_some());
 }
 
 #[test]

@@ -14,6 +14,8 @@ use http::{HeaderMap, Method, StatusCode};
 use serde_json::{Value, json};
 use tokio::io::AsyncWriteExt as _;
 
+use super::contract::body_violation;
+
 /// Who the fake server says is signed in.
 pub const EMAIL: &str = "ada@example.com";
 /// Appears in every token, so that a test can look for any of them.
@@ -138,7 +140,11 @@ impl FakeServer {
 async fn answer(State(script): State<Arc<Mutex<Script>>>, request: Request) -> Response {
     let (parts, body) = request.into_parts();
     let body = to_bytes(body, BODY_BYTES_MAX).await.unwrap_or_default();
+    let body: Value = serde_json::from_slice(&body).unwrap_or_default();
     let path = parts.uri.path().to_owned();
+    // Checking the sign-in would slow every test, and the names of an integration's fields come from the user.
+    let is_checked = !body.is_null() && path != "/api/v1/auth/token" && !path.contains("/integrations/");
+    let violation = is_checked.then(|| body_violation(parts.method.as_str(), &path, &body)).flatten();
     let mut script = script.lock().expect("not poisoned");
     let bearer = parts.headers.get("authorization").and_then(|value| value.to_str().ok()).map(str::to_owned);
     script.asked.push(Asked {
@@ -146,12 +152,14 @@ async fn answer(State(script): State<Arc<Mutex<Script>>>, request: Request) -> R
         path: path.clone(),
         query: parts.uri.query().unwrap_or_default().into(),
         headers: parts.headers,
-        body: serde_json::from_slice(&body).unwrap_or_default(),
+        body,
     });
     let open = path.starts_with("/api/v1/auth/") || path.starts_with("/raw/") || script.accepted.is_empty();
     let known =
         bearer.is_some_and(|bearer| script.accepted.iter().any(|token| bearer == format!("Bearer {token}")));
-    let reply = if open || known {
+    let reply = if let Some(violation) = violation {
+        Reply::problem(422, "schema-violation", &violation)
+    } else if open || known {
         match script.replies.get_mut(&(parts.method, path)) {
             Some(replies) if replies.len() > 1 => replies.pop_front().expect("more than one"),
             Some(replies) => replies.front().cloned().unwrap_or_else(|| Reply::empty(204)),
