@@ -185,3 +185,11 @@ fn no_two_schemas_of_the_api_have_one_name() {
     assert!(seen.len() > 100, "schemas are found: {}", seen.len());
     assert_eq!(twice, Vec::<String>::new());
 }
+
+#[test]
+fn the_api_library_has_no_unit_test_that_would_never_run() {
+    let has_tests = |path: &PathBuf| std::fs::read_to_string(path).unwrap().contains("test]");
+    let found: Vec<PathBuf> = files("functions/api/src").into_iter().filter(has_tests).collect();
+    assert_eq!(found, [root().join("functions/api/src/stages.rs")], "see functions/api/Cargo.toml");
+    assert!(code(&root().join("functions/console/src/main.rs")).contains("api/src/stages.rs"));
+}
