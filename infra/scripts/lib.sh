@@ -28,11 +28,12 @@ need_git() {
   command -v git >/dev/null || die "git is missing: install it or put it on PATH"
 }
 
-# Builds PROGRAMS; arguments go to cargo. --workspace selects the same features as the tests, so nothing is compiled twice.
+# Builds PROGRAMS; arguments go to cargo. --workspace gives dependencies the same features as in the tests, so they are
+# compiled once. --no-default-features leaves out the ECS and Lambda SDKs.
 # shellcheck disable=SC2120
 build_programs() {
   need_cargo
-  (cd "$ROOT" && cargo build --locked --workspace "${PROGRAMS[@]/#/--bin=}" "$@") >&2
+  (cd "$ROOT" && cargo build --locked --workspace --no-default-features "${PROGRAMS[@]/#/--bin=}" "$@") >&2
 }
 
 # `tool NAME...` prints one path per tool and installs missing tools in .cache. The names are defined in

@@ -3,13 +3,16 @@
 //! It may not call an address that a tenant chose. Short tasks that read tenants' states and call nobody it does itself. The wake-up's content is ignored: what to do stands in the database.
 
 mod executors;
+#[cfg(feature = "aws")]
 mod invoked;
+#[cfg(feature = "aws")]
 pub mod launcher;
 mod short;
 
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
+#[cfg(feature = "aws")]
 pub use invoked::InvokedOutbound;
 use plumbline_core::Deps;
 use plumbline_core::platform::access::TraceParent;
