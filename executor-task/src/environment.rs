@@ -20,7 +20,7 @@ type Environment = Vec<(OsString, OsString)>;
 const FOR_INIT: &[&str] =
     &["TF_TOKEN_*", "TF_LOG*", "TF_REGISTRY_*", "TF_PROVIDER_DOWNLOAD_RETRY", "TF_VAR_*"];
 /// Inherited from the executor unless a user sets them.
-const DEFAULTS: [&str; 4] = ["LANG", "TZ", "SSL_CERT_FILE", "SSL_CERT_DIR"];
+const DEFAULTS: [&str; 5] = ["LANG", "TZ", "SSL_CERT_FILE", "SSL_CERT_DIR", "GOGC"];
 
 /// Names that a linked account sets, or that would make a provider choose other credentials.
 const AWS: &[&str] = &[

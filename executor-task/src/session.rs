@@ -330,7 +330,7 @@ impl Session {
 
 /// What programs need of our own environment: where programs are, how to get out.
 pub(crate) fn passed_on() -> Vec<(OsString, OsString)> {
-    const NAMES: [&str; 11] = [
+    const NAMES: [&str; 12] = [
         "PATH",
         "LANG",
         "HTTP_PROXY",
@@ -341,6 +341,7 @@ pub(crate) fn passed_on() -> Vec<(OsString, OsString)> {
         "no_proxy",
         "SSL_CERT_FILE",
         "SSL_CERT_DIR",
+        "GOGC",
         "TZ",
     ];
     NAMES.iter().filter_map(|name| Some((OsString::from(name), std::env::var_os(name)?))).collect()

@@ -29,7 +29,7 @@ async fn each_program_gets_its_share_of_the_variables_and_the_keeper_none() {
     );
     let files = [("main.tf", ""), ("plumbline.yaml", "hooks:\n  pre_plan: [env]\n")];
     let mut world = with_tool(&files, tools.path(), &first);
-    world.environment.push(("TZ".into(), "UTC".into()));
+    world.environment.extend([("TZ".into(), "UTC".into()), ("GOGC".into(), "123".into())]);
     let variables = [
         ("API_TOKEN", "planted-api-token", true),
         ("RUST_LOG", "trace", false),
@@ -55,6 +55,7 @@ async fn each_program_gets_its_share_of_the_variables_and_the_keeper_none() {
     assert!(keeper.split_terminator('\0').all(|pair| pair.starts_with("FOR_CHILD_")), "{keeper}");
     assert_eq!(found(&sign("plan.env")), variables.map(|(key, ..)| key));
     assert!(!sign("plan.env").contains("FOR_CHILD_"));
+    assert!(sign("plan.env").contains("GOGC=123\n"));
     assert_eq!(found(&sign("init.env")), ["TF_LOG", "TF_TOKEN_registry_example_com"]);
     for command in ["version", "show"] {
         assert_eq!(found(&sign(&format!("{command}.env"))), [""; 0], "{command}");

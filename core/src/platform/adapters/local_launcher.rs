@@ -29,7 +29,7 @@ const STOP_GRACE: Duration = Duration::from_secs(90);
 const BIRTH_PATIENCE: Duration = Duration::from_secs(5);
 const POLL: Duration = Duration::from_millis(20);
 /// What executors get of our own environment. Never the rest: it may hold the root key and the database's address.
-const PASSED_ON: [&str; 27] = [
+const PASSED_ON: [&str; 28] = [
     "PATH",
     "HOME",
     "LANG",
@@ -44,6 +44,7 @@ const PASSED_ON: [&str; 27] = [
     "no_proxy",
     "SSL_CERT_FILE",
     "SSL_CERT_DIR",
+    "GOGC",
     "PLUMBLINE_TOOL_DIRS",
     "PLUMBLINE_TOOL_MIRROR",
     "PLUMBLINE_TOFU_MIRROR",
