@@ -14,12 +14,10 @@ export CI=true
 [ -n "$(ls -A "$BIN/incremental" 2>/dev/null)" ] || export CARGO_INCREMENTAL=0
 export CARGO_TERM_COLOR=${CARGO_TERM_COLOR:-never}
 
-table=$(mktemp)
-output=$(mktemp)
-reasons=$(mktemp)
-failed_tests=$(mktemp)
-trap 'rm -f "$table" "$output" "$reasons" "$failed_tests"' EXIT
-failures=0
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+table=$scratch/table output=$scratch/output reasons=$scratch/reasons failed_tests=$scratch/failed-tests
+touch "$reasons" "$failed_tests"
 began=$SECONDS
 
 # `check NAME COMMAND...` runs a step.
@@ -31,7 +29,6 @@ check() {
   status=${PIPESTATUS[0]}
   if [ "$status" -ne 0 ]; then
     word=FAILED
-    failures=$((failures + 1))
     {
       printf '\n== %s, why:\n' "$name"
       grep -E '^ *(error|FAIL|TIMEOUT|thread .* panicked)|No space left|: warning' "$output" | cut -c 1-300 | head -n 12
@@ -61,36 +58,58 @@ deny() {
   cargo fetch -q --locked && run_tool cargo-deny --log-level error check bans licenses sources
 }
 
-# Each pass keeps one core busy, so both run at once.
-fuzz() {
-  local log pid status=0
-  log=$(mktemp)
-  infra/scripts/fuzz.sh unknown-ids >"$log" 2>&1 &
+# `together FIRST SECOND` runs two functions concurrently, and prints the output of the second afterwards.
+together() {
+  local pid status=0
+  output=$scratch/$2.step "$2" >"$scratch/$2.log" 2>&1 &
   pid=$!
-  infra/scripts/fuzz.sh known-ids || status=1
+  "$1" || status=1
   wait "$pid" || status=1
-  cat "$log"
-  rm -f "$log"
+  cat "$scratch/$2.log"
   return "$status"
 }
 
-check "format" format
-check "build" cargo build --locked --workspace --bins --tests
-check "pure half of core compiles alone" cargo check -q --locked -p plumbline-core --no-default-features
-check "clippy" cargo clippy -q --locked --workspace --all-targets -- -D warnings
-check "console lint and types" infra/scripts/ui.sh check
-check "static checks" infra/scripts/static.sh
-check "one TLS stack" no_second_tls_stack
-check "licences and sources" deny
-check "migrations" run_tool squawk --config .squawk.toml migrations/[0-9]*.sql
-check "alerts" run_tool promtool test rules infra/observability/alerts.test.yaml
+build() {
+  check "format" format
+  check "build" cargo build --locked --workspace --bins --tests
+}
+
+lint_console() { check "console lint and types" infra/scripts/ui.sh check; }
+
+lint_rust() {
+  check "pure half of core compiles alone" cargo check -q --locked -p plumbline-core --no-default-features
+  check "clippy" cargo clippy -q --locked --workspace --all-targets -- -D warnings
+  check "one TLS stack" no_second_tls_stack
+  check "licences and sources" deny
+  check "test provider" infra/scripts/provider.sh
+}
+
+install_test_tools() { use_test_tools && use_extended_test_tools && tool schemathesis; }
+
+lint_deployments() {
+  check "static checks" infra/scripts/static.sh
+  check "migrations" run_tool squawk --config .squawk.toml migrations/[0-9]*.sql
+  check "alerts" run_tool promtool test rules infra/observability/alerts.test.yaml
+}
+
+lint() { together lint_rust lint_deployments; }
+prepare_tests() { check "test tools" install_test_tools; }
+fuzz_known_ids() { infra/scripts/fuzz.sh known-ids; }
+fuzz_unknown_ids() { infra/scripts/fuzz.sh unknown-ids; }
+
+infra/scripts/dependency_cache.sh restore
+# Most of these steps use one core or wait for downloads. Tools are installed by the emulator, so the build comes first.
+together build lint_console
+together lint prepare_tests
+grep -q FAILED "$table" || infra/scripts/dependency_cache.sh save
 check "schema and OpenAPI document are current" infra/scripts/generate.sh --check
 check "make test" make --no-print-directory test
 counts=$(tail -n 1 "$output")
 check "the rest of make test-all" infra/scripts/test.sh --extended
 extended_counts=$(tail -n 1 "$output")
 check "make demo" make demo
-check "API fuzzing" fuzz
+check "API fuzzing" together fuzz_known_ids fuzz_unknown_ids
+failures=$(grep -c FAILED "$table")
 
 # Repeated here because a CI system may keep only the end of the output.
 cat "$reasons"

@@ -22,6 +22,8 @@ die() {
 need_cargo() {
   command -v cargo >/dev/null ||
     die "cargo is missing: install Rust (https://rustup.rs) or put cargo on PATH"
+  # Huge pages for rustc's allocator: page faults are expensive in virtual machines.
+  export MALLOC_CONF=${MALLOC_CONF-thp:always,metadata_thp:always}
 }
 
 need_git() {
@@ -106,7 +108,6 @@ use_test_tools() {
   use_postgres
   use_tool terraform kubectl conftest git-lfs ssh-keygen
   export_tool PLUMBLINE_TEST_ARCHIVE_PROVIDER archive-provider
-  export_tool PLUMBLINE_TEST_AZURITE azurite
   export_tool PLUMBLINE_TEST_CHECKOV checkov
   export_tool PLUMBLINE_TEST_GCS fake-gcs-server
   export_tool PLUMBLINE_TEST_GITEA gitea
@@ -127,4 +128,12 @@ use_test_tools() {
   fi
   export_tool PLUMBLINE_TEST_TOFU tofu
   export_tool PROTOC protoc
+}
+
+# Large downloads that only the extended suite needs.
+use_extended_test_tools() {
+  export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
+  export_tool PLUMBLINE_TEST_AZURITE azurite
+  export_tool PLUMBLINE_TEST_GITHUB_OPENAPI github-openapi
+  export_tool PLUMBLINE_TEST_GITHUB_WEBHOOKS_OPENAPI github-webhooks-openapi
 }

@@ -28,12 +28,8 @@ cargo build --locked --workspace --bins --tests
 use_test_tools
 use_tool cargo-nextest
 [ ${#console_suites[@]} -eq 0 ] || infra/scripts/ui.sh build
-# Large downloads that only the extended suite needs, which a filter can select too.
-if [ $# -gt 0 ]; then
-  export_tool PLUMBLINE_TEST_AWS_PROVIDER aws-provider
-  export_tool PLUMBLINE_TEST_GITHUB_OPENAPI github-openapi
-  export_tool PLUMBLINE_TEST_GITHUB_WEBHOOKS_OPENAPI github-webhooks-openapi
-fi
+# A filter can select tests of the extended suite too.
+[ $# -eq 0 ] || use_extended_test_tools
 infra/scripts/provider.sh
 
 report=$ROOT/target/nextest/default/junit.xml
@@ -42,6 +38,8 @@ status=0
 PLUMBLINE_TEST_SHARED=$(mktemp -d)
 export PLUMBLINE_TEST_SHARED
 trap 'rm -rf "$PLUMBLINE_TEST_SHARED"' EXIT
+# Terraform, Helm and kubectl start thousands of times, and spend much of their short lives collecting garbage.
+export GOGC=${GOGC:-400}
 # Started by root, Postgres runs as another user.
 chmod 711 "$PLUMBLINE_TEST_SHARED"
 # Every test copies a database, which is faster in memory.

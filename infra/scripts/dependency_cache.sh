@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# Keeps the compiled third-party crates outside the checkout, for CI runners that start every job with a new clone.
+# Usage: dependency_cache.sh restore | save
+# Plumbline's own crates are never cached: Cargo compares their sources by modification time, which another clone invalidates.
+set -euo pipefail
+# shellcheck source=infra/scripts/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+directory=${XDG_CACHE_HOME:-$HOME/.cache}/plumbline/dependencies
+key=$({ rustc -vV && cat {.,tests/provider}/Cargo.{toml,lock}; } | sha256sum)
+archive=$directory/${key:0:16}.tar
+target=${BIN%/*}
+
+case ${1:-} in
+  restore)
+    [ -f "$archive" ] && [ ! -e "$target" ] || exit 0
+    say "Restoring compiled dependencies from $archive"
+    mkdir -p "$target"
+    tar --extract --file "$archive" --directory "$target" || rm -rf "$target" "$archive"
+    ;;
+  save)
+    [ ! -f "$archive" ] || exit 0
+    mkdir -p "$directory"
+    rm -f "$directory"/*.tar
+    trap 'rm -f "$archive.$$"' EXIT
+    cd "$target"
+    # The POSIX format keeps fractions of seconds, which Cargo compares.
+    tar --create --format posix --file "$archive.$$" --exclude '*plumb*' {.,provider}/debug/{.fingerprint,build,deps/lib*}
+    mv "$archive.$$" "$archive"
+    ;;
+  *) die "usage: dependency_cache.sh restore | save" ;;
+esac
