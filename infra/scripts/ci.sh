@@ -18,6 +18,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 table=$scratch/table output=$scratch/output reasons=$scratch/reasons failed_tests=$scratch/failed-tests
 touch "$reasons" "$failed_tests"
+failed=0
 began=$SECONDS
 
 # `check NAME COMMAND...` runs a step.
@@ -28,7 +29,7 @@ check() {
   "$@" 2>&1 | tee "$output"
   status=${PIPESTATUS[0]}
   if [ "$status" -ne 0 ]; then
-    word=FAILED
+    word=FAILED failed=1
     {
       printf '\n== %s, why:\n' "$name"
       grep -E '^ *(error|FAIL|TIMEOUT|thread .* panicked)|No space left|: warning' "$output" | cut -c 1-300 | head -n 12
@@ -59,14 +60,15 @@ deny() {
 }
 
 # `together FIRST SECOND` runs two functions concurrently, and prints the output of the second afterwards.
+# It fails if either function or one of its steps does.
 together() {
-  local pid status=0
-  output=$scratch/$2.step "$2" >"$scratch/$2.log" 2>&1 &
+  local pid failed=0
+  { output=$scratch/$2.step "$2" && exit "$failed"; } >"$scratch/$2.log" 2>&1 &
   pid=$!
-  "$1" || status=1
-  wait "$pid" || status=1
+  "$1" || failed=1
+  wait "$pid" || failed=1
   cat "$scratch/$2.log"
-  return "$status"
+  return "$failed"
 }
 
 build() {
@@ -99,9 +101,9 @@ fuzz_unknown_ids() { infra/scripts/fuzz.sh unknown-ids; }
 
 infra/scripts/dependency_cache.sh restore
 # Most of these steps use one core or wait for downloads. Tools are installed by the emulator, so the build comes first.
-together build lint_console
-together lint prepare_tests
-grep -q FAILED "$table" || infra/scripts/dependency_cache.sh save
+together build lint_console || failed=1
+together lint prepare_tests || failed=1
+[ "$failed" -ne 0 ] || infra/scripts/dependency_cache.sh save
 check "schema and OpenAPI document are current" infra/scripts/generate.sh --check
 check "make test" make --no-print-directory test
 counts=$(tail -n 1 "$output")
@@ -109,7 +111,6 @@ check "the rest of make test-all" infra/scripts/test.sh --extended
 extended_counts=$(tail -n 1 "$output")
 check "make demo" make demo
 check "API fuzzing" together fuzz_known_ids fuzz_unknown_ids
-failures=$(grep -c FAILED "$table")
 
 # Repeated here because a CI system may keep only the end of the output.
 cat "$reasons"
@@ -118,7 +119,7 @@ cat "$table"
 printf '%5d s  total\n\n' "$((SECONDS - began))"
 cat "$failed_tests"
 say "disk: $(df -Ph . | awk 'NR == 2 { print $4 " free of " $2 }')"
-say "steps: $failures failed"
+say "steps: $(grep -c FAILED "$table") failed"
 say "extended tests: $extended_counts"
 say "tests: $counts"
-[ "$failures" -eq 0 ]
+[ "$failed" -eq 0 ]
