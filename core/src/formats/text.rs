@@ -35,6 +35,15 @@ macro_rules! words {
 
 pub(crate) use words;
 
+/// The known name that `name` most resembles, if any does. Case and the order of words hardly matter.
+pub fn similar_name<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+    const SIMILARITY_MIN: f64 = 0.5;
+    let name = name.to_lowercase();
+    let scored = known.map(|other| (strsim::sorensen_dice(&name, other), other));
+    let (similarity, nearest) = scored.max_by(|one, other| one.0.total_cmp(&other.0))?;
+    (similarity >= SIMILARITY_MIN).then_some(nearest)
+}
+
 /// The last four characters of a secret; `None` below twelve characters, where they would reveal too much.
 pub fn secret_tail(secret: &str) -> Option<String> {
     let length = secret.chars().count();

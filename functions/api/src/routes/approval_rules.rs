@@ -8,11 +8,14 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::approval_rules::{self, ApprovalRule, NewApprovalRule};
 use plumbline_core::delivery::runs::views::{self, ApprovalsView};
 use plumbline_core::formats::ids::{ApprovalRuleId, RunId};
+use plumbline_core::formats::text::similar_name;
 use plumbline_core::platform::page::Page;
+use serde_json::value::RawValue;
+use serde_json::{Map, Value, json};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::body::{PageQuery, Path, Query};
+use crate::body::{PageQuery, Path, Query, decode, invalid_field};
 use crate::caller::Caller;
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
@@ -42,13 +45,33 @@ async fn list_approval_rules(
 async fn create_approval_rule(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    once: Once<NewApprovalRule>,
+    once: Once<Box<RawValue>>,
 ) -> Result<Response, Problem> {
-    once.answer(&deps, &ctx, async |tx, new| {
+    let new = decode_rule(once.body().get().as_bytes())?;
+    once.answer(&deps, &ctx, async |tx, _| {
         let made = approval_rules::service::create(tx, &deps, &ctx, &new).await?;
         Ok(Created::at(format!("/api/v1/approval-rules/{}", made.id), made))
     })
     .await
+}
+
+/// The released schema allows unknown fields, so they are ignored. A misspelled setting is rejected, because its default
+/// would silently weaken the rule.
+fn decode_rule(body: &[u8]) -> Result<NewApprovalRule, Problem> {
+    let rule: NewApprovalRule = decode(body)?;
+    let sent: Map<String, Value> = decode(body)?;
+    let settings: Map<String, Value> =
+        serde_json::from_value(json!(rule)).map_err(|error| Problem::internal(&error))?;
+    for field in sent.keys() {
+        let meant = similar_name(field, settings.keys().map(String::as_str));
+        if let Some(setting) = meant.filter(|setting| !sent.contains_key(*setting)) {
+            return Err(invalid_field(
+                field,
+                &format!("unknown field; the nearest known field is `{setting}`"),
+            ));
+        }
+    }
+    Ok(rule)
 }
 
 /// Delete an approval rule.

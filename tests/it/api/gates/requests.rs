@@ -64,3 +64,30 @@ async fn waivers_and_rules_that_cannot_be_are_refused_by_the_field() {
         assert_eq!((status, &problem["field"]), (StatusCode::UNPROCESSABLE_ENTITY, &json!("break_glass")));
     }
 }
+
+#[tokio::test]
+async fn a_misspelled_rule_setting_is_rejected_and_other_unknown_fields_are_ignored() {
+    let world = World::new().await;
+    let rule = json!({ "name": "a", "risk_min": "destroy" });
+    for (field, setting) in [
+        ("approver_min", "approvers_min"),
+        ("min_approvers", "approvers_min"),
+        ("approvals_min", "approvers_min"),
+        ("notAuthor", "not_author"),
+        ("windows", "window"),
+        ("workspace", "workspace_id"),
+    ] {
+        let (status, problem) = world.post("approval-rules", with(rule.clone(), field, json!(2))).await;
+        assert_eq!(
+            (status, &problem["field"]),
+            (StatusCode::UNPROCESSABLE_ENTITY, &json!(field)),
+            "{problem}"
+        );
+        assert!(problem["detail"].as_str().unwrap().contains(&format!("`{setting}`")), "{problem}");
+    }
+    let (status, created) = world.post("approval-rules", with(rule, "description", json!("text"))).await;
+    assert_eq!(status, StatusCode::CREATED, "{created}");
+    let copy = with(with(created, "name", json!("b")), "workspace_name", json!("web"));
+    let (status, copied) = world.post("approval-rules", copy).await;
+    assert_eq!(status, StatusCode::CREATED, "{copied}");
+}
