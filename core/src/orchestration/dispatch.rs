@@ -1,11 +1,11 @@
-//! From a task's kind to the feature that handles it. The only place that knows every kind.
+//! Routes a failed task to the feature that owns its subject.
 
 use crate::Deps;
 use crate::delivery::policies;
 use crate::delivery::runs::{self, RunError};
 use crate::formats::ids::{IdSource, InstanceId, InventoryScopeId, RunId};
 use crate::platform::db::{DbError, Tx};
-use crate::platform::tasks::{self, Backoff, ClaimedTask, FailedAttempt, TaskError, TaskKind};
+use crate::platform::tasks::{self, Backoff, ClaimedTask, FailedAttempt, Subject, TaskError, TaskKind};
 use crate::provisioning::instances;
 use crate::state_backend::{inventory, resources};
 
@@ -30,91 +30,29 @@ pub async fn dead_lettered(
     task: &ClaimedTask,
     error: &str,
 ) -> Result<(), DbError> {
-    match task.kind {
-        TaskKind::RunPlan | TaskKind::RunApply => {
+    match (task.kind.subject(), task.kind) {
+        (Subject::Run, _) => {
             runs::tasks::dead_lettered(tx, ids, task, error).await.map_err(RunError::into_db)
         }
-        TaskKind::InstanceProvision
-        | TaskKind::InstanceUpgrade
-        | TaskKind::InstanceVerify
-        | TaskKind::InstancePreview
-        | TaskKind::InstanceDeprovision => instances::tasks::dead_lettered(tx, ids, task, error).await,
-        // Recorded as it is: the requester reads the error from the task.
-        TaskKind::RepositoryDiscover
-        | TaskKind::WorkspaceBranches
-        | TaskKind::WorkspaceImport
-        | TaskKind::GitCredentialTest
-        | TaskKind::AwsAccountTest
-        | TaskKind::AzureSubscriptionTest
-        | TaskKind::GcpProjectTest
-        | TaskKind::ClusterTest
-        | TaskKind::SlackTest
-        | TaskKind::InfracostTest
-        | TaskKind::PolicyTest
-        | TaskKind::PolicyVerify
-        | TaskKind::ChannelTest
-        | TaskKind::Notification
-        | TaskKind::IssuerKeys
-        | TaskKind::RepositorySync
-        | TaskKind::PullRequestSync
-        | TaskKind::ForgeReport
-        | TaskKind::ApprovalCarryOver
-        | TaskKind::DependencyCheck
-        | TaskKind::ChangelogSync
-        | TaskKind::ScanDispatch
-        | TaskKind::InventoryClassify
-        | TaskKind::ReleaseScan => Ok(()),
-        TaskKind::PolicyCheck => policies::tasks::dead_lettered(tx, task, error).await,
-        TaskKind::StateIndex => {
+        (Subject::Instance, _) => instances::tasks::dead_lettered(tx, ids, task, error).await,
+        (Subject::InventoryScope, _) => inventory::scans::dead_lettered(tx, ids, task, error).await,
+        (Subject::Other, TaskKind::PolicyCheck) => policies::tasks::dead_lettered(tx, task, error).await,
+        (Subject::Other, TaskKind::StateIndex) => {
             resources::tasks::dead_lettered(tx, task).await?;
             inventory::classification::request(tx, ids, task.business_unit_id).await
         }
-        TaskKind::InventoryScan | TaskKind::InventoryKeylessScan => {
-            inventory::scans::dead_lettered(tx, ids, task, error).await
-        }
+        // The requester reads the error from the task.
+        (Subject::Other, _) => Ok(()),
     }
 }
 
 /// Locks the rows of the task's feature, in their own order, before the task itself is locked: everything else that
 /// touches both does the same, so there are no deadlocks.
 pub async fn lock_subject(tx: &Tx<'_>, kind: TaskKind, subject_id: uuid::Uuid) -> Result<(), DbError> {
-    match kind {
-        TaskKind::RunPlan | TaskKind::RunApply => runs::tasks::lock_subject(tx, RunId(subject_id)).await,
-        TaskKind::InstanceProvision
-        | TaskKind::InstanceUpgrade
-        | TaskKind::InstanceVerify
-        | TaskKind::InstancePreview
-        | TaskKind::InstanceDeprovision => {
-            instances::tasks::lock_subject(tx, kind, InstanceId(subject_id)).await
-        }
-        TaskKind::InventoryScan | TaskKind::InventoryKeylessScan => {
-            inventory::scans::lock_subject(tx, InventoryScopeId(subject_id)).await
-        }
-        TaskKind::RepositoryDiscover
-        | TaskKind::WorkspaceBranches
-        | TaskKind::WorkspaceImport
-        | TaskKind::GitCredentialTest
-        | TaskKind::AwsAccountTest
-        | TaskKind::AzureSubscriptionTest
-        | TaskKind::GcpProjectTest
-        | TaskKind::ClusterTest
-        | TaskKind::SlackTest
-        | TaskKind::InfracostTest
-        | TaskKind::PolicyCheck
-        | TaskKind::PolicyTest
-        | TaskKind::PolicyVerify
-        | TaskKind::ChannelTest
-        | TaskKind::Notification
-        | TaskKind::IssuerKeys
-        | TaskKind::RepositorySync
-        | TaskKind::PullRequestSync
-        | TaskKind::ForgeReport
-        | TaskKind::ApprovalCarryOver
-        | TaskKind::DependencyCheck
-        | TaskKind::ChangelogSync
-        | TaskKind::ScanDispatch
-        | TaskKind::InventoryClassify
-        | TaskKind::ReleaseScan
-        | TaskKind::StateIndex => Ok(()),
+    match kind.subject() {
+        Subject::Run => runs::tasks::lock_subject(tx, RunId(subject_id)).await,
+        Subject::Instance => instances::tasks::lock_subject(tx, kind, InstanceId(subject_id)).await,
+        Subject::InventoryScope => inventory::scans::lock_subject(tx, InventoryScopeId(subject_id)).await,
+        Subject::Other => Ok(()),
     }
 }

@@ -68,39 +68,7 @@ pub fn phase_of(kind: TaskKind) -> Option<RunPhase> {
     match kind {
         TaskKind::RunPlan => Some(RunPhase::Plan),
         TaskKind::RunApply => Some(RunPhase::Apply),
-        TaskKind::InstanceProvision
-        | TaskKind::InstanceUpgrade
-        | TaskKind::InstanceVerify
-        | TaskKind::InstancePreview
-        | TaskKind::InstanceDeprovision
-        | TaskKind::ReleaseScan
-        | TaskKind::RepositoryDiscover
-        | TaskKind::WorkspaceBranches
-        | TaskKind::WorkspaceImport
-        | TaskKind::GitCredentialTest
-        | TaskKind::AwsAccountTest
-        | TaskKind::AzureSubscriptionTest
-        | TaskKind::GcpProjectTest
-        | TaskKind::ClusterTest
-        | TaskKind::SlackTest
-        | TaskKind::InfracostTest
-        | TaskKind::PolicyCheck
-        | TaskKind::PolicyTest
-        | TaskKind::PolicyVerify
-        | TaskKind::ChannelTest
-        | TaskKind::Notification
-        | TaskKind::IssuerKeys
-        | TaskKind::RepositorySync
-        | TaskKind::PullRequestSync
-        | TaskKind::ForgeReport
-        | TaskKind::ApprovalCarryOver
-        | TaskKind::DependencyCheck
-        | TaskKind::ChangelogSync
-        | TaskKind::ScanDispatch
-        | TaskKind::InventoryScan
-        | TaskKind::InventoryKeylessScan
-        | TaskKind::InventoryClassify
-        | TaskKind::StateIndex => None,
+        _ => None,
     }
 }
 

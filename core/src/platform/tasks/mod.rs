@@ -32,6 +32,8 @@ mod sweeps_store;
 #[cfg(test)]
 mod tests;
 
+#[cfg(feature = "store")]
+pub(crate) use kinds::Subject;
 pub use kinds::TaskKind;
 pub use model::{
     Backoff, ClaimedTask, Enqueued, FailedAttempt, FinishedOutcome, Lease, LeasePhase, LiveLease, NewTask,

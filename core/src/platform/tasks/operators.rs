@@ -1,6 +1,5 @@
 //! What operators may do with the queue: look, and try a dead letter once more.
 
-use super::rules::{attempts_max, replay_needs};
 use super::store::{self, TaskFilter};
 use super::{TaskClass, TaskError, TaskStatus, TaskView, enqueue_store};
 use crate::Deps;
@@ -46,7 +45,7 @@ pub async fn replay(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: TaskId) -> Result<T
     if old.status != TaskStatus::Dead {
         return Err(TaskError::NotReplayable("it is not dead-lettered"));
     }
-    let Some(permission) = replay_needs(old.kind) else {
+    let Some(permission) = old.kind.replay_needs() else {
         return Err(TaskError::NotReplayable("its run has already ended; start a new run"));
     };
     ctx.require(permission)?;
@@ -61,7 +60,7 @@ pub async fn replay(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: TaskId) -> Result<T
     if let Some(actor) = again.payload.get_mut("actor") {
         *actor = serde_json::json!(ctx.actor);
     }
-    let new = enqueue_store::insert(tx, deps.ids.mint(), &again, attempts_max(again.kind), Some(id)).await?;
+    let new = enqueue_store::insert(tx, deps.ids.mint(), &again, again.kind.attempts_max(), Some(id)).await?;
     let task = store::find(tx, unit, new).await?.ok_or(TaskError::NotFound)?;
     let entry = Entry {
         business_unit_id: Some(task.business_unit_id),

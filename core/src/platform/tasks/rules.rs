@@ -3,82 +3,10 @@
 use std::time::Duration;
 
 use super::{Backoff, FailedAttempt, LeasePhase, TaskClass, TaskKind};
-use crate::platform::access::Permission;
 
 /// How many attempts a kind has.
 pub fn attempts_max(kind: TaskKind) -> i32 {
-    match kind {
-        TaskKind::RunPlan => 3,
-        // Attempts before the apply has begun; a begun one is never repeated.
-        TaskKind::RunApply => 3,
-        TaskKind::InstanceProvision | TaskKind::InstanceDeprovision => 5,
-        TaskKind::InstanceUpgrade | TaskKind::InstanceVerify => 3,
-        TaskKind::RepositoryDiscover
-        | TaskKind::WorkspaceBranches
-        | TaskKind::WorkspaceImport
-        | TaskKind::GitCredentialTest
-        | TaskKind::AwsAccountTest
-        | TaskKind::AzureSubscriptionTest
-        | TaskKind::GcpProjectTest
-        | TaskKind::ClusterTest
-        | TaskKind::SlackTest
-        | TaskKind::InfracostTest
-        | TaskKind::PolicyCheck
-        | TaskKind::PolicyTest
-        | TaskKind::PolicyVerify
-        | TaskKind::ChannelTest
-        | TaskKind::IssuerKeys
-        | TaskKind::InstancePreview
-        | TaskKind::ReleaseScan
-        | TaskKind::StateIndex => 2,
-        TaskKind::RepositorySync | TaskKind::PullRequestSync | TaskKind::ChangelogSync => 3,
-        TaskKind::ScanDispatch | TaskKind::InventoryClassify | TaskKind::InventoryKeylessScan => 3,
-        // Clouds throttle listings.
-        TaskKind::InventoryScan => 5,
-        TaskKind::Notification
-        | TaskKind::ForgeReport
-        | TaskKind::ApprovalCarryOver
-        | TaskKind::DependencyCheck => 8,
-    }
-}
-
-/// What trying a dead letter of this kind once more needs: as much as the first time. `None`: nobody can. A run ends with
-/// its task; what repeats it is a new run.
-pub(super) fn replay_needs(kind: TaskKind) -> Option<Permission> {
-    match kind {
-        TaskKind::RunPlan | TaskKind::RunApply => None,
-        // The same for instances: what repeats it goes by where the instance stands, or comes by itself.
-        TaskKind::InstanceProvision
-        | TaskKind::InstanceUpgrade
-        | TaskKind::InstanceVerify
-        | TaskKind::InstancePreview
-        | TaskKind::InstanceDeprovision => None,
-        // A failed scan is closed; the next one starts on schedule or on request.
-        TaskKind::InventoryScan | TaskKind::InventoryKeylessScan => None,
-        TaskKind::WorkspaceBranches
-        | TaskKind::ScanDispatch
-        | TaskKind::InventoryClassify
-        | TaskKind::StateIndex
-        | TaskKind::Notification
-        | TaskKind::RepositorySync
-        | TaskKind::PullRequestSync
-        | TaskKind::ForgeReport
-        | TaskKind::ApprovalCarryOver
-        | TaskKind::DependencyCheck => Some(Permission::ReplayTasks),
-        TaskKind::RepositoryDiscover | TaskKind::WorkspaceImport => Some(Permission::AdministerWorkspaces),
-        TaskKind::GitCredentialTest => Some(Permission::AdministerGitCredentials),
-        TaskKind::AwsAccountTest
-        | TaskKind::AzureSubscriptionTest
-        | TaskKind::GcpProjectTest
-        | TaskKind::ClusterTest
-        | TaskKind::ReleaseScan => Some(Permission::AdministerCloudAccounts),
-        TaskKind::SlackTest | TaskKind::InfracostTest | TaskKind::ChannelTest | TaskKind::ChangelogSync => {
-            Some(Permission::AdministerIntegrations)
-        }
-        TaskKind::PolicyCheck => Some(Permission::AdministerGates),
-        TaskKind::PolicyTest | TaskKind::PolicyVerify => Some(Permission::PlanRuns),
-        TaskKind::IssuerKeys => Some(Permission::AdministerKeys),
-    }
+    kind.attempts_max()
 }
 
 /// The wait before the next attempt: exponential, capped, and spread over the upper half. Never less than half, because
