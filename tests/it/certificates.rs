@@ -1,9 +1,12 @@
-//! Authorities and certificates for servers of tests, made by `openssl`.
+//! RSA keys for fakes, and certificates for test servers. The certificates need `openssl`.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use getrandom::SysRng;
+use rsa::PrivateKey;
+use rsa::pkcs1::{DecodeRsaPrivateKey as _, EncodeRsaPrivateKey as _, LineEnding};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
@@ -23,19 +26,30 @@ pub fn openssl(directory: &Path, arguments: &[&str]) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// Writes an RSA key in PKCS #1 format, different from all that this process wrote before. Generating a key takes
-/// longer than most tests, so the keys are cached in the build directory.
+/// An RSA key that this process has not used before.
+pub fn rsa_key() -> PrivateKey {
+    PrivateKey::from_pkcs1_pem(&std::fs::read_to_string(next_key_file()).unwrap()).unwrap()
+}
+
+/// Writes an RSA key that this process has not used before, in PKCS #1 format.
 pub fn write_rsa_key(path: &Path) {
+    std::fs::copy(next_key_file(), path).unwrap();
+}
+
+/// Generating a key takes longer than most tests, so the keys are cached in the build directory.
+fn next_key_file() -> PathBuf {
     static NEXT: AtomicUsize = AtomicUsize::new(0);
     let cache = Path::new(env!("CARGO_TARGET_TMPDIR"));
     let cached = cache.join(format!("rsa-{}.pem", NEXT.fetch_add(1, Ordering::Relaxed)));
     if !cached.exists() {
-        let fresh = format!("rsa-{}.new", uuid::Uuid::new_v4());
+        let pem = PrivateKey::new(&mut SysRng, 2048).unwrap().to_pkcs1_pem(LineEnding::LF).unwrap();
         std::fs::create_dir_all(cache).unwrap();
-        openssl(cache, &["genrsa", "-traditional", "-out", &fresh, "2048"]);
-        std::fs::rename(cache.join(fresh), &cached).unwrap();
+        // A temporary file has mode 0600, which copies keep and servers require of a key.
+        let fresh = tempfile::NamedTempFile::new_in(cache).unwrap();
+        std::fs::write(fresh.path(), pem.as_bytes()).unwrap();
+        fresh.persist(&cached).unwrap();
     }
-    std::fs::copy(cached, path).unwrap();
+    cached
 }
 
 /// `NAME.key` and `NAME.pem` of an authority.

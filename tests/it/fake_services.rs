@@ -11,13 +11,14 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::{any, get, post};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use getrandom::SysRng;
 use http::{HeaderMap, StatusCode};
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
 use rsa::PrivateKey;
 use rsa::pkcs8::{EncodePrivateKey as _, LineEnding};
 use rsa::traits::PublicKeyParts as _;
 use serde_json::{Value, json};
+
+use crate::certificates::rsa_key;
 
 const TOKEN: &str = "eyJ-planted-access-token";
 
@@ -66,7 +67,7 @@ impl FakeServices {
             azure_secret: azure_secret.into(),
             bot_token: bot_token.into(),
             infracost_key: infracost_key.into(),
-            key: PrivateKey::new(&mut SysRng, 2048).unwrap(),
+            key: rsa_key(),
             knows_key: Mutex::new(true),
             google_scope: Mutex::new("https://www.googleapis.com/auth/cloud-platform.read-only"),
             mood: Mutex::new(Mood::Right),

@@ -9,7 +9,6 @@ use axum::extract::State;
 use axum::response::{IntoResponse as _, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use getrandom::SysRng;
 use http::{HeaderMap, StatusCode};
 use p256::ecdsa::signature::hazmat::PrehashSigner as _;
 use p256::ecdsa::{Signature, SigningKey};
@@ -18,6 +17,8 @@ use plumbline_kms::{KmsSigner, KmsTokenSigner};
 use rsa::pkcs8::EncodePublicKey as _;
 use rsa::{Pkcs1v15Sign, PrivateKey};
 use serde_json::{Value, json};
+
+use crate::certificates::rsa_key;
 
 pub const REGION: &str = "eu-central-1";
 pub const KEY: &str = "arn:aws:kms:eu-central-1:123456789012:key/0123";
@@ -64,7 +65,7 @@ impl FakeKms {
         // An error here means that a provider is installed already.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let key = SigningKey::from_slice(&[number; 32]).unwrap();
-        let rsa = (0..count).map(|_| PrivateKey::new(&mut SysRng, 2048).unwrap()).collect();
+        let rsa = (0..count).map(|_| rsa_key()).collect();
         let inner = Arc::new(Inner { key, rsa, canned: Mutex::default(), asked: Mutex::default() });
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/", listener.local_addr().unwrap());

@@ -1,17 +1,16 @@
 //! Who signs tokens of our own issuer: one suite that a key of ours and keys of a KMS pass alike. Signatures are checked by
 //! a library that is not ours.
 
-use getrandom::SysRng;
 use http::StatusCode;
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
 use plumbline_core::platform::ports::{SignerError, TokenSigner};
 use plumbline_core::targets::issuer_keys::{LocalTokenSigner, RsaPublicKey};
 use plumbline_kms::KmsTokenSigner;
-use rsa::PrivateKey;
 use rsa::pkcs8::EncodePrivateKey as _;
 use serde_json::{Value, json};
 
 use super::fake_kms::{FakeKms, REGION, credentials, moto_key};
+use crate::certificates::rsa_key;
 use crate::server_process::ServerProcess;
 
 /// An RSA key of 1,024 bits.
@@ -65,7 +64,7 @@ async fn conforms(signer: &dyn TokenSigner, again: &dyn TokenSigner, other: &dyn
 
 #[tokio::test]
 async fn a_key_of_our_own_conforms() {
-    let made = || PrivateKey::new(&mut SysRng, 2048).unwrap().to_pkcs8_der().unwrap();
+    let made = || rsa_key().to_pkcs8_der().unwrap();
     let (one, other) = (made(), made());
     let signer = |der: &[u8]| LocalTokenSigner::from_pkcs8(der).unwrap();
     let signers = (signer(one.as_bytes()), signer(one.as_bytes()), signer(other.as_bytes()));

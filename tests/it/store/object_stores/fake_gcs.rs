@@ -11,7 +11,6 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::{Bytes, BytesMut};
 use chrono::{NaiveDateTime, TimeDelta, Utc};
-use getrandom::SysRng;
 use http::{HeaderMap, Method, StatusCode, Uri};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::secrets::SecretText;
@@ -21,6 +20,7 @@ use serde_json::{Value, json};
 
 use super::BUCKET;
 use super::shelf::{Shelf, asked, served};
+use crate::certificates::rsa_key;
 
 /// Whom it stands in for: the host that signatures name.
 const HOST: &str = "storage.googleapis.com";
@@ -30,9 +30,8 @@ const SHA256: [u8; 19] = [
     0x30, 0x31, 0x30, 0x0d, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x02, 0x01, 0x05, 0x00,
     0x04, 0x20,
 ];
-/// Finding primes takes a while: one key for a process.
-static KEY: LazyLock<PrivateKey> = LazyLock::new(|| PrivateKey::new(&mut SysRng, 2048).unwrap());
-static STRANGER: LazyLock<PrivateKey> = LazyLock::new(|| PrivateKey::new(&mut SysRng, 2048).unwrap());
+static KEY: LazyLock<PrivateKey> = LazyLock::new(rsa_key);
+static STRANGER: LazyLock<PrivateKey> = LazyLock::new(rsa_key);
 
 /// The service.
 #[derive(Clone)]
