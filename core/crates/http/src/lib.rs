@@ -1,0 +1,32 @@
+//! HTTP client setup for the crates of this workspace. Internal: any release can change these items.
+//!
+//! Redirects, proxies and timeouts depend on how far a host is trusted, so each caller sets them.
+
+use reqwest::{Client, ClientBuilder, Response};
+
+/// Internal. Makes ring the default rustls provider, unless the process already has one. Only code that creates a TLS
+/// client or server without [`builder`] needs to call this.
+#[doc(hidden)]
+pub fn install_tls_provider() {
+    let _ = rustls::crypto::ring::default_provider().install_default();
+}
+
+/// Internal. A client builder with reqwest's defaults. Unlike reqwest's own, it does not panic for lack of a TLS provider.
+#[doc(hidden)]
+pub fn builder() -> ClientBuilder {
+    install_tls_provider();
+    Client::builder()
+}
+
+/// Internal. Reads a response body. `None` if it is longer than `bytes_max`.
+#[doc(hidden)]
+pub async fn read_body(response: &mut Response, bytes_max: usize) -> reqwest::Result<Option<Vec<u8>>> {
+    let mut bytes = Vec::new();
+    while let Some(chunk) = response.chunk().await? {
+        if bytes.len() + chunk.len() > bytes_max {
+            return Ok(None);
+        }
+        bytes.extend_from_slice(&chunk);
+    }
+    Ok(Some(bytes))
+}
