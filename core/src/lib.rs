@@ -14,7 +14,8 @@
     )
 )]
 
-pub mod formats;
+#[doc(inline)]
+pub use plumbline_formats as formats;
 
 pub mod platform;
 

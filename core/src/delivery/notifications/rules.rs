@@ -39,34 +39,32 @@ impl News<'_> {
     }
 }
 
-impl Channel {
-    /// What must be set for it to be used: everything of at least one group.
-    pub(super) fn needs(self) -> &'static [&'static [&'static Setting]] {
-        match self {
-            Self::Slack => {
-                const { &[&[&keys::SLACK_BOT_TOKEN, &keys::SLACK_CHANNEL_ID], &[&keys::SLACK_WEBHOOK_URL]] }
-            }
-            Self::Teams => const { &[&[&keys::TEAMS_WEBHOOK_URL]] },
-            Self::Smtp => const { &[&[&keys::SMTP_HOST, &keys::SMTP_FROM, &keys::SMTP_TO]] },
-            Self::Webhook => const { &[&[&keys::NOTIFICATION_WEBHOOK_URL]] },
+/// The groups of settings that configure a channel. Every setting of one group must be set.
+pub(super) fn needs(channel: Channel) -> &'static [&'static [&'static Setting]] {
+    match channel {
+        Channel::Slack => {
+            const { &[&[&keys::SLACK_BOT_TOKEN, &keys::SLACK_CHANNEL_ID], &[&keys::SLACK_WEBHOOK_URL]] }
         }
+        Channel::Teams => const { &[&[&keys::TEAMS_WEBHOOK_URL]] },
+        Channel::Smtp => const { &[&[&keys::SMTP_HOST, &keys::SMTP_FROM, &keys::SMTP_TO]] },
+        Channel::Webhook => const { &[&[&keys::NOTIFICATION_WEBHOOK_URL]] },
     }
+}
 
-    /// Which events it is told of.
-    pub(super) fn events(self) -> &'static Setting {
-        match self {
-            Self::Slack => &keys::SLACK_EVENTS,
-            Self::Teams => &keys::TEAMS_EVENTS,
-            Self::Smtp => &keys::SMTP_EVENTS,
-            Self::Webhook => &keys::NOTIFICATION_EVENTS,
-        }
+/// The setting that lists the events of a channel.
+pub(super) fn events(channel: Channel) -> &'static Setting {
+    match channel {
+        Channel::Slack => &keys::SLACK_EVENTS,
+        Channel::Teams => &keys::TEAMS_EVENTS,
+        Channel::Smtp => &keys::SMTP_EVENTS,
+        Channel::Webhook => &keys::NOTIFICATION_EVENTS,
     }
 }
 
 /// Every setting that says whether a channel is told.
 pub(super) fn asked_settings() -> Vec<&'static Setting> {
-    let needs = Channel::ALL.iter().flat_map(|channel| channel.needs().iter().copied().flatten().copied());
-    needs.chain(Channel::ALL.iter().map(|channel| channel.events())).collect()
+    let required = Channel::ALL.iter().flat_map(|channel| needs(*channel).iter().copied().flatten().copied());
+    required.chain(Channel::ALL.iter().copied().map(events)).collect()
 }
 
 /// Whether an event is one of a setting's words.

@@ -82,8 +82,8 @@ async fn enqueue(
 async fn subscribed(tx: &Tx<'_>, unit: BusinessUnitId, event: Event) -> Result<Vec<Channel>, DbError> {
     let set = config::service::shown_of_unit(tx, unit, &rules::asked_settings()).await?;
     let wants = |channel: &Channel| {
-        let is_set_up = channel.needs().iter().any(|all| all.iter().all(|setting| set.has(setting)));
-        is_set_up && set.text(channel.events()).is_some_and(|events| rules::is_wanted(&events, event))
+        let is_set_up = rules::needs(*channel).iter().any(|all| all.iter().all(|setting| set.has(setting)));
+        is_set_up && set.text(rules::events(*channel)).is_some_and(|events| rules::is_wanted(&events, event))
     };
     Ok(Channel::ALL.iter().copied().filter(wants).collect())
 }

@@ -5,7 +5,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::messages::{Message, mail, slack, teams, webhook};
-use super::{Channel, Encryption, Errand, encryption_at, store};
+use super::{Channel, Encryption, Errand, encryption_at, rules, store};
 use crate::Deps;
 use crate::platform::config::{self, Setting, Values, registry as keys};
 use crate::platform::secrets::{SealError, SecretText};
@@ -85,7 +85,8 @@ pub async fn open(deps: &Deps, task: &ClaimedTask) -> Result<Result<Delivery, St
         .map_err(|_| FailedAttempt::Permanent("the notification task has an invalid payload".into()))?;
     let said = say(deps, task, &errand).await?;
     let channel = errand.integration;
-    let mut settings: Vec<&'static Setting> = channel.needs().iter().copied().flatten().copied().collect();
+    let mut settings: Vec<&'static Setting> =
+        rules::needs(channel).iter().copied().flatten().copied().collect();
     settings.extend(match channel {
         Channel::Slack | Channel::Teams => &[][..],
         Channel::Smtp => {
@@ -148,7 +149,7 @@ impl From<SealError> for Unset {
 
 fn missing(channel: Channel) -> String {
     let group = |all: &&[&Setting]| all.iter().map(|setting| setting.name).collect::<Vec<_>>().join(", ");
-    let groups: Vec<String> = channel.needs().iter().map(group).collect();
+    let groups: Vec<String> = rules::needs(channel).iter().map(group).collect();
     format!("the channel is not configured; set {}", groups.join(", or "))
 }
 

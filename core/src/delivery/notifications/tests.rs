@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::messages::{Message, mail, slack, teams, webhook};
 use super::redaction::redact;
-use super::rules::{excerpt, is_wanted, leaf_path};
+use super::rules::{events, excerpt, is_wanted, leaf_path, needs};
 use super::{
     Channel, DriftFacts, Encryption, Event, News, Notice, PlannedCounts, RunFacts, WorkspaceFacts,
     encryption_at, wait_after,
@@ -73,7 +73,7 @@ fn a_channel_is_told_the_events_that_it_names_whole() {
         let integration =
             crate::platform::config::INTEGRATIONS.iter().find(|one| one.name == channel.as_str());
         let fields = integration.expect("a channel is an integration").fields;
-        let settings = channel.needs().iter().copied().flatten().copied().chain([channel.events()]);
+        let settings = needs(*channel).iter().copied().flatten().copied().chain([events(*channel)]);
         for setting in settings {
             assert!(fields.iter().any(|(_, field)| field.name == setting.name), "{}", setting.name);
         }

@@ -4,6 +4,7 @@ mod model;
 #[cfg(feature = "store")]
 mod open;
 
-pub use model::{StateAccess, StateBackend, StatePlace, StoreAccount};
+pub use crate::formats::workspaces::StateBackend;
+pub use model::{StateAccess, StatePlace, StoreAccount};
 #[cfg(feature = "store")]
 pub use open::OpenStores;

@@ -10,8 +10,6 @@ use crate::delivery::approval_rules::Window;
 use crate::formats::catalog::{ChartTarget, Module, VolumePolicy};
 use crate::formats::ids::{InstanceId, UserId};
 use crate::formats::text::words;
-use crate::targets::state_stores::StateBackend;
-use crate::targets::workspaces::{NewWorkspace, StateWrites, Tool, WorkspaceKind};
 
 /// The catalog as people write it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -122,34 +120,6 @@ fn namespace() -> String {
 
 fn timeout() -> String {
     "10m".into()
-}
-
-impl Module {
-    /// The workspace of one instance; nothing is checked yet.
-    pub fn workspace(&self, name: &str) -> NewWorkspace {
-        NewWorkspace {
-            name: name.to_owned(),
-            environment: self.environment.clone(),
-            repo_url: self.repo.clone(),
-            kind: WorkspaceKind::Terraform,
-            aws_account_id: self.aws_account_id.clone(),
-            region: self.region.clone(),
-            repo_ref: format!("refs/tags/{}", self.version),
-            tf_working_dir: self.path.clone(),
-            var_files: Vec::new(),
-            terraform_workspace: None,
-            tool: Tool::Terraform,
-            tool_version: None,
-            tags: BTreeMap::new(),
-            state_writes: StateWrites::RunsOnly,
-            state_backend: StateBackend::default(),
-            webhook_enabled: false,
-            state_aws_account_id: None,
-            azure_subscription_id: self.azure_subscription_id.clone(),
-            gcp_project_id: self.gcp_project_id.clone(),
-            cluster_id: None,
-        }
-    }
 }
 
 /// A size in which a service is offered.

@@ -45,13 +45,13 @@ pub use crate::formats::fields::InvalidField;
 pub use crate::formats::repositories::{
     LocalRepos, RepoUrl, Transport, check_branch, check_working_dir, may_reach,
 };
-pub use crate::formats::workspaces::{WorkspaceKind, check_environment};
+pub use crate::formats::workspaces::{NewWorkspace, StateWrites, Tool, WorkspaceKind, check_environment};
 #[cfg(feature = "store")]
 pub use error::WorkspaceError;
 pub(crate) use inputs::{check_terraform_workspace, check_var_files};
 pub(crate) use model::present;
 pub use model::{
-    Blocked, DriftStatus, Locked, NewWorkspace, PathStatus, StateWrites, Tool, Workspace, WorkspaceChange,
-    WorkspaceFilter, WorkspaceOrder, WorkspaceSearch,
+    Blocked, DriftStatus, Locked, PathStatus, Workspace, WorkspaceChange, WorkspaceFilter, WorkspaceOrder,
+    WorkspaceSearch,
 };
 pub use rules::{Links, Settings, TagFilter, check_version};

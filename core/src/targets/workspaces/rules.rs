@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::model::{NewWorkspace, StateWrites, Tool};
 use super::{
-    InvalidField, LocalRepos, RepoUrl, WorkspaceKind, check_branch, check_environment, check_working_dir,
-    inputs,
+    InvalidField, LocalRepos, NewWorkspace, RepoUrl, StateWrites, Tool, WorkspaceKind, check_branch,
+    check_environment, check_working_dir, inputs,
 };
 use crate::formats::ids::ClusterId;
 use crate::targets::state_stores::StateBackend;

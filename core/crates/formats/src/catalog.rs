@@ -1,0 +1,119 @@
+//! The Terraform module or Helm chart that a catalog service installs.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use crate::workspaces::{NewWorkspace, StateBackend, StateWrites, Tool, WorkspaceKind};
+
+/// Terraform root module of a service. It runs with the credentials and gates of the business unit that operates the catalog.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Module {
+    /// Git repository URL.
+    pub repo: String,
+    /// Module directory in the repository.
+    #[serde(default = "root")]
+    pub path: String,
+    /// Git tag.
+    pub version: String,
+    /// Environment name that approval rules and policies see.
+    #[serde(default = "environment")]
+    pub environment: String,
+    /// AWS account for new instances.
+    #[serde(default = "global")]
+    pub aws_account_id: String,
+    /// Region for new instances.
+    #[serde(default = "global")]
+    pub region: String,
+    /// Azure subscription for new instances.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub azure_subscription_id: Option<String>,
+    /// GCP project for new instances.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub gcp_project_id: Option<String>,
+    /// Terraform variables that apply to all sizes.
+    #[serde(default, skip_serializing_if = "Map::is_empty")]
+    #[schema(value_type = Object)]
+    pub values: Map<String, Value>,
+    /// Name of the non-sensitive output that contains the instance's endpoint.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub endpoint_output: Option<String>,
+    /// Outputs that contain connection details. Users who order the service cannot see other outputs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub outputs: Vec<String>,
+}
+
+impl Module {
+    /// The workspace of one instance; nothing is checked yet.
+    pub fn workspace(&self, name: &str) -> NewWorkspace {
+        NewWorkspace {
+            name: name.to_owned(),
+            environment: self.environment.clone(),
+            repo_url: self.repo.clone(),
+            kind: WorkspaceKind::Terraform,
+            aws_account_id: self.aws_account_id.clone(),
+            region: self.region.clone(),
+            repo_ref: format!("refs/tags/{}", self.version),
+            tf_working_dir: self.path.clone(),
+            var_files: Vec::new(),
+            terraform_workspace: None,
+            tool: Tool::Terraform,
+            tool_version: None,
+            tags: BTreeMap::new(),
+            state_writes: StateWrites::RunsOnly,
+            state_backend: StateBackend::default(),
+            webhook_enabled: false,
+            state_aws_account_id: None,
+            azure_subscription_id: self.azure_subscription_id.clone(),
+            gcp_project_id: self.gcp_project_id.clone(),
+            cluster_id: None,
+        }
+    }
+}
+
+fn root() -> String {
+    ".".into()
+}
+
+fn environment() -> String {
+    "services".into()
+}
+
+fn global() -> String {
+    "global".into()
+}
+
+/// What happens to an instance's PersistentVolumeClaims when the instance is deleted or expires.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum VolumePolicy {
+    /// The claims stay in the cluster and are reported.
+    #[default]
+    Retain,
+    /// The claims are deleted.
+    Delete,
+}
+
+/// A chart with its values.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ChartTarget {
+    /// The chart's name, or its address.
+    pub chart: String,
+    /// Its repository.
+    pub repo: Option<String>,
+    /// Its version.
+    pub version: String,
+    /// How long the installation may take.
+    pub timeout_seconds: u64,
+    /// Values, those of the size over those of the chart.
+    pub values: Map<String, Value>,
+}
+
+impl ChartTarget {
+    /// Where it is fetched from.
+    pub fn address(&self) -> &str {
+        self.repo.as_ref().unwrap_or(&self.chart)
+    }
+}

@@ -1,0 +1,105 @@
+//! What files say about other files. Each blob is parsed once, however many paths or trees have it.
+
+use std::collections::{BTreeMap, HashMap};
+
+use serde::Deserialize;
+
+use super::sources::local_sources;
+use super::tree::{Entry, escape};
+use crate::releases::HelmBlock;
+use crate::text_files;
+use crate::yaml::{self, Dialect};
+
+/// Largest file that is read from a repository, in bytes.
+pub const FILE_BYTES_MAX: u64 = 4 << 20;
+const LFS_POINTER_START: &[u8] = b"version https://git-lfs.";
+
+/// A file or symlink whose content a [`super::Resolver`] needs.
+#[derive(Clone, Copy, Debug)]
+pub struct Request<'a> {
+    /// The entry to read.
+    pub entry: &'a Entry,
+    pub(super) format: Format,
+}
+
+/// Parsed files by blob ID.
+#[derive(Debug, Default)]
+pub struct Contents(BTreeMap<Format, HashMap<String, Parsed>>);
+
+/// How a blob is parsed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Format {
+    Symlink,
+    Hcl,
+    Json,
+    /// `Chart.yaml` or `requirements.yaml`.
+    Chart,
+    /// `plumbline.yaml`.
+    Settings,
+    /// `.terraform-version` or `.opentofu-version`.
+    Version,
+}
+
+#[derive(Debug)]
+pub(super) enum Parsed {
+    /// A symlink's target, local module sources or local chart dependencies.
+    Paths(Vec<String>),
+    Release(Box<HelmBlock>),
+    /// The file specifies a tool version.
+    Version,
+    Nothing,
+    Unreadable,
+}
+
+#[derive(Deserialize)]
+struct Settings {
+    helm: Option<Box<HelmBlock>>,
+}
+
+#[derive(Deserialize)]
+struct Chart {
+    dependencies: Option<Vec<Dependency>>,
+}
+
+#[derive(Deserialize)]
+struct Dependency {
+    repository: Option<String>,
+}
+
+impl Contents {
+    /// Supplies a file's content or a symlink's target; `None` for a file larger than [`FILE_BYTES_MAX`].
+    pub fn insert(&mut self, request: &Request<'_>, bytes: Option<&[u8]>) {
+        let parsed = bytes.and_then(|bytes| parse(request.format, bytes)).unwrap_or(Parsed::Unreadable);
+        self.0.entry(request.format).or_default().insert(request.entry.id.clone(), parsed);
+    }
+
+    pub(super) fn find(&self, entry: &Entry, format: Format) -> Option<&Parsed> {
+        self.0.get(&format)?.get(&entry.id)
+    }
+}
+
+fn parse(format: Format, bytes: &[u8]) -> Option<Parsed> {
+    if bytes.starts_with(LFS_POINTER_START) {
+        return None;
+    }
+    let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
+    Some(match format {
+        Format::Symlink => Parsed::Paths(vec![escape(bytes)]),
+        Format::Hcl | Format::Json => Parsed::Paths(local_sources(text, format == Format::Json)?),
+        Format::Chart => {
+            let chart: Chart = yaml::from_slice(bytes, Dialect::Helm).ok()?;
+            let local = |one: Dependency| one.repository?.strip_prefix("file://").map(str::to_owned);
+            Parsed::Paths(chart.dependencies.into_iter().flatten().filter_map(local).collect())
+        }
+        Format::Settings => {
+            let settings: Settings = yaml::from_slice(bytes, Dialect::Strict).ok()?;
+            settings.helm.map_or(Parsed::Nothing, Parsed::Release)
+        }
+        Format::Version => {
+            let text = text_files::decode(text).ok()?;
+            let has_version =
+                text.lines().map(str::trim).any(|line| !line.is_empty() && !line.starts_with('#'));
+            if has_version { Parsed::Version } else { Parsed::Nothing }
+        }
+    })
+}

@@ -1,0 +1,273 @@
+//! The direct inputs of one workspace, module, chart, symlink or glob, and its references to others.
+//!
+//! Paths are relative to the repository root, which is the empty string. A `directory` has no symlink in its path.
+
+use std::cell::LazyCell;
+use std::ops::Range;
+
+use super::contents::{Contents, Format, Parsed, Request};
+use super::tree::{Tree, join, join_lexically, parent, relative};
+use super::{InputSpec, globs};
+use crate::configurations::is_configuration_file;
+use crate::releases::ChartSource;
+use crate::workspaces::WorkspaceKind;
+
+/// Symlinks that Linux follows in one path.
+const SYMLINKS_MAX: usize = 40;
+const SETTINGS_FILES: [&str; 4] =
+    ["plumbline.yaml", "plumbline.yml", "terraducktel.yaml", "terraducktel.yml"];
+const VERSION_FILES: [&str; 2] = [".terraform-version", ".opentofu-version"];
+const CHART_FILES: [&str; 2] = ["Chart.yaml", "requirements.yaml"];
+
+/// Something that has inputs.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Node {
+    /// The position of its spec.
+    Workspace(usize),
+    Module(String),
+    Chart(String),
+    /// A file, or a directory with everything below it.
+    Path(String),
+    Glob(String),
+}
+
+/// The result of examining one node. It is incomplete while `requests` is not empty.
+pub(super) struct References<'a, 'c> {
+    /// Positions in the tree.
+    pub ranges: Vec<Range<usize>>,
+    pub nodes: Vec<Node>,
+    pub requests: Vec<Request<'a>>,
+    /// Whether the node is a workspace without a working directory.
+    pub is_missing: bool,
+    tree: &'a Tree,
+    contents: &'c Contents,
+}
+
+enum Location {
+    Directory(String),
+    File(usize),
+    /// Missing, outside the repository, or behind a loop of symlinks.
+    Nowhere,
+}
+
+impl<'a, 'c> References<'a, 'c> {
+    pub(super) fn of(node: &Node, specs: &[InputSpec], tree: &'a Tree, contents: &'c Contents) -> Self {
+        let mut found = Self {
+            ranges: Vec::new(),
+            nodes: Vec::new(),
+            requests: Vec::new(),
+            is_missing: false,
+            tree,
+            contents,
+        };
+        match node {
+            Node::Workspace(at) => found.add_workspace(&specs[*at]),
+            Node::Glob(glob) => found.add_glob(glob),
+            Node::Path(path) => drop(found.add_path(path)),
+            Node::Module(path) => {
+                if let Some(directory) = found.add_path(path) {
+                    found.add_module_calls(&directory);
+                }
+            }
+            Node::Chart(path) => {
+                if let Some(directory) = found.add_path(path) {
+                    found.add_chart_dependencies(&directory);
+                }
+            }
+        }
+        found
+    }
+
+    fn add_workspace(&mut self, spec: &InputSpec) {
+        let Location::Directory(directory) = self.locate("", &spec.working_dir) else {
+            self.is_missing = true;
+            return;
+        };
+        let own = if spec.working_dir == "." { "" } else { spec.working_dir.as_str() };
+        let nested = spec.nested.iter().filter_map(|nested| relative(own, nested));
+        let mut gaps: Vec<_> = nested.map(|nested| self.tree.below(&join(&directory, nested))).collect();
+        gaps.sort_by_key(|gap| gap.start);
+        let Range { mut start, end } = self.tree.below(&directory);
+        for gap in gaps {
+            self.add_range(start..gap.start);
+            start = start.max(gap.end);
+        }
+        self.add_range(start..end);
+
+        for file in &spec.var_files {
+            self.locate(&directory, file);
+        }
+        self.nodes
+            .extend(spec.trigger_paths.iter().filter_map(|glob| join_lexically("", glob)).map(Node::Glob));
+        match spec.kind {
+            WorkspaceKind::Terraform => {
+                self.add_module_calls(&directory);
+                for name in VERSION_FILES {
+                    self.add_version_file(&directory, name);
+                }
+            }
+            WorkspaceKind::Helm => self.add_release(&directory, &spec.working_dir),
+        }
+    }
+
+    /// Reads both `x.tf` and `x.tofu`, and files that an override replaces, so the result holds for either tool.
+    fn add_module_calls(&mut self, directory: &str) {
+        let tree = self.tree;
+        let names =
+            tree.entries[tree.below(directory)].iter().filter_map(|entry| relative(directory, &entry.path));
+        for name in names.filter(|name| !name.contains('/') && is_configuration_file(name)) {
+            let format = if name.ends_with(".json") { Format::Json } else { Format::Hcl };
+            if let Some(Parsed::Paths(sources)) = self.read(directory, name, format) {
+                let modules = sources.iter().filter_map(|source| join_lexically(directory, source));
+                self.nodes.extend(modules.map(Node::Module));
+            }
+        }
+    }
+
+    /// The executor uses the nearest file that specifies a version.
+    fn add_version_file(&mut self, mut directory: &str, name: &str) {
+        while !matches!(self.read(directory, name, Format::Version), Some(Parsed::Version))
+            && !directory.is_empty()
+        {
+            directory = parent(directory);
+        }
+    }
+
+    fn add_release(&mut self, directory: &str, working_dir: &str) {
+        for name in SETTINGS_FILES {
+            let Some(Parsed::Release(block)) = self.read(directory, name, Format::Settings) else { continue };
+            let Ok(settings) = block.as_ref().clone().check(working_dir, None) else {
+                self.add_everything();
+                continue;
+            };
+            self.nodes.extend(settings.values.into_iter().map(Node::Path));
+            if let ChartSource::Directory(chart) = settings.chart {
+                self.nodes.push(Node::Chart(chart));
+            }
+        }
+    }
+
+    fn add_chart_dependencies(&mut self, directory: &str) {
+        for name in CHART_FILES {
+            if let Some(Parsed::Paths(paths)) = self.read(directory, name, Format::Chart) {
+                self.nodes
+                    .extend(paths.iter().filter_map(|path| join_lexically(directory, path)).map(Node::Chart));
+            }
+        }
+    }
+
+    fn add_glob(&mut self, glob: &str) {
+        let (path, pattern) = globs::split(glob);
+        if pattern.is_empty() {
+            self.add_path(path);
+            return;
+        }
+        let Location::Directory(directory) = self.locate("", path) else { return };
+        let Some(matcher) = globs::matcher(pattern) else {
+            self.add_everything();
+            return;
+        };
+        let parents = LazyCell::new(|| globs::directory_matcher(pattern));
+        let tree = self.tree;
+        for at in tree.below(&directory) {
+            let entry = &tree.entries[at];
+            let name = relative(&directory, &entry.path).unwrap_or_default();
+            // Matches inside a submodule or a linked directory have no entries under this name, so all of it counts.
+            let may_hide_matches = (entry.is_submodule() || entry.is_symlink())
+                && (*parents).as_ref().is_none_or(|parents| parents.is_match(name))
+                && self.is_directory(&entry.path);
+            if may_hide_matches || matcher.is_match(name) {
+                self.add_range(at..at + 1);
+            }
+        }
+    }
+
+    /// Adds a file or a whole directory. Returns the real path of a directory.
+    fn add_path(&mut self, path: &str) -> Option<String> {
+        let Location::Directory(directory) = self.locate("", path) else { return None };
+        self.add_range(self.tree.below(&directory));
+        Some(directory)
+    }
+
+    /// Adds entries and the targets of the symlinks among them.
+    fn add_range(&mut self, range: Range<usize>) {
+        if range.is_empty() {
+            return;
+        }
+        let symlinks = self.tree.entries[range.clone()].iter().filter(|entry| entry.is_symlink());
+        self.nodes.extend(symlinks.map(|entry| Node::Path(entry.path.clone())));
+        self.ranges.push(range);
+    }
+
+    fn add_everything(&mut self) {
+        self.ranges.push(0..self.tree.entries.len());
+    }
+
+    /// Adds nothing.
+    fn is_directory(&mut self, path: &str) -> bool {
+        let count = self.ranges.len();
+        let location = self.locate("", path);
+        self.ranges.truncate(count);
+        matches!(location, Location::Directory(_))
+    }
+
+    /// Follows a path as the operating system would, and adds every file, symlink and submodule on the way.
+    fn locate(&mut self, directory: &str, path: &str) -> Location {
+        let mut current = directory.to_owned();
+        let mut rest: Vec<&str> = path.rsplit('/').collect();
+        let (mut symlinks, mut submodule) = (0, None);
+        while let Some(name) = rest.pop() {
+            match name {
+                "" | "." => continue,
+                ".." if current.is_empty() => return Location::Nowhere,
+                ".." => current = parent(&current).to_owned(),
+                _ => current = join(&current, name),
+            }
+            let Some(at) = self.tree.find(&current) else { continue };
+            let entry = &self.tree.entries[at];
+            self.ranges.push(at..at + 1);
+            if entry.is_submodule() {
+                submodule = Some(join(&current, ""));
+                continue;
+            }
+            if !entry.is_symlink() {
+                return Location::File(at);
+            }
+            symlinks += 1;
+            let Some(Parsed::Paths(targets)) = self.parsed(at, Format::Symlink) else {
+                return Location::Nowhere;
+            };
+            let target =
+                targets.first().filter(|target| symlinks <= SYMLINKS_MAX && !target.starts_with('/'));
+            let Some(target) = target else { return Location::Nowhere };
+            rest.extend(target.rsplit('/'));
+            current = parent(&current).to_owned();
+        }
+        // The content of a submodule is unknown, so any directory in it is assumed to exist.
+        let is_in_submodule = submodule.is_some_and(|prefix| join(&current, "").starts_with(&prefix));
+        let exists = is_in_submodule || !self.tree.below(&current).is_empty();
+        if exists { Location::Directory(current) } else { Location::Nowhere }
+    }
+
+    /// Adds a file and returns what it says. `None` if it does not exist or has not been supplied yet.
+    fn read(&mut self, directory: &str, name: &str, format: Format) -> Option<&'c Parsed> {
+        let Location::File(at) = self.locate(directory, name) else { return None };
+        self.parsed(at, format)
+    }
+
+    fn parsed(&mut self, at: usize, format: Format) -> Option<&'c Parsed> {
+        let (tree, contents) = (self.tree, self.contents);
+        let entry = &tree.entries[at];
+        if !entry.has_utf8_path() {
+            self.add_everything();
+            return None;
+        }
+        let parsed = contents.find(entry, format);
+        match parsed {
+            None => self.requests.push(Request { entry, format }),
+            Some(Parsed::Unreadable) => self.add_everything(),
+            Some(_) => {}
+        }
+        parsed
+    }
+}

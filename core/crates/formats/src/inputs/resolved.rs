@@ -1,0 +1,73 @@
+//! The inputs of workspaces in one tree: their fingerprints, and whether they contain changed paths.
+
+use std::collections::HashMap;
+use std::ops::Range;
+
+use super::Tree;
+use crate::digest::{Sha256Digest, Sha256Hasher};
+
+/// Positions in a tree.
+type Ranges = Vec<Range<usize>>;
+
+/// The inputs of each workspace, in the order of the specs.
+pub struct Inputs<'a> {
+    tree: &'a Tree,
+    /// Sorted and disjoint; `None` where the working directory does not exist.
+    workspaces: Vec<Option<Ranges>>,
+}
+
+impl<'a> Inputs<'a> {
+    pub(super) fn new(tree: &'a Tree, workspaces: Vec<Option<Ranges>>) -> Self {
+        Self { tree, workspaces: workspaces.into_iter().map(|ranges| ranges.map(merge)).collect() }
+    }
+
+    /// Whether the working directory of the spec at this position exists.
+    pub fn has_working_dir(&self, at: usize) -> bool {
+        matches!(self.workspaces.get(at), Some(Some(_)))
+    }
+
+    /// The hash of path, mode and object ID of all inputs; `None` where the working directory does not exist.
+    pub fn fingerprints(&self) -> Vec<Option<Sha256Digest>> {
+        // One broken shared module makes the whole repository the input of many workspaces.
+        let mut known = HashMap::new();
+        let workspaces = self.workspaces.iter().map(Option::as_ref);
+        workspaces
+            .map(|ranges| ranges.map(|ranges| *known.entry(ranges).or_insert_with(|| self.hash(ranges))))
+            .collect()
+    }
+
+    /// For each workspace, whether one of `paths` exists in this tree and is an input.
+    pub fn contain_any(&self, paths: &[String]) -> Vec<bool> {
+        let mut positions: Vec<usize> = paths.iter().filter_map(|path| self.tree.find(path)).collect();
+        positions.sort_unstable();
+        let has_any = |range: &Range<usize>| {
+            let first = positions.partition_point(|at| *at < range.start);
+            positions.get(first).is_some_and(|at| *at < range.end)
+        };
+        self.workspaces.iter().map(|ranges| ranges.iter().flatten().any(has_any)).collect()
+    }
+
+    /// Fingerprints are stored: a change of this encoding starts a run in every workspace.
+    fn hash(&self, ranges: &[Range<usize>]) -> Sha256Digest {
+        let mut hasher = Sha256Hasher::default();
+        for entry in ranges.iter().flat_map(|range| &self.tree.entries[range.clone()]) {
+            hasher.update(&(entry.path.len() as u64).to_be_bytes());
+            hasher.update(entry.path.as_bytes());
+            hasher.update(&entry.mode.to_be_bytes());
+            hasher.update(entry.id.as_bytes());
+        }
+        hasher.finish()
+    }
+}
+
+fn merge(mut ranges: Ranges) -> Ranges {
+    ranges.sort_unstable_by_key(|range| range.start);
+    ranges.dedup_by(|next, kept| {
+        let is_joined = next.start <= kept.end;
+        if is_joined {
+            kept.end = kept.end.max(next.end);
+        }
+        is_joined
+    });
+    ranges
+}

@@ -1,0 +1,33 @@
+//! Identifiers, file formats and the executor protocol. Pure: no database, clock or I/O.
+//!
+//! `plumbline-core` re-exports this crate as `formats`. Items marked `#[doc(hidden)]` are internal: they are public only
+//! for the other crates of the workspace, and can change in any release.
+
+pub mod assets;
+pub mod aws;
+pub mod catalog;
+pub mod configurations;
+pub mod costs;
+pub mod digest;
+pub mod fields;
+pub mod forges;
+pub mod gates;
+pub mod git_secrets;
+pub mod ids;
+pub mod inputs;
+pub mod links;
+pub mod notifications;
+pub mod plans;
+pub mod protocol;
+pub mod releases;
+pub mod repositories;
+pub mod runs;
+pub mod scans;
+pub mod shapes;
+pub mod text;
+pub mod text_files;
+pub mod workspaces;
+pub mod yaml;
+
+#[cfg(feature = "store")]
+pub mod public_key;

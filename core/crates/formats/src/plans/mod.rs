@@ -1,0 +1,42 @@
+//! Terraform's plans, read: their counts, what is dangerous in them, and the views that people page through.
+//!
+//! All of it is pure. Invariants: what cannot be read is refused by what it is and never counted as nothing; a sensitive
+//! value is taken out before any view is made; what is unknown weighs as much as the worst.
+
+mod actions;
+mod book;
+mod changes;
+mod decode;
+mod diff;
+mod drift;
+mod effect;
+mod format;
+mod graph;
+mod redaction;
+mod risk;
+mod summary;
+mod views;
+
+#[cfg(test)]
+mod tests;
+
+pub use actions::PlanAction;
+pub use book::{BookUnreadable, INDEX_BYTES_MAX, PageRange, PlanBook, PlanIndex, RiskCount};
+pub use changes::{AttributeChange, ChangeKind, PlanChange};
+pub use decode::PlanUnreadable;
+pub(crate) use decode::decode;
+pub use drift::{DriftType, PlanDrift, ResourceDrift, find_drift};
+pub use effect::EffectBuilder;
+pub use graph::{EdgeKind, GraphEdge, GraphNode, PlanGraph};
+#[doc(hidden)]
+pub use redaction::MASK;
+pub use redaction::{Known, Scrub, SensitiveValues};
+pub(crate) use redaction::{MASK_CHANGED, is_secret_name};
+pub use risk::{PlanRisk, RiskClass};
+pub use summary::{PlanSummary, summarise};
+pub use views::{ReadPlan, read_plan};
+
+/// The `action_reason` of an object of a Helm release that changes only in values that its chart generates on every render.
+pub(crate) const REASON_GENERATED: &str = "generated_on_every_render";
+/// The same for an object whose manifest changes although its chart and values do not.
+pub(crate) const REASON_RENDERED_DIFFERENTLY: &str = "rendered_differently";

@@ -1,0 +1,132 @@
+//! How dangerous a change is: what approval rules ask for, and the order in which people see changes.
+//!
+//! When in doubt, a change is in the heavier class.
+
+mod access;
+mod documents;
+mod firewalls;
+mod stateful;
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::PlanAction;
+use crate::text::words;
+
+words! {
+    /// Risk class of a change, listed from lowest to highest.
+    RiskClass {
+        /// Nothing changes.
+        NoOp => "no_op",
+        /// Only tags or labels change.
+        TagOnly => "tag_only",
+        /// Something is created, imported or gets another address; nothing that exists changes.
+        Additive => "additive",
+        /// Something that exists changes, an output does, or Terraform forgets something.
+        InPlace => "in_place",
+        /// Something is destroyed and created again.
+        Replace => "replace",
+        /// Something is destroyed.
+        Destroy => "destroy",
+        /// Somebody may do more than before, or may do something for the first time.
+        IamWidening => "iam_widening",
+        /// Something that holds data, messages or keys is destroyed, also where it is created again.
+        StatefulDestroy => "stateful_destroy",
+    }
+}
+
+impl RiskClass {
+    /// All classes, heaviest first: the order of changes in a view.
+    pub const ALL: [Self; 8] = [
+        Self::StatefulDestroy,
+        Self::IamWidening,
+        Self::Destroy,
+        Self::Replace,
+        Self::InPlace,
+        Self::Additive,
+        Self::TagOnly,
+        Self::NoOp,
+    ];
+}
+
+/// Risk classification of a plan.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct PlanRisk {
+    /// Highest risk class in the plan.
+    pub highest: RiskClass,
+    /// All risk classes in the plan, highest first.
+    pub classes: Vec<RiskClass>,
+}
+
+impl PlanRisk {
+    /// The classes of a plan with these changes.
+    pub fn of(classes: impl IntoIterator<Item = RiskClass>) -> Self {
+        let found: BTreeSet<RiskClass> = classes.into_iter().collect();
+        let highest = found.last().copied().unwrap_or(RiskClass::NoOp);
+        Self { highest, classes: if found.is_empty() { vec![highest] } else { heaviest_first(&found) } }
+    }
+
+    /// The risk of a plan that cannot be read, or only in part: every class, so that every rule asks for its approval.
+    pub fn unknown() -> Self {
+        Self { highest: RiskClass::StatefulDestroy, classes: unknown() }
+    }
+}
+
+fn heaviest_first(classes: &BTreeSet<RiskClass>) -> Vec<RiskClass> {
+    classes.iter().rev().copied().collect()
+}
+
+/// The classes of a change that we do not understand.
+pub(super) fn unknown() -> Vec<RiskClass> {
+    RiskClass::ALL.into_iter().filter(|class| *class != RiskClass::NoOp).collect()
+}
+
+/// What is known of a resource's change when it is judged.
+pub(super) struct Facts<'a> {
+    pub(super) resource_type: &'a str,
+    pub(super) action: PlanAction,
+    /// Whether it is imported or gets another address.
+    pub(super) is_adopted: bool,
+    /// Terraform's `change` object, redacted.
+    pub(super) change: &'a Value,
+    /// Which of the resource's own attributes differ.
+    pub(super) changed: &'a BTreeSet<&'a str>,
+}
+
+/// The classes of one resource's change, heaviest first.
+pub(super) fn classify(facts: &Facts<'_>) -> Vec<RiskClass> {
+    let base = match facts.action {
+        PlanAction::NoOp | PlanAction::Read if facts.is_adopted => RiskClass::Additive,
+        PlanAction::NoOp | PlanAction::Read => RiskClass::NoOp,
+        PlanAction::Create => RiskClass::Additive,
+        PlanAction::Update if facts.changes_only_tags() => RiskClass::TagOnly,
+        PlanAction::Update | PlanAction::Forget => RiskClass::InPlace,
+        PlanAction::Replace | PlanAction::CreateAndForget => RiskClass::Replace,
+        PlanAction::Delete => RiskClass::Destroy,
+        PlanAction::Unknown => return unknown(),
+    };
+    let mut classes = BTreeSet::from([base]);
+    if matches!(facts.action, PlanAction::Delete | PlanAction::Replace)
+        && stateful::is_stateful(facts.resource_type)
+    {
+        classes.insert(RiskClass::StatefulDestroy);
+    }
+    if base > RiskClass::TagOnly && access::widens(facts) {
+        classes.insert(RiskClass::IamWidening);
+    }
+    heaviest_first(&classes)
+}
+
+/// Attributes that only describe.
+const TAGS: [&str; 6] = ["tags", "tags_all", "labels", "user_labels", "effective_labels", "terraform_labels"];
+
+impl Facts<'_> {
+    fn changes_only_tags(&self) -> bool {
+        // In a cluster, labels decide what belongs together.
+        !self.changed.is_empty()
+            && !self.resource_type.starts_with("kubernetes_")
+            && self.changed.iter().all(|name| TAGS.contains(name))
+    }
+}

@@ -1,0 +1,178 @@
+//! What an executor does for an instance, and reports of it. Paths are relative to `/executor/v1/instance`: `heartbeat`, `health`,
+//! `identity-token`, `done` and `fail`.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Bundle, ChartLogin, ClusterAccess, InventoryBundle, LeaseTerms};
+use crate::catalog::{ChartTarget, VolumePolicy};
+use crate::ids::{ExecutorId, InstanceId, TaskId};
+use crate::releases::ReleaseName;
+use crate::shapes::Shape;
+
+/// What is done to an instance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Operation {
+    /// Install it.
+    Provision,
+    /// Bring it to what the catalog says.
+    Upgrade,
+    /// See whether it is healthy.
+    Verify,
+    /// Remove it.
+    Deprovision,
+    /// See what an upgrade would change.
+    Preview,
+}
+
+impl Operation {
+    /// Its name in the protocol and in identity tokens.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Provision => "provision",
+            Self::Upgrade => "upgrade",
+            Self::Verify => "verify",
+            Self::Deprovision => "deprovision",
+            Self::Preview => "preview",
+        }
+    }
+}
+
+/// What one attempt does. Every attempt may repeat what another has done already.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct InstanceOrder {
+    /// For which instance.
+    pub instance_id: InstanceId,
+    /// What.
+    pub operation: Operation,
+    /// Its release.
+    pub release: ReleaseName,
+    /// What is to be installed.
+    pub target: ChartTarget,
+    /// Whether the chart's own tests belong to its health.
+    pub helm_test: bool,
+    /// What to read after it was installed.
+    pub outputs: Vec<OutputKey>,
+    /// An upgrade of another shape than these is not made. `None`: any is.
+    pub seen_shapes: Option<Vec<Shape>>,
+    /// What happens to its volume claims when it is deleted.
+    #[serde(default)]
+    pub volumes: VolumePolicy,
+    /// Whether the namespace is for this instance alone.
+    #[serde(default)]
+    pub has_own_namespace: bool,
+    /// Whether it was ever installed. If so, existing volume claims without an owner label are its own.
+    #[serde(default)]
+    pub was_installed: bool,
+}
+
+/// Where an output is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OutputKey {
+    /// What people call it.
+    pub name: String,
+    /// The Secret in the release's namespace.
+    pub secret: String,
+    /// The key in it.
+    pub key: String,
+}
+
+/// Everything such an attempt needs. Answer to the trade, instead of a run's bundle.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct InstanceBundle {
+    /// The protocol of this answer.
+    pub protocol: u32,
+    /// Authorises every later call, for this attempt only.
+    pub token: String,
+    /// The attempt.
+    pub executor_id: ExecutorId,
+    /// The queue row.
+    pub task_id: TaskId,
+    /// Which attempt this is, from 1.
+    pub attempt: i32,
+    /// How to stay alive.
+    pub lease: LeaseTerms,
+    /// What to do.
+    pub order: InstanceOrder,
+    /// The way into the cluster.
+    pub cluster: ClusterAccess,
+    /// What lets in where the chart is.
+    pub chart_login: Option<ChartLogin>,
+    /// The slug of the unit that has ordered, for the log.
+    pub business_unit: String,
+    /// What no log may show.
+    pub secrets: Vec<String>,
+    /// W3C traceparent of the request that asked for it.
+    pub traceparent: Option<String>,
+}
+
+impl std::fmt::Debug for InstanceBundle {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("InstanceBundle")
+            .field("instance_id", &self.order.instance_id)
+            .field("operation", &self.order.operation)
+            .field("attempt", &self.attempt)
+            .finish_non_exhaustive()
+    }
+}
+
+/// `POST done`: the attempt has done what it was to do.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct InstanceDone {
+    /// What one needs to get in, by name.
+    #[serde(default)]
+    pub outputs: BTreeMap<String, String>,
+    /// The upgrade that was not made: in a preview, or because none has shown it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unmade: Option<Shape>,
+    /// Why the operation was not started, if another attempt would be refused too. Nothing was changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refused: Option<String>,
+    /// The volume claims of a deprovisioned instance.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub volumes: Vec<VolumeReport>,
+    /// Whether the installed release has a workload that is not scaled to 0.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub wants_pods: bool,
+}
+
+/// What happened to a PersistentVolumeClaim in the instance's namespace.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct VolumeReport {
+    /// Name of the claim.
+    pub claim: String,
+    /// Requested storage, such as `10Gi`.
+    pub storage: Option<String>,
+    /// Whether it is still in the cluster.
+    pub is_retained: bool,
+}
+
+/// `POST health`: whether the instance's workloads serve, sent before `done` or `fail`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct InstanceHealthReport {
+    /// What is not ready. `None` if everything is.
+    pub unready: Option<String>,
+}
+
+impl std::fmt::Debug for InstanceDone {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_set().entries(self.outputs.keys()).finish()
+    }
+}
+
+/// What a ticket is traded for.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum Assignment {
+    /// A phase of a run.
+    Run(Box<Bundle>),
+    /// Work on an instance.
+    Instance(Box<InstanceBundle>),
+    /// A scan of an inventory scope.
+    Inventory(Box<InventoryBundle>),
+}

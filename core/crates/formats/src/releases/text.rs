@@ -1,0 +1,160 @@
+//! A plan as people read it. `plumb run show` prints its first paragraph and the lines that start with `  ! `.
+
+use std::fmt::Write as _;
+
+use serde_json::Value;
+
+use super::changes::{AttributeChange, attribute_changes};
+use super::model::{Action, Fact, Operation, ReleasePlan};
+use crate::plans::Scrub;
+
+/// Lines that one field may take on each side.
+const FIELD_LINES_MAX: usize = 40;
+/// Longest line of a field, in characters.
+const LINE_CHARS_MAX: usize = 300;
+
+impl ReleasePlan {
+    /// The plan as people read it. The counts stand at its end.
+    pub fn text(&self) -> String {
+        self.scrubbed_text(&|_| None)
+    }
+
+    /// The same with each value scrubbed before it is shortened: half of a secret would not be recognized later.
+    pub fn scrubbed_text(&self, scrub: Scrub<'_>) -> String {
+        let mut text = String::new();
+        self.write(&mut text, scrub).expect("a String takes everything");
+        text
+    }
+
+    fn write(&self, out: &mut String, scrub: Scrub<'_>) -> std::fmt::Result {
+        let operation = match self.operation {
+            Operation::Install => "will be installed",
+            Operation::Upgrade => "will be upgraded",
+            Operation::Uninstall => "will be removed",
+        };
+        writeln!(out, "Release {} {operation}", self.release)?;
+        self.facts.iter().try_for_each(|fact| write_fact(out, fact))?;
+        for change in self.changes.iter().filter(|change| change.action != Action::Keep) {
+            let (sign, word) = words(change.action);
+            writeln!(out, "\n  {sign} {} {word}", change.key)?;
+            if change.after.is_some() {
+                write_changes(out, change.before.as_ref(), change.after.as_ref(), scrub)?;
+            }
+        }
+        for change in &self.changes {
+            let Some(given) = &change.given else { continue };
+            let word = if change.before.is_some() { "changed" } else { "removed" };
+            writeln!(out, "\n  ! {} was {word} outside of Helm", change.key)?;
+            if change.before.is_some() {
+                write_changes(out, Some(given), change.before.as_ref(), scrub)?;
+            }
+        }
+        let count = |action: Action| self.changes.iter().filter(|change| change.action == action).count();
+        write!(out, "\nPlan: {} to create, ", count(Action::Create))?;
+        write!(out, "{} to change, {} to delete", count(Action::Update), count(Action::Delete))?;
+        let others = [(Action::Adopt, "to adopt"), (Action::Forget, "to orphan")];
+        for (action, word) in others.into_iter().filter(|(action, _)| count(*action) > 0) {
+            write!(out, ", {} {word}", count(action))?;
+        }
+        writeln!(out, ".")
+    }
+}
+
+fn words(action: Action) -> (char, &'static str) {
+    match action {
+        Action::Create => ('+', "will be created"),
+        Action::Update => ('~', "will be changed"),
+        Action::Delete => ('-', "will be deleted"),
+        Action::Forget => ('.', "will be removed from the release but kept in the cluster"),
+        Action::Adopt => ('~', "already exists and will be adopted by the release"),
+        Action::Keep => (' ', "is unchanged"),
+    }
+}
+
+fn write_fact(out: &mut String, fact: &Fact) -> std::fmt::Result {
+    // A hook: when it runs, then its fields.
+    let [before, after] = [&fact.before, &fact.after].map(|side| side.iter().flat_map(|text| text.lines()));
+    let (removed, added): (Vec<_>, Vec<_>) = (before.skip(1).collect(), after.clone().skip(1).collect());
+    if !removed.is_empty() || !added.is_empty() {
+        writeln!(out, "  {}: {}", fact.name, after.take(1).collect::<String>())?;
+        removed.iter().try_for_each(|line| writeln!(out, "        - {line}"))?;
+        return added.iter().try_for_each(|line| writeln!(out, "        + {line}"));
+    }
+    match (&fact.before, &fact.after) {
+        (Some(before), Some(after)) if before == after => writeln!(out, "  {}: {after}", fact.name),
+        (Some(before), Some(after)) => writeln!(out, "  {}: {before} -> {after}", fact.name),
+        (Some(before), None) => writeln!(out, "  {}: {before} -> (none)", fact.name),
+        (None, Some(after)) => writeln!(out, "  {}: {after}", fact.name),
+        (None, None) => Ok(()),
+    }
+}
+
+fn write_changes(
+    out: &mut String,
+    before: Option<&Value>,
+    after: Option<&Value>,
+    scrub: Scrub<'_>,
+) -> std::fmt::Result {
+    // The schema of a new CRD can have tens of thousands of fields.
+    let is_shown =
+        |change: &&AttributeChange<'_>| before.is_some() || !change.path.contains(".openAPIV3Schema.");
+    attribute_changes(before, after)
+        .iter()
+        .filter(is_shown)
+        .try_for_each(|change| write_attribute(out, change, scrub))
+}
+
+fn write_attribute(out: &mut String, change: &AttributeChange<'_>, scrub: Scrub<'_>) -> std::fmt::Result {
+    let path = &change.path;
+    let cut = |line: &str| cut(scrub(line).as_deref().unwrap_or(line));
+    if let (Some(Value::String(before)), Some(Value::String(after))) = (change.before, change.after)
+        && (before.contains('\n') || after.contains('\n'))
+    {
+        writeln!(out, "      {path}:")?;
+        let (removed, added) = changed_lines(before, after);
+        write_lines(out, '-', &removed, cut)?;
+        return write_lines(out, '+', &added, cut);
+    }
+    let short = |value: &Value| cut(&value.to_string());
+    match (change.before, change.after) {
+        (Some(before), Some(after)) => writeln!(out, "      {path}: {} -> {}", short(before), short(after)),
+        (None, Some(after)) => writeln!(out, "      {path}: {}", short(after)),
+        (Some(before), None) => writeln!(out, "      {path}: {} -> null", short(before)),
+        (None, None) => writeln!(out, "      {path}: reordered"),
+    }
+}
+
+fn cut(line: &str) -> String {
+    match line.char_indices().nth(LINE_CHARS_MAX) {
+        Some((end, _)) => format!("{}…", &line[..end]),
+        None => line.to_owned(),
+    }
+}
+
+/// The lines between what both texts begin and end with.
+fn changed_lines<'a>(before: &'a str, after: &'a str) -> (Vec<&'a str>, Vec<&'a str>) {
+    let (mut before, mut after): (Vec<_>, Vec<_>) = (before.lines().collect(), after.lines().collect());
+    let same = before.iter().zip(&after).take_while(|(one, other)| one == other).count();
+    before.drain(..same);
+    after.drain(..same);
+    while before.last().is_some() && before.last() == after.last() {
+        before.pop();
+        after.pop();
+    }
+    (before, after)
+}
+
+fn write_lines(
+    out: &mut String,
+    sign: char,
+    lines: &[&str],
+    cut: impl Fn(&str) -> String,
+) -> std::fmt::Result {
+    for line in lines.iter().take(FIELD_LINES_MAX) {
+        writeln!(out, "        {sign} {}", cut(line))?;
+    }
+    match lines.len().saturating_sub(FIELD_LINES_MAX) {
+        0 => Ok(()),
+        more => writeln!(out, "        {sign} … {more} more lines"),
+    }
+}

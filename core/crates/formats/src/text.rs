@@ -1,0 +1,123 @@
+//! What many short texts have in common, and the enums that are one word in the database and on the wire.
+
+/// An enum of words: each variant with its word, which is the same in JSON, in SQL and for people.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! words {
+    ($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident => $word:literal,)* }) => {
+        $(#[$doc])*
+        #[derive(
+            Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, serde::Serialize, serde::Deserialize, utoipa::ToSchema,
+        )]
+        // The document's generator does not see words that come from a macro.
+        #[schema(rename_all = "snake_case")]
+        pub enum $name {
+            $($(#[$variant_doc])* #[serde(rename = $word)] $variant,)*
+        }
+
+        impl $name {
+            /// The word in the database and on the wire.
+            pub fn as_str(self) -> &'static str {
+                match self { $(Self::$variant => $word,)* }
+            }
+
+            /// `None` for an unknown word.
+            pub fn parse(word: &str) -> Option<Self> {
+                match word { $($word => Some(Self::$variant),)* _ => None }
+            }
+        }
+
+        impl std::fmt::Display for $name {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                f.write_str(self.as_str())
+            }
+        }
+    };
+}
+
+#[doc(hidden)]
+pub use crate::words;
+
+/// The known name that `name` most resembles, if any does. Case and the order of words hardly matter.
+pub fn similar_name<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+    const SIMILARITY_MIN: f64 = 0.5;
+    let name = name.to_lowercase();
+    let scored = known.map(|other| (strsim::sorensen_dice(&name, other), other));
+    let (similarity, nearest) = scored.max_by(|one, other| one.0.total_cmp(&other.0))?;
+    (similarity >= SIMILARITY_MIN).then_some(nearest)
+}
+
+/// The last four characters of a secret; `None` below twelve characters, where they would reveal too much.
+pub fn secret_tail(secret: &str) -> Option<String> {
+    let length = secret.chars().count();
+    (length >= 12).then(|| secret.chars().skip(length - 4).collect())
+}
+
+/// Whether a text matches a pattern in which `*` stands for any characters. It never backtracks.
+pub fn matches_wildcard(pattern: &str, text: &str) -> bool {
+    let Some((first, rest)) = pattern.split_once('*') else { return pattern == text };
+    let Some(mut text) = text.strip_prefix(first) else { return false };
+    let mut pieces: Vec<&str> = rest.split('*').collect();
+    let last = pieces.pop().unwrap_or_default();
+    for piece in pieces {
+        let Some(at) = text.find(piece) else { return false };
+        text = &text[at + piece.len()..];
+    }
+    text.ends_with(last)
+}
+
+/// Percent-encodes everything except the unreserved characters of RFC 3986.
+pub fn percent_encode(text: &str) -> String {
+    use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+    const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, ENCODED).to_string()
+}
+
+/// Whether a text is one line that can be shown: 1 to `chars_max` characters, not blank, without control characters.
+pub fn is_line(text: &str, chars_max: usize) -> bool {
+    (1..=chars_max).contains(&text.chars().count())
+        && !text.trim().is_empty()
+        && !text.chars().any(char::is_control)
+}
+
+/// Whether a character can be shown as text: it moves no cursor and reorders no line. Newlines and tabs can.
+pub fn is_displayable(character: char) -> bool {
+    let is_bidi_control = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    matches!(character, '\n' | '\t') || !(character.is_control() || is_bidi_control)
+}
+
+/// The address in `Name <address>` or `mailto:address`, as mail programs copy it. Any other text is only trimmed.
+pub fn bare_email(text: &str) -> &str {
+    let text = text.trim();
+    let named = text.strip_suffix('>').and_then(|rest| rest.split_once('<'));
+    // An @ before the bracket may be another recipient.
+    let address = named.filter(|(name, _)| !name.contains('@')).map_or(text, |(_, address)| address.trim());
+    address.strip_prefix("mailto:").unwrap_or(address)
+}
+
+/// The IANA time zone with this name in any letter case.
+pub fn find_time_zone(name: &str) -> Option<chrono_tz::Tz> {
+    let any_case =
+        || chrono_tz::TZ_VARIANTS.iter().copied().find(|zone| zone.name().eq_ignore_ascii_case(name));
+    name.parse().ok().or_else(any_case)
+}
+
+/// Seconds of a text such as `90s`, `1h30m` or `30d`. `None` for anything else, also for nothing.
+pub fn parse_seconds(text: &str) -> Option<u64> {
+    let mut rest = text;
+    let mut seconds: u64 = 0;
+    while !rest.is_empty() {
+        let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
+        let number: u64 = rest[..digits].parse().ok()?;
+        let unit = match rest.as_bytes().get(digits)? {
+            b's' => 1,
+            b'm' => 60,
+            b'h' => 60 * 60,
+            b'd' => 24 * 60 * 60,
+            _ => return None,
+        };
+        seconds = seconds.checked_add(number.checked_mul(unit)?)?;
+        rest = &rest[digits + 1..];
+    }
+    (!text.is_empty()).then_some(seconds)
+}
