@@ -23,8 +23,6 @@ use clap::FromArgMatches as _;
 
 /// The whole program: parses the arguments, runs one command, says how it went.
 pub fn main() -> ExitCode {
-    // An error here means that a provider is installed already, which serves as well.
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let args = args::Args::from_arg_matches(&help::command().get_matches());
     let args = args.unwrap_or_else(|error| error.exit());
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {

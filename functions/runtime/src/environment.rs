@@ -129,8 +129,7 @@ pub async fn deps_from(environment: &Environment) -> anyhow::Result<Deps> {
 }
 
 async fn wire(environment: &Environment, keys: Keyring) -> anyhow::Result<Deps> {
-    // Several crates bring rustls; without a choice it refuses to guess which cryptography to use.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    plumbline_http::install_tls_provider();
     let public_url = public_url(environment)?;
     Ok(Deps {
         db: database::pool(environment)?,

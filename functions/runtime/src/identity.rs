@@ -32,7 +32,6 @@ mod tests {
     use super::*;
 
     fn read(variables: &[(&str, &str)]) -> Result<Option<TaskIdentity>, SettingError> {
-        let _ = rustls::crypto::ring::default_provider().install_default();
         task_identity(&variables.iter().copied().collect())
     }
 

@@ -43,7 +43,6 @@ async fn main() -> ExitCode {
     if has_logs {
         plumbline_runtime::init_logs(env!("CARGO_PKG_NAME"));
     }
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let outcome = Box::pin(run(command)).await;
     match &outcome {
         Err(error) if has_logs => tracing::error!("{error:#}"),
@@ -95,7 +94,7 @@ async fn check_health() -> anyhow::Result<()> {
         SocketAddr::V4(_) => address.set_ip(Ipv4Addr::LOCALHOST.into()),
         SocketAddr::V6(_) => address.set_ip(Ipv6Addr::LOCALHOST.into()),
     }
-    let http = reqwest::Client::builder().no_proxy().timeout(HEALTH_TIMEOUT).build()?;
+    let http = plumbline_http::builder().no_proxy().timeout(HEALTH_TIMEOUT).build()?;
     http.get(format!("http://{address}/api/v1/health/ready")).send().await?.error_for_status()?;
     Ok(())
 }

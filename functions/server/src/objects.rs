@@ -36,7 +36,7 @@ struct Relay {
 
 pub(crate) fn router(bucket_url: String, key: RelayKey) -> reqwest::Result<Router> {
     // The store's own client ignores proxy settings too.
-    let http = reqwest::Client::builder()
+    let http = plumbline_http::builder()
         .no_proxy()
         .redirect(reqwest::redirect::Policy::none())
         .connect_timeout(CONNECT_TIMEOUT)

@@ -40,9 +40,7 @@ pub(crate) struct Web {
 
 impl Web {
     pub(crate) fn new(deps: &Deps) -> Result<Self, WebError> {
-        // The provider of cryptography can only be installed once; a second time changes nothing.
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let http = reqwest::Client::builder()
+        let http = plumbline_http::builder()
             .redirect(reqwest::redirect::Policy::none())
             .timeout(TIMEOUT)
             .connect_timeout(CONNECT_TIMEOUT)
@@ -69,14 +67,9 @@ impl Web {
         if answer.status().is_server_error() || answer.status() == http::StatusCode::TOO_MANY_REQUESTS {
             return Err(WebError::Away);
         }
-        let mut bytes = Vec::new();
-        while let Some(chunk) = answer.chunk().await.map_err(|_| WebError::Away)? {
-            bytes.extend_from_slice(&chunk);
-            if bytes.len() > ANSWER_BYTES_MAX {
-                return Err(WebError::TooLong);
-            }
-        }
-        let mut response = HttpResponse::new(bytes);
+        let bytes =
+            plumbline_http::read_body(&mut answer, ANSWER_BYTES_MAX).await.map_err(|_| WebError::Away)?;
+        let mut response = HttpResponse::new(bytes.ok_or(WebError::TooLong)?);
         *response.status_mut() = answer.status();
         *response.headers_mut() = answer.headers().clone();
         Ok(response)

@@ -25,9 +25,7 @@ impl Response {
 
 /// A client that trusts only `roots`. It ignores proxy variables, which are meant for traffic that leaves the cluster.
 pub(crate) fn builder(roots: Vec<Certificate>) -> ClientBuilder {
-    // Fails only if a provider is already installed.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    Client::builder()
+    plumbline_http::builder()
         .tls_certs_only(roots)
         .no_proxy()
         .redirect(reqwest::redirect::Policy::none())

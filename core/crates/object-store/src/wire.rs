@@ -142,8 +142,7 @@ pub(crate) struct Telling;
 
 impl HttpConnector for Telling {
     fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
-        // Whoever runs this has one already; the first stands.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbline_http::install_tls_provider();
         Ok(HttpClient::new(Teller(ReqwestConnector::default().connect(options)?)))
     }
 }

@@ -182,15 +182,12 @@ impl Job<'_> {
 }
 
 async fn fetch(url: &str) -> anyhow::Result<Vec<u8>> {
-    // An error means that a provider is already installed.
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let client =
-        reqwest::Client::builder().connect_timeout(CONNECT_TIMEOUT).read_timeout(READ_TIMEOUT).build()?;
+        plumbline_http::builder().connect_timeout(CONNECT_TIMEOUT).read_timeout(READ_TIMEOUT).build()?;
     let response = client.get(url).send().await.and_then(reqwest::Response::error_for_status);
-    let (mut response, mut bytes) = (response.map_err(reqwest::Error::without_url)?, Vec::new());
-    while let Some(chunk) = response.chunk().await.map_err(reqwest::Error::without_url)? {
-        bytes.extend_from_slice(&chunk);
-        ensure!(bytes.len() <= DOWNLOAD_BYTES_MAX, "the file exceeds {DOWNLOAD_BYTES_MAX} bytes");
-    }
-    Ok(bytes)
+    let mut response = response.map_err(reqwest::Error::without_url)?;
+    let bytes = plumbline_http::read_body(&mut response, DOWNLOAD_BYTES_MAX).await;
+    bytes
+        .map_err(reqwest::Error::without_url)?
+        .with_context(|| format!("the file exceeds {DOWNLOAD_BYTES_MAX} bytes"))
 }
