@@ -96,7 +96,8 @@ impl Tool {
                 let job = sources::Job { tool: self, source, prefix: &prefix, lock: &lock };
                 let Err(error) = with_progress(&activity, job.install()).await else { break };
                 let _ = std::fs::remove_dir_all(&prefix);
-                tracing::info!("{activity} failed: {error:#}");
+                // The user sees the reasons below, if no source works.
+                tracing::debug!("{activity} failed: {error:#}");
                 format!("{error:#}")
             } else {
                 "disabled by PLUMBLINE_TOOL_SOURCES".to_owned()

@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, anyhow};
 use sha2::{Digest as _, Sha256};
 use tokio::process::Command;
 
@@ -18,6 +18,9 @@ const ARCH: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" }
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const READ_TIMEOUT: Duration = Duration::from_secs(30);
 const DOWNLOAD_BYTES_MAX: usize = 512 << 20;
+/// How micromamba, apt, pip and npm report a checksum mismatch.
+const MISMATCH_MESSAGES: [&str; 4] =
+    ["doesn't match expectation", "Hash Sum mismatch", "DO NOT MATCH THE HASHES", "EINTEGRITY"];
 
 pub(crate) struct Job<'a> {
     pub(crate) tool: &'a Tool,
@@ -68,6 +71,12 @@ impl Job<'_> {
         self.source.sha256.get(ARCH).with_context(|| format!("no checksum is pinned for {ARCH}"))
     }
 
+    /// Logs at once: a mismatch can mean tampering, which must stay visible if a later source succeeds.
+    fn mismatch(&self, reason: String) -> anyhow::Error {
+        tracing::warn!("installing {} ({}): checksum mismatch: {reason}", self.tool.name, self.source.from);
+        anyhow!(reason)
+    }
+
     async fn download(&self) -> anyhow::Result<()> {
         let (program, version, pinned) = (&self.tool.program, &self.source.version, self.checksum()?);
         let origin = self.source.package.replace("{version}", version).replace("{arch}", ARCH);
@@ -82,7 +91,9 @@ impl Job<'_> {
         };
         let bytes = fetch(&url).await.with_context(|| format!("cannot download from {label}"))?;
         let actual = hex::encode(Sha256::digest(&bytes));
-        ensure!(actual == *pinned, "the checksum of {file} is {actual}, expected {pinned}");
+        if actual != *pinned {
+            return Err(self.mismatch(format!("the checksum of {file} is {actual}, expected {pinned}")));
+        }
         let mut content = Vec::new();
         if file.ends_with(".zip") {
             zip::ZipArchive::new(Cursor::new(bytes))?.by_name(program)?.read_to_end(&mut content)?;
@@ -109,7 +120,9 @@ impl Job<'_> {
         )
         .await?;
         let mut records = expand(self.prefix, "conda-meta/*").into_iter().flat_map(std::fs::read_to_string);
-        ensure!(records.any(|text| text.contains(pinned)), "the checksum of {package} is not {pinned}");
+        if !records.any(|text| text.contains(pinned)) {
+            return Err(self.mismatch(format!("the checksum of {package} is not {pinned}")));
+        }
         Ok(())
     }
 
@@ -175,7 +188,9 @@ impl Job<'_> {
         if !output.status.success() {
             let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
             let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
-            bail!("{program} failed: {}", lines[lines.len().saturating_sub(3)..].join(" "));
+            let reason = format!("{program} failed: {}", lines[lines.len().saturating_sub(3)..].join(" "));
+            let is_mismatch = MISMATCH_MESSAGES.iter().any(|message| text.contains(message));
+            return Err(if is_mismatch { self.mismatch(reason) } else { anyhow!(reason) });
         }
         Ok(String::from_utf8_lossy(&output.stdout).into_owned())
     }
