@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
@@ -12,10 +13,6 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use plumbline_core::delivery::gates::GateMode;
 use plumbline_core::platform::limits::Limits;
-use plumbline_emulator::{
-    Emulator, Facts, GatewayMode, GitServer, Hosting, Options, Wakes, examples, find_running, scanner,
-    with_postgres,
-};
 use plumbline_runtime::Environment;
 use plumbline_tools::Tool;
 use tokio::net::TcpListener;
@@ -23,6 +20,10 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::Instant;
 
 use crate::logs::{self, Format};
+use crate::{
+    Emulator, Facts, GatewayMode, GitServer, Hosting, Options, Wakes, examples, find_running, scanner,
+    with_postgres,
+};
 
 /// How long `stop` waits; a stop takes ten seconds at most.
 const STOP_PATIENCE: Duration = Duration::from_secs(15);
@@ -31,7 +32,7 @@ const POLL: Duration = Duration::from_millis(50);
 /// Run Plumbline on one machine: Postgres, an object store, all functions, and executors.
 #[derive(Debug, Parser)]
 #[command(name = "plumbline-emulator", version, args_override_self = true)]
-pub(crate) struct Arguments {
+struct Arguments {
     #[command(subcommand)]
     verb: Verb,
 }
@@ -174,8 +175,15 @@ enum Switch {
     Off,
 }
 
-/// Does it, and returns the exit code.
-pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<u8> {
+/// Internal: the entry point of the `plumbline-emulator` binary.
+#[tokio::main]
+pub async fn main() -> ExitCode {
+    let code = run(Arguments::parse()).await.inspect_err(|error| tracing::error!("{error:#}"));
+    code.map_or(ExitCode::FAILURE, ExitCode::from)
+}
+
+/// Runs the subcommand and returns the exit code.
+async fn run(arguments: Arguments) -> anyhow::Result<u8> {
     match arguments.verb {
         Verb::Up(up) => {
             logs::init(up.log, "info");
@@ -207,7 +215,7 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<u8> {
         }
         Verb::Schema { database_url } => {
             logs::init(Format::Text, "warn");
-            print(&plumbline_emulator::schema::describe_fresh(&database_url).await?)
+            print(&crate::schema::describe_fresh(&database_url).await?)
         }
         Verb::Openapi => {
             logs::init(Format::Text, "warn");

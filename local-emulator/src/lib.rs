@@ -3,6 +3,7 @@
 //!
 //! Errors end at a person who reads one line, so they are `anyhow` throughout.
 
+mod commands;
 mod emulator;
 pub mod examples;
 mod functions;
@@ -12,6 +13,7 @@ mod home;
 mod hosted;
 mod lambda_host;
 mod launching;
+mod logs;
 mod object_store;
 mod options;
 mod platform;
@@ -24,6 +26,8 @@ pub mod schema;
 mod watch;
 mod with_postgres;
 
+#[doc(hidden)]
+pub use commands::main;
 pub use emulator::Emulator;
 pub use git_server::GitServer;
 pub use home::{AlreadyRunning, Facts, find_running};
