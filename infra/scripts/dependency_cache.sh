@@ -6,13 +6,21 @@ set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 
+# An archive keeps the crates of earlier lock files too. Past this size, the next change of dependencies starts a new one.
+ARCHIVE_MEGABYTES_MAX=4000
+
+digest() { sha256sum | cut -c 1-16; }
+
 directory=${XDG_CACHE_HOME:-$HOME/.cache}/plumbline/dependencies
-key=$({ rustc -vV && cat {.,tests/provider}/Cargo.{toml,lock}; } | sha256sum)
-archive=$directory/${key:0:16}.tar
+compiler=$(rustc -vV | digest)
+archive=$directory/$compiler-$(cat {.,tests/provider}/Cargo.{toml,lock} | digest).tar
 target=${BIN%/*}
 
 case ${1:-} in
   restore)
+    # `save` keeps one archive. If its dependencies differ, Cargo rebuilds the crates that changed.
+    [ -f "$archive" ] ||
+      archive=$(find "$directory" -name "$compiler-*.tar" -size "-${ARCHIVE_MEGABYTES_MAX}M" -print -quit 2>/dev/null || true)
     [ -f "$archive" ] && [ ! -e "$target" ] || exit 0
     say "Restoring compiled dependencies from $archive"
     mkdir -p "$target"
