@@ -41,7 +41,7 @@ services:
   setup:
     <<: *service
     image: &executor-image ${PLUMBLINE_EXECUTOR_IMAGE:-plumbline-executor:${PLUMBLINE_TAG:-local}}
-    build: {context: ., dockerfile: infra/images/Dockerfile, target: executor}
+    build: {context: ., dockerfile: infra/images/Dockerfile, target: executor, args: {PROFILE: "${PLUMBLINE_BUILD_PROFILE:-local}"}}
     entrypoint: [bash, /scripts/setup.sh]
     restart: "no"
     network_mode: none
@@ -125,7 +125,7 @@ services:
 
   server:
     <<: *plumbline
-    build: {context: ., dockerfile: infra/images/Dockerfile, target: server}
+    build: {context: ., dockerfile: infra/images/Dockerfile, target: server, args: {PROFILE: "${PLUMBLINE_BUILD_PROFILE:-local}"}}
     scale: ${PLUMBLINE_REPLICAS:-1}
     stop_grace_period: 30s
     environment:

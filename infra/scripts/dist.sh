@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Builds target/dist/plumbline-VERSION-linux-ARCH.tar.gz and its SHA256SUMS. PROFILE=dev packs debug binaries instead.
+# Builds target/dist/plumbline-VERSION-linux-ARCH.tar.gz and its SHA256SUMS.
+# PROFILE selects the Cargo profile: local (default), dist as in published releases, or dev.
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
-profile=${PROFILE:-dist}
+profile=${PROFILE:-local}
 embed_console
 build_programs --profile "$profile"
 built=${BIN%/*}/${profile/#dev/debug}

@@ -18,7 +18,7 @@ step_build() {
   local trivy image images=(plumbline-{executor,outbound,server}:"$TAG")
   infra/scripts/deploy.sh build
   infra/scripts/images.sh server
-  make --no-print-directory dist
+  PROFILE=dist make --no-print-directory dist
   trivy=$(tool trivy) || die "trivy is unavailable"
   local scan=("$trivy" image --image-src docker --scanners vuln --ignore-unfixed --ignorefile .config/trivy-ignore.yaml
     --timeout 20m --no-progress --skip-version-check --disable-telemetry)
