@@ -1,7 +1,7 @@
 # Entry points for developers and CI. The scripts install the tools that they need; see infra/scripts/lib.sh.
 .DEFAULT_GOAL := help
 SHELL := /bin/bash
-.PHONY: demo up watch seed screenshot test test-all test-deploy ci deploy dist bench soak conformance clean help build fmt lint schema openapi
+.PHONY: demo up watch seed screenshot test test-e2e test-all test-deploy ci deploy dist bench soak conformance clean help build fmt lint schema openapi
 
 demo: ## Apply a Terraform change and run a service from order to expiry
 	@infra/scripts/demo.sh
@@ -18,11 +18,17 @@ seed: ## Fill the running installation of 'make up' with example data
 screenshot: ## Take the screenshots of the web console for the documentation
 	@infra/scripts/ui.sh screenshot
 
-test: ## Run the tests with a private Postgres; TEST='queue::' filters by name
-	@infra/scripts/test.sh $(TEST)
+# A filter selects its tests from every tier.
+FILTER = $(if $(TEST),integration $(TEST),$(if $(UNIT),unit $(UNIT)))
 
-test-all: ## Also run the fault schedules, client matrices, scale, pooler and browser tests
-	@infra/scripts/test.sh --all $(TEST)
+test: ## Run the fast tests; TEST='queue::' selects integration tests by name, UNIT='plans::' unit tests
+	@infra/scripts/test.sh $(or $(FILTER),fast)
+
+test-e2e: ## Run the other feature tests and the browser tests
+	@infra/scripts/test.sh $(or $(FILTER),e2e)
+
+test-all: ## Run both, and the fault schedules, client matrices, scale tests and API fuzzing
+	@infra/scripts/test.sh $(or $(FILTER),all)
 
 test-deploy: ## Test the deployments; ONLY='aws compose watch kubernetes' selects them
 	@infra/tests/run.sh $(ONLY)
@@ -46,7 +52,7 @@ conformance: ## Test a state backend with terraform: URL=https://host/state/{} [
 	@infra/scripts/conformance.sh
 
 build: ## Build all binaries
-	@. infra/scripts/lib.sh && need_cargo && cargo build --workspace --bins
+	@. infra/scripts/lib.sh && need_cargo && cargo build --bins
 
 fmt: ## Format the code
 	@. infra/scripts/lib.sh && need_cargo && cargo fmt --all && cargo fmt --manifest-path tests/provider/Cargo.toml
@@ -64,4 +70,4 @@ clean: ## Remove build output and installed tools; keep the data of 'make up'
 	@infra/scripts/clean.sh
 
 help: ## Show this list
-	@awk -F':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)

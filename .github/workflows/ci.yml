@@ -5,13 +5,15 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * *"
   workflow_call:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -23,7 +25,15 @@ jobs:
         with:
           persist-credentials: false
       - run: .github/prepare-runner.sh
+      - uses: actions/cache@v5
+        with:
+          path: ~/.cache/plumbline/dependencies
+          key: dependencies-${{ hashFiles('Cargo.*', 'tests/provider/Cargo.*') }}
+          restore-keys: dependencies-
       - run: .ci/run
+        env:
+          # Other runs choose a third of the extended suite by commit.
+          EXTENDED: ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && 'all' || '' }}
 
   security:
     runs-on: ubuntu-24.04

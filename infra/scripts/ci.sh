@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # Everything that CI checks. A failed step does not stop the others; the table at the end has times and results.
+# It runs a third of the extended suite, chosen by the commit. EXTENDED=1, 2 or 3 selects a third, and EXTENDED=all the whole.
 set -uo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
+in_scratch "$@"
 need_cargo
 need_git
 
@@ -14,8 +16,9 @@ export CI=true
 [ -n "$(ls -A "$BIN/incremental" 2>/dev/null)" ] || export CARGO_INCREMENTAL=0
 export CARGO_TERM_COLOR=${CARGO_TERM_COLOR:-never}
 
+third=${EXTENDED:-$((0x$(git rev-parse --short=8 HEAD) % 3 + 1))}
+[[ $third =~ ^(1|2|3|all)$ ]] || die "EXTENDED must be 1, 2, 3 or all"
 scratch=$(mktemp -d)
-trap 'rm -rf "$scratch"' EXIT
 table=$scratch/table output=$scratch/output reasons=$scratch/reasons failed_tests=$scratch/failed-tests
 touch "$reasons" "$failed_tests"
 failed=0
@@ -73,7 +76,7 @@ together() {
 
 build() {
   check "format" format
-  check "build" cargo build --locked --workspace --bins --tests
+  check "build" cargo build --locked --bins --tests
 }
 
 lint_console() { check "console lint and types" infra/scripts/ui.sh check; }
@@ -86,7 +89,7 @@ lint_rust() {
   check "test provider" infra/scripts/provider.sh
 }
 
-install_test_tools() { use_test_tools && use_extended_test_tools && tool schemathesis; }
+install_test_tools() { use_demo_tools && use_test_tools && use_extended_test_tools && tool schemathesis; }
 
 lint_deployments() {
   check "static checks" infra/scripts/static.sh
@@ -96,8 +99,6 @@ lint_deployments() {
 
 lint() { together lint_rust lint_deployments; }
 prepare_tests() { check "test tools" install_test_tools; }
-fuzz_known_ids() { infra/scripts/fuzz.sh known-ids; }
-fuzz_unknown_ids() { infra/scripts/fuzz.sh unknown-ids; }
 
 infra/scripts/dependency_cache.sh restore
 # Most of these steps use one core or wait for downloads. Tools are installed by the emulator, so the build comes first.
@@ -107,10 +108,11 @@ together lint prepare_tests || failed=1
 check "schema and OpenAPI document are current" infra/scripts/generate.sh --check
 check "make test" make --no-print-directory test
 counts=$(tail -n 1 "$output")
-check "the rest of make test-all" infra/scripts/test.sh --extended
+check "make test-e2e" make --no-print-directory test-e2e
+e2e_counts=$(tail -n 1 "$output")
+check "extended suite, part $third" infra/scripts/test.sh extended "${third#all}"
 extended_counts=$(tail -n 1 "$output")
-check "make demo" make demo
-check "API fuzzing" together fuzz_known_ids fuzz_unknown_ids
+check "make demo" env PLUMBLINE_BIN="$BIN" make --no-print-directory demo
 
 # Repeated here because a CI system may keep only the end of the output.
 cat "$reasons"
@@ -120,6 +122,7 @@ printf '%5d s  total\n\n' "$((SECONDS - began))"
 cat "$failed_tests"
 say "disk: $(df -Ph . | awk 'NR == 2 { print $4 " free of " $2 }')"
 say "steps: $(grep -c FAILED "$table") failed"
-say "extended tests: $extended_counts"
+say "extended: $extended_counts"
+say "e2e: $e2e_counts"
 say "tests: $counts"
 [ "$failed" -eq 0 ]

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # Takes a Terraform change from Git to applied, and a service from order to expiry, using only plumb, git and helm.
 # Every step is checked through exit codes and JSON output. KEEP=1 keeps the temporary directory with the full logs.
+# PLUMBLINE_BIN names a directory with binaries to use instead of building them.
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 need_git
-build_programs
+if [ -n "${PLUMBLINE_BIN:-}" ]; then BIN=$PLUMBLINE_BIN; else build_programs; fi
 use_tool helm
 
 scratch=$(mktemp -d "${TMPDIR:-/tmp}/plumbline-demo-XXXXXX")

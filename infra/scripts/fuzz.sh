@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Runs Schemathesis against a new emulator: no 5xx and no undocumented response.
-# Usage: fuzz.sh unknown-ids | known-ids. With known-ids, paths name objects that exist.
+# Usage: fuzz.sh unknown-ids | known-ids [SCHEMATHESIS_OPTION...]. With known-ids, paths name objects that exist.
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
+options=("${@:2}")
 schemathesis=$(tool schemathesis)
 use_postgres
 use_tool conftest
@@ -54,7 +55,7 @@ hostile() {
   (cd "$scratch" && "$schemathesis" --config-file "$1" run "$ROOT/docs/openapi.json" --url "$url" "${skipped[@]}" \
     --phases examples,coverage,fuzzing \
     --checks not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance \
-    --max-examples "${EXAMPLES:-15}" --workers 1 --no-color)
+    --max-examples "${EXAMPLES:-15}" --workers 1 --no-color "${options[@]}")
 }
 
 if [ "$1" = unknown-ids ]; then

@@ -12,8 +12,8 @@ if [ "${1:-}" = --check ]; then
 fi
 [ $# -gt 0 ] || set -- schema openapi
 
-# As `make test` builds: the emulator alone would have other features, and much would be built twice.
-cargo build -q --workspace --bins --tests
+# With a test target, dependencies have the same features as in `make test`, so nothing is built twice.
+cargo build -q --bin plumbline-emulator --test released_api
 use_postgres
 emulator=$BIN/plumbline-emulator
 fresh=$(mktemp)

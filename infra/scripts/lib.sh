@@ -2,6 +2,7 @@
 # Functions shared by the scripts. Source this file; do not run it.
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+SCRIPT=$(realpath -m -- "$0")
 CACHE=$ROOT/.cache
 export PATH="$PATH:${CARGO_HOME:-$HOME/.cargo}/bin:/usr/local/cargo/bin:/usr/local/bin"
 BIN=$(cd "$ROOT" && realpath -m "${CARGO_TARGET_DIR:-target}/debug")
@@ -30,12 +31,17 @@ need_git() {
   command -v git >/dev/null || die "git is missing: install it or put it on PATH"
 }
 
-# Builds PROGRAMS; arguments go to cargo. --workspace gives dependencies the same features as in the tests, so they are
+# `in_scratch "$@"` restarts the script so that it leaves no process or temporary file behind, even if it is interrupted.
+in_scratch() {
+  [ -n "${PLUMBLINE_TEST_SCRATCH:-}" ] || exec "$ROOT/infra/scripts/scratch.sh" "$SCRIPT" "$@"
+}
+
+# Builds PROGRAMS; arguments go to cargo. Without -p, dependencies have the same features as in the tests, so they are
 # compiled once. --no-default-features leaves out the ECS and Lambda SDKs.
 # shellcheck disable=SC2120
 build_programs() {
   need_cargo
-  (cd "$ROOT" && cargo build --locked --workspace --no-default-features "${PROGRAMS[@]/#/--bin=}" "$@") >&2
+  (cd "$ROOT" && cargo build --locked --no-default-features "${PROGRAMS[@]/#/--bin=}" "$@") >&2
 }
 
 # `tool NAME...` prints one path per tool and installs missing tools in .cache. The names are defined in
@@ -102,24 +108,28 @@ use_postgres() {
   export PLUMBLINE_PG_BIN=${postgres%/*} PLUMBLINE_INSTALL_TOOLS=off PATH=$PATH:${postgres%/*}
 }
 
-# Installs every tool that the tests need and tells the tests where it is. Exits if a tool is unavailable.
+# The tools of `make demo`, which are enough for `make test`. These functions exit if a tool is unavailable.
+use_demo_tools() {
+  use_postgres
+  use_tool terraform kubectl conftest
+  export_tool PLUMBLINE_TEST_KUBECTL kubectl
+}
+
+# The other tools of `make test-e2e`.
 use_test_tools() {
   use_node
-  use_postgres
-  use_tool terraform kubectl conftest git-lfs ssh-keygen
+  use_tool git-lfs ssh-keygen
   export_tool PLUMBLINE_TEST_ARCHIVE_PROVIDER archive-provider
   export_tool PLUMBLINE_TEST_CHECKOV checkov
   export_tool PLUMBLINE_TEST_GCS fake-gcs-server
   export_tool PLUMBLINE_TEST_GITEA gitea
   export_tool PLUMBLINE_TEST_HELM3 helm3
   export_tool PLUMBLINE_TEST_HELM4 helm4
-  export_tool PLUMBLINE_TEST_KUBECTL kubectl
   export_tool PLUMBLINE_TEST_LEGACY_TERRAFORM terraform-0.11
   export_tool PLUMBLINE_TEST_MINIO minio
   export_tool PLUMBLINE_TEST_MOTO moto
   export_tool PLUMBLINE_TEST_OIDC_PROVIDER oidc-provider
   export_tool PLUMBLINE_TEST_OLDER_TERRAFORM terraform-1.5
-  export_tool PLUMBLINE_TEST_PGBOUNCER pgbouncer
   export_tool PLUMBLINE_TEST_SSHD sshd
   # Started by root, sshd needs its privilege separation account, which only a system-wide installation creates.
   if [ "$(id -u)" -eq 0 ] && ! id sshd >/dev/null 2>&1; then
@@ -136,4 +146,5 @@ use_extended_test_tools() {
   export_tool PLUMBLINE_TEST_AZURITE azurite
   export_tool PLUMBLINE_TEST_GITHUB_OPENAPI github-openapi
   export_tool PLUMBLINE_TEST_GITHUB_WEBHOOKS_OPENAPI github-webhooks-openapi
+  export_tool PLUMBLINE_TEST_PGBOUNCER pgbouncer
 }

@@ -1,63 +1,86 @@
 #!/usr/bin/env bash
-# Builds, installs the tools, and runs the tests against a private Postgres and Kubernetes API server.
-# The last line has the counts.
-# Usage: test.sh [--all | --extended] [FILTER...]. With a filter, the matching Rust tests of both suites run.
+# Builds, installs the tools, and runs tests against a private Postgres. The last line has the counts.
+# Usage: test.sh fast | e2e | all
+#        test.sh extended [1|2|3]      the extended suite, or a third of it
+#        test.sh integration TEXT...   the integration tests of any tier whose name contains a text
+#        test.sh unit TEXT...          the same for unit tests
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
+in_scratch "$@"
 need_cargo
 need_git
 
-selection=()
-case ${1:-} in
-  '') ;;
-  --all) selection=(--ignore-default-filter "${@:2}") ;;
-  --extended) selection=(--ignore-default-filter --filterset 'not default()' "${@:2}") ;;
-  *) selection=(--ignore-default-filter "$@") ;;
-esac
-case $* in
-  '') console_suites=(unit) ;;
-  --all) console_suites=(unit browser) ;;
-  --extended) console_suites=(browser) ;;
-  *) console_suites=() ;;
-esac
+fast="default() & ($(grep -v '^ *#' .config/fast-tests.txt))"
 # These tests need a Docker engine or a cluster, so they run only when a filter names them.
-[[ $* == *deploy::* ]] || selection+=(-- --skip deploy::)
+runnable='not test(/^deploy::/)'
+[[ $* != *deploy::* ]] || runnable='all()'
+tier=${1:-} targets=(--tests) options=() suites=()
+case $tier in
+  fast) selected=$fast ;;
+  e2e) selected="default() - ($fast)" suites=(console-{unit,browser}) ;;
+  all) selected=$runnable suites=(console-{unit,browser} fuzz-{known,unknown}-ids) ;;
+  extended)
+    selected="$runnable - default()"
+    [ -z "${2:-}" ] || options=(--partition "count:$2/3")
+    case ${2:-} in
+      '') suites=(fuzz-{known,unknown}-ids) ;;
+      1) suites=(fuzz-known-ids) ;;
+      2) suites=(fuzz-unknown-ids) ;;
+    esac
+    ;;
+  integration) selected=$runnable targets=(--test it) options=("${@:2}") ;;
+  unit) selected=$runnable targets=(--lib) options=("${@:2}") ;;
+  *) die "usage: test.sh fast | e2e | all | extended [1|2|3] | integration TEXT... | unit TEXT..." ;;
+esac
+arguments=(--locked "${targets[@]}" --ignore-default-filter "${options[@]}")
 
-cargo build --locked --workspace --bins --tests
-use_test_tools
+cargo build --locked "${targets[@]}" "${PROGRAMS[@]/#/--bin=}"
 use_tool cargo-nextest
-[ ${#console_suites[@]} -eq 0 ] || infra/scripts/ui.sh build
-# A filter can select tests of the extended suite too.
-[ $# -eq 0 ] || use_extended_test_tools
-infra/scripts/provider.sh
+use_demo_tools
+# Other binaries and tools are prepared only for tests that may need them.
+slower=$(cargo nextest list --cargo-quiet "${arguments[@]}" --message-format oneline --filterset "($selected) - ($fast)")
+if [ -n "$slower" ]; then
+  cargo build --locked "${targets[@]}" --bins
+  use_test_tools
+  [ "$tier" = e2e ] || use_extended_test_tools
+  infra/scripts/ui.sh build
+  infra/scripts/provider.sh
+  wrapper=(infra/scripts/kubernetes.sh --on-demand env)
+else
+  # The journeys accept the demo's Helm, whichever major version it has.
+  export_tool PLUMBLINE_TEST_HELM3 helm
+  wrapper=(env PLUMBLINE_TEST_PROGRAMS="${PROGRAMS[*]}")
+fi
 
-report=$ROOT/target/nextest/default/junit.xml
-rm -f "$report"
+directory=$ROOT/target/nextest/$tier
+rm -rf "$directory" "$ROOT/target/nextest/default/junit.xml"
+mkdir -p "$directory"
 status=0
 PLUMBLINE_TEST_SHARED=$(mktemp -d)
 export PLUMBLINE_TEST_SHARED
-trap 'rm -rf "$PLUMBLINE_TEST_SHARED"' EXIT
-# Terraform, Helm and kubectl start thousands of times, and spend much of their short lives collecting garbage.
-export GOGC=${GOGC:-400}
 # Started by root, Postgres runs as another user.
 chmod 711 "$PLUMBLINE_TEST_SHARED"
+# Terraform, Helm and kubectl start thousands of times, and spend much of their short lives collecting garbage.
+export GOGC=${GOGC:-400}
 # Every test copies a database, which is faster in memory.
-memory=/dev/shm disk=${TMPDIR:-/tmp}
-[ "$(df --output=avail --block-size=G "$memory" 2>/dev/null | tr -dc 0-9)" -ge 4 ] 2>/dev/null || memory=$disk
-infra/scripts/kubernetes.sh --on-demand env TMPDIR="$memory" "$BIN/plumbline-emulator" with-postgres -- env TMPDIR="$disk" \
-  cargo nextest run --workspace "${selection[@]}" || status=$?
-[ -f "$report" ] || die "no test ran"
+"${wrapper[@]}" TMPDIR="$PLUMBLINE_TEST_MEMORY" "$BIN/plumbline-emulator" with-postgres -- env TMPDIR="$TMPDIR" \
+  cargo nextest run "${arguments[@]}" --filterset "$selected" || status=$?
+reports=("$directory/rust.xml")
+mv "$ROOT/target/nextest/default/junit.xml" "${reports[0]}" 2>/dev/null ||
+  die "no test ran; TEST selects integration tests, and UNIT selects unit tests"
 
-reports=("$report")
-for suite in "${console_suites[@]}"; do
-  report=${report%/*}/console-$suite.xml
+for suite in "${suites[@]}"; do
+  report=$directory/$suite.xml
   reports+=("$report")
-  rm -f "$report"
   case $suite in
-    unit) infra/scripts/ui.sh test --reporter=default --reporter=junit --outputFile.junit="$report" ;;
-    browser) PLUMBLINE_BIN=$BIN PLAYWRIGHT_JUNIT_OUTPUT_FILE=$report infra/scripts/ui.sh e2e --reporter=list,junit ;;
+    console-unit) infra/scripts/ui.sh test --reporter=default --reporter=junit --outputFile.junit="$report" ;;
+    console-browser) PLUMBLINE_BIN=$BIN PLAYWRIGHT_JUNIT_OUTPUT_FILE=$report infra/scripts/ui.sh e2e --reporter=list,junit ;;
+    fuzz-*) infra/scripts/fuzz.sh "${suite#fuzz-}" --report junit --report-junit-path "$report" ;;
   esac || status=1
 done
-python3 infra/scripts/test_report.py "${reports[@]}" ${CI:+--allowed-skips .config/allowed-skips.txt} || status=1
+
+notes=()
+[ "$tier" != fast ] || notes=(--note "Not run: 'make test-e2e' has the other feature tests and the browser tests; 'make test-all' adds the extended suite.")
+python3 infra/scripts/test_report.py "${reports[@]}" "${notes[@]}" ${CI:+--allowed-skips .config/allowed-skips.txt} || status=1
 exit "$status"

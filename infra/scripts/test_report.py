@@ -32,6 +32,7 @@ def main() -> int:
     parser.add_argument("report", type=Path, help="nextest's report")
     parser.add_argument("others", type=Path, nargs="*", help="reports that each count as one module")
     parser.add_argument("--allowed-skips", type=Path)
+    parser.add_argument("--note", help="text to print before the totals")
     arguments = parser.parse_args()
     cases = list(ElementTree.parse(arguments.report).iter("testcase"))
     missing = 0
@@ -67,6 +68,8 @@ def main() -> int:
             skipped += 1
     for name in failures:
         print(f"failed: {name}")
+    if arguments.note:
+        print(arguments.note)
     failed = len(failures)
     print(f"{len(cases) - failed - skipped} passed, {failed + missing} failed, {skipped} skipped")
     return 1 if failed or missing else 0

@@ -15,7 +15,7 @@ need_cargo
 # The packages and images get these binaries, but not ui/dist.
 embed_console
 # --tests selects the same features as the test suite, so nothing is compiled twice.
-cargo build --locked --workspace --bins --tests
+cargo build --locked --bins --test it
 
 logs=$CACHE/deploy-tests/logs
 mkdir -p "$logs"

@@ -7,6 +7,7 @@ mod landmarks;
 mod layers;
 mod scripts;
 mod secret_fields;
+mod targets;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -12,12 +12,17 @@ use std::path::PathBuf;
 ///
 /// If it is not built: cargo builds the programs of other packages only when asked to.
 pub fn bin(name: &str) -> PathBuf {
+    // `make test` builds only some programs, so another one could be outdated.
+    if let Ok(built) = std::env::var("PLUMBLINE_TEST_PROGRAMS") {
+        let is_built = built.split(' ').any(|program| program == name);
+        assert!(is_built, "this test needs {name}: exclude it in .config/fast-tests.txt");
+    }
     let test = std::env::current_exe().expect("a test knows its own path");
     let profile = test.parent().and_then(|deps| deps.parent()).expect("tests lie in target/<profile>/deps");
     let program = profile.join(name);
     assert!(
         program.is_file(),
-        "{} does not exist: build it with `cargo build --workspace --bins`, or run `make test`",
+        "{} does not exist: build it with `cargo build --bins`",
         program.display()
     );
     program

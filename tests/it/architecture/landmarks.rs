@@ -101,14 +101,17 @@ fn the_documents_that_everybody_looks_for_exist_and_are_about_something() {
 #[test]
 fn every_target_of_make_says_what_it_does() {
     let makefile = read("Makefile");
-    let is_name = |name: &&str| !name.is_empty() && name.chars().all(|c| c.is_ascii_lowercase() || c == '-');
+    let is_name =
+        |name: &&str| !name.is_empty() && name.chars().all(|c| matches!(c, 'a'..='z' | '0'..='9' | '-'));
     let targets: BTreeSet<&str> = makefile
         .lines()
         .filter_map(|line| line.split_once(':'))
         .map(|(name, _)| name)
         .filter(is_name)
         .collect();
-    for wanted in ["demo", "up", "test", "test-all", "dist", "ci", "bench", "soak", "clean", "help"] {
+    for wanted in
+        ["demo", "up", "test", "test-e2e", "test-all", "dist", "ci", "bench", "soak", "clean", "help"]
+    {
         assert!(targets.contains(wanted), "make has no {wanted}");
     }
     let help = Command::new("make").arg("help").current_dir(root()).output().expect("make runs");

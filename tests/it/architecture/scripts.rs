@@ -1,8 +1,15 @@
-//! The scripts ask only for tools that the tables define.
+//! The scripts ask only for tools that the tables define, and clean up after the tests.
 
+use std::io::{BufRead as _, BufReader};
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 use plumbline_tools::Tool;
 
 use super::root;
+use crate::emulator::program::{all_gone, descendants};
 
 #[test]
 fn every_tool_that_a_script_asks_for_is_defined() {
@@ -21,4 +28,26 @@ fn every_tool_that_a_script_asks_for_is_defined() {
         }
     }
     assert!(count > 20, "the scripts ask for tools: {count}");
+}
+
+#[test]
+fn sigterm_leaves_no_process_or_temporary_directory() {
+    // Like a server of the tests, the child has its own session and a scrubbed environment.
+    const COMMAND: &str = r#"
+        mkdir -p "$TMPDIR/read-only/below" && chmod 500 "$TMPDIR/read-only"
+        setsid env -i HOME="$TMPDIR" sh -c 'echo "$0"; echo "$1"; exec sleep 600' "$TMPDIR" "$PLUMBLINE_TEST_MEMORY" &
+        wait"#;
+    let mut script = Command::new(root().join("infra/scripts/scratch.sh"));
+    let mut script = script.args(["sh", "-c", COMMAND]).stdout(Stdio::piped()).spawn().unwrap();
+    let lines = BufReader::new(script.stdout.take().unwrap()).lines();
+    let directories: Vec<String> = lines.take(2).map(Result::unwrap).collect();
+    let pid = i32::try_from(script.id()).unwrap();
+    let processes = descendants(pid);
+    assert!(processes.len() >= 2 && directories.iter().all(|path| Path::new(path).is_dir()));
+
+    kill(Pid::from_raw(pid), Signal::SIGTERM).unwrap();
+
+    assert_eq!(script.wait().unwrap().code(), Some(128 + 15));
+    assert!(all_gone(&processes), "{processes:?}");
+    assert!(!directories.iter().any(|path| Path::new(path).exists()), "{directories:?}");
 }

@@ -228,7 +228,7 @@ impl Plumb {
 
     /// The process, not started yet; no terminal anywhere.
     pub fn command(&self, arguments: &[&str]) -> tokio::process::Command {
-        let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_plumb-under-test"));
+        let mut command = tokio::process::Command::new(plumbline_tests::bin("plumb"));
         command
             .args(arguments)
             .env_clear()

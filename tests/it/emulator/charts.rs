@@ -44,12 +44,7 @@ fn replicas(kubeconfig: &Path) -> Option<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_chart_goes_from_git_to_the_cluster_is_changed_and_removed() {
-    let Some(helm) =
-        std::env::var_os("PLUMBLINE_TEST_HELM4").or_else(|| std::env::var_os("PLUMBLINE_TEST_HELM3"))
-    else {
-        eprintln!("SKIP: neither PLUMBLINE_TEST_HELM4 nor PLUMBLINE_TEST_HELM3 names a helm");
-        return;
-    };
+    let Some(helm) = crate::executor::helm::world::helms().pop() else { return };
     let scratch = scratch();
     let home = scratch.path().join("home");
     let mut up = command(&[
@@ -66,7 +61,7 @@ async fn a_chart_goes_from_git_to_the_cluster_is_changed_and_removed() {
         "off",
     ]);
     up.arg("--dir").arg(&home).arg("--cache").arg(scratch.path().join("cache"));
-    up.env("PLUMBLINE_TOOL_DIRS", Path::new(&helm).parent().expect("a directory"));
+    up.env("PLUMBLINE_TOOL_DIRS", helm.parent().expect("a directory"));
     let up = Up::spawn(up, &home).await;
     let root = scratch.path().join("git");
     let work = root.join("work");

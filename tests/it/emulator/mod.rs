@@ -20,6 +20,7 @@ mod notifications;
 mod private_repository;
 pub mod program;
 mod promotions;
+mod pushes;
 mod reviews;
 pub mod session;
 mod shared_outputs;

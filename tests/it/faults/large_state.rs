@@ -1,12 +1,13 @@
 //! A state of more than 30 MB through the whole emulator, with AWS's limits in its gateway.
 
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
 use super::gate::Gate;
 use super::machine::Machine;
+use crate::polling::poll;
 
 const STATE_BYTES_MIN: usize = 30 << 20;
 /// Terraform in one process and ours, built without optimisation, write and read 100 MB of JSON several times.
@@ -49,22 +50,21 @@ async fn a_state_of_30_megabytes_is_planned_applied_planned_again_and_pulled() {
 }
 
 async fn until(machine: &Machine, run: &str, wanted: &str) -> Value {
-    let deadline = Instant::now() + PATIENCE;
-    loop {
+    poll(PATIENCE, Duration::from_millis(200), || async {
         let now = machine.session.get(&format!("runs/{run}")).await;
         if now["status"] == wanted {
-            return now;
+            return Ok(now);
         }
-        let is_over = now["completed_at"] != Value::Null;
-        assert!(!is_over && Instant::now() < deadline, "not {wanted}: {now}");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+        assert!(now["completed_at"].is_null(), "not {wanted}: {now}");
+        Err(format!("not {wanted}: {now}"))
+    })
+    .await
 }
 
 /// `plumb state pull`, after `plumb login`.
 fn pull(machine: &Machine) -> Vec<u8> {
     let plumb = |arguments: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_plumb-under-test"));
+        let mut command = Command::new(plumbline_tests::bin("plumb"));
         command
             .args(arguments)
             .env("PLUMB_CONFIG_DIR", machine.scratch.path().join("plumb"))

@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 
 use super::charts::{Charts, serve};
 use super::machine::Machine;
-use crate::emulator::program::eventually;
 use crate::executor::helm::world::{one_helm, tool_dirs};
+use crate::polling::eventually;
 use crate::ports::reserved_port;
 
 const TRACE: &str = "4bf92f3577b34da6a3ce929d0e0e4736";
@@ -96,7 +96,7 @@ async fn a_collector_that_is_away_stops_nothing_and_every_command_of_the_alerts_
         return;
     };
     let (scratch, facts) = (machine.scratch.path(), machine.up.facts());
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_plumb-under-test"), scratch.join("plumb")).unwrap();
+    std::os::unix::fs::symlink(plumbline_tests::bin("plumb"), scratch.join("plumb")).unwrap();
     let commands = include_str!("../../../docs/operations/alerts.md")
         .lines()
         .filter_map(|line| line.strip_prefix("    "));

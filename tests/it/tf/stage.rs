@@ -13,8 +13,8 @@ use serde_json::Value;
 use tokio::process::Command;
 
 use crate::cli::server::{Ran, ran};
-pub(crate) use crate::executor::world::{PATIENCE, eventually};
 use crate::plane::TestPlane;
+use crate::polling::eventually;
 use crate::store::object_stores::{self, Store};
 use crate::store::state_client::Backend;
 pub use crate::store::terraform_client::APPLY;
@@ -87,7 +87,7 @@ impl Stage {
 
     /// `plumb` in the person's directory, not started yet.
     pub fn plumb(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_plumb-under-test"));
+        let mut command = Command::new(plumbline_tests::bin("plumb"));
         command
             .args(arguments)
             .current_dir(self.directory.path())

@@ -85,7 +85,7 @@ impl Stage {
         self.ok(&line).await.json()["id"].as_str().unwrap().to_owned()
     }
 
-    async fn run(&self, program: &str, directory: &Path, line: &str) -> Ran {
+    async fn run(&self, program: impl AsRef<std::ffi::OsStr>, directory: &Path, line: &str) -> Ran {
         let mut command = Command::new(program);
         command
             .args(line.split(' '))
@@ -117,7 +117,7 @@ impl Stage {
     }
 
     pub async fn plumb_in(&self, directory: &Path, line: &str) -> Ran {
-        self.run(env!("CARGO_BIN_EXE_plumb-under-test"), directory, line).await
+        self.run(plumbline_tests::bin("plumb"), directory, line).await
     }
 
     /// `plumb` outside the checkout.

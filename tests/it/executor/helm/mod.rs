@@ -18,6 +18,7 @@ pub(crate) mod world;
 async fn the_same_tests_pass_with_helm_4() {
     let filters = [
         "executor::helm::",
+        "emulator::charts::",
         "emulator::reviews::a_definition_below_templates",
         "instances::stateful::",
         "instances::clusters::a_service_is_ordered",
