@@ -249,15 +249,16 @@ async fn record(tx: &Tx<'_>, grant: &Grant, claims: &Claims<'_>, key: Uuid) -> R
     if let Some(instance) = &identity.instance {
         details["instance_id"] = json!(instance.instance_id);
     }
-    let entry = Entry {
-        business_unit_id: Some(identity.business_unit_id),
-        actor: Actor::System,
-        action: Action::IdentityTokenIssue,
-        resource_type: account.resource_type,
-        resource_id: account.account.clone(),
-        workspace_id: identity.run.as_ref().map(|run| run.workspace_id),
-        run_id: identity.run.as_ref().map(|run| run.run_id),
+    let unit = Some(identity.business_unit_id);
+    let entry = Entry::new(
+        unit,
+        Actor::System,
+        Action::IdentityTokenIssue,
+        account.resource_type,
+        &account.account,
         details,
-    };
+    )
+    .in_workspace(identity.run.as_ref().map(|run| run.workspace_id))
+    .in_run(identity.run.as_ref().map(|run| run.run_id));
     audit::service::record(tx, &entry).await
 }

@@ -231,16 +231,10 @@ async fn block(
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     if workspaces::service::block_without_run(&tx, id, reason).await? {
-        let entry = audit::Entry {
-            business_unit_id: Some(unit),
-            actor: ctx.actor.clone(),
-            action: Action::WorkspaceBlock,
-            resource_type: "workspace",
-            resource_id: id.to_string(),
-            workspace_id: Some(id),
-            run_id: None,
-            details: json!({ "reason": reason }),
-        };
+        let details = json!({ "reason": reason });
+        let actor = ctx.actor.clone();
+        let entry = audit::Entry::new(Some(unit), actor, Action::WorkspaceBlock, "workspace", id, details)
+            .in_workspace(id);
         audit::service::record(&tx, &entry).await?;
     }
     tx.commit().await

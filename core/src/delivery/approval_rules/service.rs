@@ -89,16 +89,9 @@ async fn record(
     rule: &ApprovalRule,
     action: Action,
 ) -> Result<(), GateError> {
-    let entry = Entry {
-        business_unit_id: Some(unit),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "approval_rule",
-        resource_id: rule.id.to_string(),
-        workspace_id: rule.asked.workspace_id,
-        run_id: None,
-        details: json!(rule.asked),
-    };
+    let details = json!(rule.asked);
+    let entry = Entry::new(Some(unit), ctx.actor.clone(), action, "approval_rule", rule.id, details)
+        .in_workspace(rule.asked.workspace_id);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }

@@ -76,16 +76,8 @@ pub async fn request_sync(
     let mut task = NewTask::new(TaskKind::ChangelogSync, unit, id, format!("changelog_sync:{id}"));
     (task.requested_by, task.traceparent) = (ctx.actor.user_id(), ctx.traceparent.clone());
     let task_id = tasks::service::enqueue(tx, deps.ids, &task).await?.task_id();
-    let entry = Entry {
-        business_unit_id: Some(unit),
-        actor: ctx.actor.clone(),
-        action: Action::ChangelogSync,
-        resource_type: "repository",
-        resource_id: id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "repository": repository.key, "task_id": task_id }),
-    };
+    let details = json!({ "repository": repository.key, "task_id": task_id });
+    let entry = Entry::new(Some(unit), ctx.actor.clone(), Action::ChangelogSync, "repository", id, details);
     audit::service::record(tx, &entry).await?;
     Ok(task_id)
 }
@@ -102,18 +94,11 @@ pub(crate) async fn add_merged(
 }
 
 async fn record(tx: &Tx<'_>, ctx: &Ctx, entry: &ChangelogEntry, action: Action) -> Result<(), DbError> {
-    let audited = Entry {
-        business_unit_id: Some(entry.business_unit_id),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "changelog_entry",
-        resource_id: entry.id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({
-            "source": entry.source, "title": entry.title, "repository_id": entry.repository_id,
-            "pull_request_number": entry.pull_request_number,
-        }),
-    };
+    let details = json!({
+        "source": entry.source, "title": entry.title, "repository_id": entry.repository_id,
+        "pull_request_number": entry.pull_request_number,
+    });
+    let unit = Some(entry.business_unit_id);
+    let audited = Entry::new(unit, ctx.actor.clone(), action, "changelog_entry", entry.id, details);
     audit::service::record(tx, &audited).await
 }

@@ -70,16 +70,8 @@ pub async fn request_checks(deps: &Deps, ctx: &Ctx) -> Result<FleetDriftScan, Ru
     if scan.requested > 0 {
         background::request_dispatch(&tx, deps.ids, unit).await?;
     }
-    let entry = Entry {
-        business_unit_id: Some(unit),
-        actor: ctx.actor.clone(),
-        action: Action::DriftScan,
-        resource_type: "business_unit",
-        resource_id: unit.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "requested": scan.requested, "skipped": scan.skipped }),
-    };
+    let details = json!({ "requested": scan.requested, "skipped": scan.skipped });
+    let entry = Entry::new(Some(unit), ctx.actor.clone(), Action::DriftScan, "business_unit", unit, details);
     audit::service::record(&tx, &entry).await?;
     tx.commit().await?;
     drop(conn);

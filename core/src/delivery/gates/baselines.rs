@@ -172,16 +172,10 @@ async fn record(
     run_id: Option<RunId>,
     details: Value,
 ) -> Result<(), GateError> {
-    let entry = Entry {
-        business_unit_id: Some(workspace.business_unit_id),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "workspace",
-        resource_id: workspace.id.to_string(),
-        workspace_id: Some(workspace.id),
-        run_id,
-        details,
-    };
+    let unit = Some(workspace.business_unit_id);
+    let entry = Entry::new(unit, ctx.actor.clone(), action, "workspace", workspace.id, details)
+        .in_workspace(workspace.id)
+        .in_run(run_id);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }

@@ -187,19 +187,12 @@ async fn record(
     waiver: &Waiver,
     action: Action,
 ) -> Result<(), GateError> {
-    let entry = Entry {
-        business_unit_id: Some(unit),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "gate_waiver",
-        resource_id: waiver.id.to_string(),
-        workspace_id: waiver.workspace_id,
-        run_id: None,
-        details: json!({
-            "gate": waiver.gate, "rule": waiver.rule, "resource": waiver.resource, "reason": waiver.reason,
-            "expires_at": waiver.expires_at,
-        }),
-    };
+    let details = json!({
+        "gate": waiver.gate, "rule": waiver.rule, "resource": waiver.resource, "reason": waiver.reason,
+        "expires_at": waiver.expires_at,
+    });
+    let entry = Entry::new(Some(unit), ctx.actor.clone(), action, "gate_waiver", waiver.id, details)
+        .in_workspace(waiver.workspace_id);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }

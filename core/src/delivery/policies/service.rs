@@ -234,16 +234,8 @@ async fn record(
     if let (Some(details), Value::Object(more)) = (details.as_object_mut(), more) {
         details.extend(more);
     }
-    let entry = Entry {
-        business_unit_id: Some(policy.business_unit_id),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "policy",
-        resource_id: policy.id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    };
+    let entry =
+        Entry::new(Some(policy.business_unit_id), ctx.actor.clone(), action, "policy", policy.id, details);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }

@@ -103,16 +103,9 @@ async fn enqueue(
     task.traceparent = ctx.traceparent.clone();
     task.requested_by = Some(ctx.person()?);
     let task_id = tasks::service::enqueue(tx, deps.ids, &task).await?.task_id();
-    let entry = Entry {
-        business_unit_id: Some(task.business_unit_id),
-        actor: ctx.actor.clone(),
-        action: Action::PolicyTest,
-        resource_type: "task",
-        resource_id: task_id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "kind": task.kind }),
-    };
+    let details = json!({ "kind": task.kind });
+    let unit = Some(task.business_unit_id);
+    let entry = Entry::new(unit, ctx.actor.clone(), Action::PolicyTest, "task", task_id, details);
     audit::service::record(tx, &entry).await?;
     Ok(task_id)
 }

@@ -165,16 +165,11 @@ async fn record(
 ) -> Result<(), PromotionError> {
     let mut details = json!(promotion);
     details["variables_copied"] = json!(copied);
-    let entry = Entry {
-        business_unit_id: Some(source.business_unit_id),
-        actor: ctx.actor.clone(),
-        action: Action::WorkspacePromote,
-        resource_type: "workspace",
-        resource_id: source.id.to_string(),
-        workspace_id: Some(source.id),
-        run_id: Some(promotion.run_id),
-        details,
-    };
+    let unit = Some(source.business_unit_id);
+    let actor = ctx.actor.clone();
+    let entry = Entry::new(unit, actor, Action::WorkspacePromote, "workspace", source.id, details)
+        .in_workspace(source.id)
+        .in_run(promotion.run_id);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }

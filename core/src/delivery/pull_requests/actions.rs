@@ -120,16 +120,12 @@ impl Session<'_, '_> {
         for workspace in &held {
             store::forget_apply(self.tx, self.id, workspace.id).await?;
             self.batch.include(workspace.id);
-            self.batch.record(Entry {
-                business_unit_id: Some(self.repository.business_unit_id),
-                actor: actor.clone(),
-                action: Action::PullRequestUnlock,
-                resource_type: "pull_request",
-                resource_id: self.id.to_string(),
-                workspace_id: Some(workspace.id),
-                run_id: None,
-                details: json!({ "repository": self.repository.key, "number": self.seen.pull.number }),
-            });
+            let details = json!({ "repository": self.repository.key, "number": self.seen.pull.number });
+            let unit = Some(self.repository.business_unit_id);
+            self.batch.record(
+                Entry::new(unit, actor.clone(), Action::PullRequestUnlock, "pull_request", self.id, details)
+                    .in_workspace(workspace.id),
+            );
             let message = format!("pull request {} was applied but not merged", self.seen.pull.number);
             wanted.push(Wanted {
                 workspace,

@@ -203,14 +203,6 @@ fn identity(row: &Row) -> ForgeIdentity {
 
 fn entry(row: &Row, actor: Actor, action: Action) -> Entry {
     let identity = identity(row);
-    Entry {
-        business_unit_id: Some(row.get("business_unit_id")),
-        actor,
-        action,
-        resource_type: "forge_identity",
-        resource_id: identity.id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "user_id": identity.user_id, "host": identity.host, "login": identity.login }),
-    }
+    let details = json!({ "user_id": identity.user_id, "host": identity.host, "login": identity.login });
+    Entry::new(Some(row.get("business_unit_id")), actor, action, "forge_identity", identity.id, details)
 }

@@ -104,16 +104,13 @@ pub async fn release(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, Repositor
     runs::service::check_releasable(&tx, id).await?;
     let mut batch = Batch::new(deps.ids, run.business_unit_id);
     batch.set_holds(&tx, vec![(id, None)]).await?;
-    batch.record(Entry {
-        business_unit_id: Some(run.business_unit_id),
-        actor: ctx.actor.clone(),
-        action: Action::RunRelease,
-        resource_type: "run",
-        resource_id: id.to_string(),
-        workspace_id: Some(run.workspace_id),
-        run_id: Some(id),
-        details: json!({ "reason": run.waiting.map(|waiting| waiting.reason) }),
-    });
+    let details = json!({ "reason": run.waiting.map(|waiting| waiting.reason) });
+    let unit = Some(run.business_unit_id);
+    batch.record(
+        Entry::new(unit, ctx.actor.clone(), Action::RunRelease, "run", id, details)
+            .in_workspace(run.workspace_id)
+            .in_run(id),
+    );
     batch.finish(&tx).await?;
     tx.commit().await?;
     drop(conn);

@@ -227,15 +227,7 @@ async fn record(
     action: Action,
     details: Value,
 ) -> Result<(), DbError> {
-    let entry = Entry {
-        business_unit_id: Some(repository.business_unit_id),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "repository",
-        resource_id: repository.id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    };
+    let unit = Some(repository.business_unit_id);
+    let entry = Entry::new(unit, ctx.actor.clone(), action, "repository", repository.id, details);
     audit::service::record(tx, &entry).await
 }

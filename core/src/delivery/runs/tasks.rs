@@ -164,16 +164,11 @@ pub async fn record_secrets(
     if secrets.is_empty() {
         return Ok(());
     }
-    let entry = Entry {
-        business_unit_id: Some(attempt.workspace.business_unit_id),
-        actor: Actor::System,
-        action: Action::RunSecretsUse,
-        resource_type: "run",
-        resource_id: id.to_string(),
-        workspace_id: Some(attempt.workspace.id),
-        run_id: Some(id),
-        details: json!({"phase": phase, "attempt": number, "variables": secrets}),
-    };
+    let details = json!({"phase": phase, "attempt": number, "variables": secrets});
+    let unit = Some(attempt.workspace.business_unit_id);
+    let entry = Entry::new(unit, Actor::System, Action::RunSecretsUse, "run", id, details)
+        .in_workspace(attempt.workspace.id)
+        .in_run(id);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }
@@ -331,16 +326,12 @@ pub(crate) async fn block_unless_begun(tx: &Tx<'_>, id: RunId, reason: &str) -> 
 /// Blocks the workspace of a run whose apply ended without proof of what it left behind.
 pub(super) async fn block(tx: &Tx<'_>, run: &StoredRun, reason: &str) -> Result<(), RunError> {
     workspaces::service::block(tx, run.run.workspace_id, run.run.id, reason).await?;
-    let entry = Entry {
-        business_unit_id: Some(run.run.business_unit_id),
-        actor: Actor::System,
-        action: Action::WorkspaceBlock,
-        resource_type: "workspace",
-        resource_id: run.run.workspace_id.to_string(),
-        workspace_id: Some(run.run.workspace_id),
-        run_id: Some(run.run.id),
-        details: json!({"reason": reason}),
-    };
+    let details = json!({"reason": reason});
+    let unit = Some(run.run.business_unit_id);
+    let entry =
+        Entry::new(unit, Actor::System, Action::WorkspaceBlock, "workspace", run.run.workspace_id, details)
+            .in_workspace(run.run.workspace_id)
+            .in_run(run.run.id);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }

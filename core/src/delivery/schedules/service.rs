@@ -145,22 +145,16 @@ fn look_ahead(mut schedule: Schedule) -> Schedule {
 }
 
 async fn record(tx: &Tx<'_>, ctx: &Ctx, schedule: &Schedule, action: Action) -> Result<(), ScheduleError> {
-    let entry = Entry {
-        business_unit_id: Some(schedule.business_unit_id),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "schedule",
-        resource_id: schedule.id.to_string(),
-        workspace_id: Some(schedule.workspace_id),
-        run_id: None,
-        details: json!({
-            "name": schedule.name,
-            "command": schedule.command,
-            "cron": schedule.cron,
-            "time_zone": schedule.time_zone,
-            "enabled": schedule.enabled,
-        }),
-    };
+    let details = json!({
+        "name": schedule.name,
+        "command": schedule.command,
+        "cron": schedule.cron,
+        "time_zone": schedule.time_zone,
+        "enabled": schedule.enabled,
+    });
+    let unit = Some(schedule.business_unit_id);
+    let entry = Entry::new(unit, ctx.actor.clone(), action, "schedule", schedule.id, details)
+        .in_workspace(schedule.workspace_id);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }

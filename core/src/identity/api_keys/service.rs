@@ -235,14 +235,5 @@ fn mint() -> (Secret, String) {
 }
 
 fn entry(actor: Actor, action: Action, unit: BusinessUnitId, id: ApiKeyId, details: Value) -> Entry {
-    Entry {
-        business_unit_id: Some(unit),
-        actor,
-        action,
-        resource_type: "api_key",
-        resource_id: id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    }
+    Entry::new(Some(unit), actor, action, "api_key", id, details)
 }

@@ -185,16 +185,7 @@ fn login_entry(
     (resource_type, resource_id): (&'static str, String),
     details: Value,
 ) -> Entry {
-    Entry {
-        business_unit_id: Some(unit),
-        actor: Actor::System,
-        action,
-        resource_type,
-        resource_id,
-        workspace_id: None,
-        run_id: None,
-        details,
-    }
+    Entry::new(Some(unit), Actor::System, action, resource_type, resource_id, details)
 }
 
 /// The issuer's keys, if they are young enough; `None` if they must be fetched first: they are old, or the token names a
@@ -247,14 +238,5 @@ fn duplicate(error: DbError) -> CiLoginError {
 }
 
 fn entry(actor: Actor, action: Action, unit: BusinessUnitId, id: TrustRuleId, details: Value) -> Entry {
-    Entry {
-        business_unit_id: Some(unit),
-        actor,
-        action,
-        resource_type: "ci_trust_rule",
-        resource_id: id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    }
+    Entry::new(Some(unit), actor, action, "ci_trust_rule", id, details)
 }

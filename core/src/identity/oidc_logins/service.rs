@@ -110,16 +110,7 @@ pub async fn record_failure(
         "method": "oidc", "reason": refusal.as_str(), "address": origin.address,
         "email": who.and_then(|who| who.email.as_deref()), "subject": who.map(|who| &who.subject),
     });
-    let entry = Entry {
-        business_unit_id: None,
-        actor: Actor::System,
-        action: Action::LoginFailed,
-        resource_type: "user",
-        resource_id: String::new(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    };
+    let entry = Entry::new(None, Actor::System, Action::LoginFailed, "user", "", details);
     deps.db.transaction(async |tx| audit::service::record(tx, &entry).await).await
 }
 

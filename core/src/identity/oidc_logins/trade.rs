@@ -111,15 +111,6 @@ async fn record(
     resource_id: String,
     details: serde_json::Value,
 ) -> Result<(), DbError> {
-    let entry = Entry {
-        business_unit_id: None,
-        actor: Actor::System,
-        action,
-        resource_type,
-        resource_id,
-        workspace_id: None,
-        run_id: None,
-        details,
-    };
+    let entry = Entry::new(None, Actor::System, action, resource_type, resource_id, details);
     audit::service::record(tx, &entry).await
 }

@@ -199,15 +199,6 @@ async fn record(
     id: JwtSecretId,
     details: serde_json::Value,
 ) -> Result<(), DbError> {
-    let entry = Entry {
-        business_unit_id: None,
-        actor,
-        action,
-        resource_type: "jwt_secret",
-        resource_id: id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    };
+    let entry = Entry::new(None, actor, action, "jwt_secret", id, details);
     audit::service::record(tx, &entry).await
 }

@@ -31,16 +31,8 @@ pub async fn end(deps: &Deps, bearer: &Bearer, id: SessionId) -> Result<(), Sess
             if !store::is_live(tx, id, bearer.id).await? || !store::end(tx, id, "ended by its owner").await? {
                 return Err(SessionError::NotFound);
             }
-            let entry = Entry {
-                business_unit_id: None,
-                actor: actor(bearer),
-                action: Action::SessionEnd,
-                resource_type: "session",
-                resource_id: id.to_string(),
-                workspace_id: None,
-                run_id: None,
-                details: json!({ "user_id": bearer.id, "by_session": bearer.session }),
-            };
+            let details = json!({ "user_id": bearer.id, "by_session": bearer.session });
+            let entry = Entry::new(None, actor(bearer), Action::SessionEnd, "session", id, details);
             Ok(audit::service::record(tx, &entry).await?)
         })
         .await
@@ -71,16 +63,8 @@ pub async fn end_others_of(tx: &Tx<'_>, user: UserId, kept: SessionId, reason: &
 
 /// What is recorded when every session of a person was ended.
 pub(crate) fn ended_all(actor: Actor, user: UserId, sessions: u64) -> Entry {
-    Entry {
-        business_unit_id: None,
-        actor,
-        action: Action::SessionEndAll,
-        resource_type: "user",
-        resource_id: user.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "user_id": user, "sessions": sessions }),
-    }
+    let details = json!({ "user_id": user, "sessions": sessions });
+    Entry::new(None, actor, Action::SessionEndAll, "user", user, details)
 }
 
 fn actor(bearer: &Bearer) -> Actor {

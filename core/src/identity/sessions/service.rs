@@ -381,15 +381,6 @@ async fn write(
     (resource_type, resource_id): (&'static str, String),
     details: serde_json::Value,
 ) -> Result<(), DbError> {
-    let entry = Entry {
-        business_unit_id: None,
-        actor,
-        action,
-        resource_type,
-        resource_id,
-        workspace_id: None,
-        run_id: None,
-        details,
-    };
+    let entry = Entry::new(None, actor, action, resource_type, resource_id, details);
     audit::service::record(tx, &entry).await
 }

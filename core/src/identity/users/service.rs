@@ -257,16 +257,7 @@ pub(super) async fn hash(deps: &Deps, password: &str) -> Result<String, UserErro
 /// details, too, so that a search for what was done to somebody finds it whatever the resource is.
 pub(super) fn entry(actor: Actor, action: Action, user: UserId, mut details: Value) -> Entry {
     details["user_id"] = json!(user);
-    Entry {
-        business_unit_id: None,
-        actor,
-        action,
-        resource_type: "user",
-        resource_id: user.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    }
+    Entry::new(None, actor, action, "user", user, details)
 }
 
 /// A unit, and a person's role there before and after.
@@ -274,14 +265,7 @@ pub(super) type MembershipChange = (BusinessUnitId, Option<Role>, Option<Role>);
 
 /// What becomes of a membership is recorded in its unit's chain.
 pub(super) fn membership_entry(actor: Actor, user: UserId, (unit, before, after): MembershipChange) -> Entry {
-    Entry {
-        business_unit_id: Some(unit),
-        actor,
-        action: if after.is_some() { Action::MembershipGrant } else { Action::MembershipRevoke },
-        resource_type: "membership",
-        resource_id: user.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "user_id": user, "role": after, "role_before": before }),
-    }
+    let action = if after.is_some() { Action::MembershipGrant } else { Action::MembershipRevoke };
+    let details = json!({ "user_id": user, "role": after, "role_before": before });
+    Entry::new(Some(unit), actor, action, "membership", user, details)
 }

@@ -85,16 +85,17 @@ async fn refuse(
     deps.db
         .transaction(async |tx| {
             let unit = launched.business_unit_id;
-            let entry = Entry {
-                business_unit_id: Some(unit),
-                actor: Actor::System,
-                action: Action::ExecutorIdentityRefused,
-                resource_type: "executor",
-                resource_id: launched.executor_id.to_string(),
-                workspace_id: runs::service::find_workspace_of_task(tx, unit, launched.run_id).await?,
-                run_id: launched.run_id,
-                details: json!({"task_id": launched.task_id, "reason": why, "caller": caller}),
-            };
+            let details = json!({"task_id": launched.task_id, "reason": why, "caller": caller});
+            let entry = Entry::new(
+                Some(unit),
+                Actor::System,
+                Action::ExecutorIdentityRefused,
+                "executor",
+                launched.executor_id,
+                details,
+            )
+            .in_workspace(runs::service::find_workspace_of_task(tx, unit, launched.run_id).await?)
+            .in_run(launched.run_id);
             Ok::<_, ExecutorError>(audit::service::record(tx, &entry).await?)
         })
         .await

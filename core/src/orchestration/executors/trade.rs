@@ -212,16 +212,18 @@ async fn refuse_reuse(tx: &Tx<'_>, deps: &Deps, ticket: &Ticket) -> Result<(), E
     }
     let workspace_id =
         runs::service::find_workspace_of_task(tx, ticket.business_unit_id, ticket.run_id).await?;
-    let entry = Entry {
-        business_unit_id: Some(ticket.business_unit_id),
-        actor: Actor::System,
-        action: Action::ExecutorTicketReused,
-        resource_type: "executor",
-        resource_id: ticket.executor_id.to_string(),
-        workspace_id,
-        run_id: ticket.run_id,
-        details: json!({"task_id": ticket.task_id}),
-    };
+    let details = json!({"task_id": ticket.task_id});
+    let unit = Some(ticket.business_unit_id);
+    let entry = Entry::new(
+        unit,
+        Actor::System,
+        Action::ExecutorTicketReused,
+        "executor",
+        ticket.executor_id,
+        details,
+    )
+    .in_workspace(workspace_id)
+    .in_run(ticket.run_id);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }

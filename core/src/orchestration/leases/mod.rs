@@ -153,16 +153,11 @@ async fn lose(tx: &Tx<'_>, deps: &Deps, judged: &Judged) -> Result<(), TaskError
     dispatch::dead_lettered(tx, deps.ids, &judged.task, why).await?;
     let (unit, run_id) =
         (judged.task.business_unit_id, runs::tasks::run_of(judged.task.kind, judged.task.subject_id));
-    let entry = Entry {
-        business_unit_id: Some(unit),
-        actor: Actor::System,
-        action: Action::ExecutorLost,
-        resource_type: "executor",
-        resource_id: judged.executor.map(|id| id.to_string()).unwrap_or_default(),
-        workspace_id: runs::service::find_workspace_of_task(tx, unit, run_id).await?,
-        run_id,
-        details: json!({ "task_id": judged.task.lease.task_id, "reason": why }),
-    };
+    let details = json!({ "task_id": judged.task.lease.task_id, "reason": why });
+    let resource_id = judged.executor.map(|id| id.to_string()).unwrap_or_default();
+    let entry = Entry::new(Some(unit), Actor::System, Action::ExecutorLost, "executor", resource_id, details)
+        .in_workspace(runs::service::find_workspace_of_task(tx, unit, run_id).await?)
+        .in_run(run_id);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }

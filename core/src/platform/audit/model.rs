@@ -223,6 +223,29 @@ pub struct Entry {
     pub details: Value,
 }
 
+impl Entry {
+    /// An entry that belongs to no workspace and no run.
+    pub(crate) fn new(
+        business_unit_id: Option<BusinessUnitId>,
+        actor: Actor,
+        action: Action,
+        resource_type: &'static str,
+        resource_id: impl ToString,
+        details: Value,
+    ) -> Self {
+        let (resource_id, workspace_id, run_id) = (resource_id.to_string(), None, None);
+        Self { business_unit_id, actor, action, resource_type, resource_id, workspace_id, run_id, details }
+    }
+
+    pub(crate) fn in_workspace(self, id: impl Into<Option<WorkspaceId>>) -> Self {
+        Self { workspace_id: id.into(), ..self }
+    }
+
+    pub(crate) fn in_run(self, id: impl Into<Option<RunId>>) -> Self {
+        Self { run_id: id.into(), ..self }
+    }
+}
+
 /// ID of an audit hash chain: the business unit ID, or the nil UUID for the platform chain.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, utoipa::ToSchema,

@@ -10,16 +10,7 @@ use crate::formats::digest::Sha256Digest;
 use crate::platform::access::Actor;
 
 fn entry(resource_id: &str, details: Value) -> Entry {
-    Entry {
-        business_unit_id: None,
-        actor: Actor::System,
-        action: Action::TaskReplay,
-        resource_type: "task",
-        resource_id: resource_id.into(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    }
+    Entry::new(None, Actor::System, Action::TaskReplay, "task", resource_id, details)
 }
 
 /// What `audit_append` makes of a draft.

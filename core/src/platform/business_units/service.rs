@@ -195,16 +195,8 @@ fn duplicate(error: DbError) -> BusinessUnitError {
 }
 
 fn entry(ctx: &Ctx, action: Action, unit: &BusinessUnitView) -> Entry {
-    Entry {
-        business_unit_id: None,
-        actor: Actor::clone(&ctx.actor),
-        action,
-        resource_type: "business_unit",
-        resource_id: unit.id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "slug": unit.slug, "name": unit.name }),
-    }
+    let details = json!({ "slug": unit.slug, "name": unit.name });
+    Entry::new(None, Actor::clone(&ctx.actor), action, "business_unit", unit.id, details)
 }
 
 /// The business units that are not archived.

@@ -179,16 +179,10 @@ pub async fn request_test(
     task.traceparent = ctx.traceparent.clone();
     task.requested_by = Some(asked_by);
     let task_id = tasks::service::enqueue(tx, deps.ids, &task).await?.task_id();
-    let entry = Entry {
-        business_unit_id: Some(unit),
-        actor: ctx.actor.clone(),
-        action: Action::IntegrationTest,
-        resource_type: "integration",
-        resource_id: integration.name.to_owned(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "task_id": task_id }),
-    };
+    let details = json!({ "task_id": task_id });
+    let actor = ctx.actor.clone();
+    let entry =
+        Entry::new(Some(unit), actor, Action::IntegrationTest, "integration", integration.name, details);
     audit::service::record(tx, &entry).await?;
     Ok(task_id)
 }
@@ -278,19 +272,12 @@ fn tell(write: &Write) -> Json {
 }
 
 async fn record(tx: &Tx<'_>, ctx: &Ctx, edit: &Edit, told: Vec<Json>) -> Result<(), DbError> {
-    let entry = Entry {
-        business_unit_id: match edit.owner {
-            Owner::Platform => None,
-            Owner::Unit(unit) => Some(unit),
-        },
-        actor: ctx.actor.clone(),
-        action: edit.action,
-        resource_type: "config",
-        resource_id: edit.name.to_owned(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "changes": told }),
+    let unit = match edit.owner {
+        Owner::Platform => None,
+        Owner::Unit(unit) => Some(unit),
     };
+    let entry =
+        Entry::new(unit, ctx.actor.clone(), edit.action, "config", edit.name, json!({ "changes": told }));
     audit::service::record(tx, &entry).await
 }
 

@@ -57,15 +57,6 @@ pub(super) async fn record(
     key_id: &str,
     status: RekeyStatus,
 ) -> Result<(), RekeyError> {
-    let entry = Entry {
-        business_unit_id: None,
-        actor,
-        action,
-        resource_type: "rekey",
-        resource_id: id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "key_id": key_id, "status": status }),
-    };
+    let entry = Entry::new(None, actor, action, "rekey", id, json!({ "key_id": key_id, "status": status }));
     Ok(audit::service::record(tx, &entry).await?)
 }

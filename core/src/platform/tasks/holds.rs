@@ -135,14 +135,5 @@ pub(crate) async fn find_reason(query: &impl Query, subject: uuid::Uuid) -> Resu
 
 /// An audit entry about the whole installation.
 pub(crate) fn entry(ctx: &Ctx, action: Action, details: Value) -> Entry {
-    Entry {
-        business_unit_id: None,
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "installation",
-        resource_id: "installation".into(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    }
+    Entry::new(None, ctx.actor.clone(), action, "installation", "installation", details)
 }

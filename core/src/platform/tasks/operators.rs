@@ -62,16 +62,9 @@ pub async fn replay(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: TaskId) -> Result<T
     }
     let new = enqueue_store::insert(tx, deps.ids.mint(), &again, again.kind.attempts_max(), Some(id)).await?;
     let task = store::find(tx, unit, new).await?.ok_or(TaskError::NotFound)?;
-    let entry = Entry {
-        business_unit_id: Some(task.business_unit_id),
-        actor: ctx.actor.clone(),
-        action: Action::TaskReplay,
-        resource_type: "task",
-        resource_id: new.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details: serde_json::json!({ "replay_of": id, "kind": task.kind }),
-    };
+    let details = serde_json::json!({ "replay_of": id, "kind": task.kind });
+    let entry =
+        Entry::new(Some(task.business_unit_id), ctx.actor.clone(), Action::TaskReplay, "task", new, details);
     audit::service::record(tx, &entry).await?;
     Ok(task)
 }

@@ -193,15 +193,6 @@ pub(crate) async fn record(
     name: &str,
     details: Value,
 ) -> Result<(), DbError> {
-    let entry = Entry {
-        business_unit_id: None,
-        actor: actor.clone(),
-        action,
-        resource_type: "service",
-        resource_id: name.to_owned(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    };
+    let entry = Entry::new(None, actor.clone(), action, "service", name, details);
     audit::service::record(tx, &entry).await
 }

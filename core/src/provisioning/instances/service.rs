@@ -315,14 +315,5 @@ pub(super) fn entry(
     action: Action,
     details: Value,
 ) -> Entry {
-    Entry {
-        business_unit_id: Some(unit),
-        actor: actor.clone(),
-        action,
-        resource_type: "instance",
-        resource_id: id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    }
+    Entry::new(Some(unit), actor.clone(), action, "instance", id, details)
 }

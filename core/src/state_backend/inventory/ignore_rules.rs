@@ -105,15 +105,7 @@ async fn changed(
     action: Action,
 ) -> Result<(), DbError> {
     classification::request(tx, deps.ids, unit).await?;
-    let entry = Entry {
-        business_unit_id: Some(unit),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "inventory_ignore_rule",
-        resource_id: rule.id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "match_type": rule.match_type, "pattern": rule.pattern, "note": rule.note }),
-    };
+    let details = json!({ "match_type": rule.match_type, "pattern": rule.pattern, "note": rule.note });
+    let entry = Entry::new(Some(unit), ctx.actor.clone(), action, "inventory_ignore_rule", rule.id, details);
     audit::service::record(tx, &entry).await
 }

@@ -124,16 +124,9 @@ pub async fn request_scan(
     background::request_dispatch(&tx, deps.ids, unit).await?;
     let mut scopes = scopes::list(&tx, Some(unit)).await?;
     scopes.retain(|scope| requested.contains(&scope.id));
-    let entry = Entry {
-        business_unit_id: Some(unit),
-        actor: ctx.actor.clone(),
-        action: Action::InventoryScan,
-        resource_type: "business_unit",
-        resource_id: unit.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "account_id": account_id, "scopes": scopes.len() }),
-    };
+    let details = json!({ "account_id": account_id, "scopes": scopes.len() });
+    let entry =
+        Entry::new(Some(unit), ctx.actor.clone(), Action::InventoryScan, "business_unit", unit, details);
     audit::service::record(&tx, &entry).await?;
     tx.commit().await?;
     drop(conn);

@@ -93,21 +93,18 @@ pub async fn record_use(
     used: &[UsedCredential],
 ) -> Result<(), DbError> {
     for one in used.iter().filter(|one| one.missing.is_none()) {
-        let entry = Entry {
-            business_unit_id: Some(asked.workspace.business_unit_id),
-            actor: Actor::System,
-            action: Action::CredentialsUse,
-            resource_type: match one.cloud {
-                Cloud::Aws => Aws::RESOURCE,
-                Cloud::Azure => Azure::RESOURCE,
-                Cloud::Gcp => Gcp::RESOURCE,
-                Cloud::Kubernetes => Kubernetes::RESOURCE,
-            },
-            resource_id: one.account.clone(),
-            workspace_id: Some(asked.workspace.id),
-            run_id: Some(asked.run_id),
-            details: json!({ "phase": one.phase, "role_arn": one.role_arn, "executor_id": executor }),
+        let resource_type = match one.cloud {
+            Cloud::Aws => Aws::RESOURCE,
+            Cloud::Azure => Azure::RESOURCE,
+            Cloud::Gcp => Gcp::RESOURCE,
+            Cloud::Kubernetes => Kubernetes::RESOURCE,
         };
+        let details = json!({ "phase": one.phase, "role_arn": one.role_arn, "executor_id": executor });
+        let unit = Some(asked.workspace.business_unit_id);
+        let entry =
+            Entry::new(unit, Actor::System, Action::CredentialsUse, resource_type, &one.account, details)
+                .in_workspace(asked.workspace.id)
+                .in_run(asked.run_id);
         audit::service::record(tx, &entry).await?;
     }
     Ok(())

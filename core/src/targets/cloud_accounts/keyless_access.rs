@@ -78,16 +78,15 @@ pub(crate) async fn record_use(
         InventoryAccess::Gcp { .. } => (Gcp::RESOURCE, None),
     };
     let role_arn = role.map(|role| &role.role_arn);
-    let entry = Entry {
-        business_unit_id: Some(unit),
-        actor: Actor::System,
-        action: Action::CredentialsUse,
+    let details = json!({ "phase": PHASE, "role_arn": role_arn, "executor_id": executor });
+    let entry = Entry::new(
+        Some(unit),
+        Actor::System,
+        Action::CredentialsUse,
         resource_type,
-        resource_id: target.account_id.clone(),
-        workspace_id: None,
-        run_id: None,
-        details: json!({ "phase": PHASE, "role_arn": role_arn, "executor_id": executor }),
-    };
+        &target.account_id,
+        details,
+    );
     audit::service::record(tx, &entry).await
 }
 

@@ -152,14 +152,5 @@ fn entry<K: Kind>(ctx: &Ctx, account: &Stored<K>, action: Action, name: &str, va
     let mut details = K::details(account, action);
     details[K::SQL.key] = json!(account.key);
     details[name] = value;
-    Entry {
-        business_unit_id: Some(account.business_unit_id),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: K::RESOURCE,
-        resource_id: account.id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    }
+    Entry::new(Some(account.business_unit_id), ctx.actor.clone(), action, K::RESOURCE, account.id, details)
 }

@@ -183,16 +183,7 @@ async fn enqueue(
         TaskKind::WorkspaceImport => Action::WorkspaceImport,
         _ => Action::RepositoryDiscover,
     };
-    let entry = Entry {
-        business_unit_id: Some(unit),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "task",
-        resource_id: task_id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    };
+    let entry = Entry::new(Some(unit), ctx.actor.clone(), action, "task", task_id, details);
     audit::service::record(tx, &entry).await?;
     Ok(task_id)
 }

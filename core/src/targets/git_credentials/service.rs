@@ -233,14 +233,6 @@ fn changed(before: &GitCredential, after: &GitCredential) -> Vec<String> {
 }
 
 fn entry(ctx: &Ctx, action: Action, credential: &GitCredential, details: Value) -> Entry {
-    Entry {
-        business_unit_id: Some(credential.business_unit_id),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "git_credential",
-        resource_id: credential.id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    }
+    let unit = Some(credential.business_unit_id);
+    Entry::new(unit, ctx.actor.clone(), action, "git_credential", credential.id, details)
 }

@@ -173,16 +173,10 @@ fn entry(opened: &Opened, used_by: UsedBy, repo_url: &str) -> Entry {
             (None, None)
         }
     };
-    Entry {
-        business_unit_id: Some(opened.shown.business_unit_id),
-        actor: Actor::System,
-        action: Action::GitCredentialUse,
-        resource_type: "git_credential",
-        resource_id: opened.shown.id.to_string(),
-        workspace_id,
-        run_id,
-        details,
-    }
+    let unit = Some(opened.shown.business_unit_id);
+    Entry::new(unit, Actor::System, Action::GitCredentialUse, "git_credential", opened.shown.id, details)
+        .in_workspace(workspace_id)
+        .in_run(run_id)
 }
 
 impl From<Opened> for HandedOut {

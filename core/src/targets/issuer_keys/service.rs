@@ -122,15 +122,6 @@ pub(super) async fn record(
     id: IssuerKeyId,
     details: Value,
 ) -> Result<(), DbError> {
-    let entry = Entry {
-        business_unit_id: None,
-        actor,
-        action,
-        resource_type: "issuer_key",
-        resource_id: id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    };
+    let entry = Entry::new(None, actor, action, "issuer_key", id, details);
     audit::service::record(tx, &entry).await
 }

@@ -312,24 +312,17 @@ async fn record(
         (_, Change::Update) => (Action::VariableUpdate, "variable"),
         (_, Change::Delete) => (Action::VariableDelete, "variable"),
     };
-    let entry = Entry {
-        business_unit_id: Some(row.unit),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type,
-        resource_id: row.id.to_string(),
-        workspace_id: row.workspace,
-        run_id: None,
-        details: json!({
-            "key": row.key,
-            "category": row.category,
-            "scope": scope,
-            "variable_set_id": row.set,
-            "is_secret": row.is_secret,
-            "is_hcl": row.is_hcl,
-            "changed": fields,
-        }),
-    };
+    let details = json!({
+        "key": row.key,
+        "category": row.category,
+        "scope": scope,
+        "variable_set_id": row.set,
+        "is_secret": row.is_secret,
+        "is_hcl": row.is_hcl,
+        "changed": fields,
+    });
+    let entry = Entry::new(Some(row.unit), ctx.actor.clone(), action, resource_type, row.id, details)
+        .in_workspace(row.workspace);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }

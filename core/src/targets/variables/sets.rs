@@ -193,16 +193,8 @@ async fn record(
     if let (Some(details), Value::Object(more)) = (details.as_object_mut(), more) {
         details.extend(more);
     }
-    let entry = Entry {
-        business_unit_id: Some(set.business_unit_id),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "variable_set",
-        resource_id: set.id.to_string(),
-        workspace_id: None,
-        run_id: None,
-        details,
-    };
+    let entry =
+        Entry::new(Some(set.business_unit_id), ctx.actor.clone(), action, "variable_set", set.id, details);
     audit::service::record(tx, &entry).await?;
     Ok(())
 }

@@ -117,24 +117,17 @@ pub enum ImportError {
 }
 
 fn entry(batch: &Batch<'_>, id: WorkspaceId, settings: &Settings) -> Entry {
-    Entry {
-        business_unit_id: Some(batch.unit),
-        actor: batch.actor.clone(),
-        action: Action::WorkspaceImport,
-        resource_type: "workspace",
-        resource_id: id.to_string(),
-        workspace_id: Some(id),
-        run_id: None,
-        details: json!({
-            "name": settings.name(),
-            "aws_account_id": settings.aws_account_id(),
-            "region": settings.region(),
-            "environment": settings.environment(),
-            "repo_url": settings.repo_url(),
-            "tf_working_dir": settings.tf_working_dir(),
-            "var_files": settings.var_files(),
-            "terraform_workspace": settings.terraform_workspace(),
-            "task_id": batch.lease.task_id,
-        }),
-    }
+    let details = json!({
+        "name": settings.name(),
+        "aws_account_id": settings.aws_account_id(),
+        "region": settings.region(),
+        "environment": settings.environment(),
+        "repo_url": settings.repo_url(),
+        "tf_working_dir": settings.tf_working_dir(),
+        "var_files": settings.var_files(),
+        "terraform_workspace": settings.terraform_workspace(),
+        "task_id": batch.lease.task_id,
+    });
+    Entry::new(Some(batch.unit), batch.actor.clone(), Action::WorkspaceImport, "workspace", id, details)
+        .in_workspace(id)
 }

@@ -261,14 +261,6 @@ fn changed_fields(before: &Workspace, after: &Workspace) -> Vec<String> {
 }
 
 pub(crate) fn entry(ctx: &Ctx, action: Action, workspace: &Workspace, details: Value) -> Entry {
-    Entry {
-        business_unit_id: Some(workspace.business_unit_id),
-        actor: ctx.actor.clone(),
-        action,
-        resource_type: "workspace",
-        resource_id: workspace.id.to_string(),
-        workspace_id: Some(workspace.id),
-        run_id: None,
-        details,
-    }
+    let unit = Some(workspace.business_unit_id);
+    Entry::new(unit, ctx.actor.clone(), action, "workspace", workspace.id, details).in_workspace(workspace.id)
 }

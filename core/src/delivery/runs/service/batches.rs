@@ -188,15 +188,10 @@ impl Batch {
     fn note(&mut self, id: RunId, workspace: WorkspaceId, actor: &Actor, action: Action, details: Value) {
         self.changed.push(id);
         self.workspaces.insert(workspace);
-        self.entries.push(Entry {
-            business_unit_id: Some(self.unit),
-            actor: actor.clone(),
-            action,
-            resource_type: "run",
-            resource_id: id.to_string(),
-            workspace_id: Some(workspace),
-            run_id: Some(id),
-            details,
-        });
+        self.entries.push(
+            Entry::new(Some(self.unit), actor.clone(), action, "run", id, details)
+                .in_workspace(workspace)
+                .in_run(id),
+        );
     }
 }

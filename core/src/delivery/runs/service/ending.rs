@@ -74,16 +74,9 @@ pub(crate) fn entry(
     action: Action,
     details: serde_json::Value,
 ) -> Entry {
-    Entry {
-        business_unit_id: Some(run.business_unit_id),
-        actor,
-        action,
-        resource_type: "run",
-        resource_id: run.id.to_string(),
-        workspace_id: Some(run.workspace_id),
-        run_id: Some(run.id),
-        details,
-    }
+    Entry::new(Some(run.business_unit_id), actor, action, "run", run.id, details)
+        .in_workspace(run.workspace_id)
+        .in_run(run.id)
 }
 
 /// Frees the workspace if this run holds it, and gives it to the next waiting run.

@@ -160,16 +160,9 @@ impl Author {
         action: Action,
         details: Value,
     ) -> Entry {
-        Entry {
-            business_unit_id: Some(business_unit_id),
-            actor: self.actor.clone(),
-            action,
-            resource_type: "tfstate",
-            resource_id: workspace_id.to_string(),
-            workspace_id: Some(workspace_id),
-            run_id: self.run_id,
-            details,
-        }
+        Entry::new(Some(business_unit_id), self.actor.clone(), action, "tfstate", workspace_id, details)
+            .in_workspace(workspace_id)
+            .in_run(self.run_id)
     }
 }
 
