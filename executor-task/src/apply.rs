@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use plumbline_core::delivery::runs::pipeline::names;
-use plumbline_core::formats::protocol::{ApplyBegun, ApplyDone, ArtifactKind, TouchedResource};
+use plumbline_formats::protocol::{ApplyBegun, ApplyDone, ArtifactKind, TouchedResource};
+use plumbline_formats::runs::step_names as names;
 use plumbline_state_proxy::{Backing, Child, Delivery, Live, StateProxy, Upstream};
 use reqwest::Method;
 use serde_json::{Value, json};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use plumbline_core::formats::protocol::TouchedResource;
+use plumbline_formats::protocol::TouchedResource;
 use serde_json::Value;
 use tokio::sync::mpsc::UnboundedSender;
 

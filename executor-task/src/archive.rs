@@ -11,8 +11,8 @@ use std::path::{Path, PathBuf};
 use flate2::Compression;
 use flate2::bufread::GzDecoder;
 use flate2::write::GzEncoder;
-use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::protocol::ArtifactKind;
+use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::protocol::ArtifactKind;
 
 use crate::error::StepError;
 use crate::links;

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use chrono::{DateTime, TimeDelta, Utc};
-use plumbline_core::formats::protocol::{AwsCredentials, AwsKeys, Bundle, RunPhase, TokenFor};
+use plumbline_formats::protocol::{AwsCredentials, AwsKeys, Bundle, RunPhase, TokenFor};
 
 use crate::callback::Callback;
 use crate::credentials;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use chrono::Utc;
-use plumbline_core::formats::protocol::{
+use plumbline_formats::protocol::{
     Assignment, HeartbeatAnswer, LogAnswer, StepReport, TradeRequest, VERSION,
 };
 use plumbline_state_proxy::{Away, Call, Pauses, Upstream, is_passing};

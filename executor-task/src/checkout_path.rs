@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use nix::sys::wait::{WaitStatus, waitpid};
 use nix::unistd::{ForkResult, fork, getegid, geteuid};
-use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_formats::ids::WorkspaceId;
 
 use crate::error::StepError;
 use crate::logs::Log;

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use plumbline_core::formats::releases::HelmBlock;
-use plumbline_core::formats::yaml::{self, Dialect, YamlError};
+use plumbline_formats::releases::HelmBlock;
+use plumbline_formats::yaml::{self, Dialect, YamlError};
 use serde::Deserialize;
 
 use crate::error::StepError;

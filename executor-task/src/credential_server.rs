@@ -13,7 +13,7 @@ use axum::{Json, Router};
 use chrono::SecondsFormat;
 use http::header::AUTHORIZATION;
 use http::{HeaderMap, StatusCode, Uri};
-use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_formats::digest::Sha256Digest;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;

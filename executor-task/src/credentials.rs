@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use chrono::Utc;
-use plumbline_core::formats::protocol::{AwsCredentials, AwsKeys, AwsRole, Bundle, TokenFile, TokenFor};
+use plumbline_formats::protocol::{AwsCredentials, AwsKeys, AwsRole, Bundle, TokenFile, TokenFor};
 use plumbline_state_proxy::Pauses;
 use plumbline_sts::{Sts, StsError};
 use serde_json::{Value, json};

@@ -7,9 +7,9 @@ use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
-use plumbline_core::formats::digest::{Sha256Digest, Sha256Hasher};
-use plumbline_core::formats::plans::EffectBuilder;
-use plumbline_core::formats::protocol::{Effect, RunCommand, Variable};
+use plumbline_formats::digest::{Sha256Digest, Sha256Hasher};
+use plumbline_formats::plans::EffectBuilder;
+use plumbline_formats::protocol::{Effect, RunCommand, Variable};
 use serde_json::json;
 
 use crate::error::StepError;

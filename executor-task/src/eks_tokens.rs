@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use chrono::Utc;
-use plumbline_core::formats::protocol::{AwsKeys, EksAccess, TokenFor};
+use plumbline_formats::protocol::{AwsKeys, EksAccess, TokenFor};
 use plumbline_sts::eks_token;
 
 use crate::aws_sessions::AwsSessions;

@@ -6,10 +6,10 @@
 
 use std::ffi::OsString;
 
-use plumbline_core::formats::protocol::{Bundle, Variable};
-use plumbline_core::targets::variables::environment::{INPUT_PREFIX, check_name, matches_any};
-use plumbline_core::targets::variables::hcl;
-use plumbline_core::targets::workspaces::WorkspaceKind;
+use plumbline_formats::protocol::{Bundle, Variable};
+use plumbline_formats::variables::environment::{INPUT_PREFIX, check_name, matches_any};
+use plumbline_formats::variables::hcl;
+use plumbline_formats::workspaces::WorkspaceKind;
 
 use crate::error::StepError;
 use crate::session::Session;

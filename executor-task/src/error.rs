@@ -1,6 +1,6 @@
 //! Why a step or the attempt did not work.
 
-use plumbline_core::formats::protocol::FailureKind;
+use plumbline_formats::protocol::FailureKind;
 
 /// What ends a step early.
 #[derive(Debug, thiserror::Error)]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plumbline_core::formats::protocol::TokenFor;
+use plumbline_formats::protocol::TokenFor;
 use plumbline_state_proxy::is_passing;
 use reqwest::RequestBuilder;
 use reqwest::header::CONTENT_TYPE;

@@ -9,9 +9,9 @@ use std::ffi::OsString;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Component, Path, PathBuf};
 
-use plumbline_core::formats::protocol::{Merge, Source};
-use plumbline_core::formats::repositories::{commit_subject, is_commit_id};
-use plumbline_core::targets::git_credentials::ssh;
+use plumbline_formats::git_access::ssh;
+use plumbline_formats::protocol::{Merge, Source};
+use plumbline_formats::repositories::{commit_subject, is_commit_id};
 
 use crate::askpass;
 use crate::child::{Ended, Output, Program};

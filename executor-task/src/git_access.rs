@@ -8,10 +8,11 @@ use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 
-use plumbline_core::formats::protocol::{GitCredential, Source};
-use plumbline_core::targets::git_credentials::app_tokens::{self, AppTokenError};
-use plumbline_core::targets::git_credentials::{GitSecret, Place, best};
-use plumbline_core::targets::workspaces::{LocalRepos, RepoUrl, Transport};
+use plumbline_formats::git_access::app_tokens::{self, AppTokenError};
+use plumbline_formats::git_access::places::{Place, best};
+use plumbline_formats::git_secrets::GitSecret;
+use plumbline_formats::protocol::{GitCredential, Source};
+use plumbline_formats::repositories::{LocalRepos, RepoUrl, Transport};
 
 use crate::error::StepError;
 use crate::isolation::Isolation;

@@ -1,6 +1,6 @@
 //! Tokens of the installation's own issuer, for this attempt.
 
-use plumbline_core::formats::protocol::{IdentityToken, IdentityTokenRequest, TokenFor};
+use plumbline_formats::protocol::{IdentityToken, IdentityTokenRequest, TokenFor};
 
 use crate::callback::Callback;
 use crate::error::StepError;

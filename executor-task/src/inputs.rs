@@ -4,8 +4,8 @@ use std::io;
 use std::os::unix::ffi::OsStringExt as _;
 use std::path::Path;
 
-use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::inputs::{Contents, Entry, FILE_BYTES_MAX, InputSpec, Progress, Resolver, Tree};
+use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::inputs::{Contents, Entry, FILE_BYTES_MAX, InputSpec, Progress, Resolver, Tree};
 
 use crate::error::StepError;
 use crate::files::read_left_by_child;

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use plumbline_core::delivery::runs::RunOptions;
-use plumbline_core::formats::ids::{RunId, WorkspaceId};
-use plumbline_core::formats::protocol::{
+use plumbline_formats::ids::{RunId, WorkspaceId};
+use plumbline_formats::protocol::{
     Bundle, GateSettings, InstanceBundle, RunCommand, RunPhase, Source, TerraformSettings, Tool,
 };
-use plumbline_core::targets::workspaces::WorkspaceKind;
+use plumbline_formats::runs::RunOptions;
+use plumbline_formats::workspaces::WorkspaceKind;
 use reqwest::Method;
 use tracing::Instrument as _;
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use plumbline_core::formats::assets::{ScanEvent, ScanPosition, ScanReport};
-use plumbline_core::formats::protocol::{
+use plumbline_formats::assets::{ScanEvent, ScanPosition, ScanReport};
+use plumbline_formats::protocol::{
     InventoryAccess, InventoryBundle, RunPhase, SCAN_REPORT_BYTES_MAX, ScanProgress, TokenFor, VERSION,
 };
 use plumbline_listers::{Access, ListError, Lister};
@@ -140,7 +140,7 @@ fn stopped(reason: Stop) -> StepError {
 
 #[cfg(test)]
 mod tests {
-    use plumbline_core::formats::assets::{ListedAsset, ListingPage};
+    use plumbline_formats::assets::{ListedAsset, ListingPage};
 
     use super::*;
 

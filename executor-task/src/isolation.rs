@@ -4,8 +4,8 @@ use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::ids::RunId;
+use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::ids::RunId;
 use plumbline_sts::SECRET_VARIABLES;
 
 use crate::settings::TICKET_VARIABLE;

@@ -4,7 +4,7 @@
 use std::fs::Metadata;
 use std::path::{Component, Path, PathBuf};
 
-use plumbline_core::formats::configurations;
+use plumbline_formats::configurations;
 
 use crate::error::StepError;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use plumbline_core::formats::configurations::{self, Module};
+use plumbline_formats::configurations::{self, Module};
 use serde::Deserialize;
 
 use crate::error::StepError;

@@ -2,10 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use plumbline_core::delivery::runs::pipeline::names;
-use plumbline_core::formats::configurations::is_configuration_file;
-use plumbline_core::formats::plans::{Known, PlanDrift, PlanIndex, PlanUnreadable, find_drift, read_plan};
-use plumbline_core::formats::protocol::{ArtifactKind, PlanDone, RunCommand};
+use plumbline_formats::configurations::is_configuration_file;
+use plumbline_formats::plans::{Known, PlanDrift, PlanIndex, PlanUnreadable, find_drift, read_plan};
+use plumbline_formats::protocol::{ArtifactKind, PlanDone, RunCommand};
+use plumbline_formats::runs::step_names as names;
 use plumbline_state_proxy::{Backing, Digests, ReadError, StateProxy, digests};
 use reqwest::Method;
 use serde_json::json;

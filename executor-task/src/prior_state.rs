@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use plumbline_core::formats::configurations::Module;
-use plumbline_core::formats::protocol::RunCommand;
+use plumbline_formats::configurations::Module;
+use plumbline_formats::protocol::RunCommand;
 
 use crate::error::StepError;
 use crate::links;

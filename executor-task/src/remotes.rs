@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use plumbline_core::formats::protocol::Source;
+use plumbline_formats::protocol::Source;
 use url::Url;
 
 use crate::error::StepError;

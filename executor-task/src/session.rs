@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use plumbline_core::formats::protocol::{Bundle, PlanReference, RunPhase, StepReport, StepStatus};
-use plumbline_core::targets::variables::hcl;
+use plumbline_formats::protocol::{Bundle, PlanReference, RunPhase, StepReport, StepStatus};
+use plumbline_formats::variables::hcl;
 use tempfile::TempDir;
 use tokio::sync::watch;
 use tracing::Instrument as _;

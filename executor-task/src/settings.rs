@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use plumbline_core::formats::ids::TaskId;
+use plumbline_formats::ids::TaskId;
 use plumbline_sts::{TaskRole, VariableError};
 
 /// The environment variable with the one-time ticket.

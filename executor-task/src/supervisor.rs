@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use plumbline_core::formats::protocol::{
+use plumbline_formats::protocol::{
     Assignment, AttemptFailed, Bundle, CancelMode, LeaseTerms, RunPhase, VERSION,
 };
-use plumbline_core::targets::workspaces::WorkspaceKind;
+use plumbline_formats::workspaces::WorkspaceKind;
 use plumbline_telemetry as telemetry;
 use reqwest::Method;
 use tokio::signal::unix::{SignalKind, signal};

@@ -4,8 +4,8 @@ use std::ffi::OsString;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use plumbline_core::formats::protocol::ArtifactKind;
-use plumbline_core::formats::text_files;
+use plumbline_formats::protocol::ArtifactKind;
+use plumbline_formats::text_files;
 use plumbline_state_proxy::{Backing, Digests, StateProxy};
 use serde_json::Value;
 

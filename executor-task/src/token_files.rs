@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use plumbline_core::formats::protocol::TokenFor;
+use plumbline_formats::protocol::TokenFor;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 

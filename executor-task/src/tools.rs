@@ -213,7 +213,7 @@ fn usable(session: &Session, program: PathBuf) -> Result<PathBuf, StepError> {
     }
     let name = program.file_name().unwrap_or_default();
     let digest =
-        plumbline_core::formats::digest::Sha256Digest::of(program.as_os_str().as_encoded_bytes()).to_string();
+        plumbline_formats::digest::Sha256Digest::of(program.as_os_str().as_encoded_bytes()).to_string();
     let directory = session.layout.given.join(format!("tool-{}", &digest[..12]));
     let path = directory.join(name);
     let failed = || StepError::machine("failed to copy the tool binary for the run");

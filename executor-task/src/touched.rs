@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plumbline_core::formats::protocol::{TouchedReport, TouchedResource};
+use plumbline_formats::protocol::{TouchedReport, TouchedResource};
 use reqwest::Method;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;

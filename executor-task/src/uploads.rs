@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::time::Duration;
 
-use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::protocol::{ArtifactKind, UploadAnswer, UploadBegin};
+use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::protocol::{ArtifactKind, UploadAnswer, UploadBegin};
 use plumbline_state_proxy::{Digests, Pauses, digests, transfers};
 use reqwest::Method;
 

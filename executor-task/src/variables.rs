@@ -11,9 +11,9 @@ use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-use plumbline_core::formats::configurations::Module;
-use plumbline_core::formats::protocol::{Bundle, RunPhase, Variable};
-use plumbline_core::targets::variables::hcl;
+use plumbline_formats::configurations::Module;
+use plumbline_formats::protocol::{Bundle, RunPhase, Variable};
+use plumbline_formats::variables::hcl;
 
 use crate::environment;
 use crate::error::StepError;

@@ -21,11 +21,10 @@ pub mod attempts;
 pub mod db;
 #[cfg(feature = "store")]
 pub mod deps;
-#[cfg(feature = "git-client")]
-pub(crate) mod http_client;
 #[cfg(feature = "store")]
 pub mod ports;
 #[cfg(feature = "store")]
 pub mod rate_limits;
+
 #[cfg(feature = "git-client")]
-pub mod ssh;
+pub use crate::formats::git_access::ssh;

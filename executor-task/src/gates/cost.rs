@@ -4,10 +4,10 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::Path;
 
-use plumbline_core::delivery::gates::{GateKind, GateMode, conclude};
-use plumbline_core::delivery::runs::pipeline::names;
-use plumbline_core::formats::costs::{self, Catalogue, CostReport, infracost};
-use plumbline_core::formats::protocol::ArtifactKind;
+use plumbline_formats::costs::{self, Catalogue, CostReport, infracost};
+use plumbline_formats::gates::{GateKind, GateMode, conclude};
+use plumbline_formats::protocol::ArtifactKind;
+use plumbline_formats::runs::step_names as names;
 use serde_json::{Value, json};
 
 use super::{Gates, find_program, run_bounded};

@@ -3,10 +3,10 @@
 //! The scanner reports a resource whose `count` or `for_each` it cannot evaluate, even if no instance remains. Only the plan
 //! shows that. So if every blocking finding is about a resource in the state, the scan's step keeps running until then.
 
-use plumbline_core::delivery::gates::{Finding, GateKind, GateReport, Severity, Verdict, Waived, conclude};
-use plumbline_core::delivery::runs::pipeline::names;
-use plumbline_core::formats::protocol::StepStatus;
-use plumbline_core::formats::scans::Resources;
+use plumbline_formats::gates::{Finding, GateKind, GateReport, Severity, Verdict, Waived, conclude};
+use plumbline_formats::protocol::StepStatus;
+use plumbline_formats::runs::step_names as names;
+use plumbline_formats::scans::Resources;
 
 use super::{Gates, show};
 use crate::error::StepError;

@@ -12,11 +12,11 @@ mod scan_variables;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use plumbline_core::delivery::gates::{
+use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::gates::{
     self, Finding, GateKind, GateMode, GateReport, GateResult, Severity, Waived, conclude,
 };
-use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::protocol::{ArtifactKind, PlanBlocked, StepStatus};
+use plumbline_formats::protocol::{ArtifactKind, PlanBlocked, StepStatus};
 use reqwest::Method;
 use serde_json::json;
 

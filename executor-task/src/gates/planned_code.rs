@@ -8,11 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use plumbline_core::delivery::gates::{Finding, Severity};
-use plumbline_core::formats::configurations::{
+use plumbline_formats::configurations::{
     Module, assigned_names, is_configuration_file, resolve, set_workspace_name,
 };
-use plumbline_core::formats::protocol::Bundle;
+use plumbline_formats::gates::{Finding, Severity};
+use plumbline_formats::protocol::Bundle;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

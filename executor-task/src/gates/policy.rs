@@ -6,9 +6,9 @@ mod scrubber;
 
 use std::path::Path;
 
-use plumbline_core::delivery::gates::{Finding, GateKind, Severity};
-use plumbline_core::delivery::runs::pipeline::names;
-use plumbline_core::formats::protocol::PolicyRepository;
+use plumbline_formats::gates::{Finding, GateKind, Severity};
+use plumbline_formats::protocol::PolicyRepository;
+use plumbline_formats::runs::step_names as names;
 use plumbline_policy::{Engine, Limits, Policy, PolicyError, Request, bundled};
 use serde_json::json;
 

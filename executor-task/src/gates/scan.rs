@@ -3,10 +3,10 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use plumbline_core::delivery::gates::{Finding, GateKind};
-use plumbline_core::delivery::runs::pipeline::names;
-use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::scans::{self, CHECKOV, Code};
+use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::gates::{Finding, GateKind};
+use plumbline_formats::runs::step_names as names;
+use plumbline_formats::scans::{self, CHECKOV, Code};
 
 use super::planned_code::PlannedCode;
 use super::{Gates, find_program, run_bounded, scan_cache};

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use plumbline_core::delivery::gates::Finding;
-use plumbline_core::formats::digest::{Sha256Digest, Sha256Hasher};
-use plumbline_core::formats::protocol::ScanResult;
-use plumbline_core::formats::scans::{CHECKOV, Code};
+use plumbline_formats::digest::{Sha256Digest, Sha256Hasher};
+use plumbline_formats::gates::Finding;
+use plumbline_formats::protocol::ScanResult;
+use plumbline_formats::scans::{CHECKOV, Code};
 use reqwest::Method;
 use serde_json::json;
 

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use plumbline_core::formats::protocol::Variable;
-use plumbline_core::targets::variables::hcl;
+use plumbline_formats::protocol::Variable;
+use plumbline_formats::variables::hcl;
 use serde_json::{Map, Value};
 
 /// Sorted after the workspace's var files.

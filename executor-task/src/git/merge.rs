@@ -1,8 +1,8 @@
 //! Merges the head of a pull request into its base the way a forge does: without a working tree, so that no
 //! `.gitattributes` file can select a merge driver or a filter.
 
-use plumbline_core::formats::protocol::Merge;
-use plumbline_core::formats::repositories::is_commit_id;
+use plumbline_formats::protocol::Merge;
+use plumbline_formats::repositories::is_commit_id;
 
 use super::{Git, NO_SUCH_REF};
 use crate::child::Output;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use plumbline_core::formats::protocol::Source;
+use plumbline_formats::protocol::Source;
 use url::Url;
 
 use super::{Checkout, Git, clone_into};

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use plumbline_core::formats::releases::{Manifest, Object, ObjectKey, Part, PatchType};
+use plumbline_formats::releases::{Manifest, Object, ObjectKey, Part, PatchType};
 use reqwest::header::{ACCEPT, CONTENT_TYPE};
 use reqwest::{Method, StatusCode};
 use serde_json::Value;

@@ -3,11 +3,9 @@
 use std::time::Duration;
 
 use chrono::Utc;
-use plumbline_core::delivery::runs::pipeline::names;
-use plumbline_core::formats::protocol::{ApplyBegun, ApplyDone, ArtifactKind, PlanReference};
-use plumbline_core::formats::releases::{
-    History, Operation, Patience, ReleaseName, Revision, UpgradeOptions,
-};
+use plumbline_formats::protocol::{ApplyBegun, ApplyDone, ArtifactKind, PlanReference};
+use plumbline_formats::releases::{History, Operation, Patience, ReleaseName, Revision, UpgradeOptions};
+use plumbline_formats::runs::step_names as names;
 use reqwest::Method;
 use serde_json::json;
 

@@ -4,9 +4,9 @@ use std::fs::File;
 use std::io::{self, Read};
 
 use flate2::read::GzDecoder;
-use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::releases::top_level_entry;
-use plumbline_core::formats::yaml::{self, Dialect};
+use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::releases::top_level_entry;
+use plumbline_formats::yaml::{self, Dialect};
 use serde::Deserialize;
 
 /// `helm dependency build` writes the current time into these. The charts that they pin are in the archive.

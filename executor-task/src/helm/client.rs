@@ -4,10 +4,8 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use plumbline_core::formats::protocol::ClusterAccess;
-use plumbline_core::formats::releases::{
-    Helm, History, Manifest, ReleaseName, Revision, without_secret_data,
-};
+use plumbline_formats::protocol::ClusterAccess;
+use plumbline_formats::releases::{Helm, History, Manifest, ReleaseName, Revision, without_secret_data};
 use serde::de::DeserializeOwned;
 use tracing::Instrument as _;
 

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plumbline_core::formats::protocol::RunCommand;
-use plumbline_core::formats::releases::{
+use plumbline_formats::protocol::RunCommand;
+use plumbline_formats::releases::{
     Action, ClaimDeletion, Evidence, Fact, History, LiveRelease, Manifest, Object, ObjectKey, ReleaseName,
     ReleasePlan, WantedRelease, claims_of,
 };

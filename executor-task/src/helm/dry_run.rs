@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::stream::{self, StreamExt as _};
-use plumbline_core::formats::releases::{
+use plumbline_formats::releases::{
     DryRun, Evidence, Fact, Manifest, Object, ObjectKey, Part, PatchType, ReleaseName, helm_3_fields, patch,
 };
 use serde_json::Value;

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::plans::EffectBuilder;
-use plumbline_core::formats::releases::{Action, Manifest, Part, ReleasePlan};
+use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::plans::EffectBuilder;
+use plumbline_formats::releases::{Action, Manifest, Part, ReleasePlan};
 use serde_json::json;
 
 use super::archive::Contents;

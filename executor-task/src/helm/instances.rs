@@ -10,8 +10,8 @@ mod stuck_pods;
 
 use std::time::Duration;
 
-use plumbline_core::formats::protocol::{InstanceBundle, InstanceDone, InstanceOrder, Operation};
-use plumbline_core::formats::releases::{Patience, release_of};
+use plumbline_formats::protocol::{InstanceBundle, InstanceDone, InstanceOrder, Operation};
+use plumbline_formats::releases::{Patience, release_of};
 use serde_json::{Value, json};
 
 use super::api::{Api, ApiError, Target};

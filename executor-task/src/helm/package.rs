@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use plumbline_core::formats::releases::{Expectation, Patience, ReleaseName, Revision};
+use plumbline_formats::releases::{Expectation, Patience, ReleaseName, Revision};
 use serde::{Deserialize, Serialize};
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};

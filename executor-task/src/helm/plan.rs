@@ -1,10 +1,10 @@
 //! The plan phase: packs the chart, renders the package and compares it with the cluster.
 
-use plumbline_core::delivery::gates::{GateKind, GateMode};
-use plumbline_core::delivery::runs::pipeline::names;
-use plumbline_core::formats::plans::EffectBuilder;
-use plumbline_core::formats::protocol::{PlanDone, RunCommand};
-use plumbline_core::formats::releases::{Expectation, Fact, History, ReleaseName, ReleaseSettings};
+use plumbline_formats::gates::{GateKind, GateMode};
+use plumbline_formats::plans::EffectBuilder;
+use plumbline_formats::protocol::{PlanDone, RunCommand};
+use plumbline_formats::releases::{Expectation, Fact, History, ReleaseName, ReleaseSettings};
+use plumbline_formats::runs::step_names as names;
 use reqwest::Method;
 
 use super::client::{Client, Reach};

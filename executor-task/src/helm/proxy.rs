@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use plumbline_core::formats::protocol::RunPhase;
+use plumbline_formats::protocol::RunPhase;
 
 use super::api::Api;
 use super::client::Client;

@@ -6,9 +6,7 @@
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _};
-use plumbline_core::formats::releases::{
-    Capabilities, History, Manifest, NOT_INSTALLED, Object, ReleaseName,
-};
+use plumbline_formats::releases::{Capabilities, History, Manifest, NOT_INSTALLED, Object, ReleaseName};
 use serde_json::Value;
 
 use super::api::{Api, ApiError, REQUESTS_MAX, Target, prefix};

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use plumbline_core::formats::protocol::{ChartLogin, ChartLogins, ChartLoginsRequest};
+use plumbline_formats::protocol::{ChartLogin, ChartLogins, ChartLoginsRequest};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use url::Url;

@@ -3,7 +3,7 @@
 //! The output is held back until the command ends. If it reports anything on standard error, the Secrets that it may
 //! quote are looked up first: those of the chart, of the recent revisions and in the cluster.
 
-use plumbline_core::formats::releases::{Manifest, ReleaseName, likely_secrets};
+use plumbline_formats::releases::{Manifest, ReleaseName, likely_secrets};
 
 use super::client::{Client, Reach, parse};
 use super::package::Package;

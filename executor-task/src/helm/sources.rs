@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use plumbline_core::formats::releases::{ChartSource, ReleaseSettings};
-use plumbline_core::formats::yaml::{self, Dialect};
+use plumbline_formats::releases::{ChartSource, ReleaseSettings};
+use plumbline_formats::yaml::{self, Dialect};
 use serde::Deserialize;
 
 use super::client::{Client, Reach};

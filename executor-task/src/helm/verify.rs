@@ -1,6 +1,6 @@
 //! Checks the cluster against the approved plan after an apply.
 
-use plumbline_core::formats::releases::{Action, Expectation, Manifest, ReleaseName};
+use plumbline_formats::releases::{Action, Expectation, Manifest, ReleaseName};
 
 use super::api::{Api, Target};
 use super::archive::Contents;

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_formats::digest::Sha256Digest;
 use reqwest::redirect::Policy;
 use semver::Version;
 

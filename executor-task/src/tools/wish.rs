@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use plumbline_core::formats::configurations::VersionConstraint;
-use plumbline_core::formats::{protocol, text_files};
+use plumbline_formats::configurations::VersionConstraint;
+use plumbline_formats::{protocol, text_files};
 use semver::Version;
 
 use crate::configuration::Configuration;

@@ -1,4 +1,12 @@
-//! AWS naming: ARNs and partitions.
+//! AWS naming: ARNs, regions and partitions.
+
+use crate::text::is_location;
+
+/// What Resource Explorer accepts.
+const VIEW_CHARS_MAX: usize = 1000;
+/// The partitions in which accounts can be registered.
+#[doc(hidden)]
+pub const PARTITIONS: [&str; 3] = ["aws", "aws-cn", "aws-us-gov"];
 
 /// The fields of an ARN. Region and account can be empty.
 #[derive(Clone, Copy, Debug, Default)]
@@ -50,4 +58,36 @@ impl Partition {
         .unwrap_or(("", "amazonaws.com", "us-east-1"));
         Self { domain, global_region }
     }
+}
+
+/// Whether a text is an AWS account ID: twelve digits.
+#[doc(hidden)]
+pub fn is_account_id(text: &str) -> bool {
+    text.len() == 12 && text.bytes().all(|b| b.is_ascii_digit())
+}
+
+/// Whether this is how AWS names its regions. Such a name becomes a part of host names.
+pub fn is_region(region: &str) -> bool {
+    let (_, last) = region.rsplit_once('-').unwrap_or_default();
+    is_location(region)
+        && !last.is_empty()
+        && last.bytes().all(|b| b.is_ascii_digit())
+        && region.matches('-').count() >= 2
+}
+
+/// The region of a Resource Explorer view; `None` unless `arn` is a valid view ARN. The view may belong to another
+/// account, which shares it.
+pub fn view_region(arn: &str) -> Option<&str> {
+    let Arn { partition, service, region, account, resource: view, .. } = Arn::parse(arn)?;
+    let (name, id) = view.strip_prefix("view/")?.split_once('/')?;
+    let is_word =
+        |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-');
+    let is_valid = arn.len() <= VIEW_CHARS_MAX
+        && service == "resource-explorer-2"
+        && PARTITIONS.contains(&partition)
+        && is_region(region)
+        && is_account_id(account)
+        && is_word(name)
+        && is_word(id);
+    is_valid.then_some(region)
 }

@@ -1,4 +1,4 @@
-//! Identifiers, file formats and the executor protocol. Pure: no database, clock or I/O.
+//! Identifiers, file formats and the executor protocol. Without features it is pure: no database, clock or network.
 //!
 //! `plumbline-core` re-exports this crate as `formats`. Items marked `#[doc(hidden)]` are internal: they are public only
 //! for the other crates of the workspace, and can change in any release.
@@ -29,5 +29,15 @@ pub mod text_files;
 pub mod workspaces;
 pub mod yaml;
 
+#[doc(hidden)]
+pub mod git_access;
+#[doc(hidden)]
+pub mod states;
+#[doc(hidden)]
+pub mod variables;
+
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod caller_identity;
 #[cfg(feature = "store")]
 pub mod public_key;

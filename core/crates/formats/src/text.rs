@@ -121,3 +121,14 @@ pub fn parse_seconds(text: &str) -> Option<u64> {
     }
     (!text.is_empty()).then_some(seconds)
 }
+
+/// Whether a text can name a cloud region or location: lowercase words of letters and digits, joined by hyphens.
+#[doc(hidden)]
+pub fn is_location(region: &str) -> bool {
+    const REGION_CHARS_MAX: usize = 32;
+    let word =
+        |word: &str| !word.is_empty() && word.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit());
+    region.len() <= REGION_CHARS_MAX
+        && region.starts_with(|c: char| c.is_ascii_lowercase())
+        && region.split('-').all(word)
+}

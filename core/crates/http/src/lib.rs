@@ -2,6 +2,9 @@
 //!
 //! Redirects, proxies and timeouts depend on how far a host is trusted, so each caller sets them.
 
+use std::time::Duration;
+
+use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, Response};
 
 /// Internal. Makes ring the default rustls provider, unless the process already has one. Only code that creates a TLS
@@ -16,6 +19,14 @@ pub fn install_tls_provider() {
 pub fn builder() -> ClientBuilder {
     install_tls_provider();
     Client::builder()
+}
+
+/// Internal. A builder for hosts that tenants choose. It follows no redirect and uses no proxy, so the client reaches only
+/// the addresses that the caller pins.
+#[doc(hidden)]
+pub fn pinned_builder(timeout: Duration) -> ClientBuilder {
+    let user_agent = concat!("plumbline/", env!("CARGO_PKG_VERSION"));
+    builder().redirect(Policy::none()).no_proxy().timeout(timeout).user_agent(user_agent)
 }
 
 /// Internal. Reads a response body. `None` if it is longer than `bytes_max`.

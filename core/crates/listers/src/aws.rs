@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use chrono::Utc;
-use plumbline_core::formats::protocol::AwsKeys;
+use plumbline_formats::protocol::AwsKeys;
 use plumbline_sts::transport::AwsEndpoint;
 use serde::Deserialize;
 use serde_json::Value;

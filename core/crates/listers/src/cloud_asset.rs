@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use plumbline_core::formats::assets::{ListedAsset, ListingPage};
-use plumbline_core::formats::text::percent_encode;
+use plumbline_formats::assets::{ListedAsset, ListingPage};
+use plumbline_formats::text::percent_encode;
 use plumbline_sts::transport::Endpoint;
 use reqwest::StatusCode;
 use serde::Deserialize;

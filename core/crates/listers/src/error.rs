@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plumbline_core::formats::assets::ScanEvent;
+use plumbline_formats::assets::ScanEvent;
 use plumbline_sts::EndpointError;
 
 /// Why a page could not be listed. Viewers see the text; it contains no secrets.

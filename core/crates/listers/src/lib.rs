@@ -13,8 +13,8 @@ mod tagging;
 
 use std::time::Duration;
 
-use plumbline_core::formats::assets::{ListingPage, ListingSource, ListingTarget};
-use plumbline_core::formats::protocol::AwsKeys;
+use plumbline_formats::assets::{ListingPage, ListingSource, ListingTarget};
+use plumbline_formats::protocol::AwsKeys;
 
 use cloud_asset::CloudAsset;
 pub use error::ListError;

@@ -1,8 +1,8 @@
 //! `ListResources` of AWS Resource Explorer: the resources of one account that a view covers, tagged or not.
 
-use plumbline_core::formats::assets::{ListedAsset, ListingPage};
-use plumbline_core::formats::protocol::AwsKeys;
-use plumbline_core::targets::cloud_accounts::aws::view_region;
+use plumbline_formats::assets::{ListedAsset, ListingPage};
+use plumbline_formats::aws::view_region;
+use plumbline_formats::protocol::AwsKeys;
 use plumbline_sts::transport::AwsEndpoint;
 use reqwest::StatusCode;
 use serde::Deserialize;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use plumbline_core::formats::assets::{ListedAsset, ListingPage};
+use plumbline_formats::assets::{ListedAsset, ListingPage};
 use plumbline_sts::transport::Endpoint;
 use reqwest::StatusCode;
 use serde::Deserialize;

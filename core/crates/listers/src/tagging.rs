@@ -1,8 +1,8 @@
 //! `GetResources` of the AWS Resource Groups Tagging API: the resources of one region that are or were tagged.
 
-use plumbline_core::formats::assets::{ListedAsset, ListingPage};
-use plumbline_core::formats::protocol::AwsKeys;
-use plumbline_core::targets::cloud_accounts::aws::is_region;
+use plumbline_formats::assets::{ListedAsset, ListingPage};
+use plumbline_formats::aws::is_region;
+use plumbline_formats::protocol::AwsKeys;
 use plumbline_sts::transport::AwsEndpoint;
 use reqwest::StatusCode;
 use serde::Deserialize;

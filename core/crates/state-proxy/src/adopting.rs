@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use plumbline_core::state_backend::tfstates::{Adoption, AdoptionAnswer, AdoptionEffect};
+use plumbline_formats::states::{Adoption, AdoptionAnswer, AdoptionEffect};
 use reqwest::{Method, StatusCode};
 
 use crate::digests::Digests;

@@ -5,7 +5,7 @@ use std::io::{self, Read as _};
 use std::path::Path;
 
 use md5::Md5;
-use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_formats::digest::Sha256Digest;
 use sha2::{Digest as _, Sha256};
 
 const PIECE_BYTES: usize = 64 << 10;

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, BufReader, ErrorKind, Read};
 use std::path::Path;
 
-use plumbline_core::state_backend::tfstates::{BadState, Says};
+use plumbline_formats::states::{BadState, Says};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use plumbline_core::formats::protocol::Presigned;
+use plumbline_formats::protocol::Presigned;
 use reqwest::{Method, StatusCode, header};
 
 use crate::transfers;

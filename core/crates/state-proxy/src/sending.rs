@@ -6,8 +6,8 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use plumbline_core::formats::ids::StateUploadId;
-use plumbline_core::formats::protocol::{StateUploadAnswer, StateUploadBegin, StateUploadCommit};
+use plumbline_formats::ids::StateUploadId;
+use plumbline_formats::protocol::{StateUploadAnswer, StateUploadBegin, StateUploadCommit};
 use reqwest::{Method, StatusCode};
 use serde::Serialize;
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use plumbline_core::formats::protocol::Presigned;
+use plumbline_formats::protocol::Presigned;
 use reqwest::{Client, Method, RequestBuilder, StatusCode};
 use tokio::io::AsyncWriteExt as _;
 use tokio_util::io::ReaderStream;

@@ -4,9 +4,9 @@
 //! other headers are ours.
 
 use async_trait::async_trait;
-use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::protocol::IdentityProof;
-use plumbline_core::platform::ports::{CallerArn, CallerIdentity, IdentityError};
+use plumbline_formats::caller_identity::{CallerArn, CallerIdentity, IdentityError};
+use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::protocol::IdentityProof;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 
 use crate::endpoint::{self, Answer};

@@ -6,8 +6,8 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use plumbline_core::formats::digest::Sha256Digest;
-use plumbline_core::formats::protocol::{AwsKeys, IdentityProof};
+use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::protocol::{AwsKeys, IdentityProof};
 use reqwest::Url;
 use serde::Deserialize;
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use chrono::{DateTime, Utc};
-use plumbline_core::formats::protocol::AwsKeys;
-use plumbline_core::formats::text::percent_encode;
+use plumbline_formats::protocol::AwsKeys;
+use plumbline_formats::text::percent_encode;
 
 use crate::endpoint::SERVICE;
 use crate::request::BODY;

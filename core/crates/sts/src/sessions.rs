@@ -1,7 +1,7 @@
 //! Asking STS with keys at hand: who they are, and for the session of a role.
 
 use chrono::{DateTime, Utc};
-use plumbline_core::formats::protocol::{AwsKeys, AwsRole};
+use plumbline_formats::protocol::{AwsKeys, AwsRole};
 use reqwest::header::CONTENT_TYPE;
 use reqwest::{RequestBuilder, Url};
 

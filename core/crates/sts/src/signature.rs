@@ -6,7 +6,7 @@ use aws_credential_types::Credentials;
 use aws_sigv4::http_request::{SignableBody, SignableRequest, SignatureLocation, SigningSettings, sign};
 use aws_sigv4::sign::v4::SigningParams;
 use chrono::{DateTime, Utc};
-use plumbline_core::formats::protocol::AwsKeys;
+use plumbline_formats::protocol::AwsKeys;
 
 use crate::request::BODY;
 use crate::transport::host;

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use chrono::{DateTime, Utc};
-use plumbline_core::formats::aws::Partition;
-use plumbline_core::formats::protocol::AwsKeys;
+use plumbline_formats::aws::Partition;
+use plumbline_formats::protocol::AwsKeys;
 use reqwest::header::{HOST, HeaderValue};
 use reqwest::{Client, RequestBuilder, Response, Url};
 

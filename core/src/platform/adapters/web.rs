@@ -17,7 +17,6 @@ use url::Url;
 
 use crate::Deps;
 use crate::formats::repositories::PrivateNetworks;
-use crate::platform::http_client;
 use crate::platform::secrets::SecretText;
 
 pub use tls::Trust;
@@ -176,7 +175,8 @@ pub async fn ask(question: Question<'_>, reach: impl Into<Reach>) -> Result<Answ
     }
     let port = url.port_or_known_default().unwrap_or(443);
     let addresses = addresses_of(host, port, reach).await?;
-    let (client, address) = question.trust.apply(http_client::builder(bounds.timeout), url, &addresses)?;
+    let (client, address) =
+        question.trust.apply(plumbline_http::pinned_builder(bounds.timeout), url, &addresses)?;
     let mut answer = send(client, &question, address).await.map_err(|error| said(host, &error))?;
     match answer.status() {
         status if status.is_redirection() => {

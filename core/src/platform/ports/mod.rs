@@ -2,7 +2,6 @@
 //! the cloud, which core must not build.
 
 mod blob_store;
-mod caller_identity;
 mod checkpoint_signer;
 mod launcher;
 mod pieces;
@@ -10,10 +9,10 @@ mod state_stores;
 mod token_signer;
 mod waker;
 
+pub use crate::formats::caller_identity::{CallerArn, CallerIdentity, IdentityError};
 pub use blob_store::{
     BlobError, BlobHead, BlobPrefix, BlobStore, PartWriter, UploadTerms, check_key, holds, settle,
 };
-pub use caller_identity::{CallerArn, CallerIdentity, IdentityError};
 pub use checkpoint_signer::{CheckpointSigner, SignerError};
 pub use launcher::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
 pub use pieces::Pieces;

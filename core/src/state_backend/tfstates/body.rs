@@ -3,75 +3,9 @@
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use super::contents::{LEGACY_VERSION, Says, read_facts};
+use super::contents::{LEGACY_VERSION, read_facts};
 use super::counted;
-
-/// What a write is judged by.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StateFacts {
-    /// Rises with every change.
-    pub serial: i64,
-    /// The same for all versions of one state.
-    pub lineage: String,
-    /// What wrote it.
-    pub terraform_version: Option<String>,
-    /// Encrypted by the client: its resources cannot be read.
-    pub opaque: bool,
-    /// Objects that it manages; `None` if they cannot be read, or were not counted.
-    pub resource_count: Option<u64>,
-}
-
-/// Why bytes are no Terraform state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum BadState {
-    /// No bytes.
-    #[error("the body is empty; send a Terraform state, a JSON object with `serial` and `lineage`")]
-    Empty,
-    /// Binary, or another encoding.
-    #[error("the body is not UTF-8; send an uncompressed Terraform state file, not a plan file")]
-    NotUtf8,
-    /// Not JSON.
-    #[error("the body is not valid JSON; it may have been truncated in transit")]
-    NotJson,
-    /// A list, a number.
-    #[error("the body is JSON, but not an object")]
-    NotAnObject,
-    /// `{}`.
-    #[error("the body is an empty object: an empty state still has `version`, `serial` and `lineage`")]
-    EmptyObject,
-    /// `terraform show -json PLAN`.
-    #[error("the body is a JSON plan (`terraform show -json` of a plan file), not a state")]
-    PlanJson,
-    /// `terraform show -json`.
-    #[error("the body is the output of `terraform show -json`, not a state: use `terraform state pull`")]
-    ShowJson,
-    /// An old state.
-    #[error("the state format is too old; Plumbline supports versions 3 and 4 (Terraform 0.7 or newer)")]
-    OldVersion,
-    /// A state of a Terraform that does not exist yet.
-    #[error("the state format is newer than version 4, the latest that Plumbline supports")]
-    NewVersion,
-    /// No version.
-    #[error("the state's `version` is missing or invalid; it must be 3 or 4")]
-    NoVersion,
-    /// Readers would disagree on which one counts.
-    #[error("the state has a duplicate top-level field, such as `serial` or `lineage`")]
-    TwiceTheSame,
-    /// No reader gets to its end.
-    #[error("the body is nested more than {DEPTH_MAX} levels deep, which Terraform cannot read")]
-    TooDeep,
-    /// No lineage.
-    #[error("the state's `lineage` must be a string of 1 to 255 bytes without control characters")]
-    NoLineage,
-    /// No serial.
-    #[error("the state's `serial` must be an integer from 0 to 2^53 - 1")]
-    NoSerial,
-}
-
-/// The most that every reader of JSON keeps exact. The next one, which a rollback takes, is a number still.
-pub const SERIAL_MAX: i64 = (1 << 53) - 1;
-/// Levels that Go's decoder, and with it Terraform, reads.
-const DEPTH_MAX: usize = 10_000;
+use crate::formats::states::{BadState, DEPTH_MAX, Says, StateFacts};
 
 #[derive(Deserialize)]
 struct Known<'a> {

@@ -22,12 +22,13 @@ pub mod service;
 #[cfg(feature = "store")]
 mod store;
 
-pub use crate::platform::config::Retention;
-pub use adoption::{
-    Adoption, AdoptionAnswer, AdoptionEffect, AdoptionRefusal, ExistingState, judge_adoption,
+pub use crate::formats::states::{
+    Adoption, AdoptionAnswer, AdoptionEffect, BadState, SERIAL_MAX, Says, StateFacts,
 };
-pub use body::{BadState, SERIAL_MAX, StateFacts, parse_state};
-pub use contents::{Addresses, Says, StateDiff, StateOutput, StateOutputs, Unreadable, Withheld};
+pub use crate::platform::config::Retention;
+pub use adoption::{AdoptionRefusal, ExistingState, judge_adoption};
+pub use body::parse_state;
+pub use contents::{Addresses, StateDiff, StateOutput, StateOutputs, Unreadable, Withheld};
 #[cfg(feature = "store")]
 pub use error::StateError;
 pub use model::{

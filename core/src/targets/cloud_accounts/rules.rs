@@ -2,11 +2,11 @@
 
 use uuid::Uuid;
 
+use crate::formats::text::is_location;
 use crate::targets::workspaces::InvalidField;
 
 const NAME_CHARS_MAX: usize = 120;
 const DESCRIPTION_CHARS_MAX: usize = 1000;
-const REGION_CHARS_MAX: usize = 32;
 
 /// Refuses a field with a reason.
 pub(super) fn refuse<T>(field: &'static str, reason: impl Into<String>) -> Result<T, InvalidField> {
@@ -41,12 +41,11 @@ pub(super) fn check_description(description: Option<&str>) -> Result<(), Invalid
 /// Words of lower-case letters and digits with dashes between: a region's or a location's name. It becomes a part of
 /// host names.
 pub(super) fn check_region(field: &'static str, region: &str) -> Result<(), InvalidField> {
-    let word =
-        |word: &str| !word.is_empty() && word.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit());
-    let is_fine = region.len() <= REGION_CHARS_MAX
-        && region.starts_with(|c: char| c.is_ascii_lowercase())
-        && region.split('-').all(word);
-    if is_fine { Ok(()) } else { refuse(field, "must be lowercase letters and digits separated by hyphens") }
+    if is_location(region) {
+        Ok(())
+    } else {
+        refuse(field, "must be lowercase letters and digits separated by hyphens")
+    }
 }
 
 /// A UUID in its one spelling.

@@ -13,7 +13,6 @@ use url::Url;
 use super::{ForgeError, failures};
 use crate::Deps;
 use crate::platform::adapters::web::{self, WebError};
-use crate::platform::http_client;
 use crate::platform::secrets::SecretText;
 
 /// The most pages that are read of one list.
@@ -73,7 +72,7 @@ impl Http {
         let reach = web::Reach::of(deps, REQUEST_TIMEOUT, RESPONSE_BYTES_MAX);
         let port = url.port_or_known_default().unwrap_or(443);
         let addresses = web::addresses_of(&host, port, reach).await.map_err(from_web)?;
-        let client = http_client::builder(REQUEST_TIMEOUT)
+        let client = plumbline_http::pinned_builder(REQUEST_TIMEOUT)
             .resolve_to_addrs(&host, &addresses)
             .build()
             .map_err(|_| ForgeError::Unavailable("failed to create an HTTP client".into()))?;

@@ -5,16 +5,11 @@
 //! fall back to; a secret can be replaced or deleted and never read; where it would go changes only together with
 //! the secret itself; every use is recorded. It reaches Git through files and environments that Git alone reads.
 
-mod app_keys;
-#[cfg(feature = "git-client")]
-pub mod app_tokens;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
 pub(crate) mod forge_apis;
 mod model;
-mod pem;
-mod places;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
@@ -28,9 +23,11 @@ mod tests;
 #[cfg(feature = "store")]
 pub mod uses;
 
-pub use crate::formats::git_secrets::{AppKey, GitSecret};
+use crate::formats::git_access::{app_keys, pem, places};
+
 #[cfg(feature = "git-client")]
-pub use crate::platform::ssh;
+pub use crate::formats::git_access::{app_tokens, ssh};
+pub use crate::formats::git_secrets::{AppKey, GitSecret};
 #[cfg(feature = "store")]
 pub use error::GitCredentialError;
 pub use model::{

@@ -5,10 +5,8 @@
 //! first begins and pinned with it: a retry and the apply get exactly what the first plan got. A value that cannot be
 //! opened fails the run; none is ever left out.
 
-pub mod environment;
 #[cfg(feature = "store")]
 mod error;
-pub mod hcl;
 mod model;
 mod rules;
 
@@ -29,6 +27,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 
+pub use crate::formats::variables::{check_key, environment, hcl};
 #[cfg(feature = "store")]
 pub use error::VariableError;
 pub use model::{
@@ -37,6 +36,5 @@ pub use model::{
     VariableValue,
 };
 pub use rules::{
-    InvalidVariable, Merged, check_key, check_total, check_value, masked_tail, merge, merge_categories,
-    size_of,
+    InvalidVariable, Merged, check_total, check_value, masked_tail, merge, merge_categories, size_of,
 };

@@ -3,11 +3,9 @@
 use unicode_normalization::is_nfc;
 
 use super::model::{NewVariable, NewVariableSet, Origin, VariableCategory};
-use super::{environment, hcl};
+use super::{check_key, environment, hcl};
 use crate::formats::text::secret_tail;
 
-/// Longest key, in characters.
-pub(super) const KEY_CHARS_MAX: usize = 255;
 /// Longest value, in bytes.
 const VALUE_BYTES_MAX: usize = 64 << 10;
 /// Variables of one unit, set, workspace or run.
@@ -39,16 +37,6 @@ impl InvalidVariable {
     pub fn new(field: &'static str, reason: impl Into<String>) -> Self {
         Self { field, reason: reason.into() }
     }
-}
-
-/// Refuses a name that is not an HCL identifier, as Terraform does.
-pub fn check_key(key: &str) -> Result<(), &'static str> {
-    if key.chars().count() <= KEY_CHARS_MAX && hcl_edit::Ident::try_new(key).is_ok() {
-        return Ok(());
-    }
-    Err(
-        "a variable name must be 1 to 255 letters, digits, underscores or dashes, and start with a letter or underscore",
-    )
 }
 
 /// Refuses what Terraform would not see as it is written.

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use plumbline_core::formats::text_files::decode;
+use plumbline_formats::text_files::decode;
 use plumbline_policy::SourceFile;
 
 use super::references::{DataPath, References};

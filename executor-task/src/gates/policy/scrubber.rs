@@ -5,10 +5,10 @@ use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use plumbline_core::delivery::gates::Finding;
-use plumbline_core::formats::plans::SensitiveValues;
-use plumbline_core::formats::releases::{ObjectKey, ReleaseName, add_secret_values};
-use plumbline_core::targets::workspaces::WorkspaceKind;
+use plumbline_formats::gates::Finding;
+use plumbline_formats::plans::SensitiveValues;
+use plumbline_formats::releases::{ObjectKey, ReleaseName, add_secret_values};
+use plumbline_formats::workspaces::WorkspaceKind;
 use serde::Deserialize;
 use serde_json::Value;
 

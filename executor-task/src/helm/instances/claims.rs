@@ -4,9 +4,9 @@
 //! or through a StatefulSet, and on claims whose name contains the unique release name. It is never overwritten.
 
 use chrono::DateTime;
-use plumbline_core::formats::catalog::VolumePolicy;
-use plumbline_core::formats::protocol::Operation;
-use plumbline_core::formats::releases::{
+use plumbline_formats::catalog::VolumePolicy;
+use plumbline_formats::protocol::Operation;
+use plumbline_formats::releases::{
     ClaimDeletion, History, Manifest, Object, Part, claims_of, expected_claims, release_of,
 };
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! Checks an instance's workloads, and reports their health after a failure.
 
-use plumbline_core::formats::protocol::InstanceHealthReport;
-use plumbline_core::formats::releases::{History, RevisionStatus, down, unready};
+use plumbline_formats::protocol::InstanceHealthReport;
+use plumbline_formats::releases::{History, RevisionStatus, down, unready};
 use reqwest::Method;
 use serde_json::Value;
 

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use plumbline_core::formats::protocol::{InstanceDone, Operation, OutputKey};
-use plumbline_core::formats::releases::{Action, Fact, History, Manifest, Patience, unready, wants_pods};
-use plumbline_core::provisioning::previews::Shape;
+use plumbline_formats::protocol::{InstanceDone, Operation, OutputKey};
+use plumbline_formats::releases::{Action, Fact, History, Manifest, Patience, unready, wants_pods};
+use plumbline_formats::shapes::Shape;
 
 use super::claims::Claims;
 use super::stuck_pods::StuckPods;

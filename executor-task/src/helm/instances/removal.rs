@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use plumbline_core::formats::catalog::VolumePolicy;
-use plumbline_core::formats::protocol::VolumeReport;
-use plumbline_core::formats::releases::Manifest;
+use plumbline_formats::catalog::VolumePolicy;
+use plumbline_formats::protocol::VolumeReport;
+use plumbline_formats::releases::Manifest;
 use serde_json::Value;
 
 use super::claims::{self, Claims};

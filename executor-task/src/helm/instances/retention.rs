@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
-use plumbline_core::formats::releases::{ClaimDeletion, Manifest, Object, is_observed};
+use plumbline_formats::releases::{ClaimDeletion, Manifest, Object, is_observed};
 use serde_json::{Value, json};
 
 use super::claims::{self, is_claim};

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use plumbline_core::formats::releases::is_observed;
+use plumbline_formats::releases::is_observed;
 use serde_json::Value;
 
 use super::{Attempt, is_terminating, name, owner_references};

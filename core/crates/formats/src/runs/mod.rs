@@ -2,6 +2,8 @@
 
 pub mod lifecycle;
 mod options;
+#[doc(hidden)]
+pub mod step_names;
 
 pub use lifecycle::RunStatus;
 pub use options::RunOptions;

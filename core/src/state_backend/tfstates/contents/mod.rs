@@ -25,7 +25,6 @@ pub(super) use compare::Comparison;
 pub use compare::StateDiff;
 #[cfg(feature = "store")]
 pub(super) use facts::Beginning;
-pub use facts::Says;
 pub(super) use facts::read_facts;
 #[cfg(feature = "store")]
 pub(super) use index::index;

@@ -5,5 +5,6 @@ mod rules;
 #[cfg(feature = "store")]
 pub mod service;
 
+pub use crate::formats::aws::{is_region, view_region};
 pub use model::{AwsAccount, AwsAccountChange, AwsFields, AwsTest, NewAwsAccount};
-pub use rules::{AwsSettings, is_region, view_region};
+pub use rules::AwsSettings;

@@ -3,10 +3,10 @@
 use serde_json::Value;
 
 use super::model::{AwsFields, WishedKeys};
-use crate::formats::aws::Arn;
+use crate::formats::aws::{Arn, PARTITIONS, is_account_id, is_region, view_region};
 use crate::formats::protocol::AwsKeys;
 use crate::targets::cloud_accounts::rules::{
-    check_bucket, check_description, check_name, check_region, check_secret_word, refuse,
+    check_bucket, check_description, check_name, check_secret_word, refuse,
 };
 use crate::targets::issuer_keys::check_audience;
 use crate::targets::workspaces::InvalidField;
@@ -20,9 +20,6 @@ const CHAINED_SECONDS_MAX: i32 = 3600;
 /// What STS takes of a policy that comes with the call.
 const POLICY_BYTES_MAX: usize = 2048;
 const ROLE_CHARS_MAX: usize = 576;
-/// What Resource Explorer accepts.
-const VIEW_CHARS_MAX: usize = 1000;
-const PARTITIONS: [&str; 3] = ["aws", "aws-cn", "aws-us-gov"];
 
 /// Fields that passed every rule. Cannot be made otherwise.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,10 +99,7 @@ fn check_trust(audience: Option<&str>, has_keys: bool) -> Result<(), InvalidFiel
 
 /// Twelve digits.
 pub(super) fn check_account_id(account_id: &str) -> Result<(), InvalidField> {
-    if account_id.len() == 12 && account_id.bytes().all(|b| b.is_ascii_digit()) {
-        return Ok(());
-    }
-    refuse("account_id", "must be 12 digits")
+    if is_account_id(account_id) { Ok(()) } else { refuse("account_id", "must be 12 digits") }
 }
 
 /// The keys of a request: both, or none.
@@ -128,32 +122,6 @@ pub(super) fn check_keys(wished: WishedKeys) -> Result<Option<AwsKeys>, InvalidF
         );
     }
     Ok(Some(AwsKeys { access_key_id, secret_access_key, session_token: None }))
-}
-
-/// Whether this is how AWS names its regions. Such a name becomes a part of host names.
-pub fn is_region(region: &str) -> bool {
-    let (_, last) = region.rsplit_once('-').unwrap_or_default();
-    check_region("region", region).is_ok()
-        && !last.is_empty()
-        && last.bytes().all(|b| b.is_ascii_digit())
-        && region.matches('-').count() >= 2
-}
-
-/// The region of a Resource Explorer view; `None` unless `arn` is a valid view ARN. The view may belong to another
-/// account, which shares it.
-pub fn view_region(arn: &str) -> Option<&str> {
-    let Arn { partition, service, region, account, resource: view, .. } = Arn::parse(arn)?;
-    let (name, id) = view.strip_prefix("view/")?.split_once('/')?;
-    let is_word =
-        |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-');
-    let is_valid = arn.len() <= VIEW_CHARS_MAX
-        && service == "resource-explorer-2"
-        && PARTITIONS.contains(&partition)
-        && is_region(region)
-        && check_account_id(account).is_ok()
-        && is_word(name)
-        && is_word(id);
-    is_valid.then_some(region)
 }
 
 fn check_aws_region(field: &'static str, region: &str) -> Result<(), InvalidField> {

@@ -25,7 +25,7 @@ pub fn conclude_partly(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::delivery::gates::Severity;
+    use crate::gates::Severity;
 
     #[test]
     fn an_error_breaks_the_gate_and_keeps_its_findings() {

@@ -5,9 +5,9 @@ use std::collections::{BTreeSet, HashMap};
 use serde::{Deserialize, Serialize};
 
 use super::{Finding, GateKind, GateReport, Severity, Waived, waive};
-use crate::formats::ids::{PullRequestId, RunId};
-use crate::formats::protocol::{AcceptedFindings, GateSettings};
-use crate::formats::text::is_line;
+use crate::ids::{PullRequestId, RunId};
+use crate::protocol::{AcceptedFindings, GateSettings};
+use crate::text::is_line;
 
 /// These rules report code that was not scanned. Accepting one would permanently hide every finding in that code.
 const UNSCANNED_RULES: [&str; 3] = ["module-not-scanned", "unreadable-file", "scanner-error"];
@@ -113,7 +113,7 @@ fn mark_accepted(findings: &mut [Finding], baseline: &[AcceptedFindings]) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::delivery::gates::{FINDINGS_MAX, GateMode, Verdict, conclude};
+    use crate::gates::{FINDINGS_MAX, GateMode, Verdict, conclude};
 
     fn finding(rule: &str, resource: Option<&str>, place: &str) -> Finding {
         Finding {

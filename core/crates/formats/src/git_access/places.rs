@@ -2,7 +2,7 @@
 
 use url::Url;
 
-use crate::targets::workspaces::{RepoUrl, Transport};
+use crate::repositories::{RepoUrl, Transport};
 
 /// A repository as credentials are matched with it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,12 +75,12 @@ pub fn best<T>(
 }
 
 /// The port that an address need not name.
-pub(super) fn own_port(transport: Transport) -> u16 {
+pub fn own_port(transport: Transport) -> u16 {
     if transport == Transport::Ssh { 22 } else { 443 }
 }
 
 /// A host as credentials name it: an IPv6 address in brackets, a port only if it is not the transport's own.
-pub(super) fn with_port(host: &str, port: u16, transport: Transport) -> String {
+pub fn with_port(host: &str, port: u16, transport: Transport) -> String {
     let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
     if port == own_port(transport) { host } else { format!("{host}:{port}") }
 }

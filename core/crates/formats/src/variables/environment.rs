@@ -1,6 +1,6 @@
 //! Which environment variables a user may set. The API checks a name when it is stored, and the executor again before use.
 
-use super::rules::{KEY_CHARS_MAX, check_key};
+use super::{KEY_CHARS_MAX, check_key};
 
 /// Prefix of the environment variables that give a Terraform variable its value.
 pub const INPUT_PREFIX: &str = "TF_VAR_";

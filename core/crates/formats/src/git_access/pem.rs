@@ -3,7 +3,7 @@
 use pem::{EncodeConfig, LineEnding, Pem};
 
 /// The label and contents of a text that is a single PEM block without headers. Ignores indentation and blank lines.
-pub(super) fn open(text: &str) -> Option<(String, Vec<u8>)> {
+pub fn open(text: &str) -> Option<(String, Vec<u8>)> {
     let text = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n");
     let block = pem::parse(&text).ok()?;
     // The parser skips any text around the first block.
@@ -13,6 +13,6 @@ pub(super) fn open(text: &str) -> Option<(String, Vec<u8>)> {
 }
 
 /// The canonical PEM block.
-pub(super) fn close(label: &str, bytes: &[u8]) -> String {
+pub fn close(label: &str, bytes: &[u8]) -> String {
     pem::encode_config(&Pem::new(label, bytes), EncodeConfig::new().set_line_ending(LineEnding::LF))
 }

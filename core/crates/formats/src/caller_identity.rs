@@ -2,8 +2,8 @@
 
 use async_trait::async_trait;
 
-use crate::formats::digest::Sha256Digest;
-use crate::formats::protocol::IdentityProof;
+use crate::digest::Sha256Digest;
+use crate::protocol::IdentityProof;
 
 /// What the cloud calls whoever signed.
 #[derive(Clone, Debug, PartialEq, Eq)]

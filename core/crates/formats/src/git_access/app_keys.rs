@@ -14,7 +14,7 @@ pub(super) enum Layout {
 }
 
 /// The key in its one spelling.
-pub(super) fn normalise(text: &str) -> Result<String, &'static str> {
+pub fn normalise(text: &str) -> Result<String, &'static str> {
     let (layout, bytes) = read(text)?;
     // An outer ASN.1 sequence that fills the block; whoever signs looks at the rest.
     let is_whole = match bytes[..] {

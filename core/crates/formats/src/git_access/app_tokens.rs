@@ -14,10 +14,9 @@ use serde::Deserialize;
 use serde_json::json;
 use url::Url;
 
-use super::AppKey;
 use super::app_keys::{self, Layout};
-use crate::formats::repositories::PrivateNetworks;
-use crate::platform::http_client;
+use crate::git_secrets::AppKey;
+use crate::repositories::PrivateNetworks;
 
 /// What goes beside an installation token.
 pub const USERNAME: &str = "x-access-token";
@@ -72,7 +71,7 @@ pub async fn mint_within(
     let url = Url::parse(&app.api_url).map_err(|_| refused("has an invalid API URL"))?;
     let addresses = resolve(&url, allow_private, networks).await?;
     let host = url.host_str().unwrap_or_default();
-    let client = http_client::builder(TIMEOUT)
+    let client = plumbline_http::pinned_builder(TIMEOUT)
         .resolve_to_addrs(host, &addresses)
         .build()
         .map_err(|_| AppTokenError::Unavailable("failed to create an HTTP client".into()))?;
@@ -95,8 +94,8 @@ pub async fn mint_within(
 
 /// The JWT that mints tokens with other permissions. The forge client sends it over its own connection, so that those
 /// tokens never take the path of a clone token.
-#[cfg(feature = "store")]
-pub(crate) fn app_jwt(app: &AppKey) -> Result<String, AppTokenError> {
+#[doc(hidden)]
+pub fn app_jwt(app: &AppKey) -> Result<String, AppTokenError> {
     assertion(app, now_seconds())
 }
 

@@ -4,8 +4,8 @@ use super::{
     FINDINGS_MAX, Finding, GateKind, GateMode, GateModes, GateResult, Severity, Verdict, Waived, conclude,
     missing, refused, refused_now, waive,
 };
-use crate::formats::ids::GateWaiverId;
-use crate::formats::protocol::Waiver;
+use crate::ids::GateWaiverId;
+use crate::protocol::Waiver;
 
 fn finding(rule: &str, severity: Severity) -> Finding {
     Finding {

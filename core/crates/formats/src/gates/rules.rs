@@ -3,8 +3,8 @@
 use super::{
     Finding, FindingCounts, GateKind, GateMode, GateModes, GateReport, GateResult, Severity, Verdict, Waived,
 };
-use crate::formats::protocol;
-use crate::formats::text::matches_wildcard;
+use crate::protocol;
+use crate::text::matches_wildcard;
 
 /// Findings that are kept of one gate; more are counted.
 pub const FINDINGS_MAX: usize = 2_000;

@@ -1,0 +1,7 @@
+//! Terraform state, as far as the state proxy and the control plane share it.
+
+mod adoption;
+mod facts;
+
+pub use adoption::{Adoption, AdoptionAnswer, AdoptionEffect};
+pub use facts::{BadState, DEPTH_MAX, SERIAL_MAX, Says, StateFacts};
