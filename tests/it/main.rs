@@ -16,6 +16,7 @@ mod idp;
 mod kubernetes;
 mod pgbouncer;
 mod plane;
+mod polling;
 mod ports;
 mod receiver;
 mod server_process;

@@ -1,15 +1,18 @@
 //! A private PgBouncer in transaction mode, as operators run it: every transaction may get another server connection.
 
 use std::fs::Permissions;
+use std::future::ready;
 use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use nix::unistd::{User, geteuid};
 use plumbline_emulator::processes::{Account, run_as, signal_group, spawn};
 use tokio::process::{Child, Command};
+
+use crate::polling::{INTERVAL, ensure, poll};
 
 /// How long it may take until it answers.
 const READY_WITHIN: Duration = Duration::from_secs(30);
@@ -53,12 +56,13 @@ impl PgBouncer {
     }
 
     async fn wait_ready(&mut self) {
-        let deadline = Instant::now() + READY_WITHIN;
-        while tokio::net::TcpStream::connect(("127.0.0.1", self.port)).await.is_err() {
+        poll(READY_WITHIN, INTERVAL, || {
+            let is_listening = std::net::TcpStream::connect(("127.0.0.1", self.port)).is_ok();
             let ended = self.process.try_wait().unwrap();
-            assert!(ended.is_none() && Instant::now() < deadline, "{ended:?}: {}", self.log());
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+            assert!(is_listening || ended.is_none(), "{ended:?}: {}", self.log());
+            ready(ensure(is_listening, &format!("PgBouncer does not listen: {}", self.log())))
+        })
+        .await;
     }
 
     /// What it said.

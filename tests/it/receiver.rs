@@ -1,14 +1,17 @@
 //! Where messages are posted: keeps what came, and answers as the test wishes.
 
 use std::collections::VecDeque;
+use std::future::ready;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use axum::Router;
 use axum::extract::State;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, StatusCode, Uri};
 use serde_json::{Value, json};
+
+use crate::polling::{ensure, try_poll};
 
 const DEADLINE: Duration = Duration::from_secs(60);
 
@@ -77,11 +80,9 @@ impl Receiver {
 
     /// The same, once there are so many.
     pub async fn wait_for(&self, count: usize) -> Vec<Posted> {
-        let deadline = Instant::now() + DEADLINE;
-        while self.inner.posted.lock().unwrap().len() < count {
-            assert!(Instant::now() < deadline, "{count} messages do not come: {:?}", self.take());
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
+        let probe = || ready(ensure(self.inner.posted.lock().unwrap().len() >= count, "too few messages"));
+        let outcome = try_poll(DEADLINE, Duration::from_millis(10), probe).await;
+        assert!(outcome.is_ok(), "{count} messages do not come: {:?}", self.take());
         self.take()
     }
 }

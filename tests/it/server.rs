@@ -14,6 +14,7 @@ use tokio::process::{Child, Command};
 use crate::emulator::program::DEADLINE;
 use crate::emulator::session::{Session, client, commit_and_push, git, serve};
 use crate::plane::ROOT_KEY;
+use crate::polling::{ensure, eventually, poll};
 use crate::ports::reserved_port;
 use crate::server_process::ServerProcess;
 use crate::store::deployment::empty_database;
@@ -100,22 +101,13 @@ impl Settings {
 
     async fn start(&self, replica: usize) -> Child {
         let mut child = self.command("serve", replica).spawn().unwrap();
-        until(async || {
+        poll(DEADLINE, Duration::from_millis(100), || {
             assert_eq!(child.try_wait().unwrap(), None);
-            self.is_healthy(replica).await
+            async move { ensure(self.is_healthy(replica).await, "the server is not healthy") }
         })
         .await;
         child
     }
-}
-
-async fn until(mut condition: impl AsyncFnMut() -> bool) {
-    let waiting = async {
-        while !condition().await {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
-    tokio::time::timeout(DEADLINE, waiting).await.expect("the condition never held");
 }
 
 async fn terminate(mut server: Child) {
@@ -135,9 +127,11 @@ async fn minio(scratch: &Path) -> Option<(ServerProcess, String)> {
     command.env("HOME", scratch).envs([("MINIO_UPDATE", "off"), ("MINIO_BROWSER", "off")]);
     command.envs([("MINIO_ROOT_USER", "plumbline"), ("MINIO_ROOT_PASSWORD", PASSWORD)]);
     let (server, url) = ServerProcess::spawn(command, port).await;
-    let is_ready =
-        async || client().get(format!("{url}/minio/health/cluster")).send().await.unwrap().status() == 200;
-    until(is_ready).await;
+    poll(DEADLINE, Duration::from_millis(100), || async {
+        let response = client().get(format!("{url}/minio/health/cluster")).send().await.unwrap();
+        ensure(response.status() == 200, "MinIO is not ready")
+    })
+    .await;
     Some((server, url))
 }
 
@@ -175,7 +169,7 @@ async fn an_apply_survives_a_redeploy_of_both_replicas_and_its_state_is_served_t
     let run = run["id"].as_str().unwrap();
     let digest = &session.run(run, "awaiting_approval").await["approval_digest"];
     session.post(&format!("approvals/{run}/approve"), json!({ "digest": digest })).await;
-    until(async || signs.join("begun").exists()).await;
+    eventually("the apply has begun", || signs.join("begun").exists()).await;
 
     for replica in replicas {
         terminate(replica).await;

@@ -1,9 +1,11 @@
 //! Third-party servers that run as a child process of a test.
 
+use std::future::ready;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use crate::polling::{ensure, poll};
 use crate::ports::reserved_port;
 
 const MOTO_ARGUMENTS: &str = "-H 127.0.0.1 -p {port}";
@@ -43,15 +45,14 @@ impl ServerProcess {
         let program = command.get_program().to_string_lossy().into_owned();
         let child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
         let mut server = Self(child.unwrap_or_else(|error| panic!("{program}: {error}")));
-        for _ in 0..1200 {
-            if tokio::net::TcpStream::connect(("127.0.0.1", port)).await.is_ok() {
-                return (server, format!("http://127.0.0.1:{port}"));
-            }
+        poll(Duration::from_secs(120), Duration::from_millis(50), || {
+            let is_listening = std::net::TcpStream::connect(("127.0.0.1", port)).is_ok();
             let status = server.0.try_wait().unwrap();
-            assert!(status.is_none(), "{program} exited: {status:?}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        panic!("{program} did not start");
+            assert!(is_listening || status.is_none(), "{program} exited: {status:?}");
+            ready(ensure(is_listening, &format!("{program} did not start")))
+        })
+        .await;
+        (server, format!("http://127.0.0.1:{port}"))
     }
 
     /// moto, a fake of AWS. Versions before 5.2.5 return numbers where AWS returns strings.

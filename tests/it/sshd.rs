@@ -1,9 +1,12 @@
 //! OpenSSH's real server on loopback, with a host key of its own and one user's key: ours.
 
+use std::future::ready;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use crate::polling::{INTERVAL, ensure, poll};
 
 const DEADLINE: Duration = Duration::from_secs(20);
 
@@ -57,12 +60,16 @@ impl Sshd {
             .spawn()
             .unwrap();
         let mut server = Self { child, directory, port };
-        let deadline = Instant::now() + DEADLINE;
-        while std::net::TcpStream::connect(("127.0.0.1", port)).is_err() {
-            assert!(server.child.try_wait().unwrap().is_none(), "sshd ended: {}", server.log());
-            assert!(Instant::now() < deadline, "sshd does not listen: {}", server.log());
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        poll(DEADLINE, INTERVAL, || {
+            let is_listening = std::net::TcpStream::connect(("127.0.0.1", port)).is_ok();
+            assert!(
+                is_listening || server.child.try_wait().unwrap().is_none(),
+                "sshd ended: {}",
+                server.log()
+            );
+            ready(ensure(is_listening, &format!("sshd does not listen: {}", server.log())))
+        })
+        .await;
         Some(server)
     }
 

@@ -5,8 +5,8 @@ use nix::unistd::Pid;
 use serde_json::json;
 
 use super::server::{FakeServer, Plumb, Reply, ran};
-use crate::emulator::program::eventually;
 use crate::instances::seeds;
+use crate::polling::eventually;
 
 #[tokio::test]
 async fn a_file_is_checked_without_a_server_and_what_is_wrong_is_named_with_its_place() {

@@ -1,10 +1,9 @@
 //! Runs: triggering, following, exit codes, logs.
 
-use std::time::Duration;
-
 use serde_json::{Value, json};
 
 use super::server::{FakeServer, Plumb, Reply, ran};
+use crate::polling::eventually;
 
 pub(super) const RUN: &str = "0190f3c2-0000-7000-8000-0000000000d1";
 const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";
@@ -284,12 +283,7 @@ async fn ctrl_c_stops_watching_and_says_how_to_go_on() {
     let plumb = Plumb::signed_in(&server).await;
     let child = plumb.command(&["run", "apply", WORKSPACE]).spawn().expect("plumb starts");
     let pid = nix::unistd::Pid::from_raw(child.id().expect("running").try_into().expect("a pid"));
-    let watching = async {
-        while server.asked("GET", &format!("/runs/{RUN}/steps")).len() < 2 {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(30), watching).await.expect("it watches the run");
+    eventually("it watches the run", || server.asked("GET", &format!("/runs/{RUN}/steps")).len() >= 2).await;
 
     nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGINT).expect("sent");
     let ran = ran(child.wait_with_output().await.expect("plumb ends"));

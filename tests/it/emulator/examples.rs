@@ -5,9 +5,10 @@ use std::path::Path;
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
-use super::program::{Up, command, eventually, scratch};
+use super::program::{Up, command, scratch};
 use super::session::git_command;
 use crate::cli::server::Plumb;
+use crate::polling::eventually;
 
 /// The commands that the start message recommends.
 const PLAN: &str = "run plan example";

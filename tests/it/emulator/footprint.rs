@@ -9,7 +9,8 @@ use std::path::Path;
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
-use super::program::{Up, command, descendants, eventually, scratch};
+use super::program::{Up, command, descendants, scratch};
+use crate::polling::eventually;
 
 /// `0100007F:1F90`, as the kernel prints addresses: words of four bytes in the machine's order.
 fn address(text: &str) -> SocketAddr {

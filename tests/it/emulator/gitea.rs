@@ -1,6 +1,6 @@
 //! Pull requests from opening to apply, with a real Gitea, its webhooks, Terraform and the CLI.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use plumbline_core::targets::forges::StatusState;
 use serde_json::{Value, json};
@@ -9,6 +9,7 @@ use super::program::DEADLINE;
 use super::terminal::Terminal;
 use crate::forges::gitea::{Gitea, GiteaRepository};
 use crate::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, PLUMBLINE, SeenComment};
+use crate::polling::try_poll;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Printed after a timeout. The database's log has the cause of a failed statement.
@@ -185,12 +186,9 @@ impl<'a> Flow<'a> {
     }
 
     async fn wait<T>(&self, what: &str, probe: impl AsyncFn() -> Option<T>) -> T {
-        let deadline = Instant::now() + DEADLINE;
-        while Instant::now() < deadline {
-            if let Some(found) = probe().await {
-                return found;
-            }
-            tokio::time::sleep(POLL_INTERVAL).await;
+        let probe = || async { probe().await.ok_or_else(String::new) };
+        if let Ok(found) = try_poll(DEADLINE, POLL_INTERVAL, probe).await {
+            return found;
         }
         for line in DIAGNOSTICS {
             let printed = self.terminal.run(line).await;

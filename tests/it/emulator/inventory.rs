@@ -2,7 +2,7 @@
 //! provider and moto.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use base64::Engine as _;
 use plumbline_core::platform::db::testing::set_clock_offset;
@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use super::estates::{Estate, installed};
 use super::program::{DEADLINE, scratch};
 use super::session::client;
+use crate::polling::poll;
 use crate::server_process::ServerProcess;
 
 const ACCOUNT: &str = "123456789012";
@@ -124,15 +125,11 @@ async fn until_classified(estate: &Estate, classes: &[(&str, usize)]) -> Value {
 
 /// Repeats a command until its JSON meets the condition.
 async fn until(estate: &Estate, command: &str, condition: impl Fn(&Value) -> bool) -> Value {
-    let deadline = Instant::now() + DEADLINE;
-    loop {
+    poll(DEADLINE, Duration::from_millis(500), || async {
         let output = estate.terminal.json(command).await;
-        if condition(&output) {
-            return output;
-        }
-        assert!(Instant::now() < deadline, "{command} still prints {output:#}");
-        tokio::time::sleep(Duration::from_millis(500)).await;
-    }
+        if condition(&output) { Ok(output) } else { Err(format!("{command} still prints {output:#}")) }
+    })
+    .await
 }
 
 fn matching<'a>(assets: &'a Value, field: &str, value: &str) -> Vec<&'a Value> {

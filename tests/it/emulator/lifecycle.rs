@@ -10,9 +10,10 @@ use plumbline_core::platform::db::Query as _;
 use plumbline_emulator::{AlreadyRunning, Emulator, Hosting, Options, PortBusy};
 use serde_json::json;
 
-use super::program::{Up, all_gone, command, descendants, eventually, naming, programs, scratch};
+use super::program::{Up, all_gone, command, descendants, naming, programs, scratch};
 use super::session::{Session, client, demo_repository};
 use super::template::initialised;
+use crate::polling::{INTERVAL, ensure, eventually, poll};
 
 #[tokio::test]
 async fn an_emulator_answers_and_stops_within_ten_seconds_without_leaving_a_process() {
@@ -206,11 +207,11 @@ async fn the_timer_invokes_the_drift_function_with_its_own_role_and_no_keys() {
         let options = Options { hosting, drift_interval: Duration::from_millis(100), ..options };
         let emulator = Emulator::start(options).await.expect("it starts");
         let conn = emulator.deps.db.conn().await.expect("a connection");
-        let deadline = Instant::now() + Duration::from_secs(60);
-        while conn.query_opt(CONNECTED, &[]).await.expect("a result").is_none() {
-            assert!(Instant::now() < deadline, "{hosting:?}: the drift function did not connect");
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        poll(Duration::from_secs(60), INTERVAL, || async {
+            let row = conn.query_opt(CONNECTED, &[]).await.expect("a result");
+            ensure(row.is_some(), &format!("{hosting:?}: the drift function did not connect"))
+        })
+        .await;
         drop(conn);
         emulator.stop().await.expect("it stops");
     }

@@ -2,11 +2,13 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use plumbline_emulator::Facts;
+
+use crate::polling::eventually;
 
 /// Bounds a hang. Real providers can need over a minute while other tests share the cores.
 pub const DEADLINE: Duration = Duration::from_secs(240);
@@ -125,15 +127,6 @@ impl Drop for Up {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
-    }
-}
-
-/// Polls until the condition holds; fails after the deadline.
-pub async fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + DEADLINE;
-    while !condition() {
-        assert!(Instant::now() < deadline, "not within {} s: {what}", DEADLINE.as_secs());
-        tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
 

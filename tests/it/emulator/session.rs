@@ -2,13 +2,14 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use plumbline_emulator::{Facts, GitServer};
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
 
 use super::program::DEADLINE;
+use crate::polling::poll;
 
 /// A client with a token.
 pub struct Session {
@@ -72,17 +73,16 @@ impl Session {
 
     /// Polls until the field has the value; fails at once when it has one that is an end.
     async fn wait(&self, path: &str, wanted: &str, ends: &[&str]) -> Value {
-        let deadline = Instant::now() + DEADLINE;
-        loop {
+        poll(DEADLINE, Duration::from_millis(100), || async {
             let body = self.get(path).await;
             let status = body["status"].as_str().unwrap_or_default();
             if status == wanted {
-                return body;
+                return Ok(body);
             }
             assert!(!ends.contains(&status), "{path} ended as {status}: {body}");
-            assert!(Instant::now() < deadline, "{path} is still {status}: {body}");
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+            Err(format!("{path} is still {status}: {body}"))
+        })
+        .await
     }
 
     /// Waits for a run's status.

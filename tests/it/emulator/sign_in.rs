@@ -6,9 +6,10 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use super::program::{Up, command, eventually, scratch};
+use super::program::{Up, command, scratch};
 use crate::cli::server::Plumb;
 use crate::idp::{CLIENT_ID, CLIENT_SECRET, Idp};
+use crate::polling::eventually;
 
 /// A browser that goes where it is sent one step at a time, and remembers what it was given.
 struct Browser {

@@ -7,10 +7,11 @@ use std::path::{Path, PathBuf};
 
 use plumbline_core::formats::digest::Sha256Digest;
 
-use super::program::{command, eventually, scratch};
+use super::program::{command, scratch};
 use crate::cli::server::{Ran, ran};
 use crate::executor::fake_tool;
 use crate::executor::tools::{mirror, release};
+use crate::polling::eventually;
 
 /// Refuses connections. It is the default mirror, so that no test contacts a vendor.
 const CLOSED: &str = "http://127.0.0.1:9";

@@ -7,7 +7,8 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
 
-use super::program::{all_gone, command, descendants, eventually, scratch};
+use super::program::{all_gone, command, descendants, scratch};
+use crate::polling::eventually;
 
 fn pid(child: &Child) -> i32 {
     i32::try_from(child.id()).expect("a pid")

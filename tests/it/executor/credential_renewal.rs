@@ -10,8 +10,9 @@ use serde_json::Value;
 
 use super::credentials::{EXTERNAL_ID, ROLE, aws, role};
 use super::variables::variable;
-use super::world::{World, eventually, open_directory};
+use super::world::{World, open_directory};
 use crate::fake_sts::{Canned, FakeSts, Principal};
+use crate::polling::eventually;
 
 const TASK: &str = "arn:aws:sts::999999999999:assumed-role/executor/0123456789abcdef";
 const SESSION_SECONDS: i32 = 4;

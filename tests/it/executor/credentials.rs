@@ -9,8 +9,9 @@ use plumbline_core::formats::protocol::*;
 use serde_json::{Value, json};
 
 use super::fake_tool;
-use super::world::{Finished, World, eventually, open_directory};
+use super::world::{Finished, World, open_directory};
 use crate::fake_sts::{Canned, FakeSts, REGION};
+use crate::polling::eventually;
 
 pub(super) const ROLE: &str = "arn:aws:iam::123456789012:role/plan";
 pub(super) const USER: &str = "arn:aws:iam::123456789012:user/plumbline";

@@ -7,7 +7,8 @@ use plumbline_core::formats::protocol::{AwsKeys, FailureKind};
 use super::credentials::aws;
 use super::fake_tool;
 use super::variables::variable;
-use super::world::{World, eventually, open_directory};
+use super::world::{World, open_directory};
+use crate::polling::eventually;
 
 /// A world whose `terraform` runs `first` at the start of each call.
 fn with_tool(files: &[(&str, &str)], tools: &std::path::Path, first: &str) -> World {

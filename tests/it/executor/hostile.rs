@@ -2,7 +2,8 @@
 
 use super::fake_callback::FakeCallback;
 use super::fake_tool;
-use super::world::{World, eventually, is_named_by_a_process, open_directory};
+use super::world::{World, is_named_by_a_process, open_directory};
+use crate::polling::eventually;
 
 const HOSTILE: &str = r#"
   http() { # method, host:port, path, header, body

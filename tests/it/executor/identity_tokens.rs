@@ -5,7 +5,8 @@ use std::path::Path;
 use plumbline_core::formats::protocol::*;
 use serde_json::{Value, json};
 
-use super::world::{World, eventually, open_directory};
+use super::world::{World, open_directory};
+use crate::polling::eventually;
 
 const PROVIDER: &str = "projects/1/locations/global/workloadIdentityPools/pool/providers/runs";
 const RUNNER: &str = "runner@payments-prod.iam.gserviceaccount.com";

@@ -7,7 +7,8 @@ use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher as _};
 
 use super::fake_callback::FakeCallback;
-use super::world::{World, eventually, is_named_by_a_process, open_directory, waiting_stack};
+use super::world::{World, is_named_by_a_process, open_directory, waiting_stack};
+use crate::polling::{INTERVAL, eventually, poll};
 
 fn request(world: &World, fake: &FakeCallback) -> LaunchRequest {
     LaunchRequest {
@@ -34,13 +35,13 @@ async fn fate(launcher: &LocalLauncher, handle: &str) -> ExecutorFate {
 }
 
 async fn until_stopped(launcher: &LocalLauncher, handle: &str) -> String {
-    for _ in 0..3000 {
-        if let ExecutorFate::Stopped { reason } = fate(launcher, handle).await {
-            return reason;
+    poll(Duration::from_secs(120), INTERVAL, || async {
+        match fate(launcher, handle).await {
+            ExecutorFate::Stopped { reason } => Ok(reason),
+            _ => Err(format!("{handle} still runs")),
         }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    panic!("{handle} still runs");
+    })
+    .await
 }
 
 #[tokio::test]

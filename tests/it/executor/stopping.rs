@@ -7,7 +7,8 @@ use nix::unistd::Pid;
 use plumbline_core::formats::protocol::FailureKind;
 
 use super::fake_tool;
-use super::world::{Running, World, eventually, is_named_by_a_process, open_directory, waiting_stack};
+use super::world::{Running, World, is_named_by_a_process, open_directory, waiting_stack};
+use crate::polling::eventually;
 
 /// A plan that says `begun` and never ends; `stubborn` ones ignore interrupts.
 async fn endless_plan(

@@ -1,11 +1,12 @@
 //! One run for one test: a repository, a bundle, a fake `callback` and the real executor.
 
 use std::collections::BTreeMap;
+use std::future::ready;
 use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use plumbline_core::delivery::runs::{RunOptions, StepPhase, steps_of};
 use plumbline_core::formats::digest::Sha256Digest;
@@ -14,6 +15,7 @@ use plumbline_core::targets::workspaces::WorkspaceKind;
 use uuid::Uuid;
 
 use super::fake_callback::FakeCallback;
+use crate::polling::{INTERVAL, eventually, poll};
 
 /// A whole run should not take longer; the machine may be busy.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
@@ -203,16 +205,11 @@ impl World {
 
 impl Running {
     pub(crate) async fn finish(mut self) -> Finished {
-        let mut code = None;
-        eventually("the executor ends", || match self.child.try_wait().unwrap() {
-            Some(status) => {
-                code = status.code();
-                true
-            }
-            None => false,
+        let status = poll(PATIENCE, INTERVAL, || {
+            ready(self.child.try_wait().unwrap().ok_or_else(|| "the executor still runs".to_owned()))
         })
         .await;
-        Finished { fake: self.fake.clone(), code }
+        Finished { fake: self.fake.clone(), code: status.code() }
     }
 
     pub(crate) async fn until(&self, what: &str, condition: impl Fn(&FakeCallback) -> bool) {
@@ -245,15 +242,6 @@ resource "terraform_data" "one" {{
 "#,
         signs.display()
     )
-}
-
-/// Polls until it holds.
-pub(crate) async fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
-    while !condition() {
-        assert!(Instant::now() < deadline, "this never came: {what}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
 }
 
 fn steps(wanted: StepPhase) -> Vec<StepSpec> {

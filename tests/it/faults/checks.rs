@@ -9,7 +9,8 @@ use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::stage::Stage;
+use super::stage::{PATIENCE, Stage};
+use crate::polling::{INTERVAL, ensure, poll};
 
 /// Longer than a sweep leaves an ended or unrecorded executor alone.
 const LEAVE: Duration = Duration::from_secs(61);
@@ -19,8 +20,8 @@ impl Stage {
     /// Sweeps until no executor may live any more, then looks at everything that a fault could have broken.
     pub async fn check_all(&self, what: &str) {
         const LIVING: &str = "SELECT count(*) FROM executors WHERE status <> 'stopped'";
-        self.eventually("no process of an executor is left", async || {
-            processes_below(&self.executors()).is_empty()
+        poll(PATIENCE, INTERVAL, || async {
+            ensure(processes_below(&self.executors()).is_empty(), "a process of an executor is left")
         })
         .await;
         for _ in 0..SWEEPS_MAX {

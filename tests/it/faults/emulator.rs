@@ -8,6 +8,7 @@ use serde_json::json;
 use super::machine::Machine;
 use super::points::SLOW_STATE_READ;
 use super::sql_barrier::{SqlBarrier, Statement};
+use crate::polling::eventually;
 
 const LAUNCH_LEASE: Duration = Duration::from_secs(600);
 
@@ -51,7 +52,7 @@ async fn an_apply_outlives_a_killed_emulator_and_delivers_its_state_to_the_next_
     let mut machine = Machine::start().await;
     let run = machine.trigger().await;
     machine.approve(&run).await;
-    machine.until_exists(&machine.sign("begun")).await;
+    eventually("the apply has begun", || machine.sign("begun").exists()).await;
     machine.kill().await;
     // Terraform ends and writes its state while nobody can take it.
     std::fs::write(machine.sign("go"), "").unwrap();

@@ -1,7 +1,7 @@
 //! A whole emulator as people run it, which a test can kill and start again where it was.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _, testing::set_clock_offset};
@@ -13,6 +13,7 @@ use super::gate::Gate;
 use super::stage::{PATIENCE, serve_slow_state, stack};
 use crate::emulator::program::{Up, scratch};
 use crate::emulator::session::{Repository, Session, client, commit_and_push, git, serve};
+use crate::polling::{ensure, poll};
 
 const SWEEP_OFTEN: [&str; 2] = ["--sweep-seconds", "1"];
 const TICK: Duration = Duration::from_secs(45);
@@ -101,11 +102,11 @@ impl Machine {
         let conn = db.conn().await.unwrap();
         set_clock_offset(&conn, self.clock).await.unwrap();
         let now: String = conn.query_one("SELECT plumbline_now()::text", &[]).await.unwrap().get(0);
-        let deadline = Instant::now() + PATIENCE;
-        while !conn.query_one(TICKED, &[&now.as_str()]).await.unwrap().get::<_, bool>(0) {
-            assert!(Instant::now() < deadline, "no sweep came by");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        poll(PATIENCE, Duration::from_millis(50), || async {
+            let row = conn.query_one(TICKED, &[&now.as_str()]).await.unwrap();
+            ensure(row.get(0), "no sweep ran")
+        })
+        .await;
     }
 
     /// In steps that no sweep takes for an outage.
@@ -132,14 +133,6 @@ impl Machine {
     /// The process of the emulator.
     pub fn pid(&self) -> i32 {
         self.up.as_ref().expect("it runs").pid()
-    }
-
-    pub async fn until_exists(&self, file: &Path) {
-        let deadline = Instant::now() + PATIENCE;
-        while !file.exists() {
-            assert!(Instant::now() < deadline, "{} never came", file.display());
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
     }
 
     /// Approves what is planned, and looks at everything once it is applied.

@@ -1,11 +1,10 @@
 //! Holds whoever runs one kind of statement, from inside the test's database: a trigger that waits for a lock of ours.
 //! Nothing of the product knows about it.
 
-use std::time::Instant;
-
 use plumbline_core::platform::db::{Conn, Connect, Db, PgMode, Query as _};
 
 use super::stage::PATIENCE;
+use crate::polling::{INTERVAL, ensure, poll};
 
 const LOCK: i64 = 7_210_499;
 
@@ -56,11 +55,11 @@ impl SqlBarrier {
             SELECT count(*) FROM pg_locks
             WHERE locktype = 'advisory' AND NOT granted
               AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
-        let deadline = Instant::now() + PATIENCE;
-        while self.conn.query_one(WAITERS, &[]).await.unwrap().get::<_, i64>(0) == 0 {
-            assert!(Instant::now() < deadline, "nobody came to the barrier");
-            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
-        }
+        poll(PATIENCE, INTERVAL, || async {
+            let waiters: i64 = self.conn.query_one(WAITERS, &[]).await.unwrap().get(0);
+            ensure(waiters > 0, "no statement reached the barrier")
+        })
+        .await;
     }
 
     /// Ends whoever still waits at it (a killed process's session does not notice its death while it waits), and

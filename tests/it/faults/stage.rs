@@ -31,6 +31,7 @@ use super::gate::{self, Gate};
 use crate::emulator::program::scratch;
 use crate::emulator::session::git;
 use crate::plane::TestPlane;
+use crate::polling::{INTERVAL, ensure, eventually, poll};
 
 /// Nothing here should take longer; the machine may be busy.
 pub const PATIENCE: Duration = Duration::from_secs(90);
@@ -155,8 +156,7 @@ impl Stage {
 
     /// Resolves when the second resource is being made.
     pub async fn second_begun(&self) {
-        self.eventually("the second resource is being made", async || self.signs().join("begun").exists())
-            .await;
+        eventually("the second resource is being made", || self.signs().join("begun").exists()).await;
     }
 
     pub async fn post(&self, path: &str, body: Value) -> (StatusCode, Value) {
@@ -226,16 +226,13 @@ impl Stage {
     /// What the platform calls the attempt's executor, once that is recorded.
     pub async fn handle_of(&self, attempt: &Attempt) -> String {
         const HANDLE: &str = "SELECT handle FROM executors WHERE task_id = $1 AND lease_token = $2";
-        let deadline = Instant::now() + PATIENCE;
-        loop {
+        poll(PATIENCE, POLL, || async {
             let conn = self.plane.db().conn().await.unwrap();
             let row = conn.query_opt(HANDLE, &[&attempt.task_id, &attempt.lease_token]).await.unwrap();
-            if let Some(handle) = row.and_then(|row| row.get::<_, Option<String>>(0)) {
-                return handle;
-            }
-            assert!(Instant::now() < deadline, "the launch is recorded");
-            tokio::time::sleep(POLL).await;
-        }
+            let handle = row.and_then(|row| row.get::<_, Option<String>>(0));
+            handle.ok_or_else(|| "the launch is not recorded".to_owned())
+        })
+        .await
     }
 
     /// Sends a signal to the attempt's supervisor, and to nobody else.
@@ -248,8 +245,9 @@ impl Stage {
     pub async fn kill(&self, attempt: &Attempt) {
         self.signal(attempt, Signal::SIGKILL).await;
         let handle = [self.handle_of(attempt).await];
-        self.eventually("the supervisor has ended", async || {
-            matches!(self.launcher.describe(&handle).await.unwrap()[0], ExecutorFate::Stopped { .. })
+        poll(PATIENCE, INTERVAL, || async {
+            let fates = self.launcher.describe(&handle).await.unwrap();
+            ensure(matches!(fates[0], ExecutorFate::Stopped { .. }), "the supervisor still runs")
         })
         .await;
     }
@@ -290,15 +288,6 @@ impl Stage {
             drop(conn);
             self.reconcile().await;
             tokio::time::sleep(POLL).await;
-        }
-    }
-
-    /// Polls until it holds.
-    pub async fn eventually(&self, what: &str, mut condition: impl AsyncFnMut() -> bool) {
-        let deadline = Instant::now() + PATIENCE;
-        while !condition().await {
-            assert!(Instant::now() < deadline, "this never came: {what}");
-            tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
 

@@ -11,8 +11,9 @@ use serde_json::{Value, json};
 
 use super::gate::{Hold, Side, Wanted};
 use super::points::SLOW_STATE_READ;
-use super::stage::{Attempt, Stage, pid_of};
+use super::stage::{Attempt, PATIENCE, Stage, pid_of};
 use crate::plane::TestPlane;
+use crate::polling::{INTERVAL, ensure, poll};
 
 const TICK: Duration = Duration::from_secs(45);
 /// Short enough to be passed in a few ticks.
@@ -81,9 +82,10 @@ fn refused_reports(stage: &Stage) -> usize {
     answers.iter().filter(|(name, status)| is_report(name) && *status == StatusCode::CONFLICT).count()
 }
 
-async fn until_gone(stage: &Stage, handle: &str) {
+async fn until_gone(handle: &str) {
     let pid = pid_of(handle);
-    stage.eventually("the stale executor has ended", async || kill(pid, None).is_err()).await;
+    poll(PATIENCE, INTERVAL, || async { ensure(kill(pid, None).is_err(), "the stale executor still runs") })
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -93,17 +95,16 @@ async fn a_plan_that_wakes_up_after_its_lease_was_given_away_gives_up() {
     let handle = stage.handle_of(&attempt).await;
     pass(&stage, WALL_CLOCK).await;
     assert_ne!(stage.find_attempt(&run).await, Some(attempt.clone()), "given away");
-    stage
-        .eventually("the second attempt has planned", async || {
-            stage.reconcile().await;
-            stage.status(&run).await == "awaiting_approval"
-        })
-        .await;
+    poll(PATIENCE, INTERVAL, || async {
+        stage.reconcile().await;
+        ensure(stage.status(&run).await == "awaiting_approval", "the second attempt has not planned")
+    })
+    .await;
     let planned = stage.run(&run).await;
 
     stage.signal(&attempt, Signal::SIGCONT).await;
     hold.release();
-    until_gone(&stage, &handle).await;
+    until_gone(&handle).await;
 
     assert!(refused_reports(&stage) > 0, "{:?}", stage.gate.answers());
     assert_eq!(stage.run(&run).await["approval_digest"], planned["approval_digest"], "it changed nothing");
@@ -127,7 +128,7 @@ async fn a_plan_that_the_sweep_stopped_is_tried_again_and_not_cancelled() {
     // The request to stop has waited for it.
     stage.signal(&attempt, Signal::SIGCONT).await;
     hold.release();
-    until_gone(&stage, &handle).await;
+    until_gone(&handle).await;
 
     stage.drive(&run, "applied").await;
     assert_eq!(stage.attempts_of(&run, "run_plan").await, 2);
@@ -143,7 +144,8 @@ async fn an_apply_that_wakes_up_within_its_wall_clock_goes_on() {
     assert_eq!(stage.status(&run).await, "applying", "nobody gave it up");
 
     stage.signal(&attempt, Signal::SIGCONT).await;
-    stage.eventually("its heartbeat revives it", async || phase(&stage).await == "live").await;
+    poll(PATIENCE, INTERVAL, || async { ensure(phase(&stage).await == "live", "no heartbeat revived it") })
+        .await;
     stage.let_go();
     stage.drive(&run, "applied").await;
     assert_eq!(stage.attempts_of(&run, "run_apply").await, 1);
@@ -163,7 +165,7 @@ async fn an_apply_that_was_given_up_still_writes_its_state_under_its_own_lock() 
 
     stage.signal(&attempt, Signal::SIGCONT).await;
     stage.let_go();
-    until_gone(&stage, &handle).await;
+    until_gone(&handle).await;
 
     assert!(refused_reports(&stage) > 0, "{:?}", stage.gate.answers());
     let versions = stage.get(&format!("workspaces/{}/state-versions", stage.workspace)).await;
@@ -189,7 +191,7 @@ async fn the_state_of_an_apply_that_lost_its_lock_is_quarantined() {
 
     kill(pid_of(&handle), Signal::SIGCONT).unwrap();
     stage.let_go();
-    until_gone(&stage, &handle).await;
+    until_gone(&handle).await;
 
     assert_eq!(quarantined(&stage).await, 1);
     let versions = stage.get(&format!("workspaces/{}/state-versions", stage.workspace)).await;

@@ -10,8 +10,9 @@ use plumbline_core::targets::forges::{self, Account, CommitStatus, Forge, ForgeE
 
 use super::gitea::Gitea;
 use super::hosted::Hosted;
-use super::{ALICE, BOB, Host, MAIN, MergeStyle, NewPull, SeenStatus, Verdict, eventually};
+use super::{ALICE, BOB, Host, MAIN, MergeStyle, NewPull, POLL_INTERVAL, SeenStatus, Verdict, WAIT_MAX};
 use crate::plane::TestPlane;
+use crate::polling::poll;
 
 pub const OWN_PREFIX: &str = "plumbline/";
 pub const MARKER: &str = "<!-- plumbline -->";
@@ -57,7 +58,7 @@ pub async fn connect(plane: &TestPlane, host: &dyn Host, secret: &GitSecret) -> 
 
 /// Waits until the obstacles are exactly one for each of the words.
 pub async fn assert_obstacles(forge: &dyn Forge, number: i64, words: &[&str]) {
-    eventually(|| async move {
+    poll(WAIT_MAX, POLL_INTERVAL, || async move {
         let pull = forge.pull_request(number).await.unwrap();
         let found = forge.obstacles(&pull, OWN_PREFIX).await.unwrap();
         let has = |word: &&str| found.iter().any(|obstacle| obstacle.contains(*word));

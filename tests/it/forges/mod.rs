@@ -9,7 +9,7 @@ mod github;
 mod gitlab;
 mod openapi;
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use plumbline_core::formats::forges::ForgeKind;
@@ -25,6 +25,7 @@ pub const ALICE: &str = "alice";
 /// A reviewer.
 pub const BOB: &str = "bob";
 const WAIT_MAX: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Paths with their new content; `None` deletes the file.
 pub type Files<'a> = [(&'a str, Option<&'a str>)];
@@ -128,18 +129,6 @@ pub trait Host: Send + Sync {
     /// Ordered by name.
     async fn statuses(&self, sha: &str) -> Vec<SeenStatus>;
     async fn hooks(&self) -> Vec<SeenHook>;
-}
-
-/// Polls until `probe` succeeds; panics with its last error at the deadline. Gitea does much in the background.
-async fn eventually<T, F: Future<Output = Result<T, String>>>(probe: impl Fn() -> F) -> T {
-    let deadline = Instant::now() + WAIT_MAX;
-    loop {
-        match probe().await {
-            Ok(value) => return value,
-            Err(last) => assert!(Instant::now() < deadline, "timed out: {last}"),
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
 }
 
 fn state_word(kind: ForgeKind, state: StatusState) -> &'static str {

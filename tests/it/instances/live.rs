@@ -2,7 +2,7 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use nix::sys::signal::{Signal, kill};
@@ -24,6 +24,7 @@ use crate::executor::helm::world::{kubectl, one_helm, tool_dirs};
 use crate::faults::checks::kill_below;
 use crate::kubernetes::{Cluster, unique};
 use crate::plane::TestPlane;
+use crate::polling::{ensure, try_poll};
 
 const PATIENCE: Duration = Duration::from_secs(180);
 /// Nothing is queued or under way for any instance.
@@ -134,15 +135,12 @@ impl<C> Live<C> {
     }
 
     pub(super) async fn until_it(&self, what: &str, holds: impl AsyncFn() -> bool) {
-        let deadline = Instant::now() + PATIENCE;
-        loop {
+        let probe = || async {
             self.tick().await;
-            if holds().await {
-                return;
-            }
-            assert!(Instant::now() < deadline, "never: {what}\n{}", self.events().await);
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+            ensure(holds().await, what)
+        };
+        let outcome = try_poll(PATIENCE, Duration::from_millis(200), probe).await;
+        assert!(outcome.is_ok(), "never: {what}\n{}", self.events().await);
     }
 
     /// Until nothing is under way, and no rollout would begin anything.

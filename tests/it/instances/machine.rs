@@ -1,6 +1,6 @@
 //! A whole emulator with the functions as programs, and a unit `blue` that orders from its catalog.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use crate::emulator::program::{Up, command, scratch};
 use crate::emulator::session::Session;
 use crate::faults::checks::kill_below;
+use crate::polling::poll;
 
 const PATIENCE: Duration = Duration::from_secs(120);
 
@@ -48,18 +49,16 @@ impl Machine {
 
     /// Waits until what a path answers has a value at a place.
     pub(super) async fn until(&self, path: &str, pointer: &str, wanted: impl Into<Value>) -> Value {
-        let (deadline, wanted) = (Instant::now() + PATIENCE, wanted.into());
-        loop {
+        let wanted: Value = wanted.into();
+        poll(PATIENCE, Duration::from_millis(200), || async {
             let found = self.call("GET", path, None).await;
             if found.pointer(pointer) == Some(&wanted) {
-                return found;
+                return Ok(found);
             }
-            assert!(
-                Instant::now() < deadline && found["status"] != "failed",
-                "{pointer} is not {wanted}: {found}"
-            );
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+            assert!(found["status"] != "failed", "{pointer} is not {wanted}: {found}");
+            Err(format!("{pointer} is not {wanted}: {found}"))
+        })
+        .await
     }
 }
 

@@ -3,7 +3,7 @@
 mod token_endpoints;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use http::StatusCode;
@@ -25,6 +25,7 @@ use crate::emulator::program::scratch;
 use crate::fake_clouds::FakeClouds;
 use crate::fake_sts::{FakeSts, REGION, Trust};
 use crate::plane::TestPlane;
+use crate::polling::{ensure, poll};
 use crate::world::World;
 
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -110,20 +111,17 @@ impl Rig {
     async fn scan(&self) -> Vec<Value> {
         let (status, requested) = self.world.post("inventory/scans", json!({})).await;
         assert_eq!(status, StatusCode::ACCEPTED, "{requested}");
-        let (worker, deadline) = (self.world.plane.as_function(Function::Worker), Instant::now() + TIMEOUT);
-        loop {
+        let worker = self.world.plane.as_function(Function::Worker);
+        poll(TIMEOUT, Duration::from_millis(50), || async {
             Box::pin(plumbline_worker::handle(&worker, &self.launcher, &NoOutbound)).await.unwrap();
             let conn = self.world.plane.db().conn().await.unwrap();
             let rows =
                 conn.query("SELECT concat_ws(' ', kind, status, last_error) FROM tasks", &[]).await.unwrap();
             let left: Vec<String> = rows.iter().map(|row| row.get(0)).collect();
-            drop(conn);
-            if left.is_empty() {
-                return self.items("inventory/scans").await;
-            }
-            assert!(Instant::now() < deadline, "tasks are left: {left:?}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+            ensure(left.is_empty(), &format!("tasks are left: {left:?}"))
+        })
+        .await;
+        self.items("inventory/scans").await
     }
 
     async fn items(&self, path: &str) -> Vec<Value> {

@@ -6,6 +6,8 @@ use std::time::Duration;
 use plumbline_core::formats::ids::IdSource;
 use plumbline_core::platform::ports::{ExecutorFate, LaunchRequest, Launcher};
 
+use crate::polling::{ensure, eventually, poll};
+
 /// An executor's environment variables.
 pub type Variables = BTreeMap<String, String>;
 
@@ -38,18 +40,11 @@ pub async fn fate(launcher: &dyn Launcher, handle: &str) -> ExecutorFate {
 
 pub async fn stop_and_wait(launcher: &dyn Launcher, handle: &str) {
     launcher.stop(handle, "a test").await.unwrap();
-    until("the executor has stopped", async || {
-        matches!(fate(launcher, handle).await, ExecutorFate::Stopped { .. })
+    poll(TIMEOUT, POLL, || async {
+        let is_stopped = matches!(fate(launcher, handle).await, ExecutorFate::Stopped { .. });
+        ensure(is_stopped, "the executor has not stopped")
     })
     .await;
-}
-
-pub async fn until(what: &str, condition: impl AsyncFn() -> bool) {
-    let deadline = tokio::time::Instant::now() + TIMEOUT;
-    while !condition().await {
-        assert!(tokio::time::Instant::now() < deadline, "timed out waiting until {what}");
-        tokio::time::sleep(POLL).await;
-    }
 }
 
 /// Launches two executors, which must run until they are stopped, and stops both. `variables_of` returns the environment of
@@ -71,7 +66,7 @@ pub async fn check(launcher: &dyn Launcher, variables_of: impl Fn(&str) -> Optio
     assert_ne!(one, two);
 
     for (handle, launched) in [(&one, &first), (&two, &second)] {
-        until("the executor has started", async || variables_of(handle).is_some()).await;
+        eventually("the executor has started", || variables_of(handle).is_some()).await;
         let variables = variables_of(handle).unwrap();
         assert_eq!(variables["PLUMBLINE_TASK_ID"], launched.task_id.to_string());
         assert_eq!(variables["PLUMBLINE_CALLBACK_URL"], launched.callback_url);

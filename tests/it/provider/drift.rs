@@ -1,6 +1,6 @@
 //! Somebody changes the real thing: the next plan sees it.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use plumbline_core::platform::db::testing::set_clock_offset;
 use serde_json::{Value, json};
@@ -10,6 +10,7 @@ use super::{Mirror, world};
 use crate::cli::server::{Plumb, ran};
 use crate::emulator::program::DEADLINE;
 use crate::executor::world::open_directory;
+use crate::polling::poll;
 
 #[tokio::test]
 async fn a_plan_after_an_outside_change_shows_drift_change_and_read_apart() {
@@ -72,15 +73,14 @@ async fn a_plan_after_the_real_thing_was_removed_makes_it_again() {
 
 /// The run that a schedule has started last, once it is another one than before.
 async fn next_run(plane: &Plane, schedule: &str, before: &str) -> String {
-    let deadline = Instant::now() + DEADLINE;
-    loop {
+    poll(DEADLINE, Duration::from_millis(100), || async {
         let now = plane.session.get(&format!("schedules/{schedule}")).await;
         match now["last"]["run_id"].as_str() {
-            Some(run) if run != before => return run.to_owned(),
-            _ => assert!(Instant::now() < deadline, "nothing was started: {now}"),
+            Some(run) if run != before => Ok(run.to_owned()),
+            _ => Err(format!("nothing was started: {now}")),
         }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

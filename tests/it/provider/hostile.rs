@@ -9,7 +9,8 @@ use serde_json::json;
 
 use super::{Mirror, world};
 use crate::executor::fake_callback::FakeCallback;
-use crate::executor::world::{Finished, World, eventually, is_named_by_a_process, open_directory};
+use crate::executor::world::{Finished, World, is_named_by_a_process, open_directory};
+use crate::polling::eventually;
 
 /// Says on standard output what became of each try; SIGNS is a directory that it may write.
 const TRIES: &str = r#"#!/bin/bash

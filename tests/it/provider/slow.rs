@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 
 use super::half_way::Plane;
 use super::{Mirror, world};
-use crate::executor::world::{eventually, open_directory};
+use crate::executor::world::open_directory;
+use crate::polling::eventually;
 
 /// Three in a row; the second says `begun` and waits for `go`.
 fn three(signs: &std::path::Path) -> String {

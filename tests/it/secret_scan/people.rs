@@ -1,11 +1,14 @@
 //! Passwords, invitations, sessions, API keys and sign-ins of CI systems.
 
+use std::time::Duration;
+
 use chrono::{TimeDelta, Utc};
 use http::Method;
 use serde_json::{Value, json};
 
 use super::stage::{Stage, id};
 use crate::idp::Idp;
+use crate::polling::poll;
 
 const CI_AUDIENCE: &str = "https://plumbline.test";
 const CI_SUBJECT: &str = "repo:acme/infra:ref:refs/heads/main";
@@ -112,22 +115,12 @@ pub async fn ci_logins(stage: &Stage) {
     };
     let token = signed(CI_SUBJECT, "of a job");
     // The first who comes waits until the issuer's keys are there.
-    let deadline = std::time::Instant::now() + std::time::Duration::from_secs(60);
-    let key: Value = loop {
-        let (status, answer) = stage
-            .call(
-                Method::POST,
-                "auth/ci-token",
-                "",
-                Some(json!({ "token": token, "business_unit": "default" })),
-            )
-            .await;
-        if status == 200 {
-            break answer;
-        }
-        assert!(std::time::Instant::now() < deadline, "{status} {answer}");
-        tokio::time::sleep(std::time::Duration::from_millis(250)).await;
-    };
+    let key: Value = poll(Duration::from_secs(60), Duration::from_millis(250), || async {
+        let login = json!({ "token": token, "business_unit": "default" });
+        let (status, answer) = stage.call(Method::POST, "auth/ci-token", "", Some(login)).await;
+        if status == 200 { Ok(answer) } else { Err(format!("{status} {answer}")) }
+    })
+    .await;
     let key = stage.given("CiKey.token", "of a job", &key["token"]);
     let strange = signed("repo:other/infra:ref:refs/heads/main", "of a stranger");
     stage

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use http::Method;
 use plumbline_core::platform::db::{Connect, Db, PgMode};
@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use crate::emulator::program::{Up, command};
 use crate::emulator::session::client;
+use crate::polling::poll;
 
 /// What every planted secret has in it.
 pub const MARK: &str = "pl4nted";
@@ -264,15 +265,11 @@ impl Stage {
 
     /// Polls until the thing is as it should be.
     pub async fn until(&self, path: &str, is_so: impl Fn(&Value) -> bool) -> Value {
-        let deadline = Instant::now() + PATIENCE;
-        loop {
+        poll(PATIENCE, Duration::from_millis(250), || async {
             let body = self.get(path).await;
-            if is_so(&body) {
-                return body;
-            }
-            assert!(Instant::now() < deadline, "{path} stays {body}");
-            tokio::time::sleep(Duration::from_millis(250)).await;
-        }
+            if is_so(&body) { Ok(body) } else { Err(format!("{path} stays {body}")) }
+        })
+        .await
     }
 
     /// Waits until a task is over, or was tried at least once and is to be tried again.

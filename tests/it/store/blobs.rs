@@ -1,6 +1,6 @@
 //! The conformance suite of object stores: every bullet holds on every store.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use plumbline_core::formats::digest::Sha256Digest;
@@ -10,6 +10,7 @@ use reqwest::StatusCode;
 
 use super::object_stores::{self, Store};
 use super::state_client::send_signed;
+use crate::polling::{ensure, poll};
 
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -358,12 +359,13 @@ async fn a_signed_download_gives_the_object_until_it_expires() {
             continue;
         }
         let brief = blobs.presign_get("d/x", Duration::from_secs(1)).await.unwrap();
-        let deadline = Instant::now() + MINUTE / 2;
-        // Google says that a request with an old signature is a bad one.
-        while !matches!(send(&brief, b"").await.0, StatusCode::FORBIDDEN | StatusCode::BAD_REQUEST) {
-            assert!(Instant::now() < deadline, "{name}: an expired URL is still good");
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+        poll(MINUTE / 2, Duration::from_millis(100), || async {
+            // Google says that a request with an old signature is a bad one.
+            let is_refused =
+                matches!(send(&brief, b"").await.0, StatusCode::FORBIDDEN | StatusCode::BAD_REQUEST);
+            ensure(is_refused, &format!("{name}: an expired URL is still good"))
+        })
+        .await;
         assert_eq!(send(&request, b"").await.0, StatusCode::OK, "{name}: a longer one is");
     }
 }

@@ -17,6 +17,7 @@ use uuid::Uuid;
 
 use super::function_program::FunctionProgram;
 use crate::plane::{ROOT_KEY, TestPlane};
+use crate::polling::{INTERVAL, ensure, poll};
 use crate::world::World;
 
 /// Values that `plant` did not make: the secret of access tokens, as somebody has signed in.
@@ -251,15 +252,11 @@ async fn ten_thousand_secrets_are_sealed_again_under_twenty_writers_by_a_sweep_t
 }
 
 async fn until(plane: &TestPlane, what: &str, is_so: impl Fn(&Rekey) -> bool) {
-    let deadline = Instant::now() + PATIENCE;
-    loop {
+    poll(PATIENCE, INTERVAL, || async {
         let job = progress(&plane.deps).await;
-        if is_so(&job) {
-            return;
-        }
-        assert!(Instant::now() < deadline, "{what}: {job:?}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+        ensure(is_so(&job), &format!("{what}: {job:?}"))
+    })
+    .await;
 }
 
 #[tokio::test]

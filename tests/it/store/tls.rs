@@ -3,7 +3,7 @@
 use std::fs::Permissions;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use plumbline_core::platform::db::{Conn, Connect, Db, DbError, PgMode, Query as _};
 use plumbline_emulator::postgres::{Cluster, Settings};
@@ -11,6 +11,7 @@ use plumbline_runtime::{Environment, deps_from};
 
 use crate::certificates::{has_openssl, openssl, write_rsa_key};
 use crate::plane::{ROOT_KEY, cluster_url};
+use crate::polling::{INTERVAL, ensure, poll};
 
 const PASSWORD: &str = "for-tests-only";
 
@@ -78,11 +79,11 @@ impl Server {
         std::fs::write(data.join("pg_hba.conf"), "hostssl all all 127.0.0.1/32 scram-sha-256\n").unwrap();
         conn.batch("SELECT pg_reload_conf()").await.unwrap();
         // The server reads its settings when it comes to it.
-        let deadline = Instant::now() + Duration::from_secs(30);
-        while self.plain().conn().await.is_ok() {
-            assert!(Instant::now() < deadline, "the server still takes connections without TLS");
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        poll(Duration::from_secs(30), INTERVAL, || async {
+            let is_refused = self.plain().conn().await.is_err();
+            ensure(is_refused, "the server still takes connections without TLS")
+        })
+        .await;
     }
 
     /// A connection as a function would make it, to the host, trusting the authority of that name.

@@ -3,8 +3,9 @@
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use super::stage::{APPLY, MODULE, Stage, eventually};
+use super::stage::{APPLY, MODULE, Stage};
 use crate::cli::server::ran;
+use crate::polling::eventually;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn terraform_inits_plans_applies_and_shows_through_plumb_and_nothing_is_left_behind() {

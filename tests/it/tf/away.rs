@@ -6,8 +6,10 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tokio::process::Child;
 
-use super::stage::{APPLY, Stage, eventually};
+use super::stage::{APPLY, Stage};
 use crate::cli::server::{Ran, ran};
+use crate::executor::world::PATIENCE;
+use crate::polling::{eventually, poll};
 
 /// Waits for the test in the middle of an apply.
 const HELD: &str = r#"
@@ -104,15 +106,11 @@ async fn a_call_that_is_killed_between_write_and_delivery_leaves_a_state_that_th
     assert_eq!(stage.overrides().len(), 1, "nobody could tidy up");
 
     // Terraform outlives it a little; while it lives, nobody takes its state over.
-    let deadline = std::time::Instant::now() + super::stage::PATIENCE;
-    let delivered = loop {
+    let delivered = poll(PATIENCE, Duration::from_millis(200), || async {
         let delivered = stage.run(&["tf", "--deliver", "--", "plan", "-input=false", "-no-color"]).await;
-        if delivered.code == 0 || std::time::Instant::now() > deadline {
-            break delivered;
-        }
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    };
-    assert_eq!(delivered.code, 0, "{delivered:?}");
+        if delivered.code == 0 { Ok(delivered) } else { Err(format!("{delivered:?}")) }
+    })
+    .await;
     assert!(delivered.stdout.contains("No changes"), "{delivered:?}");
     assert_eq!(stage.backend.versions().await.len(), 2);
     assert_eq!((stage.overrides(), stage.calls()), (Vec::new(), 0));

@@ -1,8 +1,9 @@
 //! Who gets a bundle on ECS: the task that was launched for the ticket, and nobody else who holds it.
 
+use std::future::ready;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use chrono::Utc;
 use http::{HeaderMap, StatusCode};
@@ -17,6 +18,7 @@ use super::World;
 use crate::executors::{FakeExecutor, nonce, prepare_on, record};
 use crate::fake_sts::{Canned, FakeSts, Principal};
 use crate::plane::slug;
+use crate::polling::{INTERVAL, eventually, poll};
 
 const ACCOUNT: &str = "123456789012";
 const ROLE: &str = "executor";
@@ -250,7 +252,7 @@ async fn no_connection_and_no_lock_waits_for_sts() {
             async move { plumbline_core::orchestration::executors::trade::trade(&deps, &request).await },
         )
     };
-    until("STS is asked", || ecs.sts.requests() > asked).await;
+    eventually("STS is asked", || ecs.sts.requests() > asked).await;
 
     let conn = tokio::time::timeout(Duration::from_secs(3), deps.db.conn()).await;
     let conn = conn.expect("the only connection is free").unwrap();
@@ -258,14 +260,6 @@ async fn no_connection_and_no_lock_waits_for_sts() {
     drop(conn);
     ecs.sts.release();
     trading.await.unwrap().expect("a bundle");
-}
-
-async fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
-    while !holds() {
-        assert!(Instant::now() < deadline, "this never came: {what}");
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
 }
 
 /// The real program, against the real routes.
@@ -313,10 +307,10 @@ impl Drop for Program {
 async fn the_real_executor_proves_itself_as_soon_as_its_launch_is_recorded() {
     let ecs = Ecs::unrecorded().await;
     let program = Program::start(&ecs, &ecs.task()).await;
-    until("it is told to come again", || program.log().contains("callback failed; retrying")).await;
+    eventually("it is told to come again", || program.log().contains("callback failed; retrying")).await;
     assert!(!ecs.is_traded().await);
     ecs.record().await;
-    until("the attempt begins", || program.log().contains("attempt started")).await;
+    eventually("the attempt begins", || program.log().contains("attempt started")).await;
     assert!(ecs.is_traded().await);
     assert_eq!(ecs.refusals().await.len(), 0);
 }
@@ -326,13 +320,11 @@ async fn the_real_executor_gives_up_where_another_task_s_ticket_is_refused() {
     let ecs = Ecs::launched().await;
     let stranger = ecs.sts.task(ACCOUNT, ROLE, "ffffffffffffffffffffffffffffffff");
     let mut program = Program::start(&ecs, &stranger).await;
-    let mut code = None;
-    until("it ends", || {
-        code = program.child.try_wait().unwrap().map(|status| status.code());
-        code.is_some()
+    let status = poll(PATIENCE, INTERVAL, || {
+        ready(program.child.try_wait().unwrap().ok_or_else(|| "the executor still runs".to_owned()))
     })
     .await;
-    assert_eq!(code, Some(Some(1)), "{}", program.log());
+    assert_eq!(status.code(), Some(1), "{}", program.log());
     assert!(program.log().contains("identity-refused"), "{}", program.log());
     assert!(!ecs.is_traded().await);
     ecs.assert_task_trades().await;

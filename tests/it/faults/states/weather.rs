@@ -16,6 +16,7 @@ use super::history::{Answer, Event, Operation, Who, Window};
 use super::people::Person;
 use super::script::{Blow, Part, Script};
 use super::world::World;
+use crate::polling::poll;
 
 const POLL: Duration = Duration::from_millis(5);
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -133,23 +134,17 @@ impl World {
 
     /// The test's own connections work again.
     async fn reach_the_database(&self) {
-        let deadline = Instant::now() + PATIENCE;
         let functions = [Function::Api, Function::Callback, Function::Worker, Function::Reconciler];
         let own = functions.map(|function| self.plane.as_function(function).db);
         for db in own.iter().chain([self.plane.db()]) {
-            loop {
+            poll(PATIENCE, POLL, || async {
                 let asked = match db.conn().await {
                     Ok(conn) => conn.query_one("SELECT 1", &[]).await,
                     Err(error) => Err(error),
                 };
-                match asked {
-                    Ok(_) => break,
-                    Err(error) => {
-                        assert!(Instant::now() < deadline, "the database does not come back: {error:?}")
-                    }
-                }
-                tokio::time::sleep(POLL).await;
-            }
+                asked.map(drop).map_err(|error| format!("the database does not come back: {error:?}"))
+            })
+            .await;
         }
     }
 

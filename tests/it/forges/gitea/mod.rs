@@ -7,7 +7,6 @@ use std::ffi::OsString;
 use std::os::unix::fs::chown;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::time::{Duration, Instant};
 
 use http::{Method, StatusCode};
 use nix::sys::signal::Signal;
@@ -19,6 +18,7 @@ use tokio::sync::Mutex;
 
 pub use self::repository::GiteaRepository;
 use super::{WAIT_MAX, http_client, text};
+use crate::polling::{INTERVAL, poll};
 
 /// The administrator, who owns the repositories.
 const OWNER: &str = "acme";
@@ -116,17 +116,14 @@ impl Gitea {
     }
 
     async fn wait_until_ready(&mut self) {
-        let deadline = Instant::now() + WAIT_MAX;
-        while self.client.get(format!("{}/api/healthz", self.origin)).send().await.is_err() {
+        let log = || std::fs::read_to_string(self.directory.path().join("output")).unwrap();
+        poll(WAIT_MAX, INTERVAL, || {
             let ended = self.process.try_wait().unwrap();
-            let log = || std::fs::read_to_string(self.directory.path().join("output")).unwrap();
-            assert!(
-                ended.is_none() && Instant::now() < deadline,
-                "Gitea did not start ({ended:?}): {}",
-                log()
-            );
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+            assert!(ended.is_none(), "Gitea exited ({ended:?}): {}", log());
+            let request = self.client.get(format!("{}/api/healthz", self.origin));
+            async { request.send().await.map(drop).map_err(|_| format!("Gitea did not start: {}", log())) }
+        })
+        .await;
     }
 }
 

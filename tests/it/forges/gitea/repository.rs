@@ -15,9 +15,10 @@ use tokio::sync::Mutex;
 
 use super::{Gitea, OWNER};
 use crate::forges::{
-    Files, Host, MAIN, MergeStyle, NewPull, PLUMBLINE, SeenComment, SeenHook, SeenStatus, Verdict,
-    eventually, items, state_of, state_word, text,
+    Files, Host, MAIN, MergeStyle, NewPull, PLUMBLINE, POLL_INTERVAL, SeenComment, SeenHook, SeenStatus,
+    Verdict, WAIT_MAX, items, state_of, state_word, text,
 };
+use crate::polling::poll;
 
 /// Gitea has no draft flag; it recognizes drafts by their title.
 const DRAFT_PREFIX: &str = "WIP: ";
@@ -88,8 +89,10 @@ impl Host for GiteaRepository<'_> {
 
     async fn next_second(&self) {
         let start = Utc::now().timestamp();
-        eventually(|| async move { (Utc::now().timestamp() > start).then_some(()).ok_or_else(String::new) })
-            .await;
+        poll(WAIT_MAX, POLL_INTERVAL, || async move {
+            (Utc::now().timestamp() > start).then_some(()).ok_or_else(String::new)
+        })
+        .await;
     }
 
     async fn set_private(&self, is_private: bool) {
@@ -153,7 +156,7 @@ impl Host for GiteaRepository<'_> {
         };
         let (path, body) = (&format!("/pulls/{number}/merge"), &json!({ "Do": style }));
         // Gitea refuses while its conflict check is queued.
-        eventually(|| async move {
+        poll(WAIT_MAX, POLL_INTERVAL, || async move {
             self.try_send(merger, Method::POST, path, body).await.map_err(|error| error.1)
         })
         .await;
