@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use aws_credential_types::provider::{ProvideCredentials as _, SharedCredentialsProvider};
-use aws_sigv4::http_request::{SignableBody, SignableRequest, SigningSettings, sign};
-use aws_sigv4::sign::v4::SigningParams;
 use chrono::Utc;
+use plumbline_core::formats::protocol::AwsKeys;
 use plumbline_core::platform::ports::SignerError;
-use reqwest::{Response, Url};
+use plumbline_sts::transport::{AwsEndpoint, read_body};
+use reqwest::RequestBuilder;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -23,18 +23,16 @@ const SERVICE: &str = "kms";
 /// The endpoint cannot be used.
 #[derive(Debug, thiserror::Error)]
 #[error("the KMS endpoint {0}")]
-pub struct EndpointError(&'static str);
+pub struct EndpointError(plumbline_sts::EndpointError);
 
 pub(crate) struct Client {
-    http: reqwest::Client,
-    endpoint: Url,
-    region: String,
+    endpoint: AwsEndpoint,
     credentials: SharedCredentialsProvider,
 }
 
 impl std::fmt::Debug for Client {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Client").field("endpoint", &self.endpoint.as_str()).finish_non_exhaustive()
+        f.debug_struct("Client").field("endpoint", &self.endpoint).finish_non_exhaustive()
     }
 }
 
@@ -44,23 +42,8 @@ impl Client {
         endpoint: Option<&str>,
         credentials: SharedCredentialsProvider,
     ) -> Result<Self, EndpointError> {
-        let domain = if region.starts_with("cn-") { "amazonaws.com.cn" } else { "amazonaws.com" };
-        let regional = format!("https://{SERVICE}.{region}.{domain}/");
-        let endpoint = Url::parse(endpoint.unwrap_or(&regional))
-            .map_err(|_| EndpointError("must be a valid https:// URL"))?;
-        let is_local = matches!(endpoint.host_str(), Some("127.0.0.1" | "localhost" | "[::1]"));
-        if endpoint.scheme() != "https" && !(endpoint.scheme() == "http" && is_local) {
-            return Err(EndpointError("must start with https://"));
-        }
-        let mut http = reqwest::Client::builder()
-            .redirect(reqwest::redirect::Policy::none())
-            .timeout(TIMEOUT)
-            .user_agent(concat!("plumbline/", env!("CARGO_PKG_VERSION")));
-        if is_local {
-            http = http.no_proxy();
-        }
-        let http = http.build().map_err(|_| EndpointError("is unusable: HTTP client setup failed"))?;
-        Ok(Self { http, endpoint, region: region.to_owned(), credentials })
+        let endpoint = AwsEndpoint::new(SERVICE, region, endpoint, TIMEOUT).map_err(EndpointError)?;
+        Ok(Self { endpoint: endpoint.signing_own_url(), credentials })
     }
 
     pub(crate) async fn call<T: DeserializeOwned>(
@@ -68,66 +51,34 @@ impl Client {
         operation: &'static str,
         request: &Value,
     ) -> Result<T, SignerError> {
-        let body = request.to_string();
+        let mut response = self.signed(operation, request).await?.send().await.map_err(unavailable)?;
+        let body = read_body(&mut response, ANSWER_BYTES_MAX).await.map_err(unavailable)?;
+        let body = body.ok_or_else(|| SignerError::Unavailable("the KMS response exceeds 64 KiB".into()))?;
+        let malformed = || SignerError::Unavailable("the KMS response is malformed".into());
+        let text = String::from_utf8(body).map_err(|_| malformed())?;
+        if !response.status().is_success() {
+            return Err(refusal(response.status(), &text));
+        }
+        serde_json::from_str(&text).map_err(|_| malformed())
+    }
+
+    async fn signed(&self, operation: &str, request: &Value) -> Result<RequestBuilder, SignerError> {
+        let credentials = self.credentials.provide_credentials().await;
+        let credentials =
+            credentials.map_err(|_| SignerError::Unavailable("failed to load AWS credentials".into()))?;
+        let keys = AwsKeys {
+            access_key_id: credentials.access_key_id().to_owned(),
+            secret_access_key: credentials.secret_access_key().to_owned(),
+            session_token: credentials.session_token().map(str::to_owned),
+        };
         let target = format!("TrentService.{operation}");
         let headers = [("content-type", CONTENT_TYPE), ("x-amz-target", target.as_str())];
-        let mut call = self.http.post(self.endpoint.clone());
-        for (name, value) in headers {
-            call = call.header(name, value);
-        }
-        for (name, value) in self.signature(&headers, &body).await? {
-            call = call.header(name, value);
-        }
-        let answer = call.body(body).send().await.map_err(away)?;
-        let status = answer.status();
-        let text = read(answer).await?;
-        if !status.is_success() {
-            return Err(refusal(status, &text));
-        }
-        serde_json::from_str(&text)
-            .map_err(|_| SignerError::Unavailable("the KMS response is malformed".into()))
-    }
-
-    /// The headers that prove who calls.
-    async fn signature(
-        &self,
-        headers: &[(&str, &str)],
-        body: &str,
-    ) -> Result<Vec<(String, String)>, SignerError> {
-        let credentials = self.credentials.provide_credentials().await;
-        let identity = credentials
-            .map_err(|_| SignerError::Unavailable("failed to load AWS credentials".into()))?
-            .into();
-        let unsignable = || SignerError::Refused("failed to sign the KMS request".into());
-        let params = SigningParams::builder()
-            .identity(&identity)
-            .region(&self.region)
-            .name(SERVICE)
-            .time(Utc::now().into())
-            .settings(SigningSettings::default())
-            .build()
-            .map_err(|_| unsignable())?
-            .into();
-        let body = SignableBody::Bytes(body.as_bytes());
-        let request = SignableRequest::new("POST", self.endpoint.as_str(), headers.iter().copied(), body)
-            .map_err(|_| unsignable())?;
-        let (instructions, _) = sign(request, &params).map_err(|_| unsignable())?.into_parts();
-        Ok(instructions.headers().map(|(name, value)| (name.to_owned(), value.to_owned())).collect())
+        let signed = self.endpoint.signed_post(&keys, Utc::now(), "", &headers, request.to_string());
+        signed.ok_or_else(|| SignerError::Refused("failed to sign the KMS request".into()))
     }
 }
 
-async fn read(mut answer: Response) -> Result<String, SignerError> {
-    let mut bytes = Vec::new();
-    while let Some(chunk) = answer.chunk().await.map_err(away)? {
-        bytes.extend_from_slice(&chunk);
-        if bytes.len() > ANSWER_BYTES_MAX {
-            return Err(SignerError::Unavailable("the KMS response exceeds 64 KiB".into()));
-        }
-    }
-    String::from_utf8(bytes).map_err(|_| SignerError::Unavailable("the KMS response is malformed".into()))
-}
-
-fn away(error: reqwest::Error) -> SignerError {
+fn unavailable(error: reqwest::Error) -> SignerError {
     SignerError::Unavailable(error.without_url().to_string())
 }
 
@@ -135,13 +86,42 @@ fn away(error: reqwest::Error) -> SignerError {
 mod tests {
     use super::*;
 
+    fn client(region: &str, endpoint: Option<&str>) -> Result<Client, EndpointError> {
+        let credentials = aws_credential_types::Credentials::new("id", "secret", None, None, "tests");
+        Client::new(region, endpoint, SharedCredentialsProvider::new(credentials))
+    }
+
+    /// A signed request, which is not sent.
+    async fn request(region: &str, endpoint: Option<&str>) -> reqwest::Request {
+        let client = client(region, endpoint).expect("a valid endpoint");
+        client.signed("Sign", &Value::Null).await.expect("signed").build().expect("a valid request")
+    }
+
+    #[tokio::test]
+    async fn the_default_endpoint_is_in_the_partition_of_the_region() {
+        for (region, domain) in [
+            ("eu-central-1", "amazonaws.com"),
+            ("us-gov-west-1", "amazonaws.com"),
+            ("cn-north-1", "amazonaws.com.cn"),
+            ("eusc-de-east-1", "amazonaws.eu"),
+            ("us-iso-east-1", "c2s.ic.gov"),
+            ("us-isob-east-1", "sc2s.sgov.gov"),
+            ("eu-isoe-west-1", "cloud.adc-e.uk"),
+            ("us-isof-south-1", "csp.hci.ic.gov"),
+        ] {
+            assert_eq!(request(region, None).await.url().as_str(), format!("https://kms.{region}.{domain}/"));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_configured_endpoint_keeps_its_own_host() {
+        let fips = "https://kms-fips.us-east-1.amazonaws.com/";
+        let request = request("us-east-1", Some(fips)).await;
+        assert_eq!((request.url().as_str(), request.headers().get("host")), (fips, None));
+    }
+
     #[test]
     fn an_endpoint_is_encrypted_or_on_this_machine() {
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let client = |region, endpoint| {
-            let credentials = aws_credential_types::Credentials::new("id", "secret", None, None, "tests");
-            Client::new(region, endpoint, SharedCredentialsProvider::new(credentials))
-        };
         for (endpoint, is_fine) in [
             ("https://vpce-1.kms.eu-central-1.vpce.amazonaws.com", true),
             ("http://127.0.0.1:9", true),
@@ -151,7 +131,6 @@ mod tests {
             assert_eq!(client("eu-central-1", Some(endpoint)).is_ok(), is_fine, "{endpoint}");
         }
         let china = client("cn-north-1", None).expect("fine");
-        assert_eq!(china.endpoint.as_str(), "https://kms.cn-north-1.amazonaws.com.cn/");
         assert!(!format!("{china:?}").contains("secret"));
     }
 }

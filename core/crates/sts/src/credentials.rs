@@ -14,6 +14,7 @@ use serde::Deserialize;
 use crate::endpoint::SERVICE;
 use crate::request::{BODY, CONTENT_TYPE, TICKET};
 use crate::signature::{Request, signature};
+use crate::transport::host;
 
 /// Variables that lead to credentials: who can read them can be the task.
 pub const SECRET_VARIABLES: [&CStr; 3] = [RELATIVE_URI, FULL_URI, AUTHORIZATION];
@@ -64,10 +65,10 @@ impl TaskRole {
         Ok(Some(Self { url, authorization, region }))
     }
 
-    /// Reads the credentials, once. The default of rustls must be installed.
+    /// Reads the credentials, once.
     pub async fn credentials(&self) -> Result<Credentials, CredentialsError> {
         let failed = |error: reqwest::Error| CredentialsError(error.without_url().to_string());
-        let http = reqwest::Client::builder()
+        let http = plumbline_http::builder()
             .no_proxy()
             .redirect(reqwest::redirect::Policy::none())
             .timeout(TIMEOUT)
@@ -132,7 +133,8 @@ impl Credentials {
     pub fn prove(&self, ticket: &str, at: DateTime<Utc>) -> IdentityProof {
         let ticket = Sha256Digest::of(ticket.as_bytes()).to_string();
         let headers = [("content-type", CONTENT_TYPE), (TICKET, &ticket)];
-        let request = Request::Post { path: "", body: BODY };
+        let url = format!("https://{}/", host(SERVICE, &self.region));
+        let request = Request::Post { url: &url, body: BODY };
         // Keys that cannot sign yield an empty proof, which the control plane rejects.
         let signed = signature(&self.keys, SERVICE, &self.region, at, &headers, request);
         let mut signed: BTreeMap<_, _> = signed.into_iter().flatten().collect();

@@ -13,8 +13,8 @@ use crate::transport::host;
 
 /// The request to sign.
 pub(crate) enum Request<'a> {
-    /// A POST, signed in its headers. The path has no leading slash.
-    Post { path: &'a str, body: &'a str },
+    /// A POST, signed in its headers.
+    Post { url: &'a str, body: &'a str },
     /// A presigned `GetCallerIdentity` URL with this lifetime, signed in its query.
     Presigned(Duration),
 }
@@ -29,18 +29,17 @@ pub(crate) fn signature(
     request: Request<'_>,
 ) -> Option<Vec<(&'static str, String)>> {
     let mut settings = SigningSettings::default();
-    let (method, path, query, body) = match request {
-        Request::Post { path, body } => ("POST", path, "", body),
+    let (method, url, body) = match request {
+        Request::Post { url, body } => ("POST", url.to_owned(), body),
         Request::Presigned(lifetime) => {
             settings.signature_location = SignatureLocation::QueryParams;
             settings.expires_in = Some(lifetime);
-            ("GET", "", BODY, "")
+            ("GET", format!("https://{}/?{BODY}", host(service, region)), "")
         }
     };
     let token = keys.session_token.clone();
     let identity = Credentials::new(&keys.access_key_id, &keys.secret_access_key, token, None, "sts").into();
     let params = SigningParams::builder().identity(&identity).region(region).name(service).time(at.into());
-    let url = format!("https://{}/{path}?{query}", host(service, region));
     let body = SignableBody::Bytes(body.as_bytes());
     let request = SignableRequest::new(method, url, headers.iter().copied(), body).ok()?;
     let (added, _) = sign(request, &params.settings(settings).build().ok()?.into()).ok()?.into_parts();

@@ -1,5 +1,5 @@
-//! HTTP for cloud APIs without an SDK: endpoints, signed AWS requests and bounded responses. The inventory's listers use it
-//! too. The default provider of rustls must be installed.
+//! HTTP for cloud APIs without an SDK: endpoints, signed AWS requests and bounded responses. The listers and the KMS and
+//! Secrets Manager clients use it too.
 
 use std::time::Duration;
 
@@ -31,9 +31,7 @@ impl Endpoint {
         if base.scheme() != "https" && !(base.scheme() == "http" && is_local) {
             return Err(EndpointError("must start with https://".into()));
         }
-        // Fails harmlessly if a provider is already installed.
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let mut http = Client::builder()
+        let mut http = plumbline_http::builder()
             .redirect(reqwest::redirect::Policy::none())
             .timeout(timeout)
             .user_agent(concat!("plumbline/", env!("CARGO_PKG_VERSION")));
@@ -73,6 +71,8 @@ pub struct AwsEndpoint {
     endpoint: Endpoint,
     service: &'static str,
     region: String,
+    /// Whether requests name and sign the regional host, wherever they are sent.
+    signs_regional_host: bool,
 }
 
 impl AwsEndpoint {
@@ -86,7 +86,13 @@ impl AwsEndpoint {
     ) -> Result<Self, EndpointError> {
         let regional = format!("https://{}", host(service, region));
         let endpoint = Endpoint::new(endpoint.unwrap_or(&regional), timeout)?;
-        Ok(Self { endpoint, service, region: region.to_owned() })
+        Ok(Self { endpoint, service, region: region.to_owned(), signs_regional_host: true })
+    }
+
+    /// Internal. Requests name and sign the URL that they are sent to, as those of the AWS SDKs do.
+    #[doc(hidden)]
+    pub fn signing_own_url(self) -> Self {
+        Self { signs_regional_host: false, ..self }
     }
 
     /// A signed POST request. `None` if the keys contain characters that are not valid in a header.
@@ -98,7 +104,12 @@ impl AwsEndpoint {
         headers: &[(&str, &str)],
         body: String,
     ) -> Option<RequestBuilder> {
-        let unsigned = Request::Post { path, body: &body };
+        let url = if self.signs_regional_host {
+            format!("https://{}/{path}", host(self.service, &self.region))
+        } else {
+            self.endpoint.url(path, &[]).to_string()
+        };
+        let unsigned = Request::Post { url: &url, body: &body };
         let signed = signature(keys, self.service, &self.region, at, headers, unsigned)?;
         let mut request = self.post(path);
         for (name, value) in headers {
@@ -114,20 +125,18 @@ impl AwsEndpoint {
 
     /// An unsigned POST request.
     pub(crate) fn post(&self, path: &str) -> RequestBuilder {
-        self.endpoint.post(path, &[]).header(HOST, host(self.service, &self.region))
+        let request = self.endpoint.post(path, &[]);
+        if self.signs_regional_host {
+            request.header(HOST, host(self.service, &self.region))
+        } else {
+            request
+        }
     }
 }
 
 /// Reads a response body. `None` if it is longer than `bytes_max`.
 pub async fn read_body(response: &mut Response, bytes_max: usize) -> reqwest::Result<Option<Vec<u8>>> {
-    let mut bytes = Vec::new();
-    while let Some(chunk) = response.chunk().await? {
-        bytes.extend_from_slice(&chunk);
-        if bytes.len() > bytes_max {
-            return Ok(None);
-        }
-    }
-    Ok(Some(bytes))
+    plumbline_http::read_body(response, bytes_max).await
 }
 
 /// The regional host name of a service, which a signature covers.
