@@ -4,9 +4,17 @@ use crate::text::is_location;
 
 /// What Resource Explorer accepts.
 const VIEW_CHARS_MAX: usize = 1000;
-/// The partitions in which accounts can be registered.
-#[doc(hidden)]
-pub const PARTITIONS: [&str; 3] = ["aws", "aws-cn", "aws-us-gov"];
+/// The name in ARNs, region prefix, DNS suffix and global region of each partition. The last prefix matches every region.
+const PARTITIONS: [(&str, &str, &str, &str); 8] = [
+    ("aws-cn", "cn-", "amazonaws.com.cn", "cn-northwest-1"),
+    ("aws-eusc", "eusc-", "amazonaws.eu", "eusc-de-east-1"),
+    ("aws-iso", "us-iso-", "c2s.ic.gov", "us-iso-east-1"),
+    ("aws-iso-b", "us-isob-", "sc2s.sgov.gov", "us-isob-east-1"),
+    ("aws-iso-e", "eu-isoe-", "cloud.adc-e.uk", "eu-isoe-west-1"),
+    ("aws-iso-f", "us-isof-", "csp.hci.ic.gov", "us-isof-south-1"),
+    ("aws-us-gov", "us-gov-", "amazonaws.com", "us-gov-west-1"),
+    ("aws", "", "amazonaws.com", "us-east-1"),
+];
 
 /// The fields of an ARN. Region and account can be empty.
 #[derive(Clone, Copy, Debug, Default)]
@@ -44,19 +52,16 @@ pub struct Partition {
 impl Partition {
     /// The partition of a region. Regions without a known prefix are commercial.
     pub fn of(region: &str) -> Self {
-        let (_, domain, global_region) = [
-            ("cn-", "amazonaws.com.cn", "cn-northwest-1"),
-            ("eusc-", "amazonaws.eu", "eusc-de-east-1"),
-            ("eu-isoe-", "cloud.adc-e.uk", "eu-isoe-west-1"),
-            ("us-gov-", "amazonaws.com", "us-gov-west-1"),
-            ("us-iso-", "c2s.ic.gov", "us-iso-east-1"),
-            ("us-isob-", "sc2s.sgov.gov", "us-isob-east-1"),
-            ("us-isof-", "csp.hci.ic.gov", "us-isof-south-1"),
-        ]
-        .into_iter()
-        .find(|(prefix, ..)| region.starts_with(prefix))
-        .unwrap_or(("", "amazonaws.com", "us-east-1"));
+        let found = PARTITIONS.into_iter().find(|(_, prefix, ..)| region.starts_with(prefix));
+        let (.., domain, global_region) = found.expect("the empty prefix matches");
         Self { domain, global_region }
+    }
+
+    /// Internal. The partition with this name in ARNs.
+    #[doc(hidden)]
+    pub fn named(name: &str) -> Option<Self> {
+        let (.., domain, global_region) = PARTITIONS.into_iter().find(|(known, ..)| *known == name)?;
+        Some(Self { domain, global_region })
     }
 }
 
@@ -84,7 +89,7 @@ pub fn view_region(arn: &str) -> Option<&str> {
         |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-');
     let is_valid = arn.len() <= VIEW_CHARS_MAX
         && service == "resource-explorer-2"
-        && PARTITIONS.contains(&partition)
+        && Partition::named(partition).is_some()
         && is_region(region)
         && is_account_id(account)
         && is_word(name)

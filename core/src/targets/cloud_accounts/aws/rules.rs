@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::model::{AwsFields, WishedKeys};
-use crate::formats::aws::{Arn, PARTITIONS, is_account_id, is_region, view_region};
+use crate::formats::aws::{Arn, Partition, is_account_id, is_region, view_region};
 use crate::formats::protocol::AwsKeys;
 use crate::targets::cloud_accounts::rules::{
     check_bucket, check_description, check_name, check_secret_word, refuse,
@@ -147,7 +147,7 @@ fn is_role_of(arn: &str, account_id: &str) -> bool {
     };
     let name = role.strip_prefix("role/").unwrap_or_default();
     arn.len() <= ROLE_CHARS_MAX
-        && PARTITIONS.contains(&partition)
+        && Partition::named(partition).is_some()
         && (service, region, account) == ("iam", "", account_id)
         && !name.is_empty()
         && name.bytes().all(|b| b.is_ascii_alphanumeric() || b"+=,.@_/-".contains(&b))
@@ -260,7 +260,12 @@ mod tests {
         ] {
             assert!(!is_role_of(bad, ACCOUNT), "{bad}");
         }
-        assert!(is_role_of("arn:aws-cn:iam::123456789012:role/plan", ACCOUNT));
+        for partition in "aws aws-cn aws-us-gov aws-eusc aws-iso aws-iso-b aws-iso-e aws-iso-f".split(' ') {
+            assert!(
+                is_role_of(&format!("arn:{partition}:iam::123456789012:role/plan"), ACCOUNT),
+                "{partition}"
+            );
+        }
     }
 
     #[test]

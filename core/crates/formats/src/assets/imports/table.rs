@@ -3,7 +3,7 @@
 //! An ARN is supported only if it determines both. The parts of a resource, such as a table's stream or a function's
 //! version, never resolve to their parent.
 
-use crate::aws::Arn;
+use crate::aws::{Arn, Partition};
 
 /// What an `import` block needs.
 #[derive(Debug, PartialEq, Eq)]
@@ -183,10 +183,6 @@ fn with_path<'a>(arn: &Arn<'a>) -> Option<Target<'a>> {
 
 /// `None` in a partition whose domain is unknown.
 fn queue_url(arn: &Arn<'_>) -> Option<String> {
-    let domain = match arn.partition {
-        "aws" | "aws-us-gov" => "amazonaws.com",
-        "aws-cn" => "amazonaws.com.cn",
-        _ => return None,
-    };
+    let domain = Partition::named(arn.partition)?.domain;
     Some(format!("https://sqs.{}.{domain}/{}/{}", arn.region, arn.account, arn.resource))
 }

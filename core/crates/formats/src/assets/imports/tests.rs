@@ -67,6 +67,8 @@ fn an_arn_determines_the_type_the_name_and_the_import_id() {
     }
     let china = checked(&[candidate("arn:aws-cn:sqs:cn-north-1:123456789012:jobs")], &[]);
     assert_eq!(china.imports[0].import_id, "https://sqs.cn-north-1.amazonaws.com.cn/123456789012/jobs");
+    let iso = checked(&[candidate("arn:aws-iso:sqs:us-iso-east-1:123456789012:jobs")], &[]);
+    assert_eq!(iso.imports[0].import_id, "https://sqs.us-iso-east-1.c2s.ic.gov/123456789012/jobs");
 }
 
 #[test]
@@ -79,7 +81,7 @@ fn ambiguous_and_unknown_types_and_parts_of_resources_are_skipped() {
     let of_aws = "events:event-bus/default iam:role/aws-reserved/sso.amazonaws.com/Admin";
     let mut cases = vec![
         ("arn:aws:iam::aws:policy/ReadOnlyAccess".to_owned(), "managed by AWS"),
-        ("arn:aws-iso:sqs:us-iso-east-1:123456789012:jobs".to_owned(), "not supported"),
+        ("arn:aws-other:sqs:xx-east-1:123456789012:jobs".to_owned(), "not supported"),
         ("arn:aws:s3".to_owned(), "not a valid ARN"),
         ("arn:aws:sqs:eu-west-1:123456789012:".to_owned(), "not a valid ARN"),
     ];
