@@ -122,7 +122,7 @@ pub(crate) fn client(base: &str) -> Result<reqwest::Client, StepError> {
 
 /// The configuration of [`client`].
 pub(crate) fn client_builder(base: &str) -> reqwest::ClientBuilder {
-    let mut builder = reqwest::Client::builder()
+    let mut builder = plumbline_http::builder()
         .redirect(reqwest::redirect::Policy::none())
         .connect_timeout(Duration::from_secs(10))
         .user_agent(concat!("plumbline-executor/", env!("CARGO_PKG_VERSION")));

@@ -91,8 +91,6 @@ pub fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    // The provider can only be installed once; a second time changes nothing.
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     match runtime {
         Ok(runtime) => {

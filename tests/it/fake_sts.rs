@@ -71,8 +71,7 @@ pub struct FakeSts {
 
 impl FakeSts {
     pub async fn start() -> Self {
-        // The provider can only be installed once; a second time changes nothing.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbline_http::install_tls_provider();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let fake = Self { url, service: Arc::default(), gate: Arc::new(Semaphore::new(1)) };

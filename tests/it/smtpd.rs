@@ -57,7 +57,7 @@ impl Smtpd {
         if !has_openssl() {
             return None;
         }
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbline_http::install_tls_provider();
         let directory = tempfile::tempdir().unwrap();
         let at = directory.path();
         authority(at, "ca");

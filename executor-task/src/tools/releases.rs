@@ -98,14 +98,8 @@ pub(super) async fn fetch(url: &str) -> Result<Vec<u8>, StepError> {
     if !response.status().is_success() {
         return Err(StepError::Permanent(format!("the tool mirror returned {}", response.status())));
     }
-    let mut bytes = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(failed)? {
-        if bytes.len() + chunk.len() > ARCHIVE_BYTES_MAX {
-            return Err(StepError::Permanent("the tool's archive is too large".into()));
-        }
-        bytes.extend_from_slice(&chunk);
-    }
-    Ok(bytes)
+    let bytes = plumbline_http::read_body(&mut response, ARCHIVE_BYTES_MAX).await.map_err(failed)?;
+    bytes.ok_or_else(|| StepError::Permanent("the tool's archive is too large".into()))
 }
 
 /// Writes a temporary file and renames it, because other executors may use the cache concurrently.

@@ -94,9 +94,7 @@ pub(crate) async fn token_of(executor: &FakeExecutor<'_>) -> String {
 
 /// The documents of an issuer, as a cloud fetches them.
 pub(crate) async fn fetch(url: &str) -> Value {
-    // An error here means that a provider is installed already.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    let answer = reqwest::Client::builder().no_proxy().build().unwrap().get(url).send().await.unwrap();
+    let answer = plumbline_http::builder().no_proxy().build().unwrap().get(url).send().await.unwrap();
     assert_eq!(answer.status(), 200, "{url}");
     answer.json().await.unwrap()
 }

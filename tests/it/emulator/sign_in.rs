@@ -20,8 +20,7 @@ struct Browser {
 
 impl Browser {
     fn new() -> Self {
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let http = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).no_proxy().build();
+        let http = plumbline_http::builder().redirect(reqwest::redirect::Policy::none()).no_proxy().build();
         Self { http: http.expect("a client"), secrets: Vec::new() }
     }
 

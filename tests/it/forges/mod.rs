@@ -159,8 +159,6 @@ fn items(value: &serde_json::Value) -> &[serde_json::Value] {
 }
 
 fn http_client() -> reqwest::Client {
-    // An error means that a provider is already installed.
-    let _ = rustls::crypto::ring::default_provider().install_default();
     // These clients speak plain HTTP, and loading the system's certificates is slow.
-    reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap()
+    plumbline_http::builder().no_proxy().tls_certs_only([]).build().unwrap()
 }

@@ -262,7 +262,6 @@ fn first_tag(xml: &str, tag: &str) -> String {
 
 #[tokio::test]
 async fn moto_accepts_launches_and_tells_their_fates() {
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let Some((_moto, url)) = ServerProcess::moto().await else { return };
     aws(&url, "ecs", Some("CreateCluster"), json!({ "clusterName": "plumbline" }).to_string()).await;
     let definition = json!({ "family": "executor", "networkMode": "awsvpc", "cpu": "256", "memory": "512",

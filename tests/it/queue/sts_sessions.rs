@@ -94,7 +94,6 @@ fn the_token_of_a_cluster_matches_a_known_signature() {
 
 #[tokio::test]
 async fn moto_gives_a_session_and_knows_it_again() {
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let Some((_moto, url)) = ServerProcess::moto().await else { return };
     let sts = Sts::new(REGION, Some(&url)).unwrap();
     let user = AwsKeys {

@@ -65,7 +65,6 @@ async fn a_key_of_a_kms_conforms() {
 
 #[tokio::test]
 async fn moto_takes_the_same_calls() {
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let Some((_moto, url)) = ServerProcess::moto().await else { return };
     let spec = "ECC_NIST_P256";
     let (one, other) = (moto_key(&url, spec).await, moto_key(&url, spec).await);

@@ -87,7 +87,6 @@ async fn a_key_of_a_kms_conforms_and_its_public_half_is_asked_for_once() {
 
 #[tokio::test]
 async fn moto_takes_the_same_calls() {
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let Some((_moto, url)) = ServerProcess::moto().await else { return };
     let signer =
         KmsTokenSigner::new(&moto_key(&url, "RSA_2048").await, REGION, Some(&url), credentials()).unwrap();

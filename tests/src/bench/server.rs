@@ -59,8 +59,7 @@ impl Server {
         let scratch = scratch()?;
         let (child, facts, _) = launch(scratch.path(), more).await?;
         let password = std::fs::read_to_string(&facts.password_file)?;
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let http = reqwest::Client::builder().timeout(PATIENCE).pool_max_idle_per_host(64).build()?;
+        let http = plumbline_http::builder().timeout(PATIENCE).pool_max_idle_per_host(64).build()?;
         let sign_in = json!({ "email": facts.admin_email, "password": password.trim() });
         let answer = http.post(format!("{}/api/v1/auth/token", facts.url)).json(&sign_in).send().await?;
         let body: Value = answer.error_for_status()?.json().await?;

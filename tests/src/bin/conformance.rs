@@ -87,8 +87,7 @@ struct Plumbline {
 
 impl Plumbline {
     fn new(url: &str, login: (String, String), methods: Methods) -> anyhow::Result<Self> {
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let http = reqwest::Client::builder().build()?;
+        let http = plumbline_http::builder().build()?;
         Ok(Self { url: url.trim_end_matches('/').to_owned(), login, methods, http })
     }
 }

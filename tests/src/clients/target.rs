@@ -159,7 +159,5 @@ pub(super) fn client_without_redirects() -> anyhow::Result<reqwest::Client> {
 }
 
 fn builder() -> reqwest::ClientBuilder {
-    // Several crates bring rustls; the first caller chooses for the process.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    reqwest::Client::builder().no_proxy()
+    plumbline_http::builder().no_proxy()
 }

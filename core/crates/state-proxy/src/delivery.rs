@@ -238,8 +238,8 @@ mod tests {
     }
 
     fn delivery(directory: &Path) -> Delivery {
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        Delivery::start(Arc::new(Nobody(reqwest::Client::new())), directory)
+        let http = plumbline_http::builder().build().expect("a client");
+        Delivery::start(Arc::new(Nobody(http)), directory)
     }
 
     async fn is_settled(delivery: &Delivery) -> bool {

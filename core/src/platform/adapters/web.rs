@@ -191,13 +191,10 @@ pub async fn ask(question: Question<'_>, reach: impl Into<Reach>) -> Result<Answ
         }
         _ => {}
     }
-    let mut bytes = Vec::new();
-    while let Some(chunk) = answer.chunk().await.map_err(|error| said(host, &error))? {
-        bytes.extend_from_slice(&chunk);
-        if bytes.len() > bounds.bytes_max {
-            return Err(WebError::Refused(format!("{host} returned more than {} bytes", bounds.bytes_max)));
-        }
-    }
+    let bytes = plumbline_http::read_body(&mut answer, bounds.bytes_max).await;
+    let Some(bytes) = bytes.map_err(|error| said(host, &error))? else {
+        return Err(WebError::Refused(format!("{host} returned more than {} bytes", bounds.bytes_max)));
+    };
     Ok(Answer { status: answer.status(), body: bytes.into() })
 }
 

@@ -170,13 +170,11 @@ impl Http {
         }
         let mut incoming = request.send().await.map_err(|error| self.failed(&error))?;
         let headers = std::mem::take(incoming.headers_mut());
-        let mut response = Response { status: incoming.status(), headers, body: Vec::new() };
-        while let Some(chunk) = incoming.chunk().await.map_err(|error| self.failed(&error))? {
-            if response.body.len() + chunk.len() > RESPONSE_BYTES_MAX {
-                return Err(ForgeError::Refused(format!("{name} returned over {RESPONSE_BYTES_MAX} bytes")));
-            }
-            response.body.extend_from_slice(&chunk);
-        }
+        let bytes = plumbline_http::read_body(&mut incoming, RESPONSE_BYTES_MAX).await;
+        let Some(bytes) = bytes.map_err(|error| self.failed(&error))? else {
+            return Err(ForgeError::Refused(format!("{name} returned over {RESPONSE_BYTES_MAX} bytes")));
+        };
+        let response = Response { status: incoming.status(), headers, body: bytes };
         if response.status.is_success() {
             return Ok(response);
         }

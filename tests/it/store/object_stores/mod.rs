@@ -69,7 +69,7 @@ impl Store {
         prefix: Option<&str>,
         open: Open,
     ) -> Self {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbline_http::install_tls_provider();
         let proxy = LossyProxy::start(url).await;
         let remote = Remote {
             elsewhere: open(url, bucket, Some("elsewhere"), true),
@@ -127,7 +127,7 @@ const AZURITE_URL: &str = "PLUMBLINE_TEST_AZURITE_URL";
 /// The stores under test: a directory and in-process servers for S3, Azure and Google, or else the third-party emulators.
 pub async fn all() -> Vec<Store> {
     if let (Ok(moto), Ok(azurite)) = (std::env::var(MOTO_URL), std::env::var(AZURITE_URL)) {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbline_http::install_tls_provider();
         let bucket = format!("test-{}", uuid::Uuid::new_v4().simple());
         return vec![s3::moto(&moto, &bucket).await, azure::azurite(&azurite, &bucket).await];
     }
@@ -154,7 +154,7 @@ async fn the_conformance_suite_passes_on_moto_and_azurite() {
 
 /// A directory; its signed URLs are served as the port's users are told to.
 pub async fn directory() -> Store {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    plumbline_http::install_tls_provider();
     let scratch = tempfile::tempdir().unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let base_url = format!("http://{}/blobs", listener.local_addr().unwrap());

@@ -39,7 +39,7 @@ struct Cloud {
 
 impl Cloud {
     async fn start() -> Self {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        plumbline_http::install_tls_provider();
         let root = tempfile::tempdir().unwrap();
         let url = object_stores::serve_s3s_to(root.path().to_owned(), KEY, SECRET).await;
         Self { root, url }

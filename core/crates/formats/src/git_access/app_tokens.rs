@@ -179,13 +179,9 @@ async fn read(mut answer: reqwest::Response, host: &str) -> Result<InstallationT
             "the API at {host} rejected the GitHub App ({status}); check its app ID, installation ID and private key"
         )));
     }
-    let mut bytes = Vec::new();
-    while let Some(chunk) = answer.chunk().await.map_err(|_| away(host))? {
-        bytes.extend_from_slice(&chunk);
-        if bytes.len() > ANSWER_BYTES_MAX {
-            return Err(AppTokenError::Refused(format!("the response from {host} is too large")));
-        }
-    }
+    let bytes = plumbline_http::read_body(&mut answer, ANSWER_BYTES_MAX).await.map_err(|_| away(host))?;
+    let bytes =
+        bytes.ok_or_else(|| AppTokenError::Refused(format!("the response from {host} is too large")))?;
     let token = serde_json::from_slice::<Answer>(&bytes).map(|answer| answer.token).unwrap_or_default();
     let is_word = token.bytes().all(|b| b.is_ascii_graphic());
     if token.is_empty() || token.len() > TOKEN_BYTES_MAX || !is_word {
