@@ -11,6 +11,7 @@ mod fake_github;
 mod fake_services;
 mod fake_sts;
 mod forges;
+mod git;
 mod git_flow;
 mod idp;
 mod kubernetes;

@@ -12,7 +12,8 @@ use serde_json::json;
 use tokio::process::{Child, Command};
 
 use crate::emulator::program::DEADLINE;
-use crate::emulator::session::{Session, client, commit_and_push, git, serve};
+use crate::emulator::session::{Session, client};
+use crate::git::{commit_and_push, init_with_work_tree, serve};
 use crate::plane::ROOT_KEY;
 use crate::polling::{ensure, eventually, poll};
 use crate::ports::reserved_port;
@@ -140,9 +141,7 @@ async fn push_waiting_configuration(scratch: &Path, url: &str) -> PathBuf {
     let (work, signs) = (scratch.join("work"), scratch.join("signs"));
     std::fs::create_dir(&signs).unwrap();
     std::fs::set_permissions(&signs, Permissions::from_mode(0o777)).unwrap();
-    git(scratch, &["init", "-q", "--bare", "-b", "main", "demo.git"]);
-    git(scratch, &["init", "-q", "-b", "main", "work"]);
-    git(&work, &["remote", "add", "origin", url]);
+    init_with_work_tree(scratch, url);
     let wait =
         format!("cd {}; touch begun; while [ -e begun -a ! -e go ]; do sleep 0.05; done", signs.display());
     let code = format!(

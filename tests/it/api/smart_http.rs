@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -13,21 +13,11 @@ use base64::Engine as _;
 use http::{HeaderMap, Method, Response, StatusCode, Uri, header};
 use tokio::io::AsyncWriteExt as _;
 
+use crate::git::git;
+
 /// A repository with one commit on `main`, and one on `feature/a`.
 pub(super) struct Repository {
     directory: tempfile::TempDir,
-}
-
-fn git(directory: &Path, args: &[&str]) {
-    let output = Command::new("git")
-        .args(["-c", "user.name=A", "-c", "user.email=a@plumbline.test", "-c", "init.defaultBranch=main"])
-        .args(args)
-        .current_dir(directory)
-        .env("GIT_CONFIG_GLOBAL", "/dev/null")
-        .env("GIT_CONFIG_NOSYSTEM", "1")
-        .output()
-        .expect("git runs");
-    assert!(output.status.success(), "git {args:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
 impl Repository {

@@ -7,7 +7,7 @@ use super::server::{FakeServer, Plumb, Ran, Reply, ran};
 use crate::emulator::program::scratch;
 use crate::emulator::session::Session;
 use crate::emulator::template::initialised;
-use crate::executor::world::git;
+use crate::git::git;
 
 const WORKSPACE: &str = "0190f3c2-0000-7000-8000-0000000000b1";
 

@@ -8,7 +8,8 @@ use plumbline_runtime::Function;
 use serde_json::json;
 
 use super::program::{programs, scratch};
-use super::session::{Session, commit_and_push, demo_repository};
+use super::session::Session;
+use crate::git::{commit_and_push, demo_repository};
 
 /// Imports, plans, approves, applies; changes one value and does it again; then looks at everything that was left.
 pub async fn one_change_from_git_to_applied(adjust: impl FnOnce(&mut Options)) {

@@ -6,7 +6,8 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use super::program::{Up, command, scratch};
-use super::session::{Session, commit_and_push, git, serve};
+use super::session::Session;
+use crate::git::{commit_and_push, init_with_work_tree, serve};
 
 const FILES: [(&str, &str); 5] = [
     (
@@ -67,9 +68,7 @@ async fn a_chart_goes_from_git_to_the_cluster_is_changed_and_removed() {
     let work = root.join("work");
     std::fs::create_dir(&root).expect("created");
     let repository = serve(&root, None).await;
-    git(&root, &["init", "-q", "--bare", "-b", "main", "demo.git"]);
-    git(&root, &["init", "-q", "-b", "main", "work"]);
-    git(&work, &["remote", "add", "origin", &repository.url]);
+    init_with_work_tree(&root, &repository.url);
     for (name, text) in FILES {
         let path = work.join(name);
         std::fs::create_dir_all(path.parent().expect("below the work tree")).expect("created");

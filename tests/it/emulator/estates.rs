@@ -9,8 +9,8 @@ use std::path::PathBuf;
 use plumbline_emulator::Options;
 use serde_json::Value;
 
-use super::session::Repository;
 use super::terminal::Terminal;
+use crate::git::Repository;
 
 const PLAIN: &str = "resource \"terraform_data\" \"it\" {}\n";
 

@@ -6,8 +6,8 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 use super::program::{Up, command, scratch};
-use super::session::git_command;
 use crate::cli::server::Plumb;
+use crate::git::git_command;
 use crate::polling::eventually;
 
 /// The commands that the start message recommends.

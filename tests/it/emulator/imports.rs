@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::terminal::Terminal;
+use crate::git::git;
 
 const CALLER: &str = "module \"network\" {\n  source = \"../../shared-modules/network\"\n}\n";
 const FOREIGN_LAYOUT: [(&str, &str); 6] = [
@@ -122,7 +123,7 @@ async fn backends_var_files_and_guesses_are_shown_and_a_corrected_guess_is_not_i
     assert_eq!(again["result"]["created"], json!([]), "{again}");
 
     // The same names in another repository of the business unit.
-    super::session::git(&repository.root, &["clone", "-q", "--bare", "demo", "fork.git"]);
+    git(&repository.root, &["clone", "-q", "--bare", "demo", "fork.git"]);
     let fork =
         terminal.json(&format!("plumb workspace import {}", url.replace("demo.git", "fork.git"))).await;
     assert_eq!(names(&fork["result"]["created"]), expected.map(|name| format!("fork-{name}")));

@@ -7,9 +7,10 @@ use plumbline_emulator::Emulator;
 use serde_json::{Value, json};
 
 use super::program::scratch;
-use super::session::{Session, commit_and_push, git, serve};
+use super::session::Session;
 use crate::emulator::template::initialised;
 use crate::fake_sts::{FakeSts, REGION, Trust};
+use crate::git::{commit_and_push, init_with_work_tree, serve};
 
 const ACCOUNT: &str = "123456789012";
 const AUDIENCE: &str = "sts.amazonaws.com";
@@ -45,9 +46,7 @@ async fn apply(sts: &FakeSts, stack: &str, mirror: Option<&Path>) -> Value {
     std::fs::create_dir(&root).expect("created");
     let served = serve(&root, None).await;
     let work = root.join("work");
-    git(&root, &["init", "-q", "--bare", "-b", "main", "demo.git"]);
-    git(&root, &["init", "-q", "-b", "main", "work"]);
-    git(&work, &["remote", "add", "origin", &served.url]);
+    init_with_work_tree(&root, &served.url);
     std::fs::write(work.join("main.tf"), stack).expect("written");
     commit_and_push(&work).await;
 

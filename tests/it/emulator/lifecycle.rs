@@ -11,8 +11,9 @@ use plumbline_emulator::{AlreadyRunning, Emulator, Hosting, Options, PortBusy};
 use serde_json::json;
 
 use super::program::{Up, all_gone, command, descendants, naming, programs, scratch};
-use super::session::{Session, client, demo_repository};
+use super::session::{Session, client};
 use super::template::initialised;
+use crate::git::demo_repository;
 use crate::polling::{INTERVAL, ensure, eventually, poll};
 
 #[tokio::test]

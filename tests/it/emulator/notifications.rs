@@ -4,8 +4,9 @@ use plumbline_emulator::Emulator;
 use serde_json::json;
 
 use super::program::scratch;
-use super::session::{Session, commit_and_push, git, serve};
+use super::session::Session;
 use crate::emulator::template::initialised;
+use crate::git::{commit_and_push, init_with_work_tree, serve};
 use crate::ports::reserved_port;
 use crate::receiver::Receiver;
 
@@ -30,10 +31,8 @@ async fn a_webhook_hears_once_of_each_event_of_a_real_run_while_another_channel_
     let root = scratch.path().join("git");
     std::fs::create_dir(&root).expect("created");
     let repository = serve(&root, None).await;
-    git(&root, &["init", "-q", "--bare", "-b", "main", "demo.git"]);
-    git(&root, &["init", "-q", "-b", "main", "work"]);
+    init_with_work_tree(&root, &repository.url);
     let work = root.join("work");
-    git(&work, &["remote", "add", "origin", &repository.url]);
     std::fs::write(work.join("main.tf"), STACK).expect("written");
     commit_and_push(&work).await;
 

@@ -5,8 +5,9 @@ use plumbline_emulator::Emulator;
 use serde_json::json;
 
 use super::program::scratch;
-use super::session::{Session, git, serve};
+use super::session::Session;
 use super::template::initialised;
+use crate::git::{git, serve};
 
 /// Long, and with signs that every encoding changes.
 const SECRET: &str = "pl4nted/secret+of=the&forge";
@@ -20,7 +21,7 @@ fn repository(root: &std::path::Path, name: &str, text: &str) {
     git(&work, &["init", "-q", "-b", "main"]);
     std::fs::write(work.join("main.tf"), text).expect("written");
     git(&work, &["add", "-A"]);
-    git(&work, &["-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "-q", "-m", "begin"]);
+    git(&work, &["commit", "-q", "-m", "begin"]);
     git(root, &["clone", "-q", "--bare", &format!("{name}-work"), &format!("{name}.git")]);
 }
 

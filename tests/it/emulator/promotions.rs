@@ -4,8 +4,9 @@ use plumbline_emulator::Emulator;
 use serde_json::json;
 
 use super::program::scratch;
-use super::session::{Session, commit_and_push, demo_repository};
+use super::session::Session;
 use super::template::initialised;
+use crate::git::{commit_and_push, demo_repository};
 
 #[tokio::test]
 async fn the_commit_that_was_applied_is_planned_and_applied_in_staging_with_a_state_of_its_own() {

@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 use serde_json::json;
 
 use super::program::{Up, command, scratch};
-use super::session::{Repository, Session, commit_and_push, git, serve};
+use super::session::Session;
 use crate::cli::server::{Plumb, ran};
 use crate::executor::helm::world::{one_helm, tool_dirs};
+use crate::git::{Repository, commit_and_push, init_with_work_tree, serve};
 
 /// An emulator, a served repository, and `plumb` signed in as the admin.
 struct Review {
@@ -30,9 +31,7 @@ impl Review {
         let up = Up::spawn(up, &home).await;
         std::fs::create_dir(&root).expect("created");
         let (repository, work) = (serve(&root, None).await, root.join("work"));
-        git(&root, &["init", "-q", "--bare", "-b", "main", "demo.git"]);
-        git(&root, &["init", "-q", "-b", "main", "work"]);
-        git(&work, &["remote", "add", "origin", &repository.url]);
+        init_with_work_tree(&root, &repository.url);
         let facts = up.facts();
         let plumb = Plumb::new(&facts.url);
         let password = std::fs::read_to_string(&facts.password_file).expect("a password");

@@ -1,12 +1,9 @@
 //! A signed-in person at the API, and one change from Git to applied as they would make it.
 
-use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Duration;
 
-use plumbline_emulator::{Facts, GitServer};
+use plumbline_emulator::Facts;
 use serde_json::{Value, json};
-use tokio::sync::oneshot;
 
 use super::program::DEADLINE;
 use crate::polling::poll;
@@ -111,66 +108,4 @@ impl Session {
         self.post(&format!("approvals/{id}/approve"), json!({ "digest": planned["approval_digest"] })).await;
         self.run(&id, "applied").await
     }
-}
-
-/// A repository served over smart HTTP until it is dropped.
-pub struct Repository {
-    pub url: String,
-    pub root: PathBuf,
-    _stop: oneshot::Sender<()>,
-}
-
-/// Serves `demo.git` with the stack of the demo below `root`.
-pub async fn demo_repository(root: &Path) -> Repository {
-    let served = serve(root, None).await;
-    let work = root.join("work");
-    git(root, &["init", "-q", "--bare", "-b", "main", "demo.git"]);
-    git(root, &["init", "-q", "-b", "main", "work"]);
-    let stack = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/examples/demo-stack/.");
-    let copied = Command::new("cp").arg("-r").arg(stack).arg(&work).status().expect("cp runs");
-    assert!(copied.success());
-    git(&work, &["remote", "add", "origin", &served.url]);
-    commit_and_push(&work).await;
-    served
-}
-
-/// Commits everything in the work tree and pushes it over HTTP.
-pub async fn commit_and_push(work: &Path) {
-    git(work, &["add", "-A"]);
-    git(work, &["-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "-q", "-m", "change"]);
-    let work = work.to_owned();
-    // The server answers in this runtime: waiting for the push must not block it.
-    tokio::task::spawn_blocking(move || git(&work, &["push", "-q", "origin", "HEAD:main"]))
-        .await
-        .expect("pushed");
-}
-
-/// Serves what is below `root`; the URL is that of `demo.git`.
-pub async fn serve(root: &Path, credentials: Option<(String, String)>) -> Repository {
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
-    let url = format!("http://{}/demo.git", listener.local_addr().expect("bound"));
-    let (stop, stopped) = oneshot::channel::<()>();
-    let server = GitServer { root: root.to_owned(), credentials };
-    tokio::spawn(server.serve(listener, async move {
-        let _ = stopped.await;
-    }));
-    Repository { url, root: root.to_owned(), _stop: stop }
-}
-
-/// Runs git without a person's settings; it must succeed.
-pub fn git(directory: &Path, arguments: &[&str]) -> String {
-    let output = git_command(directory, arguments).output().expect("git runs");
-    assert!(output.status.success(), "git {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8_lossy(&output.stdout).trim().to_owned()
-}
-
-pub fn git_command(directory: &Path, arguments: &[&str]) -> Command {
-    let mut command = Command::new("git");
-    command
-        .current_dir(directory)
-        .args(arguments)
-        .env("GIT_CONFIG_GLOBAL", "/dev/null")
-        .env("GIT_CONFIG_SYSTEM", "/dev/null")
-        .env("GIT_TERMINAL_PROMPT", "0");
-    command
 }

@@ -7,8 +7,9 @@ use plumbline_emulator::Emulator;
 use serde_json::{Value, json};
 
 use super::program::scratch;
-use super::session::{Session, commit_and_push, git, serve};
+use super::session::Session;
 use super::template::initialised;
+use crate::git::{commit_and_push, init_with_work_tree, serve};
 
 const PRODUCER: &str = r#"
 resource "terraform_data" "hidden" { input = "never-shared-7f31" }
@@ -82,9 +83,7 @@ async fn a_run_reads_the_outputs_that_another_workspace_shares_and_nothing_else(
     let reader = workspace(&session, &repository.url, "consumer").await;
     let address = format!("{}/api/v1/state/{producer}", emulator.facts.url);
     let work = root.join("work");
-    git(&root, &["init", "-q", "--bare", "-b", "main", "demo.git"]);
-    git(&root, &["init", "-q", "-b", "main", "work"]);
-    git(&work, &["remote", "add", "origin", &repository.url]);
+    init_with_work_tree(&root, &repository.url);
     for (name, code) in [("producer", PRODUCER.to_owned()), ("consumer", consumer(&address))] {
         std::fs::create_dir(work.join(name)).expect("created");
         std::fs::write(work.join(name).join("main.tf"), code).expect("written");

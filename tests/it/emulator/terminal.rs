@@ -8,8 +8,8 @@ use plumbline_emulator::{Emulator, Options};
 use serde_json::Value;
 
 use super::program::{DEADLINE, programs, scratch};
-use super::session::{Repository, git, serve};
 use super::template::initialised;
+use crate::git::{Repository, git, serve};
 
 const README_SERVER: &str = "http://127.0.0.1:8080";
 
@@ -78,10 +78,7 @@ impl Terminal {
         git(&work, &["init", "-q", "-b", "master", "--bare", &bare]);
         git(&work.join(&bare), &["config", "uploadpack.allowFilter", "true"]);
         git(&work, &["add", "-A"]);
-        git(
-            &work,
-            &["-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "-q", "-m", "Change"],
-        );
+        git(&work, &["commit", "-q", "-m", "Change"]);
         git(&work, &["push", "-q", &bare, "master"]);
         git(&work, &["rev-parse", "HEAD"])
     }

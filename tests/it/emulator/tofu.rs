@@ -4,8 +4,9 @@ use nix::sys::signal::Signal;
 use serde_json::json;
 
 use super::program::{Up, command, scratch};
-use super::session::{Session, commit_and_push, demo_repository};
+use super::session::Session;
 use crate::clients::program;
+use crate::git::{commit_and_push, demo_repository};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn opentofu_takes_over_what_terraform_has_applied() {

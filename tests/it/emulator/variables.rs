@@ -4,9 +4,10 @@ use plumbline_emulator::Emulator;
 use serde_json::json;
 
 use super::program::scratch;
-use super::session::{Session, commit_and_push, git, serve};
+use super::session::Session;
 use crate::cli::server::{Plumb, Ran, ran};
 use crate::emulator::template::initialised;
+use crate::git::{commit_and_push, init_with_work_tree, serve};
 
 const TOKEN: &str = "planted-cloudflare-token";
 const RUN_TOKEN: &str = "planted-token-of-one-run";
@@ -40,9 +41,7 @@ async fn variables_of_every_scope_and_category_reach_terraform_and_unused_ones_a
     let (root, work) = (scratch.path().join("git"), scratch.path().join("git/work"));
     std::fs::create_dir(&root).expect("created");
     let repository = serve(&root, None).await;
-    git(&root, &["init", "-q", "--bare", "-b", "main", "demo.git"]);
-    git(&root, &["init", "-q", "-b", "main", "work"]);
-    git(&work, &["remote", "add", "origin", &repository.url]);
+    init_with_work_tree(&root, &repository.url);
     std::fs::write(work.join("main.tf"), STACK).expect("written");
     commit_and_push(&work).await;
     let session = Session::sign_in(&emulator.facts).await;

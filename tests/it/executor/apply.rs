@@ -5,7 +5,8 @@ use std::sync::atomic::Ordering;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::{FailureKind, PlanReference};
 
-use super::world::{World, git, open_directory, waiting_stack};
+use super::world::{World, open_directory, waiting_stack};
+use crate::git::git;
 
 const STACK: &str = r#"
 resource "terraform_data" "one" { input = "first" }

@@ -6,7 +6,8 @@ use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::RunCommand;
 
 use super::fake_callback::FakeCallback;
-use super::world::{Finished, World, git, open_directory};
+use super::world::{Finished, World, open_directory};
+use crate::git::git;
 use crate::polling::eventually;
 
 const STACK: &str = "resource \"terraform_data\" \"one\" { input = file(\"content.txt\") }\n";

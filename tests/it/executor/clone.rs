@@ -14,7 +14,8 @@ use plumbline_core::formats::protocol::{FailureKind, GitCredential};
 use plumbline_core::targets::git_credentials::GitSecret;
 use tokio::io::AsyncWriteExt as _;
 
-use super::world::{World, git, open_directory};
+use super::world::{World, open_directory};
+use crate::git::git;
 
 const STACK: (&str, &str) = ("main.tf", "resource \"terraform_data\" \"one\" {}\n");
 

@@ -8,7 +8,8 @@ use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::protocol::{PolicyRepository, PolicyText};
 use serde_json::json;
 
-use super::world::{Finished, World, git, open_directory};
+use super::world::{Finished, World, open_directory};
+use crate::git::git;
 
 /// Nothing that a provider is needed for.
 const PLAIN: &str = "resource \"terraform_data\" \"one\" { input = \"public\" }\n";

@@ -7,8 +7,9 @@ use plumbline_core::targets::git_credentials::{AppKey, GitSecret};
 
 use super::clone::{Forge, LOGIN, token};
 use super::fake_tool;
-use super::world::{Finished, World, git, open_directory};
+use super::world::{Finished, World, open_directory};
 use crate::fake_github::{self, FakeGithub, Mood};
+use crate::git::git;
 use crate::sshd::Sshd;
 
 const STACK: (&str, &str) = ("main.tf", "resource \"terraform_data\" \"one\" {}\n");

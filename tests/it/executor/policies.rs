@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 
 use super::fake_tool;
 use super::gates::{own, told};
-use super::world::{Finished, World, git, open_directory};
+use super::world::{Finished, World, open_directory};
+use crate::git::git;
 
 macro_rules! case {
     ($name:literal) => {

@@ -5,7 +5,8 @@ use plumbline_core::formats::protocol::{Effect, EffectSettings, FailureKind, Mer
 use uuid::Uuid;
 
 use super::variables::variable;
-use super::world::{Finished, World, git};
+use super::world::{Finished, World};
+use crate::git::git;
 
 const HEAD_REF: &str = "refs/pull/7/head";
 const KEY: &str = "effect-key-never-shown";

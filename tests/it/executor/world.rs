@@ -15,6 +15,7 @@ use plumbline_core::targets::workspaces::WorkspaceKind;
 use uuid::Uuid;
 
 use super::fake_callback::FakeCallback;
+use crate::git::git;
 use crate::polling::{INTERVAL, eventually, poll};
 
 /// A whole run should not take longer; the machine may be busy.
@@ -38,26 +39,6 @@ pub(crate) struct Finished {
 pub(crate) struct Running {
     pub(crate) fake: FakeCallback,
     pub(crate) child: std::process::Child,
-}
-
-pub(crate) fn git(directory: &Path, args: &[&str]) -> String {
-    let output = Command::new("git")
-        .current_dir(directory)
-        .args([
-            "-c",
-            "user.name=Test",
-            "-c",
-            "user.email=test@example.invalid",
-            "-c",
-            "init.defaultBranch=main",
-        ])
-        .args(args)
-        .env("GIT_CONFIG_GLOBAL", "/dev/null")
-        .env("GIT_CONFIG_NOSYSTEM", "1")
-        .output()
-        .expect("git runs");
-    assert!(output.status.success(), "git {args:?}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8_lossy(&output.stdout).trim().to_owned()
 }
 
 impl World {

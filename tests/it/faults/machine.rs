@@ -12,7 +12,8 @@ use super::checks::{kill_below, processes_below};
 use super::gate::Gate;
 use super::stage::{PATIENCE, serve_slow_state, stack};
 use crate::emulator::program::{Up, scratch};
-use crate::emulator::session::{Repository, Session, client, commit_and_push, git, serve};
+use crate::emulator::session::{Session, client};
+use crate::git::{Repository, commit_and_push, init_with_work_tree, serve};
 use crate::polling::{ensure, poll};
 
 const SWEEP_OFTEN: [&str; 2] = ["--sweep-seconds", "1"];
@@ -182,11 +183,9 @@ impl Drop for Machine {
 async fn repository(root: &Path, configuration: &str) -> Repository {
     std::fs::create_dir(root).unwrap();
     let served = serve(root, None).await;
-    git(root, &["init", "-q", "--bare", "-b", "main", "demo.git"]);
-    git(root, &["init", "-q", "-b", "main", "work"]);
+    init_with_work_tree(root, &served.url);
     let work = root.join("work");
     std::fs::write(work.join("main.tf"), configuration).unwrap();
-    git(&work, &["remote", "add", "origin", &served.url]);
     commit_and_push(&work).await;
     served
 }

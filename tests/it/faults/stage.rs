@@ -29,7 +29,7 @@ use uuid::Uuid;
 use super::checks::kill_below;
 use super::gate::{self, Gate};
 use crate::emulator::program::scratch;
-use crate::emulator::session::git;
+use crate::git::git;
 use crate::plane::TestPlane;
 use crate::polling::{INTERVAL, ensure, eventually, poll};
 
@@ -143,10 +143,7 @@ impl Stage {
         }
         std::fs::write(repo.join("main.tf"), configuration).unwrap();
         git(&repo, &["add", "-A"]);
-        git(
-            &repo,
-            &["-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "-q", "-m", "change"],
-        );
+        git(&repo, &["commit", "-q", "-m", "change"]);
     }
 
     /// The second resource does not wait any more.

@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 
 use super::machine::Machine;
-use crate::emulator::session::{Repository, Session, commit_and_push, git, serve};
+use crate::emulator::session::Session;
+use crate::git::{Repository, commit_and_push, git, init_with_work_tree, serve};
 
 const MODULE: &str = r#"
 variable "plumbline_name" {}
@@ -38,9 +39,7 @@ impl Shop {
         let work = root.join("work");
         std::fs::create_dir(&root).unwrap();
         let repository = serve(&root, None).await;
-        git(&root, &["init", "-q", "--bare", "-b", "main", "demo.git"]);
-        git(&root, &["init", "-q", "-b", "main", "work"]);
-        git(&work, &["remote", "add", "origin", &repository.url]);
+        init_with_work_tree(&root, &repository.url);
         for (tag, more) in VERSIONS {
             std::fs::write(work.join("main.tf"), [MODULE, more].concat()).unwrap();
             commit_and_push(&work).await;

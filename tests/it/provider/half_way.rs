@@ -8,7 +8,7 @@ use super::{Mirror, stack};
 use crate::emulator::program::scratch;
 use crate::emulator::session::Session;
 use crate::emulator::template::initialised;
-use crate::executor::world::git;
+use crate::git::git;
 
 /// An emulator with one workspace, whose stack uses our provider.
 pub(super) struct Plane {

@@ -6,8 +6,8 @@ use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::stage::{Stage, id};
-use crate::emulator::session::{Repository, git, serve};
 use crate::fake_github::{self, APP_ID, FakeGithub, INSTALLATION_ID};
+use crate::git::{Repository, git, serve};
 use crate::sshd::Sshd;
 
 /// Repositories behind a login, and who serves them.
@@ -37,10 +37,7 @@ impl Forge {
         git(&work, &["init", "-q", "-b", "main"]);
         std::fs::write(work.join("main.tf"), text).unwrap();
         git(&work, &["add", "-A"]);
-        git(
-            &work,
-            &["-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "-q", "-m", "begin"],
-        );
+        git(&work, &["commit", "-q", "-m", "begin"]);
         git(&self.served.root, &["clone", "-q", "--bare", &format!("{name}-work"), &format!("{name}.git")]);
         self.served.root.join(format!("{name}.git"))
     }

@@ -1,6 +1,5 @@
 //! Matching branches and pull requests to workspaces, with real Git and local repositories.
 
-use std::process::Command;
 use std::sync::Arc;
 
 use plumbline_core::formats::inputs::InputSpec;
@@ -9,6 +8,7 @@ use plumbline_core::formats::workspaces::WorkspaceKind;
 use plumbline_core::platform::adapters::GitError;
 use plumbline_core::targets::changes::{Impact, Remote};
 
+use crate::git::git;
 use crate::plane::TestPlane;
 
 const HEAD_REF: &str = "refs/pull/1/head";
@@ -37,16 +37,7 @@ impl Repository {
     }
 
     fn git(&self, args: &[&str]) -> String {
-        let output = Command::new("git")
-            .args(["-c", "user.name=A", "-c", "user.email=a@plumbline.test", "-c", "maintenance.auto=false"])
-            .args(args)
-            .current_dir(self.directory.path())
-            .env("GIT_CONFIG_GLOBAL", "/dev/null")
-            .env("GIT_CONFIG_NOSYSTEM", "1")
-            .output()
-            .expect("git runs");
-        assert!(output.status.success(), "git {args:?}: {}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8_lossy(&output.stdout).trim().to_owned()
+        git(self.directory.path(), args)
     }
 
     fn commit(&self, files: &[(&str, &str)]) -> String {

@@ -10,8 +10,9 @@ use tokio::process::Command;
 
 use crate::cli::server::{Ran, ran};
 use crate::emulator::program::scratch;
-use crate::emulator::session::{Repository, Session, commit_and_push, git, serve};
+use crate::emulator::session::Session;
 use crate::emulator::template::initialised;
+use crate::git::{Repository, commit_and_push, init_with_work_tree, serve};
 use crate::store::object_stores::serve_s3s_to;
 
 pub struct Stage {
@@ -41,9 +42,7 @@ impl Stage {
             .await
             .replace("localhost", "127.0.0.1");
         let work = root.join("work");
-        git(&root, &["init", "-q", "--bare", "-b", "main", "demo.git"]);
-        git(&root, &["init", "-q", "-b", "main", "work"]);
-        git(&work, &["remote", "add", "origin", &repository.url]);
+        init_with_work_tree(&root, &repository.url);
         std::fs::write(work.join(".gitignore"), ".terraform/\n*.backup\n").unwrap();
         Self { emulator, session, repository, work, outside, bucket, s3_url, _scratch: scratch }
     }

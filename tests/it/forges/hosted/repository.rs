@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 
 use crate::forges::{Files, MergeStyle};
+use crate::git::{git, try_git};
 
 /// The path of the repository on every fake.
 pub const PROJECT: &str = "acme/infra";
 /// Branches of forks are hidden, so their commits are advertised only under the refs of pull requests.
 const CONFIG: &str = "[uploadpack]\nallowFilter = true\nallowAnySHA1InWant = true\nhideRefs = refs/forks\n\
-                      [http]\nreceivepack = false\n[user]\nname = Forge\nemail = forge@example.com\n";
+                      [http]\nreceivepack = false\n";
 
 pub struct Repository {
     root: tempfile::TempDir,
@@ -125,34 +125,10 @@ impl Repository {
     }
 
     fn git(&self, arguments: &[&str]) -> String {
-        self.run(arguments, "").unwrap()
+        git(&self.path(), arguments)
     }
 
     fn run(&self, arguments: &[&str], input: &str) -> Result<String, String> {
-        git(&self.path(), arguments, input)
-    }
-}
-
-/// Runs Git without the machine's configuration, and returns its output or its error.
-pub fn git(directory: &Path, arguments: &[&str], input: &str) -> Result<String, String> {
-    let mut child = Command::new("git")
-        .args(arguments)
-        .current_dir(directory)
-        .envs([
-            ("GIT_CONFIG_GLOBAL", "/dev/null"),
-            ("GIT_CONFIG_NOSYSTEM", "1"),
-            ("GIT_TERMINAL_PROMPT", "0"),
-        ])
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-    child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
-    let output = child.wait_with_output().unwrap();
-    if output.status.success() {
-        Ok(String::from_utf8_lossy(&output.stdout).trim_end().to_owned())
-    } else {
-        Err(format!("git {arguments:?}: {}", String::from_utf8_lossy(&output.stderr)))
+        try_git(&self.path(), arguments, input)
     }
 }

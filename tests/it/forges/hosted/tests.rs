@@ -4,9 +4,9 @@ use plumbline_core::formats::forges::ForgeKind;
 use ring::hmac;
 use serde_json::{Value, json};
 
-use super::repository::git;
 use super::{Hosted, TOKEN};
 use crate::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict, text};
+use crate::git::try_git;
 
 /// Causes every kind of webhook event.
 pub async fn cause_every_event(fake: &Hosted) {
@@ -79,8 +79,9 @@ async fn git_fetches_blobless_and_by_commit_id_but_only_with_the_token() {
 
     let fetching = tokio::task::spawn_blocking(move || {
         let directory = tempfile::tempdir().unwrap();
-        let git =
-            |arguments: &[&str]| git(directory.path(), &[&["-c", "http.proxy="][..], arguments].concat(), "");
+        let git = |arguments: &[&str]| {
+            try_git(directory.path(), &[&["-c", "http.proxy="][..], arguments].concat(), "")
+        };
         assert!(git(&["ls-remote", &url]).is_err());
         git(&["init", "--quiet", "--bare"]).unwrap();
         git(&["remote", "add", "origin", &url.replace("://", &format!("://plumbline:{TOKEN}@"))]).unwrap();
