@@ -131,6 +131,40 @@ async fn a_mirror_cannot_replace_the_pinned_checksum() {
 }
 
 #[tokio::test]
+async fn only_a_checksum_mismatch_is_reported_when_a_later_source_succeeds() {
+    let source = |from: &str, package: &str, sum: &str| {
+        format!(
+            "{{ from: {from}, version: 1.2.3, package: '{package}', sha256: {{ amd64: {sum}, arm64: {sum} }} }}"
+        )
+    };
+    let url = mirror(BTreeMap::from([("widget/1.2.3/widget".to_owned(), PROGRAM.as_bytes().to_vec())])).await;
+    for (first, warning) in [
+        (source("download", "missing", "abc1"), None),
+        (source("npm", "missing", "abc1"), None),
+        (source("download", "widget", "abc1"), Some("the checksum of widget is ")),
+        (source("conda", "widget=2", "def2"), Some("the checksum of widget=2 is not def2")),
+        (source("npm", "corrupt", "abc1"), Some("npm failed: EINTEGRITY")),
+    ] {
+        let last = source("conda", "widget=1", "abc1");
+        let machine = Machine::new(&format!("widget: {{ sources: [{first}, {last}] }}"));
+        machine.put("bin/micromamba", MICROMAMBA);
+        machine.put(
+            "bin/npm",
+            "#!/bin/sh\ncase $* in *corrupt) echo EINTEGRITY ;; *) echo E404 ;; esac; exit 1\n",
+        );
+
+        let done = machine.install("widget", &[("PLUMBLINE_TOOL_MIRROR", &url)]).await;
+
+        assert!(done.code == 0 && done.stderr.contains("installed widget"), "{done:?}");
+        let is_as_expected = match warning {
+            Some(reason) => done.stderr.contains(&format!("checksum mismatch: {reason}")),
+            None => !done.stderr.contains("failed") && !done.stderr.contains("mismatch"),
+        };
+        assert!(is_as_expected, "{warning:?}: {done:?}");
+    }
+}
+
+#[tokio::test]
 async fn each_archive_format_is_downloaded_once_and_is_executable_for_all_users() {
     let mut zip = zip::ZipWriter::new(std::io::Cursor::new(Vec::new()));
     zip.start_file("widget", zip::write::SimpleFileOptions::default()).expect("added");
