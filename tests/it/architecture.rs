@@ -89,6 +89,7 @@ fn named_tests(document: &str) -> BTreeSet<String> {
         "emulator",
         "executor",
         "faults",
+        "git_flow",
         "instances",
         "provider",
         "queue",
@@ -142,7 +143,7 @@ fn every_test_that_a_document_names_exists() {
     for file in files {
         known.push_str(&std::fs::read_to_string(file).expect("a source file"));
     }
-    for document in ["ARCHITECTURE.md", "docs/operations/security.md", "docs/operations/faults.md"] {
+    for document in ["ARCHITECTURE.md", "tests/it/guarantees.md"] {
         let text = std::fs::read_to_string(root().join(document)).expect("a document");
         let named = named_tests(&text);
         assert!(named.len() > 5, "{document} names tests");
@@ -151,6 +152,26 @@ fn every_test_that_a_document_names_exists() {
             assert!(known.contains(&format!("fn {name}(")), "{document} names {test}, which does not exist");
         }
     }
+}
+
+#[test]
+fn every_documented_guarantee_has_a_test() {
+    let read = |path: &str| std::fs::read_to_string(root().join(path)).expect("a document");
+    let pages = read("docs/operations/security.md") + &read("docs/operations/faults.md");
+    let documented: Vec<&str> = pages
+        .split("Tested guarantees:\n\n")
+        .skip(1)
+        .flat_map(|list| list.lines().map_while(|line| line.strip_prefix("- ")))
+        .collect();
+    let mapping = read("tests/it/guarantees.md");
+    let tested: Vec<&str> = mapping
+        .lines()
+        .filter_map(|row| row.strip_prefix("| ")?.split_once(" | "))
+        .filter(|(_, tests)| !named_tests(tests).is_empty())
+        .map(|(guarantee, _)| guarantee)
+        .collect();
+    assert!(documented.len() > 100, "only {} guarantees were found", documented.len());
+    assert_eq!(documented, tested);
 }
 
 #[test]
