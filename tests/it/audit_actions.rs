@@ -22,7 +22,7 @@ use crate::api::inventory_rows::ignore_rule;
 use crate::api::schedules::schedule;
 use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, nonce, prepare_on, record, trade};
 use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// A story that ends with some actions in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -317,7 +317,7 @@ async fn sign_in() -> TestPlane {
 }
 
 async fn workspaces() -> TestPlane {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let path = format!("workspaces/{}", world.workspace);
     let promote = format!("environments/{}/promote", world.workspace);
     ok(&world.plane, &world.token, "POST", &promote, json!({ "branch": "main" })).await;
@@ -344,7 +344,7 @@ async fn workspaces() -> TestPlane {
 }
 
 async fn repositories() -> TestPlane {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let request = json!({ "repo_url": "https://git.example.com/infra.git" });
     ok(&world.plane, &world.token, "POST", "workspaces/import", request.clone()).await;
     let asked = ok(&world.plane, &world.token, "POST", "workspaces/discover", request).await;
@@ -365,7 +365,7 @@ async fn repositories() -> TestPlane {
 }
 
 async fn applied() -> TestPlane {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (id, executor) = world.applying().await;
     assert_eq!(executor.upload(ArtifactKind::Outputs, b"{}").await, StatusCode::NO_CONTENT);
     assert_eq!(executor.apply_done().await.0, StatusCode::NO_CONTENT);
@@ -376,7 +376,7 @@ async fn applied() -> TestPlane {
 }
 
 async fn decided() -> TestPlane {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let cancelled = world.planned().await;
     ok(&world.plane, &world.token, "POST", &format!("runs/{cancelled}/cancel"), json!({})).await;
     // Also where the run is asked to stop and goes on for a while.
@@ -392,7 +392,7 @@ async fn decided() -> TestPlane {
 }
 
 async fn empty() -> TestPlane {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let body = json!({ "workspace_id": world.workspace, "command": "apply",
                        "auto_approve_if_no_changes": true, "auto_approve_skip_apply": true });
     ok(&world.plane, &world.token, "POST", "runs", body).await;
@@ -401,7 +401,7 @@ async fn empty() -> TestPlane {
 }
 
 async fn lost() -> TestPlane {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     // Somebody who cannot prove to be the launched task.
     let on_ecs = world.trigger("plan").await;
     let (_, launch) = prepare_on(&world.plane, "ecs").await.unwrap();

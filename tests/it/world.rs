@@ -9,13 +9,13 @@ use crate::executors::{ADDS_ONE, FakeExecutor};
 use crate::plane::TestPlane;
 
 /// A plane, an admin of the unit `default`, and a workspace that only runs may change.
-pub struct World {
+pub struct WorkspaceFixture {
     pub plane: TestPlane,
     pub token: String,
     pub workspace: String,
 }
 
-impl World {
+impl WorkspaceFixture {
     pub async fn new() -> Self {
         Self::on(TestPlane::start().await).await
     }

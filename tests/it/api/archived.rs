@@ -11,18 +11,18 @@ use super::inventory_rows::ignore_rule;
 use crate::executors::FakeExecutor;
 use crate::plane::{Answer, TestPlane, slug};
 use crate::store::state_client::{Backend, lock_info, state};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// A world whose unit can be archived.
 struct Unit {
-    world: World,
+    world: WorkspaceFixture,
     root: String,
     path: String,
 }
 
 impl Unit {
     async fn new() -> Self {
-        let world = World::new().await;
+        let world = WorkspaceFixture::new().await;
         let root = world.plane.admin_token().await;
         let path = format!("/api/v1/business-units/{}", world.plane.unit("default").await);
         Self { world, root, path }

@@ -120,7 +120,7 @@ async fn entries_are_found_by_who_what_and_when_in_one_unit_and_in_all() {
 
 #[tokio::test]
 async fn an_attempt_that_was_lost_or_refused_is_found_with_its_run() {
-    let world = crate::world::World::new().await;
+    let world = crate::world::WorkspaceFixture::new().await;
     let (run, _executor) = world.applying().await;
     world.plane.advance(world.plane.deps.limits.apply_wall_clock + std::time::Duration::from_secs(1)).await;
     plumbline_core::orchestration::leases::judge_silent(&world.plane.deps).await.unwrap();

@@ -5,11 +5,11 @@ use plumbline_core::platform::access::{Actor, Role};
 use plumbline_core::platform::audit::{self, Action, Entry};
 use serde_json::json;
 
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn viewers_and_operators_see_actions_without_restricted_details() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let unit = world.plane.unit("default").await;
     for action in [Action::CiLoginFailed, Action::RunCancel] {
         let entry = Entry {
@@ -44,7 +44,7 @@ async fn viewers_and_operators_see_actions_without_restricted_details() {
 
 #[tokio::test]
 async fn an_admin_key_loses_the_log_when_its_owner_is_demoted() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (_, key) = world.post("api-keys", json!({"name": "audit", "capability": "admin"})).await;
     let token = key["token"].as_str().unwrap();
     world.read_as(token, "audit").await;

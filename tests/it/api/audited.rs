@@ -17,12 +17,12 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use self::requests::Request;
-use self::stage::Stage;
+use self::stage::AuditFixture;
 use self::table::{Chain, REFUSED_AGAIN, ROWS, Said, Whose};
 use super::shell::{self, Route};
 use crate::executors::{FakeExecutor, nonce, trade};
 use crate::plane::{ADMIN_EMAIL, Answer, PASSWORD, TestPlane};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// Method and path of every route there is.
 fn all_routes() -> Vec<(String, String)> {
@@ -103,7 +103,7 @@ fn is_as_said(said: &Said, found: &[Found]) -> bool {
     rest.is_empty()
 }
 
-async fn send(stage: &Stage, request: &Request, token: Option<&str>) -> Answer {
+async fn send(stage: &AuditFixture, request: &Request, token: Option<&str>) -> Answer {
     let headers = [("if-match", "*"), ("x-business-unit", request.unit.slug.as_str())];
     let body = request.body.clone();
     stage.plane().call_with(&request.method, &request.path, token, body, &headers).await
@@ -117,7 +117,7 @@ struct Walked {
 }
 
 /// Sends a request that somebody may not send, and holds that it leaves nothing.
-async fn refused(stage: &Stage, request: &Request, token: &str) {
+async fn refused(stage: &AuditFixture, request: &Request, token: &str) {
     let mark = Mark::set(stage.plane()).await;
     let (status, _, answer) = send(stage, request, Some(token)).await;
     let what = format!("{} {}: {status} {answer}", request.method, request.path);
@@ -126,7 +126,7 @@ async fn refused(stage: &Stage, request: &Request, token: &str) {
     assert_eq!(found, [], "a refusal leaves nothing: {what}");
 }
 
-async fn walk(stage: &Stage, name: &'static str, said: Said, request: &Request) -> Walked {
+async fn walk(stage: &AuditFixture, name: &'static str, said: Said, request: &Request) -> Walked {
     let mark = Mark::set(stage.plane()).await;
     let (status, _, answer) = send(stage, request, request.token.as_deref()).await;
     let succeeded = status.is_success() || status == StatusCode::TEMPORARY_REDIRECT;
@@ -149,7 +149,7 @@ async fn walk(stage: &Stage, name: &'static str, said: Said, request: &Request) 
 
 #[tokio::test]
 async fn every_route_leaves_what_the_table_says_and_what_is_refused_leaves_nothing() {
-    let Some(stage) = Stage::set().await else { return };
+    let Some(stage) = AuditFixture::set().await else { return };
     let elsewhere = stage.plane().unit("elsewhere").await;
     let outsider = stage.plane().member(elsewhere, Role::Admin).await;
     let mut documented = shell::routes().into_iter();
@@ -193,7 +193,7 @@ async fn every_route_leaves_what_the_table_says_and_what_is_refused_leaves_nothi
 }
 
 /// The request of a documented route, which an outsider and somebody with half a token have tried before.
-async fn request_of_people(stage: &Stage, route: &Route, outsider: &str) -> Request {
+async fn request_of_people(stage: &AuditFixture, route: &Route, outsider: &str) -> Request {
     let request = requests::request(stage, route).await;
     let own = ["auth/", "me", "sessions", "health/", "openapi.json", "server-info", "presence"];
     let below = route.pattern.trim_start_matches("/api/v1/");
@@ -249,7 +249,7 @@ async fn leaves(
 #[tokio::test]
 async fn a_refusal_that_is_itself_an_event_leaves_one_entry() {
     use Chain::{OfThePlatform, OfTheUnit};
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let plane = &world.plane;
     let unit: Uuid = plane.unit("default").await.into();
     let me: Uuid = world.get("me").await.1["id"].as_str().unwrap().parse().unwrap();
@@ -291,13 +291,13 @@ async fn a_refusal_that_is_itself_an_event_leaves_one_entry() {
 }
 
 /// How often the log says that something of a run was read.
-async fn reads(world: &World, run: &str) -> usize {
+async fn reads(world: &WorkspaceFixture, run: &str) -> usize {
     world.audit_actions(run).await.iter().filter(|action| *action == Action::RunRead.as_str()).count()
 }
 
 #[tokio::test]
 async fn whoever_follows_a_log_is_recorded_once_an_hour_for_each_step_and_everybody_by_themselves() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     executor.log(1, 0, b"cloned").await;

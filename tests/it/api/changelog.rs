@@ -6,20 +6,20 @@ use serde_json::{Value, json};
 use super::connected::Connected;
 use super::git_rows::connection;
 use crate::forges::{ALICE, BOB, Host as _, MergeStyle};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 fn titles(page: &Value) -> Vec<&str> {
     page["items"].as_array().unwrap().iter().map(|entry| entry["title"].as_str().unwrap()).collect()
 }
 
-async fn delete(world: &World, entry: &Value) -> StatusCode {
+async fn delete(world: &WorkspaceFixture, entry: &Value) -> StatusCode {
     let path = format!("/api/v1/changelog/{}", entry["id"].as_str().unwrap());
     world.plane.call("DELETE", &path, world.token.as_str(), None).await.0
 }
 
 #[tokio::test]
 async fn entries_are_paged_by_date_even_if_the_last_one_seen_is_deleted() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for new in [
         json!({ "title": "tie, older", "date": "2024-03-01" }),
         json!({ "title": "today", "body": "Why\nand how", "url": "https://wiki.example.com/1" }),
@@ -46,7 +46,7 @@ async fn entries_are_paged_by_date_even_if_the_last_one_seen_is_deleted() {
 
 #[tokio::test]
 async fn an_invalid_request_names_its_field_and_adds_nothing() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for (field, value) in [
         ("title", " ".to_owned()),
         ("title", "two\nlines".into()),

@@ -13,17 +13,18 @@ use uuid::Uuid;
 use super::repositories::plane;
 use crate::forges::hosted::{Hosted, TOKEN};
 use crate::forges::{ALICE, Host as _, NewPull};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 pub(crate) struct Connected {
-    pub(crate) world: World,
+    pub(crate) world: WorkspaceFixture,
     pub(crate) forge: Hosted,
     pub(crate) repository: RepositoryId,
 }
 
 impl Connected {
     pub(crate) async fn start() -> Self {
-        let (world, forge) = (World::on(plane().await).await, Hosted::start(ForgeKind::Github).await);
+        let (world, forge) =
+            (WorkspaceFixture::on(plane().await).await, Hosted::start(ForgeKind::Github).await);
         let url = forge.url();
         let credential =
             json!({ "name": "forge", "kind": "token", "host": url.split('/').nth(2), "token": TOKEN });

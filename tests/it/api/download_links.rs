@@ -9,7 +9,7 @@ use crate::executors::FakeExecutor;
 use crate::plane::{TestPlane, slug};
 use crate::store::object_stores::{self, Store};
 use crate::store::state_client::{Backend, state};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// A plane whose presigned URLs work for as long as the store lives.
 async fn served() -> (TestPlane, Store) {
@@ -28,7 +28,7 @@ async fn follow((status, link): (StatusCode, Value)) -> String {
 #[tokio::test]
 async fn a_plan_text_is_linked_on_request_and_redirected_to_otherwise() {
     let (plane, _store) = served().await;
-    let world = World::on(plane).await;
+    let world = WorkspaceFixture::on(plane).await;
     let run = world.planned().await;
     for path in [format!("runs/{run}/plan/text"), format!("runs/{run}/artifacts/plan_text")] {
         assert_eq!(follow(world.get(&format!("{path}?redirect=false")).await).await, "a plan in words");
@@ -41,7 +41,7 @@ async fn a_plan_text_is_linked_on_request_and_redirected_to_otherwise() {
 #[tokio::test]
 async fn a_log_has_a_link_only_once_it_is_stored() {
     let (plane, _store) = served().await;
-    let world = World::on(plane).await;
+    let world = WorkspaceFixture::on(plane).await;
     let run = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     executor.log(1, 0, b"cloned").await;

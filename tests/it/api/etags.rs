@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::shell::routes;
 use super::tenants::{Foreign, path_with};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn polled_routes_answer_304_to_their_own_tag_but_only_after_authentication() {
@@ -35,7 +35,7 @@ async fn polled_routes_answer_304_to_their_own_tag_but_only_after_authentication
 
 #[tokio::test]
 async fn a_changed_run_gets_a_new_tag() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.trigger("plan").await;
     let path = format!("/api/v1/runs/{run}");
     let (_, before, _) = world.plane.call("GET", &path, world.token.as_str(), None).await;
@@ -51,7 +51,7 @@ async fn a_changed_run_gets_a_new_tag() {
 
 #[tokio::test]
 async fn a_workspace_keeps_its_version_tag_and_is_not_cached() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let path = format!("/api/v1/workspaces/{}", world.workspace);
     let (_, headers, _) = world.plane.call("GET", &path, world.token.as_str(), None).await;
     assert_eq!(headers[header::ETAG], "\"v1\"");

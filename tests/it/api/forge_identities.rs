@@ -7,13 +7,13 @@ use serde_json::json;
 use super::connected::Connected;
 use super::git_rows::link;
 use crate::forges::{ALICE, BOB, Host as _};
-use crate::world::{World, post};
+use crate::world::{WorkspaceFixture, post};
 
 const PATH: &str = "/api/v1/forge-identities";
 
 #[tokio::test]
 async fn a_code_is_shown_once_and_neither_stored_nor_cached() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let headers = [("idempotency-key", "k")];
     let request = async || world.plane.call_with("POST", PATH, world.token.as_str(), link(), &headers).await;
 
@@ -32,7 +32,7 @@ async fn a_code_is_shown_once_and_neither_stored_nor_cached() {
 
 #[tokio::test]
 async fn users_see_and_remove_their_own_links_and_admins_see_all() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let viewer = world.plane.user(Role::Viewer).await;
     let (_, own) = post(&world.plane, &viewer, PATH, link()).await;
     let (_, other) = world.post("forge-identities", link()).await;
@@ -48,7 +48,7 @@ async fn users_see_and_remove_their_own_links_and_admins_see_all() {
 
 #[tokio::test]
 async fn an_invalid_host_or_login_is_named() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for (field, value) in
         [("host", ""), ("host", "https://github.com"), ("host", "github.com/ada"), ("login", "@")]
     {

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::cloud_accounts::{ACCOUNT, PROJECT, azure};
 use crate::executors::FakeExecutor;
 use crate::plane::{TestPlane, slug};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 pub(crate) const AUDIENCE: &str = "sts.amazonaws.com";
 
@@ -57,20 +57,20 @@ pub(crate) async fn served_plane() -> TestPlane {
 }
 
 /// A workspace whose runs get into an account that trusts tokens.
-pub(crate) async fn trusting_world() -> World {
-    let world = World::on(served_plane().await).await;
+pub(crate) async fn trusting_world() -> WorkspaceFixture {
+    let world = WorkspaceFixture::on(served_plane().await).await;
     let (status, made) = world.post("aws-accounts", trusting_aws()).await;
     assert_eq!(status, StatusCode::CREATED, "{made}");
     link(&world).await;
     world
 }
 
-async fn link(world: &World) {
+async fn link(world: &WorkspaceFixture) {
     link_to(world, json!({ "state_aws_account_id": ACCOUNT })).await;
 }
 
 /// Edits the workspace.
-async fn link_to(world: &World, body: Value) {
+async fn link_to(world: &WorkspaceFixture, body: Value) {
     let path = format!("/api/v1/workspaces/{}", world.workspace);
     let linked = world.plane.call_with("PUT", &path, &*world.token, body, &[("if-match", "*")]).await;
     assert_eq!(linked.0, StatusCode::OK, "{}", linked.2);

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::executors::{ADDS_ONE, FakeExecutor};
 use crate::plane::{ADMIN_EMAIL, TestPlane};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// A successful request of the superadmin in the unit `default`.
 async fn as_root(plane: &TestPlane, method: &str, path: &str, body: Option<Value>) -> Value {
@@ -30,10 +30,10 @@ async fn next_due(plane: &TestPlane) -> Option<Duration> {
 }
 
 /// The first user must be the superadmin.
-pub(super) async fn world() -> World {
+pub(super) async fn world() -> WorkspaceFixture {
     let plane = TestPlane::start().await;
     plane.admin_token().await;
-    World::on(plane).await
+    WorkspaceFixture::on(plane).await
 }
 
 #[tokio::test]

@@ -27,12 +27,12 @@ const CALLBACK: &str = "/api/v1/auth/oidc/callback";
 const HTML: &str = "text/html,application/xhtml+xml;q=0.9,*/*;q=0.8";
 
 /// A plane that is connected to a provider.
-pub struct World {
+pub struct OidcFixture {
     pub plane: TestPlane,
     pub idp: Idp,
 }
 
-impl World {
+impl OidcFixture {
     /// `None`, with the reason printed, where there can be no provider.
     pub async fn start() -> Option<Self> {
         let idp = Idp::start().await?;
@@ -180,7 +180,7 @@ impl Browser {
     }
 
     /// Leaves for the provider; gives the address there.
-    pub async fn leave(&mut self, world: &World, query: &str) -> String {
+    pub async fn leave(&mut self, world: &OidcFixture, query: &str) -> String {
         let sent = self.get(&world.plane, &format!("{LOGIN}{query}")).await;
         sent.location().to_owned()
     }
@@ -196,7 +196,7 @@ impl Browser {
     }
 
     /// The whole way.
-    pub async fn sign_in(&mut self, world: &World) -> Sent {
+    pub async fn sign_in(&mut self, world: &OidcFixture) -> Sent {
         let address = self.leave(world, "").await;
         let back = self.at_provider(&address).await;
         self.get(&world.plane, &back).await
@@ -213,7 +213,7 @@ pub fn ada() -> Value {
 
 /// An account that was linked, and a code that came twice: for the audit log's list of actions.
 pub async fn story() -> TestPlane {
-    let world = World::start().await.expect("an identity provider needs openssl");
+    let world = OidcFixture::start().await.expect("an identity provider needs openssl");
     let (_, email) = world.plane.insert_user().await;
     world.idp.person(json!({ "sub": "story", "email": email, "email_verified": true }));
     let code = Browser::default().sign_in(&world).await.code();

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::tenants::Foreign;
 use crate::executors::FakeExecutor;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 const LISTS: [&str; 5] = ["awaiting_approval", "failed", "active", "blocked", "drifted"];
 
@@ -16,7 +16,7 @@ fn summary(list: &Value) -> Value {
     json!([list["total"], ids])
 }
 
-async fn failed_run(world: &World) -> String {
+async fn failed_run(world: &WorkspaceFixture) -> String {
     let run = world.trigger("plan").await;
     FakeExecutor::start(&world.plane).await.fail("permanent", "broken").await;
     run
@@ -24,7 +24,7 @@ async fn failed_run(world: &World) -> String {
 
 #[tokio::test]
 async fn a_failure_is_listed_until_the_workspace_runs_again() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let failed = failed_run(&world).await;
     let overview = world.read_as(&world.token, "overview").await;
     assert_eq!(summary(&overview["failed"]), json!([1, [failed]]));
@@ -42,7 +42,7 @@ async fn a_failure_is_listed_until_the_workspace_runs_again() {
 
 #[tokio::test]
 async fn a_run_is_active_until_it_is_applied() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (run, executor) = world.applying().await;
     assert_eq!(summary(&world.read_as(&world.token, "overview").await["active"]), json!([1, [run]]));
 
@@ -54,7 +54,7 @@ async fn a_run_is_active_until_it_is_applied() {
 
 #[tokio::test]
 async fn a_list_has_its_ten_newest_items_and_the_full_total() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let mut ids = Vec::new();
     for _ in 0..10 {
         ids.push(world.add_workspace(json!({})).await);
@@ -74,11 +74,11 @@ async fn a_list_has_its_ten_newest_items_and_the_full_total() {
 
 #[tokio::test]
 async fn other_units_and_scoped_keys_see_nothing_of_other_workspaces() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.planned().await;
-    let world = World { workspace: world.add_workspace(json!({})).await, ..world };
+    let world = WorkspaceFixture { workspace: world.add_workspace(json!({})).await, ..world };
     failed_run(&world).await;
-    let world = World { workspace: world.add_workspace(json!({})).await, ..world };
+    let world = WorkspaceFixture { workspace: world.add_workspace(json!({})).await, ..world };
     world.trigger("plan").await;
     world
         .run_sql(

@@ -3,11 +3,11 @@
 use plumbline_core::platform::access::Role;
 use serde_json::json;
 
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn each_role_is_told_its_permissions() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let viewer = world.read_as(&world.plane.user(Role::Viewer).await, "me").await;
     assert_eq!(viewer["permissions"], json!(["read", "view_audit"]));
 

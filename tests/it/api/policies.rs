@@ -15,11 +15,11 @@ use serde_json::{Value, json};
 
 use crate::plane::slug;
 use crate::queue::fake_launcher::FakeLauncher;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 const DENIES: &str = "package main\ndeny contains change.address if some change in input.resource_changes";
 
-impl World {
+impl WorkspaceFixture {
     async fn saved(&self, name: &str, rego: &str) -> Value {
         let (status, policy) = self.post("policies", json!({ "name": name, "rego": rego })).await;
         assert_eq!(status, StatusCode::CREATED, "{policy}");
@@ -63,7 +63,7 @@ impl World {
 
 #[tokio::test]
 async fn runs_evaluate_the_newest_version_that_passed_its_check() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let policy = world.saved("tags", DENIES).await;
     assert_eq!(policy["check"]["status"], "waiting");
     world.plane.do_short_and_settle().await.unwrap();
@@ -87,7 +87,7 @@ async fn runs_evaluate_the_newest_version_that_passed_its_check() {
 
 #[tokio::test]
 async fn a_check_that_ends_late_does_not_take_a_newer_version_out_of_use() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let policy = world.saved("tags", DENIES).await;
     let late = world.plane.claim_short().await;
     world.edited(&policy, json!({ "rego": format!("{DENIES}\n# more") })).await;
@@ -99,7 +99,7 @@ async fn a_check_that_ends_late_does_not_take_a_newer_version_out_of_use() {
 
 #[tokio::test]
 async fn a_policy_that_cannot_be_validated_stays_in_the_gate_and_is_validated_later() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let policy = world.saved("tags", DENIES).await;
     let pending = |cause: &str| json!({ "status": "waiting", "reason": cause, "warnings": [] });
     let outbound = world.plane.as_function(Function::Outbound);
@@ -128,7 +128,7 @@ async fn a_policy_that_cannot_be_validated_stays_in_the_gate_and_is_validated_la
 
 #[tokio::test]
 async fn a_refused_text_is_validated_again_when_it_is_saved_again() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let windows = format!("\u{feff}{}", dry_runs::case("policies/imported-input.rego").replace('\n', "\r\n"));
     let policy = world.saved("queues", &windows).await;
     let conn = world.plane.db().conn().await.unwrap();
@@ -150,7 +150,7 @@ async fn a_refused_text_is_validated_again_when_it_is_saved_again() {
 
 #[tokio::test]
 async fn every_version_stays_and_can_be_restored_after_the_policy_was_deleted_too() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let policy = world.saved("tags", DENIES).await;
     world.plane.do_short_and_settle().await.unwrap();
     world.edited(&policy, json!({ "rego": "package main\nwarn contains \"x\"", "severity": "warn" })).await;
@@ -180,7 +180,7 @@ async fn every_version_stays_and_can_be_restored_after_the_policy_was_deleted_to
 
 #[tokio::test]
 async fn an_edit_of_an_older_version_is_refused_and_so_is_a_second_policy_of_the_name() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let policy = world.saved("tags", DENIES).await;
     world.edited(&policy, json!({ "description": "who owns what" })).await;
     let path = format!("/api/v1/policies/{}", policy["id"].as_str().unwrap());
@@ -193,7 +193,7 @@ async fn an_edit_of_an_older_version_is_refused_and_so_is_a_second_policy_of_the
 
 #[tokio::test]
 async fn a_policy_that_ends_its_worker_is_an_error_and_leaves_the_others() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let good = world.saved("good", DENIES).await;
     world.plane.do_short_and_settle().await.unwrap();
     let change = json!({ "address": "a.b", "mode": "managed", "change": { "actions": ["create"] } });
@@ -208,7 +208,7 @@ async fn a_policy_that_ends_its_worker_is_an_error_and_leaves_the_others() {
 
 #[tokio::test]
 async fn unit_tests_are_run_without_saving_anything() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let operator = world.plane.user(Role::Operator).await;
     let tests = "package main_test\nimport data.main\n\
         test_one if count(main.deny) == 1 with input as {\"resource_changes\": [{\"address\": \"a\"}]}\n\

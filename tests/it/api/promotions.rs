@@ -10,12 +10,12 @@ use serde_json::{Value, json};
 use super::cloud_accounts;
 use crate::executors::{ADDS_ONE, FakeExecutor};
 use crate::plane::{TestPlane, slug};
-use crate::world::{World, post};
+use crate::world::{WorkspaceFixture, post};
 
 /// What the executors of these tests clone.
 const COMMIT: &str = "c0ffee0000000000000000000000000000000000";
 
-impl World {
+impl WorkspaceFixture {
     async fn promote(&self, workspace: &str, body: Value) -> (StatusCode, Value) {
         self.post(&format!("environments/{workspace}/promote"), body).await
     }
@@ -56,7 +56,7 @@ fn text(value: &Value) -> &str {
 
 #[tokio::test]
 async fn what_was_applied_is_planned_in_a_copy_that_waits_for_an_approval() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let applied = world.applied().await;
 
     let promotion = world.promoted(&world.workspace, json!({ "region": "eu-west-1" })).await;
@@ -84,7 +84,7 @@ async fn what_was_applied_is_planned_in_a_copy_that_waits_for_an_approval() {
 
 #[tokio::test]
 async fn a_copy_has_accounts_tags_versions_and_plain_variables_and_no_secret() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let mut links = json!({ "tags": { "team": "net" }, "tool_version": "1.10.5", "webhook_enabled": true,
                             "state_backend": "platform", "region": "eu-west-1", "repo_ref": "release" });
     for (kind, field, id) in [
@@ -131,7 +131,7 @@ async fn a_copy_has_accounts_tags_versions_and_plain_variables_and_no_secret() {
 
 #[tokio::test]
 async fn var_files_and_the_terraform_workspace_are_never_copied_to_the_next_environment() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let deployment = |name: &str| {
         json!({ "name": "app", "environment": "dev", "repo_url": "https://git.example.com/app.git",
                 "var_files": ["common.tfvars", format!("./env/{name}.tfvars")], "terraform_workspace": name })
@@ -166,7 +166,7 @@ async fn var_files_and_the_terraform_workspace_are_never_copied_to_the_next_envi
 
 #[tokio::test]
 async fn many_promotions_at_once_make_one_counterpart() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.applied().await;
     // By name of the branch: each is a run of its own, and none is refused because another is there.
     let promote = || world.promote(&world.workspace, json!({ "branch": "main" }));
@@ -186,7 +186,7 @@ async fn many_promotions_at_once_make_one_counterpart() {
 
 #[tokio::test]
 async fn an_account_is_named_once_and_its_workspace_is_found_again() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.applied().await;
     let new = json!({ "name": "renamed", "environment": "staging", "aws_account_id": "222222222222",
                       "region": "eu-west-1", "repo_url": "https://git.example.com/infra.git" });
@@ -216,7 +216,7 @@ async fn an_account_is_named_once_and_its_workspace_is_found_again() {
 
 #[tokio::test]
 async fn only_what_was_proven_goes_on_and_only_along_the_chain() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let refused = async |body, status, slug| world.refused(&world.workspace, body, status, slug).await;
     refused(json!({}), StatusCode::CONFLICT, "nothing-applied").await;
     world.planned().await;
@@ -254,7 +254,7 @@ async fn only_what_was_proven_goes_on_and_only_along_the_chain() {
 
 #[tokio::test]
 async fn a_destroyed_environment_proves_nothing_and_neither_does_a_part_of_one() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let apply = async |body: Value| {
         let mut body = body;
         body["workspace_id"] = json!(world.workspace);
@@ -280,7 +280,7 @@ async fn a_destroyed_environment_proves_nothing_and_neither_does_a_part_of_one()
 
 #[tokio::test]
 async fn a_chart_is_promoted_to_another_cluster_or_not_at_all() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let cluster = async |name: &str| {
         let mut new = cloud_accounts::cluster();
         new["name"] = json!(name);
@@ -305,7 +305,7 @@ async fn a_chart_is_promoted_to_another_cluster_or_not_at_all() {
 
 #[tokio::test]
 async fn nothing_is_left_of_a_promotion_that_is_refused_half_way() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let before = world.plane.every_row().await;
     let unregistered = json!({ "branch": "main", "gcp_project_id": "nobody-knows-it" });
     let status = StatusCode::UNPROCESSABLE_ENTITY;
@@ -320,7 +320,7 @@ async fn nothing_is_left_of_a_promotion_that_is_refused_half_way() {
 
 #[tokio::test]
 async fn another_units_workspace_is_not_promoted_and_operators_promote_none() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let promote = async |plane: &TestPlane, token: &str, id: &str| {
         post(plane, token, &format!("/api/v1/environments/{id}/promote"), json!({ "branch": "main" })).await.0
     };

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use crate::executors::{FakeExecutor, NO_CHANGES};
 use crate::plane::{TestPlane, slug};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// Five a second and ten at once, by a clock that stands still.
 async fn limit(plane: &mut TestPlane) {
@@ -63,7 +63,7 @@ async fn the_burst_is_exact_comes_back_with_time_and_is_each_principals_own() {
 
 #[tokio::test]
 async fn state_and_executors_are_never_limited_and_nobody_is_refused_for_a_count_that_is_lost() {
-    let mut world = World::new().await;
+    let mut world = WorkspaceFixture::new().await;
     let admin = world.plane.user(Role::Admin).await;
     world.trigger("plan").await;
     limit(&mut world.plane).await;

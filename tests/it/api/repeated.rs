@@ -16,11 +16,11 @@ use super::shell::{Route, routes};
 use crate::executors::{FakeExecutor, NO_CHANGES};
 use crate::instances::seeds;
 use crate::plane::{Answer, slug};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// A finished plan to promote, a dead letter to replay, an account to test.
 struct Desk {
-    world: World,
+    world: WorkspaceFixture,
     superadmin: String,
     unit: BusinessUnitId,
     plan: String,
@@ -37,7 +37,7 @@ struct Desk {
 
 impl Desk {
     async fn new() -> Self {
-        let world = World::new().await;
+        let world = WorkspaceFixture::new().await;
         let superadmin = world.plane.admin_token().await;
         let plan = world.trigger("plan").await;
         assert_eq!(FakeExecutor::start(&world.plane).await.plan(NO_CHANGES).await.0, StatusCode::NO_CONTENT);

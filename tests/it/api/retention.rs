@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::executors::{FakeExecutor, NO_CHANGES};
 use crate::plane::slug;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 const SECOND: Duration = Duration::from_secs(1);
 const PLANTED: &str = "planted-secret-7f3a91c4";
@@ -21,7 +21,7 @@ const SEALED: &str =
     "SELECT count(*) FROM runs WHERE variables_sealed IS NOT NULL OR pinned_variables_sealed IS NOT NULL";
 const LOGINS: &str = "SELECT count(*) FROM finished_tasks WHERE payload ->> 'login_sealed' IS NOT NULL";
 
-impl World {
+impl WorkspaceFixture {
     /// Moves time, and signs the admin in again: tokens do not live that long.
     async fn later(&mut self, by: Duration) {
         self.plane.advance(by).await;
@@ -58,7 +58,7 @@ impl World {
 
 #[tokio::test]
 async fn the_values_of_an_ended_runs_variables_go_after_their_time_and_keys_and_sources_stay() {
-    let mut world = World::new().await;
+    let mut world = WorkspaceFixture::new().await;
     let (status, made) = world.post("variables", json!({ "key": "a", "value": "plain" })).await;
     assert_eq!(status, StatusCode::CREATED, "{made}");
     let ended = world.run_with_secret("plan").await;
@@ -92,7 +92,7 @@ async fn the_values_of_an_ended_runs_variables_go_after_their_time_and_keys_and_
 
 #[tokio::test]
 async fn a_run_that_ended_before_it_began_keeps_nothing_either() {
-    let mut world = World::new().await;
+    let mut world = WorkspaceFixture::new().await;
     let run = world.run_with_secret("plan").await;
     assert_eq!(world.post(&format!("runs/{run}/cancel"), json!({})).await.0, StatusCode::OK);
     assert_eq!(world.rows(SEALED).await, 1);
@@ -104,7 +104,7 @@ async fn a_run_that_ended_before_it_began_keeps_nothing_either() {
 
 #[tokio::test]
 async fn how_long_they_are_kept_is_the_platforms_to_say() {
-    let mut world = World::new().await;
+    let mut world = WorkspaceFixture::new().await;
     world.run_with_secret("plan").await;
     assert_eq!(FakeExecutor::start(&world.plane).await.plan(NO_CHANGES).await.0, StatusCode::NO_CONTENT);
     let path = "/api/v1/runtime-config/retention.run_secrets_hours";
@@ -123,7 +123,7 @@ async fn how_long_they_are_kept_is_the_platforms_to_say() {
 
 #[tokio::test]
 async fn a_login_that_came_with_a_task_goes_and_a_replay_says_so_instead_of_using_another() {
-    let mut world = World::new().await;
+    let mut world = WorkspaceFixture::new().await;
     let request =
         json!({ "repo_url": "https://git.example.com/infra.git", "username": "ada", "token": PLANTED });
     let (status, asked) = world.post("workspaces/discover", request).await;
@@ -145,7 +145,7 @@ async fn a_login_that_came_with_a_task_goes_and_a_replay_says_so_instead_of_usin
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn of_many_sweeps_at_once_each_secret_is_removed_by_one() {
     const EACH: usize = 12;
-    let mut world = World::new().await;
+    let mut world = WorkspaceFixture::new().await;
     for n in 0..EACH {
         world.run_with_secret("plan").await;
         assert_eq!(

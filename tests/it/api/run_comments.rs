@@ -5,9 +5,9 @@ use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use crate::plane::slug;
-use crate::world::{World, post};
+use crate::world::{WorkspaceFixture, post};
 
-impl World {
+impl WorkspaceFixture {
     async fn said(&self, run: &str) -> Vec<Value> {
         let (status, page) = self.get(&format!("runs/{run}/comments")).await;
         assert_eq!(status, StatusCode::OK, "{page}");
@@ -23,7 +23,7 @@ impl World {
 
 #[tokio::test]
 async fn operators_say_something_viewers_read_it_and_its_author_or_an_admin_takes_it_back() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.planned().await;
     let (ada, bob) = (world.plane.user(Role::Operator).await, world.plane.user(Role::Operator).await);
     let viewer = world.plane.user(Role::Viewer).await;
@@ -60,7 +60,7 @@ async fn operators_say_something_viewers_read_it_and_its_author_or_an_admin_take
 
 #[tokio::test]
 async fn what_is_said_with_a_decision_stands_in_the_list_and_stays() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for (verb, decision) in [("approve", "approved"), ("reject", "rejected")] {
         let run = world.planned().await;
         let body = json!({ "comment": "as discussed" });
@@ -77,7 +77,7 @@ async fn what_is_said_with_a_decision_stands_in_the_list_and_stays() {
 
 #[tokio::test]
 async fn a_comment_has_words_and_not_too_many_of_them() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.trigger("plan").await;
     let path = format!("runs/{run}/comments");
     for wrong in ["", " \n ", &"x".repeat(5_001)] {

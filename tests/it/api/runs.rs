@@ -26,11 +26,11 @@ use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
 use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce, trade};
-use crate::world::{World, post};
+use crate::world::{WorkspaceFixture, post};
 
 #[tokio::test]
 async fn a_plan_run_goes_from_pending_to_planned_and_holds_nothing() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("plan").await;
     assert_eq!(world.status(&id).await, "pending");
 
@@ -56,7 +56,7 @@ async fn a_plan_run_goes_from_pending_to_planned_and_holds_nothing() {
 
 #[tokio::test]
 async fn a_second_run_waits_with_its_position_and_starts_when_the_first_ends() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let first = world.planned().await;
     let second = world.trigger("apply").await;
     let third = world.trigger("destroy").await;
@@ -77,7 +77,7 @@ async fn a_second_run_waits_with_its_position_and_starts_when_the_first_ends() {
 
 #[tokio::test]
 async fn cancelling_stops_a_run_wherever_it_stands() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let held = world.planned().await;
     let waiting = world.trigger("apply").await;
     let cancel = |id: String| {
@@ -107,7 +107,7 @@ async fn cancelling_stops_a_run_wherever_it_stands() {
 
 #[tokio::test]
 async fn a_log_grows_by_offsets_and_reads_the_same_once_it_is_moved() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     let (_, answer) = executor.log(1, 0, "grün".as_bytes()).await;
@@ -143,7 +143,7 @@ async fn a_log_grows_by_offsets_and_reads_the_same_once_it_is_moved() {
 
 #[tokio::test]
 async fn an_old_plan_cannot_be_approved_and_is_swept() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     world.plane.advance(Duration::from_secs(25 * 3600)).await;
     let token = world.plane.user(Role::Operator).await;
@@ -162,7 +162,7 @@ async fn an_old_plan_cannot_be_approved_and_is_swept() {
 
 #[tokio::test]
 async fn a_lost_apply_blocks_its_workspace_until_a_person_has_looked() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (id, executor) = world.applying().await;
     let lease = plumbline_core::platform::tasks::Lease {
         task_id: executor.bundle.task_id,
@@ -198,7 +198,7 @@ async fn a_lost_apply_blocks_its_workspace_until_a_person_has_looked() {
 
 #[tokio::test]
 async fn a_finished_plan_can_be_promoted_to_an_apply() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("plan").await;
     FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await;
     let (status, promoted) = world.post(&format!("runs/{id}/promote"), json!({})).await;

@@ -7,14 +7,14 @@ use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use crate::plane::slug;
-use crate::world::{World, post};
+use crate::world::{WorkspaceFixture, post};
 
 /// A schedule that can be made.
 pub(crate) fn schedule(name: &str) -> Value {
     json!({ "name": name, "command": "plan", "cron": "0 3 * * *", "time_zone": "Europe/Vienna" })
 }
 
-impl World {
+impl WorkspaceFixture {
     /// Makes a schedule of the workspace; `fields` go over the usual ones.
     pub(crate) async fn schedule(&self, name: &str, fields: Value) -> Value {
         let mut new = schedule(name);
@@ -39,7 +39,7 @@ impl World {
 
 #[tokio::test]
 async fn a_schedule_shows_its_next_three_times_and_none_while_it_is_paused() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let made = world.schedule("hourly", json!({ "cron": "0 * * * *", "time_zone": "utc" })).await;
     assert_eq!(made["time_zone"], "UTC");
     let times: Vec<chrono::DateTime<chrono::Utc>> =
@@ -61,7 +61,7 @@ async fn a_schedule_shows_its_next_three_times_and_none_while_it_is_paused() {
 
 #[tokio::test]
 async fn an_edit_names_what_it_saw_and_keeps_what_it_does_not_name() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let made = world.schedule("nightly", json!({})).await;
     let other = world.schedule("other", json!({})).await;
     let (status, _, edited) = world.edit(&made, "\"v1\"", json!({ "cron": "30 4 * * *" })).await;
@@ -86,7 +86,7 @@ async fn an_edit_names_what_it_saw_and_keeps_what_it_does_not_name() {
 
 #[tokio::test]
 async fn what_cannot_run_is_refused_by_the_name_of_its_field() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let path = format!("workspaces/{}/schedules", world.workspace);
     for (field, value) in [
         ("name", json!("")),
@@ -113,7 +113,7 @@ async fn what_cannot_run_is_refused_by_the_name_of_its_field() {
 
 #[tokio::test]
 async fn whoever_may_not_start_a_run_may_not_have_it_start_by_itself() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let key = |capability: &str| json!({ "name": "k", "capability": capability });
     let (_, plans) = world.post("api-keys", key("plan")).await;
     let plans = plans["token"].as_str().unwrap().to_owned();

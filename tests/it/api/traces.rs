@@ -6,14 +6,14 @@ use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce, trade};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// The `n`th trace.
 fn trace(n: u8) -> String {
     format!("00-{n:032x}-00f067aa0ba902b7-01")
 }
 
-impl World {
+impl WorkspaceFixture {
     /// Posts under a trace.
     async fn traced(&self, trace: &str, path: &str, body: impl Into<Option<Value>>) -> Value {
         let path = format!("/api/v1/{path}");
@@ -38,7 +38,7 @@ impl World {
 
 #[tokio::test]
 async fn a_trace_goes_with_its_request_to_the_executor() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.traced(&trace(1), "runs", world.apply()).await;
     assert_eq!(world.stored("tasks").await, [Some(trace(1))]);
     let (task, launch) = claim_and_prepare(&world.plane).await.unwrap();
@@ -65,7 +65,7 @@ async fn a_trace_goes_with_its_request_to_the_executor() {
 
 #[tokio::test]
 async fn a_run_that_waits_or_approves_itself_keeps_the_trace_of_its_request() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let first = world.traced(&trace(1), "runs", world.apply()).await;
     let mut empty = world.apply();
     empty["auto_approve_if_no_changes"] = json!(true);
@@ -80,7 +80,7 @@ async fn a_run_that_waits_or_approves_itself_keeps_the_trace_of_its_request() {
 
 #[tokio::test]
 async fn short_tasks_carry_the_trace_and_what_is_no_trace_is_left_out() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let repository = json!({ "repo_url": "https://git.example.com/infra.git" });
     world.traced(&trace(1), "workspaces/discover", repository.clone()).await;
     world.traced(&trace(2), "workspaces/import", repository.clone()).await;

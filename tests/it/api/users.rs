@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use crate::executors::{ADDS_ONE, FakeExecutor};
 use crate::plane::{ADMIN_EMAIL, PASSWORD, TestPlane, slug};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// A plane with a superadmin and two units.
 pub(super) struct People {
@@ -285,7 +285,7 @@ async fn a_disabled_persons_tokens_die_at_once_and_stay_dead() {
 
 #[tokio::test]
 async fn what_a_removed_person_did_goes_on_and_keeps_their_id() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let plane = &world.plane;
     let root = plane.admin_token().await;
     let own = plane.call("GET", "/api/v1/me", world.token.as_str(), None).await.2;

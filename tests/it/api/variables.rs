@@ -11,12 +11,12 @@ use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use crate::plane::{Answer, TestPlane, slug};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// A secret that is nowhere else.
 pub(super) const SECRET: &str = "planted-secret-7f3a91c4";
 
-impl World {
+impl WorkspaceFixture {
     /// A call as the admin, relative to `/api/v1`, with `If-Match: *`.
     async fn api(&self, method: &str, path: &str, body: impl Into<Option<Value>>) -> Answer {
         self.api_as(&self.token, method, path, body).await
@@ -59,7 +59,7 @@ fn text(value: &Value) -> &str {
 
 #[tokio::test]
 async fn a_variable_is_made_shown_edited_and_removed_in_each_place() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let set = world.variable_set(json!({"name": "shared"})).await;
     for (place, scope) in [
         ("variables".to_owned(), "global"),
@@ -97,7 +97,7 @@ async fn a_variable_is_made_shown_edited_and_removed_in_each_place() {
 
 #[tokio::test]
 async fn keys_and_values_that_cannot_be_are_refused_and_name_the_field() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let long = "x".repeat((64 << 10) + 1);
     for (new, field) in [
         (json!({"key": "-a", "value": "v"}), "key"),
@@ -135,7 +135,7 @@ async fn keys_and_values_that_cannot_be_are_refused_and_name_the_field() {
 
 #[tokio::test]
 async fn a_secret_is_replaced_or_deleted_but_never_shown_or_turned_into_something_shown() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let made = world.set("variables", json!({"key": "k", "value": SECRET, "is_secret": true})).await;
     assert_eq!((&made["value"], &made["masked_tail"]), (&json!(null), &json!("…91c4")));
     let one = format!("variables/{}", text(&made["id"]));
@@ -170,7 +170,7 @@ async fn a_secret_is_replaced_or_deleted_but_never_shown_or_turned_into_somethin
 
 #[tokio::test]
 async fn no_value_is_in_the_database_in_clear_not_even_in_what_a_repetition_is_told() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let open = "planted-value-55d0c2";
     for (n, place) in ["variables".to_owned(), world.own()].iter().enumerate() {
         for (key, value, is_secret) in [("secret", SECRET, true), ("open", open, false)] {
@@ -209,7 +209,7 @@ fn base64_of(text: &str) -> String {
 
 #[tokio::test]
 async fn a_place_has_room_for_200_variables_and_512_kib_and_an_edit_keeps_to_it() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let own = world.own();
     let conn = world.plane.db().conn().await.unwrap();
     let workspace: uuid::Uuid = world.workspace.parse().unwrap();
@@ -241,7 +241,7 @@ async fn a_place_has_room_for_200_variables_and_512_kib_and_an_edit_keeps_to_it(
 
 #[tokio::test]
 async fn a_value_that_cannot_be_opened_is_shown_as_such_and_can_be_set_anew() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let made = world.set("variables", json!({"key": "k", "value": "one"})).await;
     let other = world.set("variables", json!({"key": "other", "value": "two"})).await;
     let conn = world.plane.db().conn().await.unwrap();
@@ -264,7 +264,7 @@ async fn a_value_that_cannot_be_opened_is_shown_as_such_and_can_be_set_anew() {
 
 #[tokio::test]
 async fn what_is_done_to_variables_is_recorded_without_their_values() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let made = world.set(&world.own(), json!({"key": "k", "value": SECRET, "is_secret": true})).await;
     let one = format!("{}/{}", world.own(), text(&made["id"]));
     world.api("PATCH", &one, json!({"value": format!("{SECRET}-2"), "description": "d"})).await;

@@ -15,7 +15,7 @@ use serde_json::json;
 use super::git_rows::connection;
 use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare};
 use crate::plane::TestPlane;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// Counts wake-ups.
 #[derive(Debug, Default)]
@@ -36,11 +36,11 @@ impl Bell {
     }
 }
 
-async fn with_bell() -> (World, Arc<Bell>) {
+async fn with_bell() -> (WorkspaceFixture, Arc<Bell>) {
     let bell = Arc::new(Bell::default());
     let mut plane = TestPlane::start().await;
     plane.deps.waker = bell.clone();
-    let world = World::on(plane).await;
+    let world = WorkspaceFixture::on(plane).await;
     bell.0.store(0, Ordering::SeqCst);
     (world, bell)
 }
@@ -50,7 +50,7 @@ async fn a_worker_in_the_same_process_is_woken_by_a_request_and_finds_its_task()
     let waker = InProcessWaker::default();
     let mut plane = TestPlane::start().await;
     plane.deps.waker = Arc::new(waker.clone());
-    let world = World::on(plane).await;
+    let world = WorkspaceFixture::on(plane).await;
     let worker = async {
         waker.woken().await;
         claim_and_prepare(&world.plane).await

@@ -16,46 +16,46 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::plane::{read, slug};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 const SECRET: &str = "a webhook secret for tests";
 const SHA: &str = "c0ffee0123456789c0ffee0123456789c0ffee01";
 
 /// An opted-in workspace that tracks `main` of a connected repository.
-async fn connected() -> World {
+async fn connected() -> WorkspaceFixture {
     const CONNECT: &str = "
         INSERT INTO repositories (id, business_unit_id, key, url, forge)
         SELECT gen_random_uuid(), business_unit_id, 'git.example.com/acme/infra', repo_url, 'github' FROM workspaces;
         UPDATE workspaces SET webhook_enabled = true, repository_id = (SELECT id FROM repositories)";
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     execute(&world, CONNECT).await;
     configure(&world, json!({ "secret": SECRET })).await;
     world
 }
 
-async fn execute(world: &World, sql: &str) {
+async fn execute(world: &WorkspaceFixture, sql: &str) {
     world.plane.db().conn().await.unwrap().batch(sql).await.unwrap();
 }
 
-async fn configure(world: &World, settings: Value) {
+async fn configure(world: &WorkspaceFixture, settings: Value) {
     let (path, token) = ("/api/v1/integrations/webhook", world.token.as_str());
     let (status, _, body) = world.plane.call_with("PUT", path, token, settings, &[("if-match", "*")]).await;
     assert_eq!(status, StatusCode::OK, "{body}");
 }
 
-async fn texts(world: &World, sql: &str) -> Vec<String> {
+async fn texts(world: &WorkspaceFixture, sql: &str) -> Vec<String> {
     let rows = world.plane.db().conn().await.unwrap().query(sql, &[]).await.unwrap();
     rows.iter().map(|row| row.get(0)).collect()
 }
 
-async fn deliveries(world: &World) -> Vec<String> {
+async fn deliveries(world: &WorkspaceFixture) -> Vec<String> {
     const LIST: &str = "
         SELECT concat_ws(' ', forge, event, verdict, branch, commit_sha, sender_account, pull_request_number)
         FROM deliveries ORDER BY created_at, id";
     texts(world, LIST).await
 }
 
-async fn syncs(world: &World) -> (i64, i64) {
+async fn syncs(world: &WorkspaceFixture) -> (i64, i64) {
     (world.live_tasks("repository_sync").await, world.live_tasks("pull_request_sync").await)
 }
 
@@ -79,19 +79,19 @@ fn signed(forge: &str, unit: &str, event: &str, body: &str) -> Request<String> {
         .unwrap()
 }
 
-async fn send(world: &World, request: Request<String>) -> (StatusCode, Value) {
+async fn send(world: &WorkspaceFixture, request: Request<String>) -> (StatusCode, Value) {
     let (status, _, body) = read(world.plane.send(request.map(Body::from)).await).await;
     (status, body)
 }
 
 /// Sends an event that must be accepted. Returns `verdict: reason`.
-async fn deliver(world: &World, forge: &str, event: &str, body: &Value) -> String {
+async fn deliver(world: &WorkspaceFixture, forge: &str, event: &str, body: &Value) -> String {
     let (status, receipt) = send(world, signed(forge, "default", event, &body.to_string())).await;
     assert_eq!(status, StatusCode::ACCEPTED, "{event}: {receipt}");
     format!("{}: {}", receipt["verdict"].as_str().unwrap(), receipt["reason"].as_str().unwrap())
 }
 
-async fn assert_ignored(world: &World, event: &str, body: &Value, reason: &str) {
+async fn assert_ignored(world: &WorkspaceFixture, event: &str, body: &Value, reason: &str) {
     let receipt = deliver(world, "github", event, body).await;
     assert!(receipt.starts_with("ignored") && receipt.contains(reason), "{receipt}; expected {reason}");
 }

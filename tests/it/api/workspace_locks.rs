@@ -12,9 +12,9 @@ use serde_json::{Value, json};
 use crate::executors::{self, ADDS_ONE, FakeExecutor, NO_CHANGES};
 use crate::plane::{TestPlane, slug};
 use crate::store::state_client::{self, Backend, state};
-use crate::world::{World, post};
+use crate::world::{WorkspaceFixture, post};
 
-impl World {
+impl WorkspaceFixture {
     /// Locks as somebody.
     async fn lock_as(&self, token: &str, reason: &str) -> (StatusCode, Value) {
         let path = format!("/api/v1/workspaces/{}/lock", self.workspace);
@@ -42,7 +42,7 @@ impl World {
 
 #[tokio::test]
 async fn under_a_lock_runs_wait_and_say_who_holds_it_and_begin_once_it_ends() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let holder = world.locked().await;
     let (_, workspace) = world.get(&format!("workspaces/{}", world.workspace)).await;
     let who = workspace["locked"]["who"].as_str().unwrap().to_owned();
@@ -67,7 +67,7 @@ async fn under_a_lock_runs_wait_and_say_who_holds_it_and_begin_once_it_ends() {
 
 #[tokio::test]
 async fn runs_that_only_plan_go_on_under_a_lock() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.locked().await;
     let id = world.trigger("plan").await;
     assert_eq!(FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);
@@ -80,7 +80,7 @@ async fn runs_that_only_plan_go_on_under_a_lock() {
 #[tokio::test]
 async fn a_run_that_has_not_begun_waits_again_even_with_an_executor_on_its_way() {
     for claimed in [false, true] {
-        let world = World::new().await;
+        let world = WorkspaceFixture::new().await;
         let id = world.trigger("apply").await;
         let late = if claimed { executors::claim_and_prepare(&world.plane).await } else { None };
         assert_eq!(late.is_some(), claimed);
@@ -102,7 +102,7 @@ async fn a_run_that_has_not_begun_waits_again_even_with_an_executor_on_its_way()
 
 #[tokio::test]
 async fn a_plan_under_way_ends_at_its_approval_which_is_refused_until_the_lock_ends() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("apply").await;
     let executor = FakeExecutor::start(&world.plane).await;
     let holder = world.locked().await;
@@ -122,7 +122,7 @@ async fn a_plan_under_way_ends_at_its_approval_which_is_refused_until_the_lock_e
 
 #[tokio::test]
 async fn a_running_apply_is_not_disturbed_and_nothing_follows_it() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (id, executor) = world.applying().await;
     let next = world.trigger("apply").await;
     let holder = world.locked().await;
@@ -137,7 +137,7 @@ async fn a_running_apply_is_not_disturbed_and_nothing_follows_it() {
 
 #[tokio::test]
 async fn an_approved_apply_that_has_not_begun_ends_and_says_who_locked() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     assert_eq!(world.approve(&id).await.0, StatusCode::OK);
     let executor = FakeExecutor::start(&world.plane).await;
@@ -154,7 +154,7 @@ async fn an_approved_apply_that_has_not_begun_ends_and_says_who_locked() {
 #[tokio::test]
 async fn an_empty_plan_approves_itself_only_once_the_lock_ends() {
     for (skip_apply, status) in [(false, "applying"), (true, "applied")] {
-        let world = World::new().await;
+        let world = WorkspaceFixture::new().await;
         let body = json!({
             "workspace_id": world.workspace, "command": "apply",
             "auto_approve_if_no_changes": true, "auto_approve_skip_apply": skip_apply,
@@ -172,7 +172,7 @@ async fn an_empty_plan_approves_itself_only_once_the_lock_ends() {
 
 #[tokio::test]
 async fn an_empty_plan_on_a_state_that_was_changed_under_the_lock_waits_for_a_person() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let flags = json!({
         "workspace_id": world.workspace, "command": "apply", "auto_approve_if_no_changes": true,
     });
@@ -187,7 +187,7 @@ async fn an_empty_plan_on_a_state_that_was_changed_under_the_lock_waits_for_a_pe
 
 #[tokio::test]
 async fn a_lock_is_one_persons_and_ends_by_them_or_by_an_admin_on_record() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let holder = world.locked().await;
     let other = world.plane.user(Role::Operator).await;
     let (status, first) = world.lock_as(&holder, "moving the database by hand").await;
@@ -222,7 +222,7 @@ async fn a_lock_is_one_persons_and_ends_by_them_or_by_an_admin_on_record() {
 
 #[tokio::test]
 async fn a_locked_workspace_is_not_deleted() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let holder = world.locked().await;
     let path = format!("/api/v1/workspaces/{}", world.workspace);
     let (status, _, problem) = world.plane.call("DELETE", &path, &*world.token, None).await;
@@ -277,7 +277,7 @@ async fn a_persons_terraform_that_had_the_states_lock_before_may_finish() {
 }
 
 /// One step of the race, by turns.
-async fn step(world: &World, people: &[String], n: usize) {
+async fn step(world: &WorkspaceFixture, people: &[String], n: usize) {
     let person = &people[n % people.len()];
     match n % 8 {
         0 => drop(world.lock_as(person, "race").await),
@@ -312,7 +312,7 @@ async fn step(world: &World, people: &[String], n: usize) {
 #[tokio::test]
 async fn thirty_two_at_once_never_bring_a_run_to_apply_under_a_lock() {
     let limits = Limits { bcrypt_cost: 4, ..Limits::default() };
-    let world = World::on(TestPlane::start_with(limits, 32).await).await;
+    let world = WorkspaceFixture::on(TestPlane::start_with(limits, 32).await).await;
     let people =
         [world.token.clone(), world.plane.user(Role::Operator).await, world.plane.user(Role::Operator).await];
     for round in 0..10 {

@@ -4,16 +4,16 @@ use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
-async fn names(world: &World, query: &str) -> Vec<String> {
+async fn names(world: &WorkspaceFixture, query: &str) -> Vec<String> {
     let page = world.read_as(&world.token, &format!("workspaces?order=name&{query}")).await;
     page["items"].as_array().unwrap().iter().map(|item| item["name"].as_str().unwrap().to_owned()).collect()
 }
 
 #[tokio::test]
 async fn name_order_pages_through_duplicate_names_without_gaps_or_repeats() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let mut ids = Vec::new();
     for name in ["Zone", "app", "App", "app"] {
         ids.push(world.add_workspace(json!({"name": name})).await);
@@ -33,7 +33,7 @@ async fn name_order_pages_through_duplicate_names_without_gaps_or_repeats() {
 
 #[tokio::test]
 async fn a_name_cursor_that_the_caller_cannot_see_is_refused() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let key = world.scoped_key(&world.add_workspace(json!({})).await).await;
     for (token, cursor) in [(&world.token, uuid::Uuid::now_v7().to_string()), (&key, world.workspace.clone())]
     {
@@ -45,7 +45,7 @@ async fn a_name_cursor_that_the_caller_cannot_see_is_refused() {
 
 #[tokio::test]
 async fn workspaces_are_filtered_by_folder_kind_drift_and_block() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.add_workspace(json!({"name": "a", "tf_working_dir": "live"})).await;
     let b = world.add_workspace(json!({"name": "b", "tf_working_dir": "live/db"})).await;
     world.add_workspace(json!({"name": "c", "tf_working_dir": "live-old"})).await;
@@ -84,7 +84,7 @@ async fn workspaces_are_filtered_by_folder_kind_drift_and_block() {
 
 #[tokio::test]
 async fn a_workspace_shows_its_latest_run_and_resource_count() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.trigger("plan").await;
     let latest = world.trigger("apply").await;
     world.post(&format!("runs/{latest}/cancel"), json!({})).await;
@@ -107,7 +107,7 @@ async fn a_workspace_shows_its_latest_run_and_resource_count() {
 
 #[tokio::test]
 async fn facets_count_only_what_the_caller_can_access() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let fields = json!({"environment": "prod", "tf_working_dir": "live/eu/db", "tags": {"team": "data"}});
     let prod = world.add_workspace(fields).await;
     world.add_workspace(json!({"tf_working_dir": "dns"})).await;
@@ -133,7 +133,7 @@ async fn facets_count_only_what_the_caller_can_access() {
 
 #[tokio::test]
 async fn a_truncated_facet_says_so_and_keeps_the_total() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world
         .run_sql(
             "INSERT INTO workspaces (id, business_unit_id, name, environment, aws_account_id, region, repo_url)

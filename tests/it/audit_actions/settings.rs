@@ -8,7 +8,7 @@ use crate::api::gates::{approval_rule, fail_scan, waiver};
 use crate::api::issuer_keys;
 use crate::executors::FakeExecutor;
 use crate::plane::TestPlane;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 pub(super) async fn settings() -> TestPlane {
     let plane = TestPlane::start().await;
@@ -26,7 +26,7 @@ pub(super) async fn settings() -> TestPlane {
 }
 
 pub(super) async fn accounts() -> TestPlane {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for kind in &KINDS {
         let made = ok(&world.plane, &world.token, "POST", kind.path, (kind.new)()).await;
         let path = format!("{}/{}", kind.path, made["id"].as_str().unwrap());
@@ -43,7 +43,7 @@ pub(super) async fn accounts() -> TestPlane {
 }
 
 pub(super) async fn variables() -> TestPlane {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let call = async |method: &str, path: &str, body: Option<Value>| {
         ok(&world.plane, &world.token, method, path, body).await
     };
@@ -72,7 +72,7 @@ pub(super) async fn variables() -> TestPlane {
 }
 
 pub(super) async fn git_credentials() -> TestPlane {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let new = json!({ "name": "forge", "kind": "token", "host": "git.example.com", "token": "planted" });
     let made = ok(&world.plane, &world.token, "POST", "git-credentials", new).await;
     let path = format!("git-credentials/{}", made["id"].as_str().unwrap());
@@ -86,7 +86,7 @@ pub(super) async fn git_credentials() -> TestPlane {
 }
 
 pub(super) async fn policies() -> TestPlane {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let call = async |method, path: &str, body| ok(&world.plane, &world.token, method, path, body).await;
     let made = call("POST", "policies", Some(json!({ "name": "tags", "rego": "package main" }))).await;
     let path = format!("policies/{}", made["id"].as_str().unwrap());
@@ -112,7 +112,7 @@ pub(super) async fn issuer() -> TestPlane {
 }
 
 pub(super) async fn gates() -> TestPlane {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for (place, new) in [("gate-waivers", waiver("CKV_1")), ("approval-rules", approval_rule("two"))] {
         let made = ok(&world.plane, &world.token, "POST", place, new).await;
         let path = format!("{place}/{}", made["id"].as_str().unwrap());

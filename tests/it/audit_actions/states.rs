@@ -12,11 +12,11 @@ use super::ok;
 use crate::executors::FakeExecutor;
 use crate::plane::TestPlane;
 use crate::store::state_client::{Backend, state};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// Outputs that are read by a run, and a history that is too long.
 pub(super) async fn shared() -> TestPlane {
-    let World { plane, workspace, .. } = World::new().await;
+    let WorkspaceFixture { plane, workspace, .. } = WorkspaceFixture::new().await;
     let backend = Backend::on(plane).await;
     for serial in 1..=11 {
         backend.write(None, &state(serial, "l", &serial.to_string())).await;

@@ -4,7 +4,7 @@ use super::*;
 
 #[tokio::test]
 async fn every_route_but_the_trade_is_401_for_strangers() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     let strangers = [None, Some("nonsense"), Some(&*world.token), Some(&*executor.launch.ticket), Some("")];
@@ -21,7 +21,7 @@ async fn every_route_but_the_trade_is_401_for_strangers() {
 
 #[tokio::test]
 async fn no_body_that_is_not_what_a_route_takes_is_let_in() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     let large = " ".repeat(world.plane.deps.limits.body_bytes_max + 1);
@@ -62,7 +62,7 @@ async fn no_body_that_is_not_what_a_route_takes_is_let_in() {
 
 #[tokio::test]
 async fn a_field_of_a_wrong_type_or_an_unknown_one_is_refused_by_name() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     let wrong =
@@ -113,13 +113,18 @@ fn is_free_text(field: &str) -> bool {
     !formed.contains(&field)
 }
 
-async fn as_executor(world: &World, executor: &FakeExecutor<'_>, route: &Route, body: &Value) -> Answer {
+async fn as_executor(
+    world: &WorkspaceFixture,
+    executor: &FakeExecutor<'_>,
+    route: &Route,
+    body: &Value,
+) -> Answer {
     send(world, route.method, &route.path(), Some(&executor.bundle.token), body.to_string()).await
 }
 
 #[tokio::test]
 async fn an_executor_of_a_later_protocol_hears_that_it_is_one() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let request = json!({ "protocol": 2, "ticket": "t", "nonce": "n".repeat(64), "platform": "arm" });
     let answer = send(&world, "POST", "/executor/v1/trade", None, request.to_string()).await;
     refused("a later protocol", &answer, StatusCode::BAD_REQUEST, "protocol-unsupported");
@@ -127,7 +132,7 @@ async fn an_executor_of_a_later_protocol_hears_that_it_is_one() {
 
 #[tokio::test]
 async fn unknown_paths_and_methods_are_problem_documents() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for path in
         ["/executor/", "/executor/v1", "/executor/v1/nonsense", "/executor/v1/steps", "/executor/v2/trade"]
     {

@@ -9,41 +9,41 @@ use crate::executors::{claim_and_prepare, nonce, trade};
 use crate::keyless_scans::queue_scans;
 
 /// A business unit with one keyless scope.
-async fn keyless_world() -> World {
-    let world = World::on(served_plane().await).await;
+async fn keyless_world() -> WorkspaceFixture {
+    let world = WorkspaceFixture::on(served_plane().await).await;
     let (status, created) = world.post("azure-subscriptions", trusting_azure()).await;
     assert_eq!(status, StatusCode::CREATED, "{created}");
     world
 }
 
 /// Starts a scan and returns its executor's ticket.
-async fn ticket(world: &World) -> String {
+async fn ticket(world: &WorkspaceFixture) -> String {
     assert_eq!(world.post("inventory/scans", json!({})).await.0, StatusCode::ACCEPTED);
     queue_scans(&world.plane, world.plane.unit("default").await, 1).await;
     claim_and_prepare(&world.plane).await.expect("a scan is due").1.ticket
 }
 
-async fn token(world: &World) -> String {
+async fn token(world: &WorkspaceFixture) -> String {
     let (status, bundle) = trade(&world.plane, &ticket(world).await, &nonce(1)).await;
     assert_eq!(status, StatusCode::OK, "{bundle}");
     bundle["token"].as_str().unwrap().to_owned()
 }
 
-async fn call(world: &World, token: &str, route: &str, body: &Value) -> Answer {
+async fn call(world: &WorkspaceFixture, token: &str, route: &str, body: &Value) -> Answer {
     send(world, "POST", &format!("/executor/v1/inventory/{route}"), Some(token), body.to_string()).await
 }
 
-async fn scope(world: &World) -> Value {
+async fn scope(world: &WorkspaceFixture) -> Value {
     world.get("inventory/scans").await.1["items"][0].clone()
 }
 
-async fn assert_ended_with(world: &World, expected: &str) {
+async fn assert_ended_with(world: &WorkspaceFixture, expected: &str) {
     let scope = scope(world).await;
     assert!(scope["stale_reason"].as_str().is_some_and(|reason| reason.contains(expected)), "{scope}");
     assert_eq!(world.live_tasks("inventory_keyless_scan").await, 0);
 }
 
-async fn execute(world: &World, sql: &str) {
+async fn execute(world: &WorkspaceFixture, sql: &str) {
     world.plane.db().conn().await.unwrap().execute(sql, &[]).await.unwrap();
 }
 

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::executors::FakeExecutor;
 use crate::plane::{Answer, read, slug};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// What a route takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -126,7 +126,13 @@ fn with_json() -> impl Iterator<Item = Route> {
     ROUTES.into_iter().filter(|route| matches!(route.takes, Takes::Json { .. }))
 }
 
-async fn send(world: &World, method: &str, path: &str, token: Option<&str>, body: impl Into<Body>) -> Answer {
+async fn send(
+    world: &WorkspaceFixture,
+    method: &str,
+    path: &str,
+    token: Option<&str>,
+    body: impl Into<Body>,
+) -> Answer {
     let mut request =
         Request::builder().method(method).uri(path).header(header::CONTENT_TYPE, "application/json");
     if let Some(token) = token {
@@ -144,7 +150,7 @@ fn refused(what: &str, (status, headers, body): &Answer, expected: StatusCode, e
 }
 
 /// Nothing that was sent has moved the run or its attempt.
-async fn untouched(world: &World, executor: &FakeExecutor<'_>, run: &str) {
+async fn untouched(world: &WorkspaceFixture, executor: &FakeExecutor<'_>, run: &str) {
     assert_eq!(executor.heartbeat().await.0, StatusCode::OK, "the attempt goes on");
     assert_eq!(world.status(run).await, "running");
     let (_, steps) = world.get(&format!("runs/{run}/steps")).await;

@@ -4,7 +4,7 @@ use super::*;
 
 #[tokio::test]
 async fn positions_offsets_kinds_and_ids_that_cannot_be_are_refused() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     let running = json!({ "status": "running" }).to_string();
@@ -60,7 +60,7 @@ async fn positions_offsets_kinds_and_ids_that_cannot_be_are_refused() {
 
 #[tokio::test]
 async fn what_a_step_may_not_tell_is_refused_and_pins_nothing() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     for wrong in [
@@ -87,7 +87,7 @@ async fn what_a_step_may_not_tell_is_refused_and_pins_nothing() {
 
 #[tokio::test]
 async fn logs_and_states_keep_to_their_limits() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     let limits = &world.plane.deps.limits;
@@ -112,7 +112,7 @@ async fn logs_and_states_keep_to_their_limits() {
 
 #[tokio::test]
 async fn what_a_large_upload_says_of_itself_is_checked() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (_, executor) = world.applying().await;
     let right = Route { method: "POST", pattern: "/state/uploads", takes: Takes::Nothing }.body();
     for (field, value) in [
@@ -142,7 +142,7 @@ async fn what_a_large_upload_says_of_itself_is_checked() {
 
 #[tokio::test]
 async fn what_an_attempt_says_of_its_end_is_cut_to_what_a_row_may_hold() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let failed = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     let report = json!({ "kind": "permanent", "error": "x".repeat(300_000) });

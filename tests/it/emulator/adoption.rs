@@ -7,7 +7,7 @@ mod stage;
 
 use serde_json::{Value, json};
 
-use self::stage::{Stage, assert_says, item, snapshot};
+use self::stage::{AdoptionFixture, assert_says, item, snapshot};
 
 const APP: &str = r#"
 variable "v" { default = "one" }
@@ -31,7 +31,7 @@ fn reader(backend: &str, settings: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_s3_state_is_adopted_followed_until_a_run_changes_it_and_moved_out_again() {
-    let stage = Stage::start().await;
+    let stage = AdoptionFixture::start().await;
     let module = "module \"m\" { source = \"../module\" }\n";
     stage.write("module/main.tf", "resource \"terraform_data\" \"inner\" {}\n");
     stage.write("app/main.tf", &with_backend("s3", &stage.s3(APP_KEY), &format!("{APP}{module}")));
@@ -84,7 +84,7 @@ async fn an_s3_state_is_adopted_followed_until_a_run_changes_it_and_moved_out_ag
 }
 
 /// The guide's steps for a reader. The old backend has `three`, Plumbline has `one`.
-async fn read_from_plumbline(stage: &Stage, reader_id: &str) {
+async fn read_from_plumbline(stage: &AdoptionFixture, reader_id: &str) {
     assert_says(
         &stage.plumb("run plan reader").await,
         0,
@@ -100,7 +100,7 @@ async fn read_from_plumbline(stage: &Stage, reader_id: &str) {
 }
 
 /// The guide's steps for leaving. Both states have changed, so the push needs `-force`.
-async fn leave(stage: &Stage) {
+async fn leave(stage: &AdoptionFixture) {
     stage.ok("workspace lock app --reason leaving").await;
     assert_says(
         &stage.plumb_in(&stage.work.join("app"), "state pull app -o plumbline.tfstate").await,
@@ -115,7 +115,7 @@ async fn leave(stage: &Stage) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn partial_configuration_and_terraform_workspaces_select_the_state_and_bad_input_changes_nothing() {
-    let stage = Stage::start().await;
+    let stage = AdoptionFixture::start().await;
     let code = "resource \"terraform_data\" \"db\" { triggers_replace = terraform.workspace }\n";
     stage.write("app/main.tf", &with_backend("s3", &stage.s3(""), code));
     stage.write("app/app.tfbackend", APP_KEY);
@@ -171,7 +171,7 @@ async fn local_states_and_a_cloud_block_are_adopted_and_a_workspace_can_start_em
     if !crate::certificates::has_openssl() {
         return;
     }
-    let stage = Stage::start().await;
+    let stage = AdoptionFixture::start().await;
     stage.write("committed/main.tf", APP);
     stage.write("ignored/main.tf", &with_backend("local", "path = \"../states/ignored.tfstate\"", APP));
     stage.write("states/.gitignore", "*.tfstate\n");

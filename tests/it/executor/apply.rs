@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::{FailureKind, PlanReference};
 
-use super::world::{World, open_directory, waiting_stack};
+use super::world::{ExecutorFixture, open_directory, waiting_stack};
 use crate::git::git;
 
 const STACK: &str = r#"
@@ -19,7 +19,7 @@ output "hidden" {
 
 #[tokio::test]
 async fn an_apply_writes_state_gives_the_lock_back_and_uploads_outputs() {
-    let world = World::with(&[("main.tf", STACK)]);
+    let world = ExecutorFixture::with(&[("main.tf", STACK)]);
     let planned = world.run().await;
     let applied = world.apply(&planned).await;
     let told = applied.fake.told();
@@ -39,7 +39,7 @@ async fn an_apply_writes_state_gives_the_lock_back_and_uploads_outputs() {
 
 #[tokio::test]
 async fn an_apply_uses_the_pinned_commit_and_tool_although_the_branch_moved_on() {
-    let world = World::with(&[("main.tf", STACK)]);
+    let world = ExecutorFixture::with(&[("main.tf", STACK)]);
     let planned = world.run().await;
     world.commit(&[
         ("main.tf", &STACK.replace("first", "second")),
@@ -52,7 +52,7 @@ async fn an_apply_uses_the_pinned_commit_and_tool_although_the_branch_moved_on()
 
 #[tokio::test]
 async fn a_swapped_plan_file_is_refused_before_anything_is_applied() {
-    let world = World::with(&[("main.tf", STACK)]);
+    let world = ExecutorFixture::with(&[("main.tf", STACK)]);
     let planned = world.run().await;
     let fake = world.approve(&planned);
     fake.bundle.lock().unwrap().plan = Some(PlanReference {
@@ -68,7 +68,7 @@ async fn a_swapped_plan_file_is_refused_before_anything_is_applied() {
 
 #[tokio::test]
 async fn an_apply_that_fails_half_way_reports_what_it_touched_and_keeps_its_state() {
-    let world = World::with(&[(
+    let world = ExecutorFixture::with(&[(
         "main.tf",
         r#"
 resource "terraform_data" "good" {}
@@ -97,7 +97,7 @@ resource "terraform_data" "bad" {
 #[tokio::test]
 async fn an_outage_in_mid_apply_stops_nothing_and_the_state_arrives_afterwards() {
     let signs = open_directory();
-    let world = World::with(&[("main.tf", &waiting_stack(signs.path()))]);
+    let world = ExecutorFixture::with(&[("main.tf", &waiting_stack(signs.path()))]);
     let planned = world.run().await;
     let running = world.start_apply(&planned);
     running.until("the apply is under way", |_| signs.path().join("begun").exists()).await;
@@ -116,7 +116,7 @@ async fn an_outage_in_mid_apply_stops_nothing_and_the_state_arrives_afterwards()
 #[tokio::test]
 async fn a_fenced_apply_delivers_its_state_and_reports_nothing() {
     let signs = open_directory();
-    let world = World::with(&[("main.tf", &waiting_stack(signs.path()))]);
+    let world = ExecutorFixture::with(&[("main.tf", &waiting_stack(signs.path()))]);
     let planned = world.run().await;
     let running = world.start_apply(&planned);
     running.until("the apply is under way", |_| signs.path().join("begun").exists()).await;
@@ -131,7 +131,7 @@ async fn a_fenced_apply_delivers_its_state_and_reports_nothing() {
 
 #[tokio::test]
 async fn a_refused_state_write_fails_the_apply_and_keeps_the_state_with_the_run() {
-    let world = World::with(&[("main.tf", STACK)]);
+    let world = ExecutorFixture::with(&[("main.tf", STACK)]);
     let planned = world.run().await;
     planned.fake.refuses_states.store(true, Ordering::SeqCst);
     let applied = world.apply(&planned).await;
@@ -142,7 +142,7 @@ async fn a_refused_state_write_fails_the_apply_and_keeps_the_state_with_the_run(
 
 #[tokio::test]
 async fn a_large_state_goes_through_the_object_store() {
-    let world = World::with(&[(
+    let world = ExecutorFixture::with(&[(
         "main.tf",
         r#"
 resource "terraform_data" "big" {
@@ -162,7 +162,7 @@ resource "terraform_data" "big" {
 
 #[tokio::test]
 async fn a_commit_that_the_server_gives_by_branch_only_is_still_found() {
-    let world = World::with(&[("main.tf", STACK)]);
+    let world = ExecutorFixture::with(&[("main.tf", STACK)]);
     git(&world.repo(), &["config", "uploadpack.allowAnySHA1InWant", "false"]);
     let planned = world.run().await;
     // Only the apply of a plan without an archive clones.

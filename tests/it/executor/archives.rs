@@ -6,7 +6,7 @@ use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::RunCommand;
 
 use super::fake_callback::FakeCallback;
-use super::world::{Finished, World, open_directory};
+use super::world::{ExecutorFixture, Finished, open_directory};
 use crate::git::git;
 use crate::polling::eventually;
 
@@ -18,9 +18,9 @@ fn error_of(finished: &Finished) -> String {
     told.failed.clone().expect("a report").error
 }
 
-fn with_hook(hook: &str) -> World {
+fn with_hook(hook: &str) -> ExecutorFixture {
     let configuration = format!("hooks:\n  pre_plan:\n    - {hook}\n");
-    World::with(&[("main.tf", STACK), ("content.txt", "text"), ("plumbline.yaml", &configuration)])
+    ExecutorFixture::with(&[("main.tf", STACK), ("content.txt", "text"), ("plumbline.yaml", &configuration)])
 }
 
 #[tokio::test]
@@ -76,7 +76,7 @@ async fn an_oversized_checkout_and_a_generated_link_out_of_it_fail_the_plan() {
 }
 
 /// The first run stops in its hook until the second has ended or says that it waits.
-async fn overlap(adjust: impl FnOnce(&mut World)) -> String {
+async fn overlap(adjust: impl FnOnce(&mut ExecutorFixture)) -> String {
     let signs = open_directory();
     let hook =
         "pwd -P; if grep -q text content.txt; then touch S/begun; until [ -e S/go ]; do sleep 0.05; done; fi";
@@ -125,7 +125,7 @@ async fn large_files_are_fetched_with_git_lfs_unless_they_are_excluded() {
         eprintln!("SKIP: git-lfs is not installed");
         return;
     }
-    let world = World::with(&[("main.tf", STACK)]);
+    let world = ExecutorFixture::with(&[("main.tf", STACK)]);
     git(&world.repo(), &["lfs", "install", "--local"]);
     git(&world.repo(), &["lfs", "track", "*.txt"]);
     let excluded = (".lfsconfig", "[lfs]\nfetchexclude = unused.txt\n");

@@ -14,12 +14,12 @@ use plumbline_core::formats::protocol::{FailureKind, GitCredential};
 use plumbline_core::targets::git_credentials::GitSecret;
 use tokio::io::AsyncWriteExt as _;
 
-use super::world::{World, open_directory};
+use super::world::{ExecutorFixture, open_directory};
 use crate::git::git;
 
 const STACK: (&str, &str) = ("main.tf", "resource \"terraform_data\" \"one\" {}\n");
 
-async fn error_of(world: &World) -> String {
+async fn error_of(world: &ExecutorFixture) -> String {
     let finished = world.run().await;
     let told = finished.fake.told();
     told.failed.as_ref().map_or_else(|| panic!("it worked"), |failed| failed.error.clone())
@@ -27,7 +27,7 @@ async fn error_of(world: &World) -> String {
 
 #[tokio::test]
 async fn strange_branch_names_are_names_and_not_options() {
-    let mut world = World::with(&[STACK]);
+    let mut world = ExecutorFixture::with(&[STACK]);
     for branch in ["feature/with/slashes", "-leading-dash", "--upload-pack=x", "ünïcode"] {
         git(&world.repo(), &["update-ref", &format!("refs/heads/{branch}"), "HEAD"]);
         world.bundle.source.branch = branch.into();
@@ -42,7 +42,7 @@ async fn strange_branch_names_are_names_and_not_options() {
 
 #[tokio::test]
 async fn a_branch_that_is_not_there_may_come_and_says_so() {
-    let mut world = World::with(&[STACK]);
+    let mut world = ExecutorFixture::with(&[STACK]);
     world.bundle.source.branch = "absent".into();
     let finished = world.run().await;
     assert_eq!(finished.fake.told().failed.as_ref().map(|failed| failed.kind), Some(FailureKind::Transient));
@@ -51,7 +51,7 @@ async fn a_branch_that_is_not_there_may_come_and_says_so() {
 
 #[tokio::test]
 async fn working_directories_stay_in_the_repository() {
-    let mut world = World::with(&[STACK, ("stacks/a/main.tf", STACK.1)]);
+    let mut world = ExecutorFixture::with(&[STACK, ("stacks/a/main.tf", STACK.1)]);
     std::os::unix::fs::symlink("/etc", world.repo().join("escape")).unwrap();
     world.commit(&[]);
     world.bundle.source.working_dir = "stacks/a".into();
@@ -65,8 +65,8 @@ async fn working_directories_stay_in_the_repository() {
 
 #[tokio::test]
 async fn only_allowed_places_are_cloned() {
-    let mut world = World::with(&[STACK]);
-    let outside = World::with(&[STACK]);
+    let mut world = ExecutorFixture::with(&[STACK]);
+    let outside = ExecutorFixture::with(&[STACK]);
     for bad in [outside.repo().display().to_string(), "ext::sh -c id".into(), "git://127.0.0.1/x".into()] {
         world.bundle.source.repo_url = bad.clone();
         assert!(error_of(&world).await.contains("repository"), "{bad}");
@@ -148,12 +148,12 @@ async fn serve(State(forge): State<Forge>, headers: HeaderMap, request: Request)
 
 impl Forge {
     /// Serves the repository of this world, and sends the world there.
-    pub(super) async fn serve(world: &mut World) -> Self {
+    pub(super) async fn serve(world: &mut ExecutorFixture) -> Self {
         Self::serve_to(world, LOGIN).await
     }
 
     /// The same for somebody else.
-    pub(super) async fn serve_to(world: &mut World, wanted: &'static str) -> Self {
+    pub(super) async fn serve_to(world: &mut ExecutorFixture, wanted: &'static str) -> Self {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let host = listener.local_addr().unwrap().to_string();
         world.bundle.source.repo_url = format!("http://{host}/stack/.git");
@@ -172,7 +172,7 @@ impl Forge {
 }
 
 /// A `git` that notes its own environment and, in git's own words, the arguments of every program that it starts.
-fn watch_git(world: &mut World) -> tempfile::TempDir {
+fn watch_git(world: &mut ExecutorFixture) -> tempfile::TempDir {
     let notes = open_directory();
     let path = std::env::var("PATH").unwrap();
     let git = std::env::split_paths(&path).map(|part| part.join("git")).find(|git| git.is_file()).unwrap();
@@ -190,7 +190,7 @@ fn watch_git(world: &mut World) -> tempfile::TempDir {
 
 #[tokio::test]
 async fn a_credential_reaches_git_and_nothing_else() {
-    let mut world = World::with(&[STACK]);
+    let mut world = ExecutorFixture::with(&[STACK]);
     let forge = Forge::serve(&mut world).await;
     let notes = watch_git(&mut world);
     world.bundle.source.credentials = vec![token(&forge.host, "s3cret-s3cret")];
@@ -210,7 +210,7 @@ async fn a_credential_reaches_git_and_nothing_else() {
 
 #[tokio::test]
 async fn a_repository_that_asks_for_a_login_fails_at_once_and_for_good_instead_of_waiting() {
-    let mut world = World::with(&[STACK]);
+    let mut world = ExecutorFixture::with(&[STACK]);
     let forge = Forge::serve(&mut world).await;
     let wrong = token(&forge.host, "guessed");
     for (credential, says) in [

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use super::fake_callback::FakeCallback;
 use super::fake_tool;
-use super::world::{World, open_directory};
+use super::world::{ExecutorFixture, open_directory};
 
 /// Each call of the tool says on standard error who it is; SIGNS has the address of the control plane.
 const SAYS: &str = r#"
@@ -23,7 +23,7 @@ const STEPS: [(&str, bool); 4] =
 /// What the last call of a step said, by the name of the line.
 type Said = BTreeMap<String, String>;
 
-async fn plan(mut world: World) -> (Vec<(&'static str, bool, Said)>, String) {
+async fn plan(mut world: ExecutorFixture) -> (Vec<(&'static str, bool, Said)>, String) {
     let (signs, tools) = (open_directory(), open_directory());
     let says = SAYS.replace("SIGNS", &signs.path().display().to_string());
     let script = fake_tool::script_that_says(&says, "1.99.0", "echo plan > \"$out\"; exit 2");
@@ -72,7 +72,7 @@ async fn the_child_has_a_user_of_its_own_no_privileges_and_a_network_only_where_
     }
     let mut users = Vec::new();
     for _ in 0..2 {
-        let (children, log) = plan(World::with(&[("main.tf", "")])).await;
+        let (children, log) = plan(ExecutorFixture::with(&[("main.tf", "")])).await;
         assert!(!log.contains("Isolation is off"), "{log}");
         for (step, has_network, child) in &children {
             let user: u32 = child["Uid"].split(' ').next().unwrap().parse().unwrap();
@@ -99,7 +99,7 @@ async fn the_child_has_a_user_of_its_own_no_privileges_and_a_network_only_where_
 
 #[tokio::test]
 async fn without_root_the_child_still_gains_nothing_and_the_log_says_that_isolation_is_off() {
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     let mut own = nix::unistd::geteuid().as_raw();
     if own == 0 {
         own = 65_534;

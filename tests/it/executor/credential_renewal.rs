@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::credentials::{EXTERNAL_ID, ROLE, aws, role};
 use super::variables::variable;
-use super::world::{World, open_directory};
+use super::world::{ExecutorFixture, open_directory};
 use crate::fake_sts::{Canned, FakeSts, Principal};
 use crate::polling::eventually;
 
@@ -18,7 +18,7 @@ const TASK: &str = "arn:aws:sts::999999999999:assumed-role/executor/0123456789ab
 const SESSION_SECONDS: i32 = 4;
 
 /// A world whose apply records its environment and profile, waits for `go`, and prints its credentials.
-fn world_with_short_sessions(sts: &FakeSts, task: &Principal, signs: &Path) -> World {
+fn world_with_short_sessions(sts: &FakeSts, task: &Principal, signs: &Path) -> ExecutorFixture {
     let signs = signs.display();
     let stack = format!(
         r#"resource "terraform_data" "long" {{
@@ -35,7 +35,7 @@ fn world_with_short_sessions(sts: &FakeSts, task: &Principal, signs: &Path) -> W
 }}
 "#
     );
-    let mut world = World::with(&[("main.tf", &stack)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", &stack)]);
     sts.role(ROLE, TASK, Some(EXTERNAL_ID));
     let role = AwsRole { duration_seconds: SESSION_SECONDS, ..role(EXTERNAL_ID) };
     world.bundle.aws =

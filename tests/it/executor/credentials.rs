@@ -9,7 +9,7 @@ use plumbline_core::formats::protocol::*;
 use serde_json::{Value, json};
 
 use super::fake_tool;
-use super::world::{Finished, World, open_directory};
+use super::world::{ExecutorFixture, Finished, open_directory};
 use crate::fake_sts::{Canned, FakeSts, REGION};
 use crate::polling::eventually;
 
@@ -26,7 +26,7 @@ resource "terraform_data" "one" {
 
 /// A world whose terraform first writes down its environment, and the files that it names.
 struct Watched {
-    world: World,
+    world: ExecutorFixture,
     signs: tempfile::TempDir,
     _tools: tempfile::TempDir,
 }
@@ -55,7 +55,7 @@ impl Watched {
         );
         // Before the one on PATH, which has the same version.
         fake_tool::install(tools.path(), ".", "terraform", &script);
-        let mut world = World::with(&[("main.tf", STACK)]);
+        let mut world = ExecutorFixture::with(&[("main.tf", STACK)]);
         world.bundle.tool.version = Some(answer["terraform_version"].as_str().unwrap().into());
         world.environment.push(("PLUMBLINE_TOOL_DIRS".into(), tools.path().display().to_string()));
         Self { world, signs, _tools: tools }

@@ -7,14 +7,14 @@ use plumbline_core::formats::protocol::{AwsKeys, FailureKind};
 use super::credentials::aws;
 use super::fake_tool;
 use super::variables::variable;
-use super::world::{World, open_directory};
+use super::world::{ExecutorFixture, open_directory};
 use crate::polling::eventually;
 
 /// A world whose `terraform` runs `first` at the start of each call.
-fn with_tool(files: &[(&str, &str)], tools: &std::path::Path, first: &str) -> World {
+fn with_tool(files: &[(&str, &str)], tools: &std::path::Path, first: &str) -> ExecutorFixture {
     let script = fake_tool::script_that_says(first, "1.99.0", "echo plan > \"$out\"");
     fake_tool::install(tools, "1.99.0", "terraform", &script);
-    let mut world = World::with(files);
+    let mut world = ExecutorFixture::with(files);
     world.environment.push(("PLUMBLINE_TOOL_DIRS".into(), tools.display().to_string()));
     world.bundle.tool.version = Some("1.99.0".into());
     world
@@ -105,7 +105,7 @@ variable "login" { type = map(string) }
 variable "pin" { type = number }
 resource "terraform_data" "one" { input = "password: ${var.login.password}" }
 "#;
-    let mut world = World::with(&[("main.tf", STACK)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", STACK)]);
     world.bundle.environment_variables = vec![
         variable("TF_VAR_login", "{ password = \"planted-in-a-map\" }", true, false),
         variable("TF_VAR_pin", "731", true, false),
@@ -147,7 +147,8 @@ async fn init_downloads_a_module_from_a_private_registry_with_a_tf_token_variabl
         "host \"registry.invalid\" {{\n  services = {{ \"modules.v1\" = \"http://{address}/\" }}\n}}\n"
     );
     std::fs::write(&config, host).unwrap();
-    let mut world = World::with(&[("main.tf", "module \"m\" { source = \"registry.invalid/a/b/c\" }\n")]);
+    let mut world =
+        ExecutorFixture::with(&[("main.tf", "module \"m\" { source = \"registry.invalid/a/b/c\" }\n")]);
     world.environment.push(("PLUMBLINE_CLI_CONFIG".into(), config.display().to_string()));
 
     let refused = world.run().await.fake.log_of(names::INIT);
@@ -160,7 +161,7 @@ async fn init_downloads_a_module_from_a_private_registry_with_a_tf_token_variabl
 #[tokio::test]
 async fn a_var_file_overrides_a_tf_var_in_the_plan_and_in_the_apply() {
     let stack = "variable \"size\" {}\nresource \"terraform_data\" \"one\" { input = var.size }\n";
-    let mut world = World::with(&[("main.tf", stack), ("prod.tfvars", "size = \"large\"\n")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", stack), ("prod.tfvars", "size = \"large\"\n")]);
     world.bundle.terraform.var_files = vec!["prod.tfvars".into()];
     world.bundle.environment_variables = vec![variable("TF_VAR_size", "small", false, false)];
 

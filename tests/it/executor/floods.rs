@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::fake_tool;
-use super::world::{World, open_directory};
+use super::world::{ExecutorFixture, open_directory};
 
 const MEMORY_KIB_MAX: u64 = 120 << 10;
 
@@ -15,7 +15,7 @@ fn peak_kib(pid: u32) -> Option<u64> {
 
 #[tokio::test]
 async fn a_log_of_200_mb_and_one_line_of_20_mb_are_cut_to_head_and_tail() {
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     world.secret("password", "hunter2-hunter2");
     world.bundle.log_bytes_max = 2 << 20;
     let tools = open_directory();
@@ -45,7 +45,7 @@ async fn a_log_of_200_mb_and_one_line_of_20_mb_are_cut_to_head_and_tail() {
 #[tokio::test]
 async fn a_flood_does_not_wait_for_a_control_plane_that_is_away() {
     let signs = open_directory();
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     let tools = open_directory();
     let plan = format!(
         "touch {0}/begun; until [ -e {0}/go ]; do sleep 0.05; done; head -c 30000000 /dev/zero | tr '\\0' x; touch {0}/written; echo plan > \"$out\"; exit 2",

@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::world::{World, open_directory};
+use super::world::{ExecutorFixture, open_directory};
 use crate::git::git;
 
 /// Shows in its plan whether the submodule's file is there.
@@ -18,7 +18,7 @@ struct Setup {
 }
 
 impl Setup {
-    fn make(world: &World) -> Self {
+    fn make(world: &ExecutorFixture) -> Self {
         let signs = open_directory();
         let (home, template) = (world.scratch("home"), world.scratch("template"));
         std::fs::create_dir_all(&home).unwrap();
@@ -69,7 +69,7 @@ impl Setup {
 
 #[tokio::test]
 async fn hooks_filters_and_templates_of_a_repository_and_its_submodules_do_nothing() {
-    let mut world = World::with(&[("main.tf", STACK), (".gitattributes", "main.tf filter=run\n")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", STACK), (".gitattributes", "main.tf filter=run\n")]);
     let setup = Setup::make(&world);
     let inner = world.repo().with_file_name("inner");
     std::fs::create_dir(&inner).unwrap();

@@ -8,7 +8,7 @@ use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::protocol::{PolicyRepository, PolicyText};
 use serde_json::json;
 
-use super::world::{Finished, World, open_directory};
+use super::world::{ExecutorFixture, Finished, open_directory};
 use crate::git::git;
 
 /// Nothing that a provider is needed for.
@@ -26,7 +26,7 @@ deny contains msg if {
 
 const ALL_MODES: [GateMode; 3] = [GateMode::Off, GateMode::Warn, GateMode::Enforce];
 
-fn set(world: &mut World, gate: GateKind, mode: GateMode) {
+fn set(world: &mut ExecutorFixture, gate: GateKind, mode: GateMode) {
     let modes = &mut world.bundle.gates.modes;
     match gate {
         GateKind::Scan => modes.scan = mode,
@@ -50,7 +50,7 @@ pub(super) fn told(finished: &Finished, gate: GateKind) -> Option<GateReport> {
 }
 
 /// Runs in each mode. The gate looks in two of them, says the same in both, and closes in one.
-async fn in_every_mode(world: &mut World, gate: GateKind, verdict: Verdict) {
+async fn in_every_mode(world: &mut ExecutorFixture, gate: GateKind, verdict: Verdict) {
     for mode in ALL_MODES {
         set(world, gate, mode);
         let finished = world.run().await;
@@ -75,7 +75,7 @@ async fn in_every_mode(world: &mut World, gate: GateKind, verdict: Verdict) {
 }
 
 /// Puts Checkov where executors look for tools.
-fn with_checkov(world: &mut World) -> bool {
+fn with_checkov(world: &mut ExecutorFixture) -> bool {
     let Ok(program) = std::env::var("PLUMBLINE_TEST_CHECKOV") else {
         eprintln!("SKIP: PLUMBLINE_TEST_CHECKOV does not name a checkov");
         return false;
@@ -96,7 +96,7 @@ fn impostor(name: &str, does: &str) -> tempfile::TempDir {
 
 #[tokio::test]
 async fn a_scan_blocks_a_known_mistake_and_passes_what_has_none() {
-    let mut bad = World::with(&[("main.tf", TOPIC)]);
+    let mut bad = ExecutorFixture::with(&[("main.tf", TOPIC)]);
     if !with_checkov(&mut bad) {
         return;
     }
@@ -111,7 +111,7 @@ async fn a_scan_blocks_a_known_mistake_and_passes_what_has_none() {
     assert!(finished.fake.told().plan_blocked.is_some() && finished.fake.log_of(names::INIT).is_empty());
 
     // What it does not read has not been looked at either.
-    let mut unread = World::with(&[("main.tf", PLAIN), ("more.tofu", TOPIC)]);
+    let mut unread = ExecutorFixture::with(&[("main.tf", PLAIN), ("more.tofu", TOPIC)]);
     with_checkov(&mut unread);
     set(&mut unread, GateKind::Scan, GateMode::Enforce);
     let report = told(&unread.run().await, GateKind::Scan).expect("it was asked");
@@ -120,7 +120,7 @@ async fn a_scan_blocks_a_known_mistake_and_passes_what_has_none() {
         (Verdict::Violated, Some("more.tofu"))
     );
 
-    let mut good = World::with(&[("main.tf", PLAIN)]);
+    let mut good = ExecutorFixture::with(&[("main.tf", PLAIN)]);
     with_checkov(&mut good);
     in_every_mode(&mut good, GateKind::Scan, Verdict::Passed).await;
 }
@@ -137,7 +137,7 @@ async fn a_scan_uses_the_var_files_and_blocks_a_module_that_it_cannot_read() {
     );
     let files =
         [("main.tf", &*main), ("z.auto.tfvars", "key = \"\"\n"), ("env/prod.tfvars", "key = \"alias/a\"\n")];
-    let mut world = World::with(&files);
+    let mut world = ExecutorFixture::with(&files);
     if !with_checkov(&mut world) {
         return;
     }
@@ -153,12 +153,12 @@ async fn a_scan_uses_the_var_files_and_blocks_a_module_that_it_cannot_read() {
 #[tokio::test]
 async fn a_scanner_that_is_gone_killed_or_answers_garbage_has_not_looked() {
     for does in ["kill -9 $$", "echo garbage", "exit 0", "echo '{}'", "exec cat /dev/zero"] {
-        let mut world = World::with(&[("main.tf", PLAIN)]);
+        let mut world = ExecutorFixture::with(&[("main.tf", PLAIN)]);
         let tools = impostor("checkov", does);
         world.environment.push(("PLUMBLINE_TOOL_DIRS".into(), tools.path().display().to_string()));
         in_every_mode(&mut world, GateKind::Scan, Verdict::Broken).await;
     }
-    let mut world = World::with(&[("main.tf", PLAIN)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", PLAIN)]);
     // Where git and sh are, and nothing else.
     world.environment.push(("PATH".into(), "/usr/bin:/bin".into()));
     let tools = std::env::var("PATH").unwrap();
@@ -177,7 +177,7 @@ pub(super) fn own(rego: &str) -> PolicyText {
 
 #[tokio::test]
 async fn policies_block_what_they_deny_and_pass_the_rest_in_each_mode() {
-    let mut world = World::with(&[("main.tf", PLAIN)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", PLAIN)]);
     world.bundle.gates.policies.own = vec![own(NO_PUBLIC)];
     in_every_mode(&mut world, GateKind::Policy, Verdict::Violated).await;
     world.commit(&[("main.tf", &PLAIN.replace("public", "private"))]);
@@ -189,17 +189,17 @@ async fn policies_that_cannot_be_evaluated_or_are_none_have_not_looked() {
     for rego in
         ["package main\ndeny[msg] {", "package main\nallow = true", "package main\ndeny[x] { x := deny[_] }"]
     {
-        let mut world = World::with(&[("main.tf", PLAIN)]);
+        let mut world = ExecutorFixture::with(&[("main.tf", PLAIN)]);
         world.bundle.gates.policies.own = vec![own(rego)];
         in_every_mode(&mut world, GateKind::Policy, Verdict::Broken).await;
     }
-    let mut world = World::with(&[("main.tf", PLAIN)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", PLAIN)]);
     in_every_mode(&mut world, GateKind::Policy, Verdict::Broken).await;
 }
 
 #[tokio::test]
 async fn policies_come_from_a_repository_at_a_branch_or_a_tag() {
-    let mut world = World::with(&[("main.tf", PLAIN)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", PLAIN)]);
     let policies = world.repo().parent().unwrap().join("policies");
     std::fs::create_dir_all(policies.join("rules")).unwrap();
     std::fs::write(policies.join("rules/public.rego"), NO_PUBLIC).unwrap();
@@ -227,7 +227,7 @@ async fn policies_come_from_a_repository_at_a_branch_or_a_tag() {
 
 #[tokio::test]
 async fn a_budget_blocks_what_costs_more_and_what_nobody_has_a_price_for() {
-    let mut world = World::with(&[("main.tf", PLAIN)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", PLAIN)]);
     let catalogue = |price: &str| {
         json!({
             "format": 1, "currency": "USD", "taken_at": "2026-01-01", "region": "none",
@@ -255,7 +255,7 @@ async fn a_budget_blocks_what_costs_more_and_what_nobody_has_a_price_for() {
 #[tokio::test]
 async fn no_gate_repeats_a_secret_of_the_plan() {
     let code = "variable \"password\" { sensitive = true }\nresource \"terraform_data\" \"one\" { input = var.password }\n";
-    let mut world = World::with(&[("main.tf", code)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", code)]);
     world.secret("password", "hunter2-hunter2");
     let echo = "package main\nimport rego.v1\ndeny contains msg if { msg := json.marshal(input) }\n";
     world.bundle.gates.policies.own = vec![own(echo)];

@@ -7,7 +7,7 @@ use plumbline_core::targets::git_credentials::{AppKey, GitSecret};
 
 use super::clone::{Forge, LOGIN, token};
 use super::fake_tool;
-use super::world::{Finished, World, open_directory};
+use super::world::{ExecutorFixture, Finished, open_directory};
 use crate::fake_github::{self, FakeGithub, Mood};
 use crate::git::git;
 use crate::sshd::Sshd;
@@ -23,7 +23,7 @@ fn failed(finished: &Finished) -> (FailureKind, String) {
 
 /// A bare repository beside the stack, with one file.
 fn add_repository(
-    world: &World,
+    world: &ExecutorFixture,
     name: &str,
     file: &str,
     text: &str,
@@ -58,7 +58,7 @@ fn holds(directory: &Path, text: &str) -> bool {
 
 #[tokio::test]
 async fn private_modules_and_their_submodules_come_in_init_and_an_apply_does_not_see_the_login() {
-    let mut world = World::with(&[STACK]);
+    let mut world = ExecutorFixture::with(&[STACK]);
     let forge = Forge::serve(&mut world).await;
     let host = forge.host.clone();
     let inside = add_repository(&world, "inner", "inside.txt", "from the submodule", None);
@@ -120,7 +120,7 @@ async fn of_all_calls_of_the_tool_only_init_has_the_login() {
   fi
 } >&2
 "#;
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     let forge = Forge::serve(&mut world).await;
     let (signs, tools) = (open_directory(), open_directory());
     std::fs::write(signs.path().join("host"), &forge.host).unwrap();
@@ -146,7 +146,7 @@ async fn of_all_calls_of_the_tool_only_init_has_the_login() {
 
 #[tokio::test]
 async fn a_redirect_to_another_host_gets_no_login() {
-    let mut world = World::with(&[STACK]);
+    let mut world = ExecutorFixture::with(&[STACK]);
     let other = Forge::serve(&mut world).await;
     let forge = Forge::serve(&mut world).await;
     *forge.moved_to.lock().unwrap() = format!("http://{}", other.host);
@@ -161,7 +161,7 @@ async fn a_redirect_to_another_host_gets_no_login() {
 
 #[tokio::test]
 async fn a_credential_of_another_host_or_path_is_not_used() {
-    let mut world = World::with(&[STACK]);
+    let mut world = ExecutorFixture::with(&[STACK]);
     let forge = Forge::serve(&mut world).await;
     let mut elsewhere = token(&forge.host, SECRET);
     elsewhere.path_prefix = "other".into();
@@ -174,7 +174,7 @@ async fn a_credential_of_another_host_or_path_is_not_used() {
 
 #[tokio::test]
 async fn what_the_machine_knows_lets_no_run_in() {
-    let mut world = World::with(&[STACK]);
+    let mut world = ExecutorFixture::with(&[STACK]);
     let forge = Forge::serve(&mut world).await;
     let home = world.scratch("home");
     std::fs::create_dir_all(home.join(".config/git")).unwrap();
@@ -216,7 +216,7 @@ async fn what_the_machine_knows_lets_no_run_in() {
 #[tokio::test]
 async fn the_supervisor_makes_the_token_of_an_app_and_shows_it_nowhere() {
     let Some(github) = FakeGithub::start().await else { return };
-    let mut world = World::with(&[STACK]);
+    let mut world = ExecutorFixture::with(&[STACK]);
     let forge = Forge::serve_to(&mut world, fake_github::LOGIN).await;
     add_repository(&world, "module", "main.tf", "", None);
     world.commit(&[(
@@ -271,7 +271,7 @@ async fn the_supervisor_makes_the_token_of_an_app_and_shows_it_nowhere() {
 #[tokio::test]
 async fn a_repository_is_cloned_over_ssh_from_the_pinned_host_alone() {
     let Some(sshd) = Sshd::start().await else { return };
-    let mut world = World::with(&[STACK]);
+    let mut world = ExecutorFixture::with(&[STACK]);
     world.bundle.source.repo_url = sshd.url(&world.repo());
     let key = |hosts: Vec<String>| {
         vec![GitCredential {

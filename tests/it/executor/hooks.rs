@@ -3,7 +3,7 @@
 use plumbline_core::delivery::runs::pipeline::names;
 use plumbline_core::formats::protocol::{FailureKind, StepStatus};
 
-use super::world::{Finished, World};
+use super::world::{ExecutorFixture, Finished};
 
 const STACK: &str = "variable \"made\" {}\nresource \"terraform_data\" \"one\" { input = var.made }\n";
 
@@ -24,7 +24,7 @@ async fn commands_run_at_their_points_in_the_working_directory_without_credentia
   pre_apply: ['printf \"made = \\\"by a hook\\\"\\n\" > made.auto.tfvars; echo ready']
   post_apply: [echo smoke test]
 ";
-    let mut world = World::with(&[("main.tf", STACK), ("plumbline.yaml", hooks)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", STACK), ("plumbline.yaml", hooks)]);
     world.bundle.environment.insert("AWS_SECRET_ACCESS_KEY".into(), "planted-planted".into());
     let planned = world.run().await;
     assert!(planned.fake.told().plan_done.is_some(), "{}", planned.fake.all_logs());
@@ -45,7 +45,7 @@ async fn a_command_that_fails_or_takes_too_long_ends_the_run_before_anything_els
         ("{ run: 'sleep 600', timeout_seconds: 1 }", "timed out after 1 s"),
     ] {
         let hooks = format!("hooks:\n  pre_plan: [{hook}]\n");
-        let world = World::with(&[
+        let world = ExecutorFixture::with(&[
             ("main.tf", "resource \"terraform_data\" \"one\" {}\n"),
             ("plumbline.yaml", &hooks),
         ]);
@@ -60,8 +60,10 @@ async fn a_command_that_fails_or_takes_too_long_ends_the_run_before_anything_els
 #[tokio::test]
 async fn what_fails_after_the_apply_is_seen_and_undoes_nothing() {
     let hooks = "hooks: { post_apply: ['exit 1'] }\n";
-    let world =
-        World::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n"), ("plumbline.yaml", hooks)]);
+    let world = ExecutorFixture::with(&[
+        ("main.tf", "resource \"terraform_data\" \"one\" {}\n"),
+        ("plumbline.yaml", hooks),
+    ]);
     let applied = world.apply(&world.run().await).await;
     assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
     assert_eq!(status_of(&applied, names::AFTER_APPLY), StepStatus::Failed);

@@ -2,7 +2,7 @@
 
 use super::fake_callback::FakeCallback;
 use super::fake_tool;
-use super::world::{World, is_named_by_a_process, open_directory};
+use super::world::{ExecutorFixture, is_named_by_a_process, open_directory};
 use crate::polling::eventually;
 
 const HOSTILE: &str = r#"
@@ -42,7 +42,7 @@ const HOSTILE: &str = r#"
 #[tokio::test]
 async fn a_hostile_plan_gets_nothing_and_is_seen() {
     let signs = open_directory();
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     let tools = open_directory();
     let mark = signs.path().display().to_string();
     fake_tool::write(tools.path(), "1.99.0", &HOSTILE.replace("SIGNS", &mark));
@@ -87,20 +87,20 @@ async fn a_repository_cannot_name_a_backend_of_its_own() {
         ("zz_plumbline_override.tf.json", json),
         ("zzz_override.tf.json", json),
     ] {
-        let planned = World::with(&[("main.tf", ""), (file, text)]).run().await;
+        let planned = ExecutorFixture::with(&[("main.tf", ""), (file, text)]).run().await;
         let told = planned.fake.told();
         let error = told.failed.clone().expect("a report").error;
         assert!(error.contains("overrides the backend"), "{file}: {error}");
         assert!(told.plan_done.is_none() && !told.artifacts.contains_key("plan_file"));
     }
     // One whose place ours takes is no harm.
-    let planned = World::with(&[("main.tf", local)]).run().await;
+    let planned = ExecutorFixture::with(&[("main.tf", local)]).run().await;
     assert!(planned.fake.told().plan_done.is_some(), "{}", planned.fake.all_logs());
 }
 
 #[tokio::test]
 async fn an_apply_that_goes_past_our_state_is_no_success_and_its_state_is_not_whole() {
-    let world = World::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n")]);
+    let world = ExecutorFixture::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n")]);
     let planned = world.run().await;
     // As code in a plan would make it: the same change with another backend in it.
     let other = world.scratch("other");
@@ -128,7 +128,7 @@ async fn an_apply_that_goes_past_our_state_is_no_success_and_its_state_is_not_wh
 
 #[tokio::test]
 async fn what_a_plan_leaves_in_its_directories_does_not_decide_how_it_is_shown() {
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     let tools = open_directory();
     let says = r#"
 if [ "$1" = show ]; then
@@ -151,7 +151,7 @@ fi
 
 #[tokio::test]
 async fn a_plan_file_that_is_a_symlink_is_not_followed() {
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     let tools = open_directory();
     fake_tool::write(tools.path(), "1.99.0", "rm -f \"$out\"; ln -s /etc/passwd \"$out\"; exit 2");
     world.environment.push(("PLUMBLINE_TOOL_DIRS".into(), tools.path().display().to_string()));
@@ -164,7 +164,7 @@ async fn a_plan_file_that_is_a_symlink_is_not_followed() {
 
 #[tokio::test]
 async fn providers_cannot_be_exchanged_through_the_lock_file_while_planning() {
-    let mut world = World::with(&[("main.tf", ""), (".terraform.lock.hcl", "# approved\n")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", ""), (".terraform.lock.hcl", "# approved\n")]);
     let tools = open_directory();
     let plan = "echo plan > \"$out\"; echo '# other' > .x; rm -f .terraform.lock.hcl; mv .x .terraform.lock.hcl; exit 2";
     fake_tool::write(tools.path(), "1.99.0", plan);

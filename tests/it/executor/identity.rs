@@ -4,7 +4,7 @@ use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::platform::ports::{CallerArn, CallerIdentity as _};
 
 use super::fake_tool;
-use super::world::{Finished, World, open_directory};
+use super::world::{ExecutorFixture, Finished, open_directory};
 use crate::fake_sts::FakeSts;
 
 const ARN: &str = "arn:aws:sts::123456789012:assumed-role/executor/0123456789abcdef";
@@ -26,7 +26,7 @@ const CURIOUS: &str = r#"
 
 async fn run(environment: Vec<(String, String)>) -> Finished {
     let tools = open_directory();
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     let script = CURIOUS.replace("TEST", &std::process::id().to_string());
     fake_tool::write(tools.path(), "1.99.0", &script);
     world.bundle.tool.version = Some("1.99.0".into());

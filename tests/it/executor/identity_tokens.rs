@@ -5,7 +5,7 @@ use std::path::Path;
 use plumbline_core::formats::protocol::*;
 use serde_json::{Value, json};
 
-use super::world::{World, open_directory};
+use super::world::{ExecutorFixture, open_directory};
 use crate::polling::eventually;
 
 const PROVIDER: &str = "projects/1/locations/global/workloadIdentityPools/pool/providers/runs";
@@ -46,7 +46,7 @@ fn read(signs: &Path, name: &str) -> String {
 #[tokio::test]
 async fn tokens_lie_in_files_that_are_renewed_while_the_call_runs_and_are_gone_with_it() {
     let signs = open_directory();
-    let mut world = World::with(&[("main.tf", &reading(signs.path()))]);
+    let mut world = ExecutorFixture::with(&[("main.tf", &reading(signs.path()))]);
     let gcp = TokenFile::Gcp { workload_identity_provider: PROVIDER.into(), client_email: RUNNER.into() };
     world.bundle.token_files = vec![TokenFile::Azure, gcp];
     let planned = world.run().await;
@@ -113,7 +113,7 @@ async fn tokens_lie_in_files_that_are_renewed_while_the_call_runs_and_are_gone_w
 
 #[tokio::test]
 async fn an_attempt_that_gets_no_token_runs_nothing_and_may_be_tried_again() {
-    let mut world = World::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}")]);
     world.bundle.token_files = vec![TokenFile::Azure];
     let fake = super::fake_callback::FakeCallback::start(world.bundle.clone()).await;
     fake.refuses_tokens.store(true, std::sync::atomic::Ordering::SeqCst);

@@ -7,10 +7,10 @@ use plumbline_core::platform::adapters::LocalLauncher;
 use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher as _};
 
 use super::fake_callback::FakeCallback;
-use super::world::{World, is_named_by_a_process, open_directory, waiting_stack};
+use super::world::{ExecutorFixture, is_named_by_a_process, open_directory, waiting_stack};
 use crate::polling::{INTERVAL, eventually, poll};
 
-fn request(world: &World, fake: &FakeCallback) -> LaunchRequest {
+fn request(world: &ExecutorFixture, fake: &FakeCallback) -> LaunchRequest {
     LaunchRequest {
         executor_id: world.bundle.executor_id,
         task_id: world.bundle.task_id,
@@ -20,7 +20,7 @@ fn request(world: &World, fake: &FakeCallback) -> LaunchRequest {
     }
 }
 
-fn launcher(world: &World) -> LocalLauncher {
+fn launcher(world: &ExecutorFixture) -> LocalLauncher {
     let root = world.repo().parent().unwrap().display().to_string();
     LocalLauncher::new(
         plumbline_tests::bin("executor-task"),
@@ -46,7 +46,7 @@ async fn until_stopped(launcher: &LocalLauncher, handle: &str) -> String {
 
 #[tokio::test]
 async fn launching_an_attempt_twice_starts_one_executor_and_a_new_launcher_finds_it() {
-    let world = World::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n")]);
+    let world = ExecutorFixture::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n")]);
     let fake = FakeCallback::start(world.bundle.clone()).await;
     let (first, second) = (launcher(&world), launcher(&world));
     let request = request(&world, &fake);
@@ -65,7 +65,7 @@ async fn launching_an_attempt_twice_starts_one_executor_and_a_new_launcher_finds
 #[tokio::test]
 async fn stopping_asks_first_and_the_executor_reports() {
     let signs = open_directory();
-    let world = World::with(&[("main.tf", &waiting_stack(signs.path()))]);
+    let world = ExecutorFixture::with(&[("main.tf", &waiting_stack(signs.path()))]);
     let fake = world.approve(&world.run().await);
     let launcher = launcher(&world);
     let handle = launcher.launch(&request(&world, &fake)).await.unwrap();
@@ -80,7 +80,7 @@ async fn stopping_asks_first_and_the_executor_reports() {
 #[tokio::test]
 async fn an_executor_that_does_not_react_is_killed_and_nothing_of_it_stays() {
     let signs = open_directory();
-    let world = World::with(&[("main.tf", &waiting_stack(signs.path()))]);
+    let world = ExecutorFixture::with(&[("main.tf", &waiting_stack(signs.path()))]);
     let fake = world.approve(&world.run().await);
     let launcher = launcher(&world);
     let handle = launcher.launch(&request(&world, &fake)).await.unwrap();
@@ -97,7 +97,7 @@ async fn an_executor_that_does_not_react_is_killed_and_nothing_of_it_stays() {
 async fn a_killed_executor_leaves_no_file_with_a_secret_whoever_notices_it() {
     for is_watched in [true, false] {
         let signs = open_directory();
-        let mut world = World::with(&[("main.tf", &waiting_stack(signs.path()))]);
+        let mut world = ExecutorFixture::with(&[("main.tf", &waiting_stack(signs.path()))]);
         world.secret("planted", "hunter2-in-a-file");
         let fake = world.approve(&world.run().await);
         let (mut watching, next) = (launcher(&world), launcher(&world));
@@ -125,7 +125,7 @@ async fn a_killed_executor_leaves_no_file_with_a_secret_whoever_notices_it() {
 
 #[tokio::test]
 async fn a_missing_program_is_refused_for_good() {
-    let world = World::with(&[]);
+    let world = ExecutorFixture::with(&[]);
     let fake = FakeCallback::start(world.bundle.clone()).await;
     let launcher = LocalLauncher::new("/absent/executor-task".into(), world.scratch("executors"), Vec::new());
     let refused = launcher.launch(&request(&world, &fake)).await;

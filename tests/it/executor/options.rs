@@ -1,6 +1,6 @@
 //! What a run asks terraform for beside its command, with the real one.
 
-use super::world::World;
+use super::world::ExecutorFixture;
 
 const STACK: &str = "
 resource \"terraform_data\" \"one\" { input = \"a\" }
@@ -10,7 +10,7 @@ resource \"terraform_data\" \"three\" {}
 
 #[tokio::test]
 async fn targets_and_replacements_are_those_that_were_asked_for() {
-    let mut world = World::with(&[("main.tf", STACK)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", STACK)]);
     world.bundle.options.targets = vec!["terraform_data.two".into()];
     world.bundle.options.parallelism = Some(1);
     world.bundle.options.lock_timeout_seconds = Some(5);
@@ -29,7 +29,7 @@ async fn targets_and_replacements_are_those_that_were_asked_for() {
 
 #[tokio::test]
 async fn a_refresh_changes_the_state_alone() {
-    let mut world = World::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n")]);
     let applied = world.apply(&world.run().await).await;
     world.commit(&[("main.tf", STACK)]);
     world.bundle.options.refresh_only = true;
@@ -40,7 +40,7 @@ async fn a_refresh_changes_the_state_alone() {
 
 #[tokio::test]
 async fn an_address_is_an_address_and_never_another_option() {
-    let mut world = World::with(&[("main.tf", STACK)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", STACK)]);
     world.bundle.options.targets = vec!["terraform_data.one -destroy".into()];
     let planned = world.run().await;
     let failed = planned.fake.told().failed.clone().expect("a report");

@@ -5,7 +5,7 @@ use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::protocol::{FailureKind, RunCommand, StepStatus};
 
 use super::fake_tool;
-use super::world::{World, open_directory};
+use super::world::{ExecutorFixture, open_directory};
 
 const STACK: &str = r#"
 variable "password" {
@@ -24,7 +24,7 @@ output "password" {
 
 #[tokio::test]
 async fn a_plan_reports_its_steps_and_leaves_digests_of_what_it_uploaded() {
-    let mut world = World::with(&[("main.tf", STACK)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", STACK)]);
     world.secret("password", "hunter2-hunter2");
     let head = world.commit(&[]);
     let planned = world.run().await;
@@ -51,7 +51,7 @@ async fn a_plan_reports_its_steps_and_leaves_digests_of_what_it_uploaded() {
 
 #[tokio::test]
 async fn secret_values_are_in_no_log_and_not_in_the_redacted_plan() {
-    let mut world = World::with(&[("main.tf", STACK)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", STACK)]);
     world.secret("password", "hunter2-hunter2");
     let planned = world.run().await;
     let told = planned.fake.told();
@@ -67,7 +67,7 @@ async fn secret_values_are_in_no_log_and_not_in_the_redacted_plan() {
 
 #[tokio::test]
 async fn a_plan_without_changes_is_still_a_plan_and_destroy_plans_destruction() {
-    let mut world = World::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n")]);
     let planned = world.run().await;
     let applied = world.apply(&planned).await;
     assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
@@ -91,7 +91,7 @@ async fn a_plan_without_changes_is_still_a_plan_and_destroy_plans_destruction() 
 
 #[tokio::test]
 async fn a_configuration_that_does_not_parse_fails_for_good_with_its_log() {
-    let world = World::with(&[("main.tf", "resource \"terraform_data\" {")]);
+    let world = ExecutorFixture::with(&[("main.tf", "resource \"terraform_data\" {")]);
     let planned = world.run().await;
     let failed = planned.fake.told().failed.clone().expect("a report");
     assert_eq!(failed.kind, FailureKind::Permanent);
@@ -102,7 +102,7 @@ async fn a_configuration_that_does_not_parse_fails_for_good_with_its_log() {
 #[tokio::test]
 async fn a_terraform_plan_of_a_helm_directory_fails_with_advice() {
     for file in [("plumbline.yaml", "helm: { release_name: web }\n"), ("Chart.yaml", "name: web\n")] {
-        let world = World::with(&[file]);
+        let world = ExecutorFixture::with(&[file]);
         let planned = world.run().await;
         let failed = planned.fake.told().failed.clone().expect("a report");
         assert_eq!(failed.kind, FailureKind::Permanent);
@@ -112,7 +112,7 @@ async fn a_terraform_plan_of_a_helm_directory_fails_with_advice() {
 
 #[tokio::test]
 async fn a_state_that_is_not_the_pinned_one_is_refused() {
-    let mut world = World::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "resource \"terraform_data\" \"one\" {}\n")]);
     let applied = world.apply(&world.run().await).await;
     world.on_state_of(&applied);
     let fake = super::fake_callback::FakeCallback::start(world.bundle.clone()).await;
@@ -126,7 +126,7 @@ async fn plan_json_that_is_closed_early_fails_the_run() {
     let broken = r#"{"format_version":"1.2","planned_values":{}},"resource_changes":[{"change":{"actions":["delete"]}}]}"#;
     let script =
         fake_tool::script("1.99.0", "echo plan > \"$out\"; exit 2").replace(fake_tool::PLAN_JSON, broken);
-    let (mut world, tools) = (World::with(&[("main.tf", "")]), open_directory());
+    let (mut world, tools) = (ExecutorFixture::with(&[("main.tf", "")]), open_directory());
     fake_tool::install(tools.path(), "1.99.0", "terraform", &script);
     world.environment.push(("PLUMBLINE_TOOL_DIRS".into(), tools.path().display().to_string()));
     world.bundle.tool.version = Some("1.99.0".into());

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::fake_tool;
 use super::gates::{own, told};
-use super::world::{Finished, World, open_directory};
+use super::world::{ExecutorFixture, Finished, open_directory};
 use crate::git::git;
 
 macro_rules! case {
@@ -17,7 +17,7 @@ macro_rules! case {
 }
 
 /// Commits the files to a new repository and makes it the policy repository.
-pub(super) fn use_repository(world: &mut World, files: &[(&str, &str)]) {
+pub(super) fn use_repository(world: &mut ExecutorFixture, files: &[(&str, &str)]) {
     let repository = world.repo().with_file_name("policies");
     for (name, text) in files {
         let path = repository.join(name);
@@ -33,7 +33,7 @@ pub(super) fn use_repository(world: &mut World, files: &[(&str, &str)]) {
 }
 
 /// Runs with the policy gate enforced.
-pub(super) async fn enforce(world: &mut World) -> (GateReport, Finished) {
+pub(super) async fn enforce(world: &mut ExecutorFixture) -> (GateReport, Finished) {
     world.bundle.gates.modes.policy = GateMode::Enforce;
     let finished = world.run().await;
     let report = told(&finished, GateKind::Policy).unwrap_or_else(|| panic!("{}", finished.fake.all_logs()));
@@ -41,8 +41,8 @@ pub(super) async fn enforce(world: &mut World) -> (GateReport, Finished) {
 }
 
 /// A Terraform that returns this plan, for resource types whose provider is not installed.
-fn planning(plan: &str) -> (World, tempfile::TempDir) {
-    let mut world = World::with(&[("main.tf", "")]);
+fn planning(plan: &str) -> (ExecutorFixture, tempfile::TempDir) {
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     let tools = open_directory();
     let script = fake_tool::script("1.99.0", "echo plan > \"$out\"").replace(fake_tool::PLAN_JSON, plan);
     fake_tool::install(tools.path(), "1.99.0", "terraform", &script);
@@ -102,7 +102,7 @@ warn contains {"msg": base64.encode(password), "resource": password, "guideline"
 #[tokio::test]
 async fn findings_are_scrubbed_match_waivers_and_are_listed_beside_broken_policies() {
     let hook = "hooks:\n  post_plan:\n    - cat \"$PLUMBLINE_PLAN_JSON\"\n";
-    let mut world = World::with(&[("main.tf", SENSITIVE), ("plumbline.yaml", hook)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", SENSITIVE), ("plumbline.yaml", hook)]);
     world.bundle.gates.policies.own =
         vec![own("package main\ndeny[msg] {"), PolicyText { name: "database".into(), ..own(PRINTS) }];
     use_repository(&mut world, &[("README.md", "No policies yet.")]);

@@ -5,13 +5,13 @@ use plumbline_core::formats::protocol::{Effect, EffectSettings, FailureKind, Mer
 use uuid::Uuid;
 
 use super::variables::variable;
-use super::world::{Finished, World};
+use super::world::{ExecutorFixture, Finished};
 use crate::git::git;
 
 const HEAD_REF: &str = "refs/pull/7/head";
 const KEY: &str = "effect-key-never-shown";
 
-impl World {
+impl ExecutorFixture {
     /// Commits `head` in a pull request and `base` on `main`, and asks for a plan of their merge.
     pub(super) fn open_pull_request(&mut self, head: &[(&str, &str)], base: &[(&str, &str)]) {
         git(&self.repo(), &["checkout", "--quiet", "--detach"]);
@@ -53,7 +53,7 @@ pub(super) fn differences<'a>(one: &Effect, other: &'a Effect) -> Vec<&'a str> {
     differing.map(|(name, _)| name.as_str()).collect()
 }
 
-async fn permanent_error(world: &World) -> String {
+async fn permanent_error(world: &ExecutorFixture) -> String {
     let finished = world.run().await;
     let failed = finished.fake.told().failed.clone().expect("the run failed");
     assert_eq!(failed.kind, FailureKind::Permanent, "{}", failed.error);
@@ -66,7 +66,7 @@ async fn a_pull_request_has_the_effect_of_its_merge_commit_until_something_else_
 variable "password" { sensitive = true }
 resource "terraform_data" "head" { input = [var.password, path.cwd] }
 "#;
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     world.secret("password", "hunter2-hunter2");
     world.ask_for_effect();
     world.open_pull_request(&[("main.tf", stack)], &[("base.tf", r#"resource "terraform_data" "base" {}"#)]);
@@ -104,7 +104,7 @@ resource "terraform_data" "head" { input = [var.password, path.cwd] }
 async fn a_conflict_far_from_the_merge_base_names_ten_files_and_ignores_merge_drivers() {
     let names: Vec<String> = (10..22).map(|number| format!("{number}.tf")).collect();
     let files = |text: &'static str| names.iter().map(|name| (name.as_str(), text)).collect::<Vec<_>>();
-    let mut world = World::with(&[(".gitattributes", "* merge=union\n")]);
+    let mut world = ExecutorFixture::with(&[(".gitattributes", "* merge=union\n")]);
     world.open_pull_request(&files("# head\n"), &files("# base\n"));
     for _ in 0..16 {
         git(&world.repo(), &["commit", "--quiet", "--allow-empty", "-m", "later"]);
@@ -119,7 +119,7 @@ async fn a_conflict_far_from_the_merge_base_names_ten_files_and_ignores_merge_dr
 
 #[tokio::test]
 async fn a_head_that_is_unrelated_or_missing_fails_permanently() {
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     world.open_pull_request(&[("head.tf", "")], &[]);
     let unrelated = git(&world.repo(), &["commit-tree", "-m", "unrelated", "HEAD^{tree}"]);
     git(&world.repo(), &["update-ref", HEAD_REF, &unrelated]);

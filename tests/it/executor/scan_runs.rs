@@ -12,7 +12,7 @@ use plumbline_core::formats::protocol::{AcceptedFindings, StepStatus, Variable, 
 use serde_json::json;
 use uuid::Uuid;
 
-use super::world::{Finished, World, open_directory};
+use super::world::{ExecutorFixture, Finished, open_directory};
 
 const COUNTED: &str =
     "variable \"n\" { default = 2 }\nresource \"terraform_data\" \"one\" { count = var.n }\n";
@@ -21,7 +21,7 @@ const COUNTED: &str =
 struct FakeScanner(tempfile::TempDir);
 
 impl FakeScanner {
-    fn install(world: &mut World) -> Self {
+    fn install(world: &mut ExecutorFixture) -> Self {
         let scanner = Self(open_directory());
         let prefix = scanner.0.path();
         let failed = json!({ "check_id": "CKV_1", "check_result": {}, "file_abs_path": "main.tf",
@@ -53,7 +53,7 @@ impl FakeScanner {
     }
 }
 
-fn enforce(world: &mut World, tools: &Path) {
+fn enforce(world: &mut ExecutorFixture, tools: &Path) {
     world.environment.push(("PLUMBLINE_TOOL_DIRS".into(), tools.display().to_string()));
     world.bundle.gates.modes.scan = GateMode::Enforce;
 }
@@ -89,7 +89,8 @@ async fn checkov_sees_stored_variables_with_terraforms_precedence_and_no_secret(
     let defaults =
         [("off", true), ("on", false), ("hcl", true), ("env", true), ("file", true), ("secret", false)];
     let main = defaults.map(volume).concat();
-    let mut world = World::with(&[("main.tf", &main), ("terraform.tfvars", "off = true\nfile = true\n")]);
+    let mut world =
+        ExecutorFixture::with(&[("main.tf", &main), ("terraform.tfvars", "off = true\nfile = true\n")]);
     enforce(&mut world, Path::new(&checkov).parent().unwrap());
     let expression = Variable { is_hcl: true, ..variable("hcl", "false") };
     world.bundle.variables = vec![variable("off", "false"), variable("on", "true"), expression];
@@ -109,7 +110,7 @@ async fn checkov_sees_stored_variables_with_terraforms_precedence_and_no_secret(
 
 #[tokio::test]
 async fn a_complete_scan_is_reused_until_its_input_changes_and_waivers_and_the_baseline_still_apply() {
-    let mut world = World::with(&[("main.tf", COUNTED)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", COUNTED)]);
     let scanner = FakeScanner::install(&mut world);
     world.bundle.gates.scan_results = Some(Vec::new());
     let saved = world.run().await.fake.told().scan_result.clone().expect("the result is saved");
@@ -145,7 +146,7 @@ async fn a_complete_scan_is_reused_until_its_input_changes_and_waivers_and_the_b
 
 #[tokio::test]
 async fn a_finding_blocks_its_resource_unless_the_plan_deletes_every_instance() {
-    let mut world = World::with(&[("main.tf", COUNTED)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", COUNTED)]);
     let applied = world.apply(&world.run().await).await;
     let _scanner = FakeScanner::install(&mut world);
 
@@ -162,7 +163,7 @@ async fn a_finding_blocks_its_resource_unless_the_plan_deletes_every_instance() 
     }
 
     // The reported resource is not in this state, so no plan can delete it.
-    let mut other = World::with(&[("main.tf", &COUNTED.replace("one", "other"))]);
+    let mut other = ExecutorFixture::with(&[("main.tf", &COUNTED.replace("one", "other"))]);
     let applied = other.apply(&other.run().await).await;
     let _scanner = FakeScanner::install(&mut other);
     let stopped = other.run_on_state_of(&applied).await;

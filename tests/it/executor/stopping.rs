@@ -7,7 +7,7 @@ use nix::unistd::Pid;
 use plumbline_core::formats::protocol::FailureKind;
 
 use super::fake_tool;
-use super::world::{Running, World, is_named_by_a_process, open_directory, waiting_stack};
+use super::world::{ExecutorFixture, Running, is_named_by_a_process, open_directory, waiting_stack};
 use crate::polling::eventually;
 
 /// A plan that says `begun` and never ends; `stubborn` ones ignore interrupts.
@@ -15,8 +15,8 @@ async fn endless_plan(
     signs: &std::path::Path,
     is_stubborn: bool,
     wall_clock_seconds: u64,
-) -> (World, Running) {
-    let mut world = World::with(&[("main.tf", "")]);
+) -> (ExecutorFixture, Running) {
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     let trap = if is_stubborn { "trap '' INT TERM" } else { "trap 'exit 1' INT" };
     let plan = format!("{trap}; touch {0}/begun; while :; do sleep 0.1; : {0}; done", signs.display());
     let tools = world.scratch("tools");
@@ -81,7 +81,7 @@ async fn a_plan_that_lost_its_lease_ends_at_once_and_says_nothing() {
 #[tokio::test]
 async fn a_cancelled_apply_is_asked_gracefully_and_keeps_its_state() {
     let signs = open_directory();
-    let world = World::with(&[("main.tf", &waiting_stack(signs.path()))]);
+    let world = ExecutorFixture::with(&[("main.tf", &waiting_stack(signs.path()))]);
     let planned = world.run().await;
     let running = world.start_apply(&planned);
     running.until("the apply is under way", |_| signs.path().join("begun").exists()).await;
@@ -105,7 +105,7 @@ async fn a_killed_supervisor_leaves_no_process_behind() {
 
 #[tokio::test]
 async fn a_traded_ticket_is_worth_nothing_to_a_second_executor() {
-    let world = World::with(&[("main.tf", "")]);
+    let world = ExecutorFixture::with(&[("main.tf", "")]);
     let first = world.run().await;
     let second = world.start_against(first.fake.clone()).finish().await;
     assert_eq!(second.code, Some(1));

@@ -11,7 +11,7 @@ use axum::response::Redirect;
 use plumbline_core::formats::digest::Sha256Digest;
 
 use super::fake_tool;
-use super::world::{Finished, World, open_directory};
+use super::world::{ExecutorFixture, Finished, open_directory};
 
 const PLAN: &str = "echo plan > \"$out\"; exit 2";
 
@@ -23,8 +23,8 @@ fn tool_of(finished: &Finished) -> Option<String> {
     finished.fake.told().steps.iter().find_map(|(_, report)| report.tool.clone())
 }
 
-fn world_with_tools(files: &[(&str, &str)], versions: &[&str]) -> (World, tempfile::TempDir) {
-    let mut world = World::with(files);
+fn world_with_tools(files: &[(&str, &str)], versions: &[&str]) -> (ExecutorFixture, tempfile::TempDir) {
+    let mut world = ExecutorFixture::with(files);
     let tools = open_directory();
     for version in versions {
         fake_tool::write(tools.path(), version, PLAN);
@@ -78,14 +78,14 @@ async fn a_misspelt_key_is_a_warning_in_the_log() {
 
 #[tokio::test]
 async fn two_configuration_files_are_refused() {
-    let world = World::with(&[("main.tf", ""), ("plumbline.yaml", ""), ("terraducktel.yaml", "")]);
+    let world = ExecutorFixture::with(&[("main.tf", ""), ("plumbline.yaml", ""), ("terraducktel.yaml", "")]);
     let error = world.run().await.fake.told().failed.clone().expect("a report").error;
     assert!(error.contains("both plumbline.yaml and terraducktel.yaml exist"), "{error}");
 }
 
 #[tokio::test]
 async fn a_version_that_is_nowhere_is_a_clear_error() {
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     world.bundle.tool.version = Some("1.97.3".into());
     let error = world.run().await.fake.told().failed.clone().expect("a report").error;
     assert!(
@@ -136,7 +136,7 @@ fn release_of(tool: &str, version: &str, program: &str) -> BTreeMap<String, Vec<
 
 #[tokio::test]
 async fn a_missing_version_is_downloaded_checked_and_cached() {
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     let cache = world.scratch("cache");
     let url = mirror(release("terraform", "1.96.0", true)).await;
     world.bundle.tool.version = Some("1.96.0".into());
@@ -152,7 +152,7 @@ async fn a_missing_version_is_downloaded_checked_and_cached() {
 
 #[tokio::test]
 async fn a_wrong_checksum_is_never_run() {
-    let mut world = World::with(&[("main.tf", "")]);
+    let mut world = ExecutorFixture::with(&[("main.tf", "")]);
     let url = mirror(release("terraform", "1.96.0", false)).await;
     world.bundle.tool.version = Some("1.96.0".into());
     world.environment.push(("PLUMBLINE_TOOL_MIRROR".into(), url));
@@ -180,8 +180,10 @@ async fn tofu_runs_where_the_workspace_or_the_repository_says_so() {
 
 #[tokio::test]
 async fn tofu_is_downloaded_under_its_own_name() {
-    let mut world =
-        World::with(&[("main.tf", ""), ("plumbline.yaml", "tool: tofu\ntool_version: \"1.96.0\"\n")]);
+    let mut world = ExecutorFixture::with(&[
+        ("main.tf", ""),
+        ("plumbline.yaml", "tool: tofu\ntool_version: \"1.96.0\"\n"),
+    ]);
     let url = mirror(release("tofu", "1.96.0", true)).await;
     world.environment.push(("PLUMBLINE_TOOL_MIRROR".into(), url));
     let planned = world.run().await;
@@ -204,8 +206,10 @@ async fn tofu_is_downloaded_from_github_releases_through_a_redirect() {
     let url = format!("http://{}/download", listener.local_addr().unwrap());
     tokio::spawn(async move { axum::serve(listener, router).await });
 
-    let mut world =
-        World::with(&[("main.tf", ""), ("plumbline.yaml", "tool: tofu\ntool_version: \"1.96.0\"\n")]);
+    let mut world = ExecutorFixture::with(&[
+        ("main.tf", ""),
+        ("plumbline.yaml", "tool: tofu\ntool_version: \"1.96.0\"\n"),
+    ]);
     world.environment.push(("PLUMBLINE_TOFU_MIRROR".into(), url));
     let planned = world.run().await;
     assert_eq!(version_of(&planned).as_deref(), Some("1.96.0"), "{}", planned.fake.all_logs());
@@ -240,7 +244,7 @@ async fn a_child_cannot_change_the_tools_that_the_next_run_finds() {
         }
         let tampers = TAMPERS.replace("CACHE", &cache.display().to_string());
         let url = mirror(release_of("terraform", "1.96.0", &fake_tool::script("1.96.0", &tampers))).await;
-        let mut world = World::with(&[("main.tf", "")]);
+        let mut world = ExecutorFixture::with(&[("main.tf", "")]);
         world.bundle.tool.version = Some("1.96.0".into());
         world.environment.push(("PLUMBLINE_TOOL_CACHE".into(), cache.display().to_string()));
         world.environment.push(("PLUMBLINE_TOOL_MIRROR".into(), url));
@@ -286,7 +290,8 @@ async fn a_constraint_that_no_installed_version_meets_is_met_from_the_mirror() {
     for (index, wanted) in [(Some(index), "1.96.3"), (None, "1.96.0")] {
         let mut files = release("terraform", wanted, true);
         files.extend(index.map(|index| ("terraform/index.json".to_owned(), index.to_vec())));
-        let mut world = World::with(&[("main.tf", "terraform { required_version = \"~> 1.96.0\" }\n")]);
+        let mut world =
+            ExecutorFixture::with(&[("main.tf", "terraform { required_version = \"~> 1.96.0\" }\n")]);
         world.environment.push(("PLUMBLINE_TOOL_MIRROR".into(), mirror(files).await));
         assert_eq!(version_of(&world.run().await).as_deref(), Some(wanted));
     }

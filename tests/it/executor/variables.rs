@@ -6,7 +6,7 @@ use http::StatusCode;
 use plumbline_core::formats::protocol::Variable;
 use serde_json::{Value, json};
 
-use super::world::{Finished, World};
+use super::world::{ExecutorFixture, Finished};
 use crate::executors::FakeExecutor;
 
 /// One variable of each way to declare a type that takes text.
@@ -76,7 +76,7 @@ fn decoded(outputs: &Value, name: &str) -> String {
 
 /// The variables of a run that was asked for over the API, as the executor gets them from `callback`.
 async fn through_the_api(variables: &[Value]) -> Vec<Variable> {
-    let world = crate::world::World::new().await;
+    let world = crate::world::WorkspaceFixture::new().await;
     let place = format!("workspaces/{}/variables", world.workspace);
     for variable in variables {
         let (status, answer) = world.post(&place, variable.clone()).await;
@@ -106,7 +106,7 @@ async fn terraform_sees_every_text_exactly_whatever_the_type_of_its_variable() {
             expected.push((key, *name, text.clone()));
         }
     }
-    let mut world = World::with(&[("main.tf", &stack)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", &stack)]);
     world.bundle.variables = through_the_api(&variables).await;
     let applied = world.apply(&world.run().await).await;
     assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
@@ -117,7 +117,7 @@ async fn terraform_sees_every_text_exactly_whatever_the_type_of_its_variable() {
     for (name, text) in long {
         let variables: Vec<Value> =
             ["typed", "untyped", "any"].iter().map(|key| json!({"key": key, "value": text})).collect();
-        let mut world = World::with(&[("main.tf", STACK)]);
+        let mut world = ExecutorFixture::with(&[("main.tf", STACK)]);
         world.bundle.variables = through_the_api(&variables).await;
         let planned = world.run().await;
         let told = planned.fake.told();
@@ -154,7 +154,7 @@ output "all" {
     ];
     let variables: Vec<Value> =
         variables.iter().map(|(key, value)| json!({"key": key, "value": value, "is_hcl": true})).collect();
-    let mut world = World::with(&[("main.tf", stack)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", stack)]);
     world.bundle.variables = through_the_api(&variables).await;
     let applied = world.apply(&world.run().await).await;
     assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
@@ -182,7 +182,7 @@ async fn a_run_s_variables_win_over_every_file_of_the_repository_and_unknown_one
         ("terraform.tfvars", "typed = \"repository\"\nuntyped = \"repository\"\n"),
         ("zzz.auto.tfvars", "typed = \"repository\"\nany = \"from the repository\"\n"),
     ];
-    let mut world = World::with(&world_files);
+    let mut world = ExecutorFixture::with(&world_files);
     world.bundle.variables = vec![
         variable("typed", "given", false, false),
         variable("not_declared_anywhere", "x", false, false),
@@ -210,7 +210,7 @@ output "shown" { value = "the password is ${var.object.password}" }
     let long: String = (0..3000).map(|n| format!("{n:04}-")).collect();
     let object = "{ user = \"somebody-known\", password = \"hidden-in-an-expression\" }";
     for number in ["secret-that-is-no-number", &long, "1"] {
-        let mut world = World::with(&[("main.tf", STACK)]);
+        let mut world = ExecutorFixture::with(&[("main.tf", STACK)]);
         world.bundle.variables =
             vec![variable("number", number, true, false), variable("object", object, true, true)];
         let planned = world.run().await;
@@ -232,7 +232,7 @@ output "shown" { value = "the password is ${var.object.password}" }
 
 #[tokio::test]
 async fn what_is_no_expression_never_reaches_terraform() {
-    let mut world = World::with(&[("main.tf", STACK)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", STACK)]);
     world.bundle.variables = vec![variable("any", "1)\ntyped = (\"injected\"", false, true)];
     let planned = world.run().await;
     let failed = planned.fake.told().failed.clone().expect("a report");
@@ -252,7 +252,7 @@ resource "terraform_data" "one" {{
 "#,
         signs.path().display()
     );
-    let mut world = World::with(&[("main.tf", &stack)]);
+    let mut world = ExecutorFixture::with(&[("main.tf", &stack)]);
     world.bundle.variables = vec![variable("typed", "planted-5c1d", true, false)];
     let applied = world.apply(&world.run().await).await;
     assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());

@@ -22,7 +22,7 @@ use crate::polling::{INTERVAL, eventually, poll};
 pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 
 /// The repository and how executors are started.
-pub(crate) struct World {
+pub(crate) struct ExecutorFixture {
     root: tempfile::TempDir,
     pub(crate) bundle: Bundle,
     pub(crate) environment: Vec<(String, String)>,
@@ -41,7 +41,7 @@ pub(crate) struct Running {
     pub(crate) child: std::process::Child,
 }
 
-impl World {
+impl ExecutorFixture {
     /// A repository with these files on `main`.
     pub(crate) fn with(files: &[(&str, &str)]) -> Self {
         let root = tempfile::tempdir().unwrap();

@@ -9,14 +9,14 @@ use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::stage::{PATIENCE, Stage};
+use super::stage::{PATIENCE, RunFaultFixture};
 use crate::polling::{INTERVAL, ensure, poll};
 
 /// Longer than a sweep leaves an ended or unrecorded executor alone.
 const LEAVE: Duration = Duration::from_secs(61);
 const SWEEPS_MAX: usize = 5;
 
-impl Stage {
+impl RunFaultFixture {
     /// Sweeps until no executor may live any more, then looks at everything that a fault could have broken.
     pub async fn check_all(&self, what: &str) {
         const LIVING: &str = "SELECT count(*) FROM executors WHERE status <> 'stopped'";

@@ -9,12 +9,12 @@ use plumbline_runtime::Function;
 
 use super::cluster::PrivateCluster;
 use super::points::SLOW_STATE_READ;
-use super::stage::{NoShortTasks, PATIENCE, Stage};
+use super::stage::{NoShortTasks, PATIENCE, RunFaultFixture};
 use crate::plane::TestPlane;
 
 const POLL: Duration = Duration::from_millis(100);
 
-async fn stage_on(cluster: &PrivateCluster) -> Stage {
+async fn stage_on(cluster: &PrivateCluster) -> RunFaultFixture {
     let limits = Limits {
         bcrypt_cost: 4,
         heartbeat: Duration::from_secs(1),
@@ -22,18 +22,18 @@ async fn stage_on(cluster: &PrivateCluster) -> Stage {
         scan_mode: GateMode::Off,
         ..Limits::default()
     };
-    Stage::on(TestPlane::start_on(&cluster.url(), limits, 8, PgMode::Direct).await).await
+    RunFaultFixture::on(TestPlane::start_on(&cluster.url(), limits, 8, PgMode::Direct).await).await
 }
 
 /// One tick, whatever becomes of it: nobody tells the reconciler that the database is away.
-async fn tick(stage: &Stage) {
+async fn tick(stage: &RunFaultFixture) {
     let reconciler = stage.plane.as_function(Function::Reconciler);
     plumbline_reconciler::handle(&reconciler, &stage.launcher, &NoShortTasks).await;
     tokio::time::sleep(POLL).await;
 }
 
 /// Ticks until the run has the status; fails at another end.
-async fn tick_until(stage: &Stage, run: &str, wanted: &str) {
+async fn tick_until(stage: &RunFaultFixture, run: &str, wanted: &str) {
     let deadline = Instant::now() + PATIENCE;
     loop {
         let now = stage.run(run).await;
@@ -48,7 +48,7 @@ async fn tick_until(stage: &Stage, run: &str, wanted: &str) {
 }
 
 /// Makes the database's clock jump when Postgres restarts, as if the outage had lasted that long.
-async fn advance_at_restart(stage: &Stage, by: Duration) {
+async fn advance_at_restart(stage: &RunFaultFixture, by: Duration) {
     let conn = stage.plane.db().conn().await.unwrap();
     let now: String = conn.query_one("SELECT now()::text", &[]).await.unwrap().get(0);
     let clock = format!(
@@ -60,7 +60,7 @@ async fn advance_at_restart(stage: &Stage, by: Duration) {
 }
 
 /// Ticks until the control plane has failed three requests to the path.
-async fn until_requests_fail(stage: &Stage, path: &str) {
+async fn until_requests_fail(stage: &RunFaultFixture, path: &str) {
     let deadline = Instant::now() + PATIENCE;
     let failed =
         |(name, status): &&(String, http::StatusCode)| name.contains(path) && status.is_server_error();
@@ -70,7 +70,7 @@ async fn until_requests_fail(stage: &Stage, path: &str) {
     }
 }
 
-async fn nobody_was_stopped(stage: &Stage) {
+async fn nobody_was_stopped(stage: &RunFaultFixture) {
     const STOPPED: &str = "
         SELECT count(*) FROM executors x JOIN finished_tasks t ON t.id = x.task_id
         WHERE x.stop_requested_at < t.finished_at OR t.outcome <> 'done' OR t.attempts <> 1";

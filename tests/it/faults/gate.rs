@@ -46,7 +46,7 @@ impl Wanted {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stage {
+enum HoldStatus {
     Waiting,
     Holding,
     Released,
@@ -54,7 +54,7 @@ enum Stage {
 
 struct Armed {
     wanted: Wanted,
-    stage: watch::Sender<Stage>,
+    stage: watch::Sender<HoldStatus>,
 }
 
 /// Cheap to clone. Lets everything through unless it is armed; one arming holds one request.
@@ -66,25 +66,25 @@ pub struct Gate {
 }
 
 /// The one request that an armed gate holds.
-pub struct Hold(watch::Receiver<Stage>, watch::Sender<Stage>);
+pub struct Hold(watch::Receiver<HoldStatus>, watch::Sender<HoldStatus>);
 
 impl Hold {
     /// Resolves when the request is there and held.
     pub async fn reached(&mut self) {
-        let holding = self.0.wait_for(|stage| *stage == Stage::Holding);
+        let holding = self.0.wait_for(|stage| *stage == HoldStatus::Holding);
         tokio::time::timeout(PATIENCE, holding).await.expect("the point is reached").expect("the gate lives");
     }
 
     /// Lets it go on.
     pub fn release(&self) {
-        self.1.send_replace(Stage::Released);
+        self.1.send_replace(HoldStatus::Released);
     }
 }
 
 impl Gate {
     /// Holds the next request that fits.
     pub fn arm(&self, wanted: Wanted) -> Hold {
-        let (stage, seen) = watch::channel(Stage::Waiting);
+        let (stage, seen) = watch::channel(HoldStatus::Waiting);
         *self.armed.lock().unwrap() = Some(Armed { wanted, stage: stage.clone() });
         Hold(seen, stage)
     }
@@ -150,8 +150,8 @@ pub async fn pass(State(gate): State<Gate>, request: Request, next: Next) -> Res
 }
 
 /// Waits for the release. When the sender is killed meanwhile, the server drops this with its connection.
-async fn hold(stage: &watch::Sender<Stage>) {
-    stage.send_replace(Stage::Holding);
+async fn hold(stage: &watch::Sender<HoldStatus>) {
+    stage.send_replace(HoldStatus::Holding);
     let mut seen = stage.subscribe();
-    let _ = seen.wait_for(|stage| *stage == Stage::Released).await;
+    let _ = seen.wait_for(|stage| *stage == HoldStatus::Released).await;
 }

@@ -4,11 +4,11 @@ use serde_json::json;
 
 use super::points::{Becomes, POINTS, Phase, Point, Stop, Victim};
 use super::sql_barrier::SqlBarrier;
-use super::stage::{Attempt, Stage};
+use super::stage::{Attempt, RunFaultFixture};
 use super::worker_program::WorkerProgram;
 
 /// A run that is about to launch the point's phase.
-async fn run_before(stage: &Stage, phase: Phase) -> String {
+async fn run_before(stage: &RunFaultFixture, phase: Phase) -> String {
     let run = stage.trigger().await;
     if phase == Phase::Apply {
         stage.drive(&run, "awaiting_approval").await;
@@ -18,7 +18,7 @@ async fn run_before(stage: &Stage, phase: Phase) -> String {
 }
 
 /// Brings the run to the point, kills the victim there, and returns the attempt that was hit.
-async fn kill_at(stage: &Stage, run: &str, point: &Point) -> Attempt {
+async fn kill_at(stage: &RunFaultFixture, run: &str, point: &Point) -> Attempt {
     match (point.victim, point.stop) {
         (Victim::Executor, Stop::Request(wanted)) => {
             let mut hold = stage.gate.arm(wanted);
@@ -50,7 +50,7 @@ async fn kill_at(stage: &Stage, run: &str, point: &Point) -> Attempt {
 
 /// The whole: kill, sweep, look at the run, and finish it as a person would.
 async fn strike(point: &Point) {
-    let stage = Stage::start().await;
+    let stage = RunFaultFixture::start().await;
     let is_made_later = matches!(point.stop, Stop::SecondResource);
     if !is_made_later {
         stage.let_go();
@@ -75,7 +75,7 @@ async fn strike(point: &Point) {
     stage.check_all(point.name).await;
 }
 
-async fn is_lost_and_can_be_resolved(stage: &Stage, run: &str, point: &Point) {
+async fn is_lost_and_can_be_resolved(stage: &RunFaultFixture, run: &str, point: &Point) {
     let ended = stage.run(run).await;
     assert_eq!(
         (&ended["status"], &ended["status_reason"]),

@@ -11,7 +11,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::gate::{Side, Wanted};
-use super::stage::Stage;
+use super::stage::RunFaultFixture;
 use crate::executors::{ADDS_ONE, FakeExecutor};
 use crate::plane::TestPlane;
 
@@ -30,7 +30,7 @@ const ASKED_ONCE: [(&str, &str); 9] = [
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_run_whose_answers_get_lost_is_applied_at_the_first_attempt() {
-    let stage = Stage::start().await;
+    let stage = RunFaultFixture::start().await;
     stage.let_go();
     for (method, path_end) in ASKED_ONCE {
         stage.gate.lose_answer_of(Wanted { method, path_end, step_status: None, side: Side::After });

@@ -43,8 +43,8 @@ const POLL: Duration = Duration::from_millis(100);
 /// What the stack's data source reads while planning: the request for it can be held like any other.
 pub const SLOW_STATE: &str = "/slow/state";
 
-/// The whole.
-pub struct Stage {
+/// A control plane, its gate and launcher, and one workspace.
+pub struct RunFaultFixture {
     pub plane: TestPlane,
     pub gate: Gate,
     pub launcher: LocalLauncher,
@@ -71,7 +71,7 @@ pub struct Attempt {
     pub lease_token: i64,
 }
 
-impl Stage {
+impl RunFaultFixture {
     /// A plane on the cluster of the tests.
     pub async fn start() -> Self {
         Self::on(TestPlane::start().await).await
@@ -294,7 +294,7 @@ impl Stage {
     }
 }
 
-impl Drop for Stage {
+impl Drop for RunFaultFixture {
     fn drop(&mut self) {
         kill_below(&self.executors());
     }

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::gate::{Hold, Side, Wanted};
 use super::points::SLOW_STATE_READ;
-use super::stage::{Attempt, PATIENCE, Stage, pid_of};
+use super::stage::{Attempt, PATIENCE, RunFaultFixture, pid_of};
 use crate::plane::TestPlane;
 use crate::polling::{INTERVAL, ensure, poll};
 
@@ -21,7 +21,7 @@ const WALL_CLOCK: Duration = Duration::from_secs(300);
 /// A platform that cannot kill: the request to stop stays the only thing that reaches an executor.
 const NEVER: Duration = Duration::from_secs(3600);
 
-async fn stage() -> Stage {
+async fn stage() -> RunFaultFixture {
     let limits = Limits {
         bcrypt_cost: 4,
         plan_wall_clock: WALL_CLOCK,
@@ -29,13 +29,13 @@ async fn stage() -> Stage {
         scan_mode: GateMode::Off,
         ..Limits::default()
     };
-    let mut stage = Stage::on(TestPlane::start_with(limits, 8).await).await;
+    let mut stage = RunFaultFixture::on(TestPlane::start_with(limits, 8).await).await;
     stage.launcher = stage.launcher.clone().with_stop_grace(NEVER);
     stage
 }
 
 /// A plan whose terraform is at work and whose supervisor sleeps.
-async fn sleeping_plan(stage: &Stage) -> (String, Attempt, Hold) {
+async fn sleeping_plan(stage: &RunFaultFixture) -> (String, Attempt, Hold) {
     stage.let_go();
     let run = stage.trigger().await;
     let mut hold = stage.gate.arm(SLOW_STATE_READ);
@@ -47,7 +47,7 @@ async fn sleeping_plan(stage: &Stage) -> (String, Attempt, Hold) {
 }
 
 /// A begun apply whose supervisor sleeps while a resource is made.
-async fn sleeping_apply(stage: &Stage) -> (String, Attempt) {
+async fn sleeping_apply(stage: &RunFaultFixture) -> (String, Attempt) {
     let run = stage.trigger().await;
     stage.drive(&run, "awaiting_approval").await;
     stage.approve(&run).await;
@@ -58,7 +58,7 @@ async fn sleeping_apply(stage: &Stage) -> (String, Attempt) {
     (run, attempt)
 }
 
-async fn pass(stage: &Stage, time: Duration) {
+async fn pass(stage: &RunFaultFixture, time: Duration) {
     let mut passed = Duration::ZERO;
     while passed <= time {
         stage.plane.advance(TICK).await;
@@ -67,14 +67,14 @@ async fn pass(stage: &Stage, time: Duration) {
     }
 }
 
-async fn phase(stage: &Stage) -> String {
+async fn phase(stage: &RunFaultFixture) -> String {
     let conn = stage.plane.db().conn().await.unwrap();
     let row = conn.query_opt("SELECT coalesce(lease_phase, status) FROM tasks", &[]).await.unwrap();
     row.map_or_else(|| "none".into(), |row| row.get(0))
 }
 
 /// How often the control plane refused an executor's report because its lease was lost.
-fn refused_reports(stage: &Stage) -> usize {
+fn refused_reports(stage: &RunFaultFixture) -> usize {
     let is_report = |name: &str| {
         ["/heartbeat", "/fail", "/complete"].iter().any(|end| name.ends_with(end)) || name.contains("/steps/")
     };
@@ -200,20 +200,20 @@ async fn the_state_of_an_apply_that_lost_its_lock_is_quarantined() {
     stage.check_all("a stale apply without its lock").await;
 }
 
-async fn is_lost(stage: &Stage, run: &str) {
+async fn is_lost(stage: &RunFaultFixture, run: &str) {
     let ended = stage.run(run).await;
     assert_eq!((&ended["status"], &ended["status_reason"]), (&json!("failed"), &json!("lost")), "{ended}");
     assert!(stage.is_blocked().await);
 }
 
-async fn quarantined(stage: &Stage) -> usize {
+async fn quarantined(stage: &RunFaultFixture) -> usize {
     let page: Value = stage.get(&format!("workspaces/{}/quarantined-states", stage.workspace)).await;
     page["items"].as_array().unwrap().len()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cancelled_apply_that_is_killed_before_it_could_stop_is_lost() {
-    let stage = Stage::start().await;
+    let stage = RunFaultFixture::start().await;
     let run = stage.trigger().await;
     stage.drive(&run, "awaiting_approval").await;
     stage.approve(&run).await;
@@ -230,7 +230,7 @@ async fn a_cancelled_apply_that_is_killed_before_it_could_stop_is_lost() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cancelled_plan_whose_executor_goes_silent_ends_as_cancelled() {
-    let stage = Stage::start().await;
+    let stage = RunFaultFixture::start().await;
     for wanted in [SLOW_STATE_READ, Wanted { path_end: "/trade", method: "POST", ..BEFORE }] {
         let run = stage.trigger().await;
         let mut hold = stage.gate.arm(wanted);

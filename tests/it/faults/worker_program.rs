@@ -11,7 +11,7 @@ use axum::response::IntoResponse as _;
 use axum::routing::{get, post};
 use http::StatusCode;
 
-use super::stage::Stage;
+use super::stage::RunFaultFixture;
 use crate::plane::TestPlane;
 
 /// Killed when dropped.
@@ -21,7 +21,7 @@ pub struct WorkerProgram {
 
 impl WorkerProgram {
     /// Starts it. It claims and launches what is due, as after a message from the queue.
-    pub async fn start(stage: &Stage) -> Self {
+    pub async fn start(stage: &RunFaultFixture) -> Self {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         tokio::spawn(async move { axum::serve(listener, runtime_api()).await.unwrap() });

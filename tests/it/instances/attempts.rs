@@ -5,14 +5,14 @@ use std::time::Duration;
 use http::StatusCode;
 use serde_json::{Value, json};
 
-use super::world::World;
+use super::world::CatalogFixture;
 use crate::api::cloud_accounts::kubeconfig;
 use crate::executors::{claim_and_prepare, nonce, trade};
 use crate::plane::TestPlane;
 
 #[tokio::test]
 async fn an_installation_is_tried_five_times_and_then_says_why_it_failed_until_somebody_retries() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.order().await;
     for attempt in 1..=5 {
         assert_eq!(world.status(&id).await, if attempt == 1 { "requested" } else { "provisioning" });
@@ -35,7 +35,7 @@ async fn an_installation_is_tried_five_times_and_then_says_why_it_failed_until_s
 
 #[tokio::test]
 async fn a_removal_that_is_given_up_is_never_a_failure_and_comes_again_later_each_time() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.ready().await;
     world.call("DELETE", &format!("instances/{id}"), Value::Null).await;
     let mut rest = Duration::from_secs(60);
@@ -58,7 +58,7 @@ async fn a_removal_that_is_given_up_is_never_a_failure_and_comes_again_later_eac
 
 #[tokio::test]
 async fn a_late_report_of_an_attempt_that_lost_its_lease_changes_nothing() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.order().await;
     let slow = world.work().await;
     // As the sweep does once the executor has stopped.
@@ -82,7 +82,7 @@ async fn a_late_report_of_an_attempt_that_lost_its_lease_changes_nothing() {
 
 #[tokio::test]
 async fn what_is_deleted_while_it_is_installed_is_removed_once_nobody_works_on_it() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.order().await;
     let installing = world.work().await;
     let (status, going) = world.call("DELETE", &format!("instances/{id}"), Value::Null).await;
@@ -103,7 +103,7 @@ async fn what_is_deleted_while_it_is_installed_is_removed_once_nobody_works_on_i
 
 #[tokio::test]
 async fn reports_are_taken_from_the_instances_own_executor_alone_and_only_as_they_should_be() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.order().await;
     let worker = world.work().await;
     let (_, _, stranger) =
@@ -135,12 +135,12 @@ async fn every_function_has_the_rights_that_the_general_plans_of_its_statements_
     let plane = TestPlane::start().await;
     let general = "DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET plan_cache_mode = force_generic_plan', current_database()); END $$";
     plane.db().conn().await.unwrap().batch(general).await.unwrap();
-    let world = World::on(plane, &kubeconfig("token: hunter2-kubernetes")).await;
+    let world = CatalogFixture::on(plane, &kubeconfig("token: hunter2-kubernetes")).await;
     world.apply(super::world::CATALOG).await;
     world.ready().await;
     world.sweep().await;
     world.reap().await;
-    let runs = crate::world::World::on(world.plane).await;
+    let runs = crate::world::WorkspaceFixture::on(world.plane).await;
     let (run, executor) = runs.applying().await;
     executor.begin_apply().await;
     executor.apply_done().await;

@@ -6,11 +6,11 @@ use http::StatusCode;
 use plumbline_core::formats::protocol::Operation;
 use serde_json::{Value, json};
 
-use super::world::{CATALOG, World};
+use super::world::{CATALOG, CatalogFixture};
 
 /// Does what is due until nothing is. The instances whose upgrades begin at these places can never be upgraded. Returns how many
 /// upgrades worked.
-async fn roll(world: &World, broken: &[usize]) -> usize {
+async fn roll(world: &CatalogFixture, broken: &[usize]) -> usize {
     let (mut begun, mut worked, mut never) = (0, 0, BTreeSet::new());
     for _ in 0..2_000 {
         world.sweep().await;
@@ -41,7 +41,7 @@ async fn roll(world: &World, broken: &[usize]) -> usize {
 
 #[tokio::test]
 async fn the_fleet_follows_the_catalog_a_few_at_a_time_the_operators_own_first() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.insert_ready(8).await;
     let own = world.plane.unit("default").await;
     let conn = world.plane.db().conn().await.unwrap();
@@ -66,7 +66,7 @@ async fn the_fleet_follows_the_catalog_a_few_at_a_time_the_operators_own_first()
 
 #[tokio::test]
 async fn after_a_version_has_failed_none_is_begun_until_a_person_resumes() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.insert_ready(20).await;
     world.apply(&CATALOG.replace("1.0.0", "2.0.0")).await;
     let worked = roll(&world, &[5]).await;
@@ -100,7 +100,7 @@ async fn after_a_version_has_failed_none_is_begun_until_a_person_resumes() {
 
 #[tokio::test]
 async fn an_upgrade_that_was_queued_when_the_rollout_halted_does_not_begin() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.insert_ready(3).await;
     world.apply(&CATALOG.replace("1.0.0", "2.0.0")).await;
     world.sweep().await;
@@ -120,7 +120,7 @@ async fn an_upgrade_that_was_queued_when_the_rollout_halted_does_not_begin() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn any_number_of_reconcilers_begins_no_more_upgrades_than_there_is_room_for() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.insert_ready(50).await;
     world.apply(&CATALOG.replace("1.0.0", "2.0.0")).await;
     futures::future::join_all((0..8).map(|_| world.sweep())).await;
@@ -129,7 +129,7 @@ async fn any_number_of_reconcilers_begins_no_more_upgrades_than_there_is_room_fo
 
 #[tokio::test]
 async fn upgrades_begin_only_in_the_maintenance_window_of_its_own_zone() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.insert_ready(1).await;
     let window = |from: &str, to: &str| {
         let days = "[mon, tue, wed, thu, fri, sat, sun]";
@@ -153,7 +153,7 @@ async fn upgrades_begin_only_in_the_maintenance_window_of_its_own_zone() {
 
 #[tokio::test]
 async fn a_resize_that_is_given_up_halts_nobody_and_the_old_size_comes_back() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.ready().await;
     world.call("PATCH", &format!("instances/{id}"), json!({ "size": "large" })).await;
     for _ in 0..3 {
@@ -167,7 +167,7 @@ async fn a_resize_that_is_given_up_halts_nobody_and_the_old_size_comes_back() {
 
 #[tokio::test]
 async fn a_resize_is_refused_during_any_upgrade_and_where_it_would_bring_a_halted_version() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let [casualty, spared] = [world.ready().await, world.ready().await];
     let resize =
         async |id: &str, size| world.call("PATCH", &format!("instances/{id}"), json!({ "size": size })).await;
@@ -194,7 +194,7 @@ async fn a_resize_is_refused_during_any_upgrade_and_where_it_would_bring_a_halte
 
 #[tokio::test]
 async fn a_resize_that_is_tried_again_keeps_no_upgrade_of_the_fleet_waiting() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let resized = world.ready().await;
     world.insert_ready(4).await;
     world.call("PATCH", &format!("instances/{resized}"), json!({ "size": "large" })).await;
@@ -206,7 +206,7 @@ async fn a_resize_that_is_tried_again_keeps_no_upgrade_of_the_fleet_waiting() {
 
 #[tokio::test]
 async fn a_retry_brings_no_newer_version_past_a_pause() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.ready().await;
     world.apply(&CATALOG.replace("1.0.0", "2.0.0")).await;
     world.sweep().await;

@@ -10,14 +10,14 @@ use plumbline_outbound::TaskReference;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
-use super::world::{CATALOG, World};
+use super::world::{CATALOG, CatalogFixture};
 use crate::receiver::Receiver;
 
 const HOUR: Duration = Duration::from_secs(3600);
 
 /// A world in which `blue` and the catalog's unit send their events to the receiver.
-async fn subscribed() -> (World, Receiver) {
-    let (mut world, receiver) = (World::start().await, Receiver::start().await);
+async fn subscribed() -> (CatalogFixture, Receiver) {
+    let (mut world, receiver) = (CatalogFixture::start().await, Receiver::start().await);
     world.plane.deps.allow_private_addresses = true;
     for unit in ["blue", "default"] {
         let (path, body) = (
@@ -32,7 +32,7 @@ async fn subscribed() -> (World, Receiver) {
 }
 
 /// Delivers the queued notifications. Returns unit, event and kind of failure of each, oldest first.
-async fn delivered(world: &World, receiver: &Receiver) -> Value {
+async fn delivered(world: &CatalogFixture, receiver: &Receiver) -> Value {
     let outbound = world.plane.as_function(Function::Outbound);
     let (db, limits) = (world.plane.db(), &world.plane.deps.limits);
     while let Some(task) = tasks::service::claim(db, TaskClass::Short, "test", 1, limits).await.unwrap().pop()
@@ -49,7 +49,7 @@ async fn delivered(world: &World, receiver: &Receiver) -> Value {
 }
 
 /// Fails the task that is due, on its last attempt.
-async fn give_up(world: &World) {
+async fn give_up(world: &CatalogFixture) {
     world.execute("UPDATE tasks SET attempts = attempts_max - 1 WHERE kind = 'instance_upgrade'").await;
     let worker = world.work().await;
     assert_eq!(worker.call("health", json!({ "unready": "0 of 1 pods are ready" })).await.0, 204);
@@ -58,7 +58,7 @@ async fn give_up(world: &World) {
 
 #[tokio::test]
 async fn a_scan_marks_an_instance_down_and_recovered_once_and_yields_to_newer_reports() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let early = world.now().await;
     let id = world.ready().await;
     let release = format!("services-blue/{}", world.instance(&id).await["release_name"].as_str().unwrap());
@@ -147,7 +147,7 @@ async fn a_retry_during_a_halt_installs_the_last_healthy_definition() {
 
 #[tokio::test]
 async fn after_the_old_version_is_restored_the_failed_instance_is_upgraded_again() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.ready().await;
     let retry = async || world.call("POST", &format!("instances/{id}/retry"), Value::Null).await.0;
     world.apply(&CATALOG.replace("1.0.0", "2.0.0")).await;

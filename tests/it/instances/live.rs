@@ -18,7 +18,7 @@ use plumbline_worker::Outbound;
 use serde_json::Value;
 
 use super::charts::{Charts, serve};
-use super::world::World;
+use super::world::CatalogFixture;
 use crate::emulator::program::scratch;
 use crate::executor::helm::world::{kubectl, one_helm, tool_dirs};
 use crate::faults::checks::kill_below;
@@ -36,7 +36,7 @@ const HELM: &str = "#!/bin/sh\nHELM_KUBEASUSER=\"$$ $*\" exec \"$(dirname \"$0\"
 
 /// `C` is the built-in Kubernetes API, for tests that inject faults or need its EKS tokens, or `()` on a real API server.
 pub(super) struct Live<C = Server> {
-    pub(super) world: World,
+    pub(super) world: CatalogFixture,
     pub(super) charts: Charts,
     pub(super) cluster: C,
     kubeconfig: PathBuf,
@@ -105,7 +105,7 @@ impl<C> Live<C> {
         plane.deps.allow_private_addresses = true;
         plane.deps.public_url =
             serve(plumbline_callback::router(plane.as_function(Function::Callback))).await.into();
-        let world = World::on(plane, &std::fs::read_to_string(&kubeconfig).unwrap()).await;
+        let world = CatalogFixture::on(plane, &std::fs::read_to_string(&kubeconfig).unwrap()).await;
         world.execute("INSERT INTO release_scans (cluster_id) SELECT id FROM clusters").await;
         let environment =
             [("PLUMBLINE_TOOL_DIRS", tool_dirs(&at("helm"))), ("PLUMBLINE_DRAIN_SECONDS", "120".into())];

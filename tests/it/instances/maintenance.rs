@@ -3,10 +3,10 @@
 use http::StatusCode;
 use serde_json::json;
 
-use super::world::{CATALOG, World};
+use super::world::{CATALOG, CatalogFixture};
 use crate::api::restores::recover;
 
-async fn set_frozen(world: &World, is_frozen: bool) {
+async fn set_frozen(world: &CatalogFixture, is_frozen: bool) {
     let (method, body) =
         if is_frozen { ("PUT", Some(json!({ "reason": "release" }))) } else { ("DELETE", None) };
     let headers = [("x-business-unit", "blue")];
@@ -16,7 +16,7 @@ async fn set_frozen(world: &World, is_frozen: bool) {
 
 #[tokio::test]
 async fn a_freeze_holds_installations_and_the_deletion_of_expired_instances() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let expired = world.ready().await;
     set_frozen(&world, true).await;
     world.execute("UPDATE instances SET expires_at = plumbline_now()").await;
@@ -33,7 +33,7 @@ async fn a_freeze_holds_installations_and_the_deletion_of_expired_instances() {
 #[tokio::test]
 async fn a_rollout_skips_a_frozen_unit_until_the_freeze_ends() {
     const UPGRADES: &str = "SELECT count(*) FROM tasks WHERE kind = 'instance_upgrade'";
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.ready().await;
     set_frozen(&world, true).await;
     world.apply(&CATALOG.replace("1.0.0", "2.0.0")).await;
@@ -47,7 +47,7 @@ async fn a_rollout_skips_a_frozen_unit_until_the_freeze_ends() {
 
 #[tokio::test]
 async fn queued_operations_fail_after_a_restore() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let upgraded = world.ready().await;
     world.apply(&CATALOG.replace("1.0.0", "2.0.0")).await;
     world.sweep().await;
@@ -63,7 +63,7 @@ async fn queued_operations_fail_after_a_restore() {
 
 #[tokio::test]
 async fn no_instance_expires_while_the_installation_is_paused() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.ready().await;
     world.execute("UPDATE launch_budget SET paused_at = plumbline_now()").await;
     world.execute("UPDATE instances SET expires_at = plumbline_now()").await;

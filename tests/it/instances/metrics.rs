@@ -10,18 +10,18 @@ use plumbline_core::platform::tasks::background;
 use plumbline_runtime::Function;
 use serde_json::json;
 
-use super::world::{CATALOG, World};
+use super::world::{CATALOG, CatalogFixture};
 
 const TOKEN: &str = "hunter2-of-the-scraper";
 
-async fn allow(world: &World) {
+async fn allow(world: &CatalogFixture) {
     let (status, answer) =
         world.as_root("PUT", "runtime-config/metrics.token", json!({ "value": TOKEN })).await;
     assert_eq!(status, StatusCode::OK, "{answer}");
 }
 
 /// Every series with its value.
-async fn scrape(world: &World, token: &str) -> Result<BTreeMap<String, i64>, StatusCode> {
+async fn scrape(world: &CatalogFixture, token: &str) -> Result<BTreeMap<String, i64>, StatusCode> {
     let request = Request::get("/metrics").header("authorization", format!("Bearer {token}"));
     let response = world.plane.send(request.body(Body::empty()).unwrap()).await;
     if response.status() != StatusCode::OK {
@@ -37,7 +37,7 @@ async fn scrape(world: &World, token: &str) -> Result<BTreeMap<String, i64>, Sta
 
 #[tokio::test]
 async fn nothing_but_their_own_token_opens_the_metrics() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     assert_eq!(scrape(&world, TOKEN).await, Err(StatusCode::UNAUTHORIZED));
     allow(&world).await;
     for wrong in ["", &TOKEN[1..], &world.operator, &world.root] {
@@ -48,7 +48,7 @@ async fn nothing_but_their_own_token_opens_the_metrics() {
 
 #[tokio::test]
 async fn failed_attempts_dead_letters_and_lost_leases_are_counted_apart_and_from_zero() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     allow(&world).await;
     let counts = async || {
         let all = scrape(&world, TOKEN).await.unwrap();
@@ -76,7 +76,7 @@ async fn failed_attempts_dead_letters_and_lost_leases_are_counted_apart_and_from
 
 #[tokio::test]
 async fn a_stuck_queue_shows_by_kind_and_unit_and_alerts_and_dashboard_name_what_there_is() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     allow(&world).await;
     for _ in 0..4 {
         world.order().await;
@@ -114,7 +114,7 @@ async fn two_drift_invocations_at_once_queue_one_dispatch_and_an_overdue_scope_b
         UPDATE inventory_scopes SET scanned_at = plumbline_now();
         INSERT INTO inventory_counts (business_unit_id, provider, asset_type, iac_status, is_listed, assets)
         SELECT business_unit_id, 'aws', 's3:bucket', 'unmanaged', true, 7 FROM inventories";
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     allow(&world).await;
     // No worker runs, so the account is never contacted.
     let account = json!({

@@ -5,11 +5,11 @@ use http::StatusCode;
 use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
-use super::world::{CATALOG, World};
+use super::world::{CATALOG, CatalogFixture};
 
 #[tokio::test]
 async fn an_instance_is_ordered_installed_used_and_removed_and_says_what_became_of_it() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let order =
         json!({ "service_type": "web", "size": "small", "ttl": "12h", "inputs": { "colour": "red" } });
     let answer = world.plane.call("POST", "/api/v1/instances", world.operator.as_str(), order).await;
@@ -54,7 +54,7 @@ async fn an_instance_is_ordered_installed_used_and_removed_and_says_what_became_
 
 #[tokio::test]
 async fn what_the_catalog_does_not_offer_is_refused_by_the_field() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     for (change, field) in [
         (json!({ "service_type": "oracle" }), "service_type"),
         (json!({ "size": "huge" }), "size"),
@@ -77,7 +77,7 @@ async fn what_the_catalog_does_not_offer_is_refused_by_the_field() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn fifty_orders_at_once_are_all_answered_and_the_quota_is_exact() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.apply(&CATALOG.replace("quota: 1000", "quota: 40")).await;
     let orders =
         (0..50).map(|_| world.call("POST", "instances", json!({ "service_type": "web", "size": "small" })));
@@ -90,7 +90,7 @@ async fn fifty_orders_at_once_are_all_answered_and_the_quota_is_exact() {
 
 #[tokio::test]
 async fn another_units_instance_does_not_exist_and_a_viewer_orders_nothing() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.ready().await;
     let green = world.plane.unit("green").await;
     let stranger = world.plane.member(green, Role::Admin).await;
@@ -114,7 +114,7 @@ async fn another_units_instance_does_not_exist_and_a_viewer_orders_nothing() {
 
 #[tokio::test]
 async fn another_size_is_an_upgrade_at_once_and_a_longer_life_counts_from_now() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.ready().await;
     let path = format!("instances/{id}");
     let (status, changed) = world.call("PATCH", &path, json!({ "size": "large", "ttl": "30d" })).await;
@@ -134,7 +134,7 @@ async fn another_size_is_an_upgrade_at_once_and_a_longer_life_counts_from_now() 
 
 #[tokio::test]
 async fn a_catalog_is_changed_by_whoever_saw_the_newest_one_and_every_version_is_kept() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let newer = CATALOG.replace("A web server", "The web server");
     for (based_on, wanted) in [(0, StatusCode::CONFLICT), (1, StatusCode::OK), (1, StatusCode::CONFLICT)] {
         let body = json!({ "catalog": newer, "based_on": based_on });

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::live::Live;
-use super::world::{CATALOG, World};
+use super::world::{CATALOG, CatalogFixture};
 use crate::executor::helm::world::one_helm;
 
 const IMAGE: &str = "update Deployment {namespace}/{release}: spec.template.spec.containers[0].image";
@@ -49,7 +49,7 @@ async fn instances_are_grouped_by_shape_and_one_that_nobody_saw_halts_the_rollou
 
 #[tokio::test]
 async fn a_preview_that_fails_troubles_no_tenant_allows_nothing_and_is_spent_with_its_version() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.ready().await;
     let (before, next) = (world.instance(&id).await, CATALOG.replace("1.0.0", "2.0.0"));
     let path = world.preview(&next).await;

@@ -10,13 +10,13 @@ use plumbline_core::provisioning::instances::{modules, releases};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
-use super::world::{CATALOG, World};
+use super::world::{CATALOG, CatalogFixture};
 
 const TASKS: &str = "SELECT count(*) FROM tasks";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn of_a_report_and_the_reaper_at_the_same_instant_exactly_one_counts() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     for round in 0..40 {
         let id = world.order().await;
         let worker = world.work().await;
@@ -39,7 +39,7 @@ async fn of_a_report_and_the_reaper_at_the_same_instant_exactly_one_counts() {
 
 #[tokio::test]
 async fn more_than_a_page_of_leases_that_stay_does_not_hide_one_that_is_over() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let mut last = String::new();
     for _ in 0..210 {
         last = world.order().await;
@@ -60,7 +60,7 @@ async fn more_than_a_page_of_leases_that_stay_does_not_hide_one_that_is_over() {
 
 #[tokio::test]
 async fn an_installation_that_kills_every_executor_fails_after_the_last_one() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.order().await;
     for _ in 0..5 {
         world.work().await;
@@ -78,7 +78,7 @@ async fn an_installation_that_kills_every_executor_fails_after_the_last_one() {
 
 #[tokio::test]
 async fn a_clock_that_is_stepped_back_ends_no_lease_revives_nothing_and_stops_no_new_work() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.plane.advance(Duration::from_secs(3600)).await;
     let expired = world.ready().await;
     world.execute("UPDATE instances SET expires_at = plumbline_now()").await;
@@ -98,7 +98,7 @@ async fn a_clock_that_is_stepped_back_ends_no_lease_revives_nothing_and_stops_no
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_tick_that_is_delivered_twice_queues_everything_once() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.insert_ready(3).await;
     let due = "
         UPDATE instances SET expires_at = plumbline_now() WHERE release_name = 'web-1';
@@ -120,7 +120,7 @@ async fn a_tick_that_is_delivered_twice_queues_everything_once() {
 
 #[tokio::test]
 async fn heads_of_the_queue_that_can_never_run_keep_nobody_waiting() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let (unknown, gone, wanted) = (world.order().await, world.order().await, world.order().await);
     world
         .execute(&format!("UPDATE tasks SET kind = 'of_a_later_release' WHERE subject_id = '{unknown}'"))
@@ -135,7 +135,7 @@ async fn heads_of_the_queue_that_can_never_run_keep_nobody_waiting() {
 #[tokio::test]
 async fn an_upgrade_whose_instance_is_deleted_halts_nothing_however_it_ends() {
     for ending in ["done", "failed", "killed"] {
-        let world = World::start().await;
+        let world = CatalogFixture::start().await;
         let id = world.ready().await;
         world.apply(&CATALOG.replace("1.0.0", "2.0.0")).await;
         world.sweep().await;
@@ -156,7 +156,7 @@ async fn an_upgrade_whose_instance_is_deleted_halts_nothing_however_it_ends() {
 
 #[tokio::test]
 async fn a_pause_holds_back_neither_what_is_in_flight_nor_a_resize() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let ids = [world.ready().await, world.ready().await, world.ready().await];
     world.apply(&CATALOG.replace("1.0.0", "2.0.0")).await;
     world.sweep().await;
@@ -176,7 +176,7 @@ async fn a_pause_holds_back_neither_what_is_in_flight_nor_a_resize() {
 
 #[tokio::test]
 async fn a_report_that_waits_for_a_resize_still_finds_its_instance() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.order().await;
     let worker = world.work().await;
     let resize = world.plane.db().conn().await.unwrap();
@@ -190,7 +190,7 @@ async fn a_report_that_waits_for_a_resize_still_finds_its_instance() {
 
 #[tokio::test]
 async fn a_window_holds_over_midnight_and_at_both_changes_of_the_clock_also_for_what_was_queued() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.insert_ready(1).await;
     world.execute("UPDATE instances SET expires_at = NULL").await;
     let window =
@@ -226,7 +226,7 @@ async fn a_window_holds_over_midnight_and_at_both_changes_of_the_clock_also_for_
 
 #[tokio::test]
 async fn an_instance_has_what_its_attempt_was_given_though_the_catalog_has_moved_on_meanwhile() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.order().await;
     let attempt = world.work().await;
     world.apply(&CATALOG.replace("1.0.0", "2.0.0")).await;
@@ -240,7 +240,7 @@ async fn the_attempt_after_a_workers_death_takes_over_the_run_of_a_module() {
     const MODULE: &str = "
 services:
   db: { description: A database, terraform: { repo: 'https://git.example.com/db.git', version: v1 }, sizes: { small: {} } }";
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.apply(MODULE).await;
     world.call("POST", "instances", json!({ "service_type": "db", "size": "small" })).await;
     let worker = world.plane.as_function(Function::Worker);

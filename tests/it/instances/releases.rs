@@ -8,9 +8,9 @@ use plumbline_core::provisioning::instances::releases::{self, Compared};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
-use super::world::World;
+use super::world::CatalogFixture;
 
-async fn look(world: &World, found: &[(&str, &str)]) -> Compared {
+async fn look(world: &CatalogFixture, found: &[(&str, &str)]) -> Compared {
     let deps = world.plane.as_function(Function::Outbound);
     let cluster = world.plane.db().conn().await.unwrap();
     let cluster: ClusterId =
@@ -28,7 +28,7 @@ async fn look(world: &World, found: &[(&str, &str)]) -> Compared {
 
 #[tokio::test]
 async fn a_release_that_vanished_is_installed_again_and_one_that_nobody_knows_is_reported_once() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let (here, lost) = (world.ready().await, world.ready().await);
     let name = world.instance(&here).await["release_name"].as_str().unwrap().to_owned();
     world.plane.advance(Duration::from_secs(1)).await;
@@ -53,7 +53,7 @@ async fn a_release_that_vanished_is_installed_again_and_one_that_nobody_knows_is
 
 #[tokio::test]
 async fn what_came_after_a_look_began_is_not_judged_by_it() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let deps = world.plane.as_function(Function::Outbound);
     let began_at = releases::now(&deps).await.unwrap();
     world.plane.advance(Duration::from_secs(1)).await;

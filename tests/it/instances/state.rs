@@ -7,7 +7,7 @@ use plumbline_core::provisioning::instances::releases;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
-use super::world::{CATALOG, World};
+use super::world::{CATALOG, CatalogFixture};
 
 /// The default namespace, a generated password and a text input.
 fn with_secret() -> String {
@@ -20,7 +20,7 @@ fn with_secret() -> String {
 
 #[tokio::test]
 async fn a_secret_is_generated_once_is_stored_only_encrypted_and_is_erased_with_its_instance() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.apply(&with_secret()).await;
     let template =
         json!({ "service_type": "web", "size": "small", "inputs": { "colour": "{{ .Values.auth }}" } });
@@ -67,7 +67,7 @@ async fn a_secret_is_generated_once_is_stored_only_encrypted_and_is_erased_with_
 
 #[tokio::test]
 async fn an_existing_instance_keeps_its_namespace_and_adopts_its_output_as_the_secret() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.ready().await;
     world.apply(&CATALOG.replace("services-{unit}", "services-{release}")).await;
     assert_eq!(world.instance(&id).await["is_behind"], false);
@@ -91,7 +91,7 @@ async fn an_existing_instance_keeps_its_namespace_and_adopts_its_output_as_the_s
 
 #[tokio::test]
 async fn a_retained_volume_is_reported_until_a_later_scan_finds_it_gone() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.ready().await;
     world.call("DELETE", &format!("instances/{id}"), Value::Null).await;
     let early = world.now().await;
@@ -122,7 +122,7 @@ async fn a_retained_volume_is_reported_until_a_later_scan_finds_it_gone() {
 
 #[tokio::test]
 async fn a_refused_resize_changes_nothing_and_a_refused_rollout_halts() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.ready().await;
     let refuse = async || {
         let refusal = json!({ "refused": "the field is immutable" });

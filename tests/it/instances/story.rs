@@ -7,12 +7,12 @@ use plumbline_core::provisioning::instances::releases;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
-use super::world::{CATALOG, World};
+use super::world::{CATALOG, CatalogFixture};
 use crate::plane::TestPlane;
 
 /// An instance is ordered, fails, comes, is changed, lost, found and removed; its service is paused, halted and resumed.
 pub(crate) async fn story() -> TestPlane {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     let id = world.order().await;
     for _ in 0..5 {
         world.work().await.fail("no such image").await;

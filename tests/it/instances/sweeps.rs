@@ -5,14 +5,14 @@ use std::time::Duration;
 use plumbline_core::platform::db::{Connect, Db, PgMode};
 use plumbline_tests::wire::Wire;
 
-use super::world::World;
+use super::world::CatalogFixture;
 
 const LIFE: Duration = Duration::from_secs(7 * 86_400 + 1);
 const REMOVALS: &str = "SELECT count(*) FROM tasks WHERE kind = 'instance_deprovision'";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_thousand_instances_whose_time_is_over_in_the_same_second_are_removed_once_each() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.insert_ready(1_000).await;
     world.sweep().await;
     assert_eq!(world.count("SELECT count(*) FROM tasks").await, 0, "nothing is due yet");
@@ -32,7 +32,7 @@ async fn a_thousand_instances_whose_time_is_over_in_the_same_second_are_removed_
 async fn beginning_and_resuming_a_thousand_removals_takes_as_many_round_trips_as_one() {
     let mut trips = Vec::new();
     for count in [1, 1_000] {
-        let mut world = World::start().await;
+        let mut world = CatalogFixture::start().await;
         world.insert_ready(count).await;
         let wire = Wire::before(&world.plane.database_url).await.unwrap();
         world
@@ -52,7 +52,7 @@ async fn beginning_and_resuming_a_thousand_removals_takes_as_many_round_trips_as
 
 #[tokio::test]
 async fn a_life_that_is_being_extended_is_not_ended_and_keeps_no_other_waiting() {
-    let world = World::start().await;
+    let world = CatalogFixture::start().await;
     world.insert_ready(3).await;
     world.plane.advance(LIFE).await;
     let mut conn = world.plane.db().conn().await.unwrap();

@@ -6,7 +6,7 @@ use plumbline_runtime::Function;
 use serde_json::{Value, json};
 
 use super::live::Live;
-use super::world::{CATALOG, World};
+use super::world::{CATALOG, CatalogFixture};
 use crate::api::cloud_accounts::{ACCOUNT, kubeconfig};
 use crate::api::issuer_keys::{AUDIENCE, served_plane, trusting_aws, verify};
 use crate::executor::helm::world::tool_dirs;
@@ -29,7 +29,7 @@ fn on_eks(catalog: &str) -> String {
 }
 
 /// Completes the next attempt, after checking the claims of its token and that it gets no other.
-async fn complete(world: &World, id: &str, operation: &str) {
+async fn complete(world: &CatalogFixture, id: &str, operation: &str) {
     let worker = world.work().await;
     let ask = async |wanted: &str| worker.call("identity-token", json!({ "for": wanted })).await;
     let (status, issued) = ask("cluster").await;
@@ -60,7 +60,7 @@ async fn complete(world: &World, id: &str, operation: &str) {
 
 #[tokio::test]
 async fn a_live_attempt_gets_a_token_that_names_the_catalogs_unit_the_service_and_the_operation() {
-    let world = World::on(served_plane().await, &kubeconfig("token: hunter2-kubernetes")).await;
+    let world = CatalogFixture::on(served_plane().await, &kubeconfig("token: hunter2-kubernetes")).await;
     world.register("aws-accounts", trusting_aws()).await;
     world.register("clusters", eks_cluster()).await;
     world.apply(&on_eks(CATALOG)).await;

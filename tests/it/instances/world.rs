@@ -32,7 +32,7 @@ services:
 ";
 
 /// A plane whose catalog offers one service.
-pub(super) struct World {
+pub(super) struct CatalogFixture {
     pub(super) plane: TestPlane,
     /// Somebody who runs the catalog.
     pub(super) root: String,
@@ -41,7 +41,7 @@ pub(super) struct World {
     pub(super) blue: BusinessUnitId,
 }
 
-impl World {
+impl CatalogFixture {
     pub(super) async fn start() -> Self {
         let limits = Limits {
             bcrypt_cost: 4,

@@ -26,7 +26,7 @@ use crate::fake_clouds::FakeClouds;
 use crate::fake_sts::{FakeSts, REGION, Trust};
 use crate::plane::TestPlane;
 use crate::polling::{ensure, poll};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 const TASK_ROLE: &str = "arn:aws:sts::999999999999:assumed-role/executor/task";
@@ -49,7 +49,7 @@ impl Outbound for NoOutbound {
 }
 
 struct Rig {
-    world: World,
+    world: WorkspaceFixture,
     clouds: FakeClouds,
     sts: FakeSts,
     tokens: TokenEndpoints,
@@ -88,7 +88,15 @@ impl Rig {
         let directory = scratch.path().join("executors");
         let launcher = LocalLauncher::new(plumbline_tests::bin("executor-task"), directory, environment);
         let subject = format!("unit:{}:inventory", plane.unit("default").await);
-        Self { world: World::on(plane).await, clouds, sts, tokens, launcher, subject, _scratch: scratch }
+        Self {
+            world: WorkspaceFixture::on(plane).await,
+            clouds,
+            sts,
+            tokens,
+            launcher,
+            subject,
+            _scratch: scratch,
+        }
     }
 
     async fn register(&self, path: &str, account: Value) -> Value {

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::{Mirror, world};
 use crate::executor::fake_callback::FakeCallback;
-use crate::executor::world::{Finished, World, is_named_by_a_process, open_directory};
+use crate::executor::world::{ExecutorFixture, Finished, is_named_by_a_process, open_directory};
 use crate::polling::eventually;
 
 /// Says on standard output what became of each try; SIGNS is a directory that it may write.
@@ -84,7 +84,7 @@ output "said" { value = data.plumbtest_program.evil.output }
 "#;
 
 struct Hostile {
-    world: World,
+    world: ExecutorFixture,
     signs: tempfile::TempDir,
     _mirror: Mirror,
 }

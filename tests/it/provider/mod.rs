@@ -14,7 +14,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::Command;
 
-use crate::executor::world::World;
+use crate::executor::world::ExecutorFixture;
 
 const HEADER: &str = r#"
 terraform {
@@ -54,8 +54,8 @@ fn stack(text: &str) -> String {
 }
 
 /// A repository with this stack, whose executors install from the mirror.
-fn world(mirror: &Mirror, main: &str) -> World {
-    let mut world = World::with(&[("main.tf", &stack(main))]);
+fn world(mirror: &Mirror, main: &str) -> ExecutorFixture {
+    let mut world = ExecutorFixture::with(&[("main.tf", &stack(main))]);
     world.environment.push(("PLUMBLINE_PROVIDER_MIRROR".into(), mirror.path().display().to_string()));
     world
 }

@@ -13,7 +13,7 @@ use super::desk::cheap_limits;
 use super::fake_launcher::FakeLauncher;
 use crate::executors::FakeExecutor;
 use crate::plane::TestPlane;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 const MONTH_AND_MORE: Duration = Duration::from_secs(40 * 24 * 3600);
 
@@ -21,8 +21,8 @@ const MONTH_AND_MORE: Duration = Duration::from_secs(40 * 24 * 3600);
 const EACH: i64 = 6;
 
 /// Work for every sweep that forgets, moves or starts something.
-async fn with_work() -> World {
-    let world = World::on(TestPlane::start_with(cheap_limits(), 16).await).await;
+async fn with_work() -> WorkspaceFixture {
+    let world = WorkspaceFixture::on(TestPlane::start_with(cheap_limits(), 16).await).await;
     for n in 0..EACH {
         // A log of several chunks, of a run that has ended.
         world.trigger("plan").await;
@@ -141,7 +141,7 @@ async fn each_sweep_does_its_work_once_when_eight_run_at_once() {
 
 #[tokio::test]
 async fn a_run_that_a_crash_left_waiting_is_started_unless_its_workspace_is_held_or_blocked() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.planned().await;
     let waiting = world.trigger("apply").await;
     let sweep = async || {

@@ -8,14 +8,14 @@ use plumbline_core::platform::limits::Limits;
 use serde_json::{Value, json};
 
 use crate::executors::FakeExecutor;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 const CLEAN: &str = r#"{"format_version":"1.2","complete":true,"errored":false,"output_changes":{
     "url":{"actions":["create"]}}}"#;
 const DRIFTED: &str = r#"{"format_version":"1.2","complete":true,"errored":false,"resource_drift":[
     {"address":"terraform_data.a","mode":"managed","change":{"actions":["update"]}}]}"#;
 
-impl World {
+impl WorkspaceFixture {
     /// What is known of the workspace: status, whether there is a time, and whether it is in doubt.
     async fn drift(&self) -> (String, bool, bool) {
         let (_, workspace) = self.get(&format!("workspaces/{}", self.workspace)).await;
@@ -37,14 +37,14 @@ impl World {
 }
 
 /// Queues notifications of these events. No test sends them.
-async fn subscribe(world: &World, events: &str) {
+async fn subscribe(world: &WorkspaceFixture, events: &str) {
     let (path, hook) = ("/api/v1/integrations/notification", "https://hooks.example.com/");
     let wanted = json!({ "webhook_url": hook, "events": events });
     let set = world.plane.call_with("PUT", path, world.token.as_str(), wanted, &[("if-match", "*")]).await;
     assert_eq!(set.0, StatusCode::OK, "{}", set.2);
 }
 
-async fn execute(world: &World, statements: &str) {
+async fn execute(world: &WorkspaceFixture, statements: &str) {
     world.plane.db().conn().await.unwrap().batch(statements).await.unwrap();
 }
 
@@ -54,7 +54,7 @@ fn is(status: &str, checked: bool, stale: bool) -> (String, bool, bool) {
 
 #[tokio::test]
 async fn a_look_says_whether_things_are_as_the_state_says_and_new_drift_is_told_once() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     subscribe(&world, "drifted").await;
     assert_eq!(world.drift().await, is("unknown", false, false));
 
@@ -80,7 +80,7 @@ async fn a_look_says_whether_things_are_as_the_state_says_and_new_drift_is_told_
 
 #[tokio::test]
 async fn a_look_that_fails_leaves_the_last_good_result_in_doubt() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.trigger("drift").await;
     let fail = async || FakeExecutor::start(&world.plane).await.fail("permanent", "no credentials").await.0;
     assert_eq!(fail().await, StatusCode::NO_CONTENT);
@@ -102,7 +102,7 @@ async fn a_look_that_fails_leaves_the_last_good_result_in_doubt() {
 
 #[tokio::test]
 async fn a_look_during_an_apply_or_at_an_old_state_says_nothing() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.look(CLEAN).await;
     let (_, apply) = world.applying().await;
     world.look(DRIFTED).await;
@@ -122,7 +122,7 @@ async fn a_look_during_an_apply_or_at_an_old_state_says_nothing() {
 #[tokio::test]
 async fn a_look_never_waits_holds_nothing_and_asks_no_gate() {
     let limits = Limits { bcrypt_cost: 4, ..Limits::default() };
-    let world = World::on(crate::plane::TestPlane::start_with(limits, 8).await).await;
+    let world = WorkspaceFixture::on(crate::plane::TestPlane::start_with(limits, 8).await).await;
     let holder = world.trigger("apply").await;
     let id = world.trigger("drift").await;
     let run = world.run(&id).await;

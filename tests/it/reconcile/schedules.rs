@@ -11,11 +11,11 @@ use serde_json::{Value, json};
 
 use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
 use crate::plane::{TestPlane, slug};
-use crate::world::{World, post};
+use crate::world::{WorkspaceFixture, post};
 
 const HOUR: Duration = Duration::from_secs(3600);
 
-impl World {
+impl WorkspaceFixture {
     /// A schedule that is due within the hour.
     async fn hourly(&self, name: &str, command: &str) -> Value {
         self.schedule(name, json!({ "cron": "0 * * * *", "command": command })).await
@@ -45,7 +45,7 @@ impl World {
 
 #[tokio::test]
 async fn a_time_that_has_come_starts_a_run_by_plumbline_itself_that_names_its_schedule() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let made = world.hourly("nightly", "plan").await;
     assert_eq!(world.tick().await, 0, "it is not due");
     assert_eq!(world.runs().await, Vec::<Value>::new());
@@ -72,7 +72,7 @@ async fn a_time_that_has_come_starts_a_run_by_plumbline_itself_that_names_its_sc
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn sixteen_reconcilers_at_once_start_one_run_for_each_due_time() {
     let limits = Limits { bcrypt_cost: 4, ..Limits::default() };
-    let world = World::on(TestPlane::start_with(limits, 16).await).await;
+    let world = WorkspaceFixture::on(TestPlane::start_with(limits, 16).await).await;
     for name in ["a", "b", "c", "d", "e", "f"] {
         world.hourly(name, "plan").await;
     }
@@ -94,7 +94,7 @@ async fn sixteen_reconcilers_at_once_start_one_run_for_each_due_time() {
 
 #[tokio::test]
 async fn after_an_outage_of_hours_a_schedule_runs_once() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let made = world.hourly("hourly", "plan").await;
     world.plane.advance(7 * HOUR).await;
     assert_eq!((world.tick().await, world.tick().await), (1, 0));
@@ -106,7 +106,7 @@ async fn after_an_outage_of_hours_a_schedule_runs_once() {
 
 #[tokio::test]
 async fn a_not_author_rule_excludes_the_creator_of_the_schedule() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let rule = json!({ "name": "second user", "risk_min": "no_op", "not_author": true });
     assert_eq!(world.post("approval-rules", rule).await.0, StatusCode::CREATED);
     world.hourly("teardown", "destroy").await;
@@ -127,7 +127,7 @@ async fn a_not_author_rule_excludes_the_creator_of_the_schedule() {
 
 #[tokio::test]
 async fn while_its_last_run_is_under_way_a_schedule_starts_none_and_says_so() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let teardown = world.hourly("teardown", "destroy").await;
     world.plane.advance(HOUR).await;
     assert_eq!(world.tick().await, 1);
@@ -158,7 +158,7 @@ async fn while_its_last_run_is_under_way_a_schedule_starts_none_and_says_so() {
 
 #[tokio::test]
 async fn what_is_wrong_with_one_schedule_is_said_there_and_the_others_run() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (of_blocked, blocked) = world.hourly_beside("blocked", "destroy").await;
     let (of_locked, locked) = world.hourly_beside("locked", "destroy").await;
     let (of_orphaned, orphaned) = world.hourly_beside("orphaned", "drift").await;
@@ -208,7 +208,7 @@ async fn what_is_wrong_with_one_schedule_is_said_there_and_the_others_run() {
 
 #[tokio::test]
 async fn nothing_begins_in_an_archived_unit_and_a_deleted_workspace_takes_its_schedules_along() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let made = world.hourly("nightly", "plan").await;
     let unit = world.plane.unit("default").await;
     let superadmin = world.plane.admin_token().await;

@@ -6,13 +6,13 @@ use http::Method;
 use serde_json::{Value, json};
 
 use super::fields::document;
-use super::stage::Stage;
+use super::stage::SecretScanFixture;
 
 /// Hand out what a state or a plan holds, which is in the clear by Terraform's design. Each reading is recorded.
 const HANDS_OUT: [&str; 2] = ["/download", "/artifacts/{kind}"];
 
 /// Everything that can be read, and the audit log as it is exported.
-pub async fn every_answer(stage: &Stage) {
+pub async fn every_answer(stage: &SecretScanFixture) {
     let policy = json!({ "name": "looked-at", "rego": "package main\ndeny contains 1 if false" });
     let (status, made) = stage.call(Method::POST, "policies", &stage.admin, policy.into()).await;
     assert_eq!(status, 201, "{made}");

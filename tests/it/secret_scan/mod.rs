@@ -26,7 +26,7 @@ use serde_json::json;
 use self::places::{dump, files, scan_files};
 use self::processes::{Processes, Sightings};
 use self::scanner::{Hit, Scanner};
-use self::stage::Stage;
+use self::stage::SecretScanFixture;
 use crate::emulator::program::scratch;
 
 /// Files of the emulator's directory that are there to hold a secret.
@@ -100,7 +100,7 @@ const ALLOWED: [Allowed; 9] = [
 async fn a_secret_in_every_field_is_found_nowhere_after_everything_was_done_with_it() {
     let scratch = scratch();
     let watched = Processes::watch();
-    let mut stage = Stage::start(&scratch.path().join("home")).await;
+    let mut stage = SecretScanFixture::start(&scratch.path().join("home")).await;
     people::people(&stage).await;
     settings::settings(&stage).await;
     settings::refusals(&stage).await;
@@ -154,7 +154,7 @@ async fn a_secret_in_every_field_is_found_nowhere_after_everything_was_done_with
 }
 
 /// A new root key, and no old one afterwards. Every sealed column has had a value by then.
-async fn rekey(stage: &mut Stage) {
+async fn rekey(stage: &mut SecretScanFixture) {
     stage
         .restart(|home| {
             let old = std::fs::read(home.join("root-key")).unwrap();
@@ -191,7 +191,7 @@ async fn rekey(stage: &mut Stage) {
 }
 
 /// Nobody hands these out, so they are taken from where they are kept.
-async fn jwt_secrets(stage: &Stage) {
+async fn jwt_secrets(stage: &SecretScanFixture) {
     let keys = Keyring::from_root(&stage.file("root-key")).unwrap();
     let rows =
         stage.db().conn().await.unwrap().query("SELECT id, sealed FROM jwt_secrets", &[]).await.unwrap();
@@ -207,14 +207,14 @@ async fn jwt_secrets(stage: &Stage) {
 }
 
 /// Every field of the API that may carry a secret was planted in.
-fn everything_was_planted(stage: &Stage) {
+fn everything_was_planted(stage: &SecretScanFixture) {
     let (fields, planted) = (fields::secret_fields(&fields::document()), stage.fields());
     let unplanted: Vec<&String> = fields.difference(&planted).collect();
     assert!(unplanted.is_empty(), "plant a secret in these fields, or say why they hold none: {unplanted:?}");
 }
 
 /// Logs of every function, of the emulator, Postgres and executors; objects; the files of the database's cluster.
-fn scan_disk(stage: &Stage, scanner: &Scanner) -> BTreeSet<Hit> {
+fn scan_disk(stage: &SecretScanFixture, scanner: &Scanner) -> BTreeSet<Hit> {
     let mut hits = scan_files(scanner, "object", &stage.home.join("objects"));
     hits.extend(scan_files(scanner, "cluster", &stage.home.join("postgres")));
     hits.extend(scan_files(scanner, "executor", &stage.home.join("executors")));

@@ -6,7 +6,7 @@ use chrono::{TimeDelta, Utc};
 use http::Method;
 use serde_json::{Value, json};
 
-use super::stage::{Stage, id};
+use super::stage::{SecretScanFixture, id};
 use crate::idp::Idp;
 use crate::polling::poll;
 
@@ -14,7 +14,7 @@ const CI_AUDIENCE: &str = "https://plumbline.test";
 const CI_SUBJECT: &str = "repo:acme/infra:ref:refs/heads/main";
 
 /// Somebody with a password that others set, who changes it; mistypes it; is invited; signs in and out.
-pub async fn people(stage: &Stage) {
+pub async fn people(stage: &SecretScanFixture) {
     let first = stage.plant("NewUser.password", "of a new user");
     let email = "ada@plumbline.test";
     let ada = stage.post("users", json!({ "email": email, "password": first })).await;
@@ -53,7 +53,7 @@ pub async fn people(stage: &Stage) {
 }
 
 /// A session that goes on, and one whose token somebody else has, too.
-async fn refreshed(stage: &Stage, refresh: &str) {
+async fn refreshed(stage: &SecretScanFixture, refresh: &str) {
     stage.plant_this("RefreshRequest.refresh_token", "one that is good", &refresh[refresh.len() - 24..]);
     let body = json!({ "refresh_token": refresh });
     let (status, pair) = stage.call(Method::POST, "auth/refresh", "", Some(body.clone())).await;
@@ -63,7 +63,7 @@ async fn refreshed(stage: &Stage, refresh: &str) {
     stage.refused(Method::POST, "auth/refresh", "", json!({ "refresh_token": nobodys })).await;
 }
 
-async fn invited(stage: &Stage) {
+async fn invited(stage: &SecretScanFixture) {
     let grace = stage.post("users", json!({ "email": "grace@plumbline.test" })).await;
     let invite = stage.post(&format!("users/{}/invite", id(&grace)), json!({})).await;
     let token = stage.given("Invite.token", "of a new user", &invite["token"]);
@@ -79,7 +79,7 @@ async fn invited(stage: &Stage) {
 }
 
 /// Keys that are made, replaced, used as tokens and as passwords, and mistyped.
-pub async fn keys(stage: &Stage, workspace: &str) {
+pub async fn keys(stage: &SecretScanFixture, workspace: &str) {
     let state = format!("state/{workspace}");
     let key = stage.post("api-keys", json!({ "name": "ci", "capability": "admin" })).await;
     let path = format!("api-keys/{}", id(&key));
@@ -99,7 +99,7 @@ pub async fn keys(stage: &Stage, workspace: &str) {
 }
 
 /// A job's token is traded for a key; another one's is refused.
-pub async fn ci_logins(stage: &Stage) {
+pub async fn ci_logins(stage: &SecretScanFixture) {
     let Some(idp) = Idp::start().await else { return };
     let rule =
         json!({ "name": "main", "issuer": idp.issuer, "audience": CI_AUDIENCE, "subject": CI_SUBJECT });

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::stage::Stage;
+use super::stage::SecretScanFixture;
 
 /// Keeps the next test in the queue, so that the key rotation finds its plan.
 const DELAY_TESTS: &str = "
@@ -12,7 +12,7 @@ const DELAY_TESTS: &str = "
         FOR EACH ROW WHEN (NEW.kind = 'policy_test') EXECUTE FUNCTION delay_task()";
 
 /// Runs a policy that prints a sensitive value, and leaves a second test queued.
-pub async fn submitted_plans(stage: &Stage) {
+pub async fn submitted_plans(stage: &SecretScanFixture) {
     let change = json!({ "actions": ["create"], "after_sensitive": { "password": true },
         "after": { "password": stage.plant("TestPolicies.plan_json", "a sensitive attribute") } });
     let request = json!({

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
-use super::stage::{Stage, id};
+use super::stage::{SecretScanFixture, id};
 use crate::fake_github::{self, APP_ID, FakeGithub, INSTALLATION_ID};
 use crate::git::{Repository, git, serve};
 use crate::sshd::Sshd;
@@ -50,14 +50,14 @@ fn inside(key: &str) -> String {
 }
 
 /// A task of a credential: what became of it.
-async fn tested(stage: &Stage, credential: &str, repo_url: &str) -> Value {
+async fn tested(stage: &SecretScanFixture, credential: &str, repo_url: &str) -> Value {
     let asked =
         stage.post(&format!("git-credentials/{credential}/test"), json!({ "repo_url": repo_url })).await;
     stage.tried(&asked).await
 }
 
 /// A forge whose token is stored for runs.
-pub async fn forge(stage: &Stage, scratch: &Path) -> Forge {
+pub async fn forge(stage: &SecretScanFixture, scratch: &Path) -> Forge {
     let first = stage.plant("NewGitCredential.token", "a token");
     let token = stage.plant("GitCredentialChange.token", "a token");
     let forge = Forge::serve(&scratch.join("forge"), "robot", &token).await;
@@ -74,7 +74,7 @@ pub async fn forge(stage: &Stage, scratch: &Path) -> Forge {
 }
 
 /// A repository that is synced with the stored token, and the code that links a forge account.
-pub async fn git_flow(stage: &Stage, forge: &Forge) {
+pub async fn git_flow(stage: &SecretScanFixture, forge: &Forge) {
     let connected = stage.post("repositories", json!({ "url": forge.url("module"), "forge": "none" })).await;
     let synced = stage.tried(&connected).await;
     assert_eq!(synced["status"], "done", "{synced}");
@@ -83,7 +83,7 @@ pub async fn git_flow(stage: &Stage, forge: &Forge) {
 }
 
 /// Tasks with a login of their own, right and wrong.
-pub async fn tasks(stage: &Stage, scratch: &Path) {
+pub async fn tasks(stage: &SecretScanFixture, scratch: &Path) {
     let token = stage.plant("DiscoverRequest.token", "right");
     let forge = Forge::serve(&scratch.join("other"), "robot", &token).await;
     forge.add("stack", "output \"one\" { value = 1 }\n");
@@ -99,7 +99,7 @@ pub async fn tasks(stage: &Stage, scratch: &Path) {
 }
 
 /// A task that waits for a host that is away, with its login.
-pub async fn waiting_task(stage: &Stage) {
+pub async fn waiting_task(stage: &SecretScanFixture) {
     // Tried again tomorrow, so that it is still there when it is looked for.
     const LATER: &str = "
         UPDATE tasks SET run_after = plumbline_now() + interval '1 day'
@@ -115,7 +115,7 @@ pub async fn waiting_task(stage: &Stage) {
 }
 
 /// A GitHub App and an SSH key, where the machine has what that takes.
-pub async fn keys(stage: &Stage, scratch: &Path) {
+pub async fn keys(stage: &SecretScanFixture, scratch: &Path) {
     if let Some(github) = FakeGithub::start().await {
         let (user, token) = fake_github::LOGIN.split_once(':').unwrap();
         let forge = Forge::serve(&scratch.join("app"), user, token).await;

@@ -5,7 +5,7 @@ use http::Method;
 use serde_json::{Value, json};
 
 use super::repositories::Forge;
-use super::stage::{Stage, id};
+use super::stage::{SecretScanFixture, id};
 
 /// Shows everything that it has, wherever something can be shown.
 const SHOWS_ALL: &str = r#"
@@ -54,14 +54,14 @@ const FAILING: [(&str, &str); 4] = [
 ];
 
 /// A workspace of a repository at the forge.
-async fn workspace(stage: &Stage, forge: &Forge, name: &str, text: &str) -> String {
+async fn workspace(stage: &SecretScanFixture, forge: &Forge, name: &str, text: &str) -> String {
     forge.add(name, text);
     let new = json!({ "name": name, "environment": "dev", "repo_url": forge.url(name) });
     id(&stage.post("workspaces", new).await)
 }
 
 /// A secret that is set at a level, and then replaced.
-async fn set(stage: &Stage, place: &str, key: &str) {
+async fn set(stage: &SecretScanFixture, place: &str, key: &str) {
     let first = stage.plant("NewVariable.value", key);
     let made = stage.post(place, json!({ "key": key, "value": first, "is_secret": true })).await;
     let value = stage.plant("VariableChange.value", key);
@@ -69,7 +69,7 @@ async fn set(stage: &Stage, place: &str, key: &str) {
 }
 
 /// Waits for a run's end, or until it waits for somebody.
-async fn settled(stage: &Stage, run: &str) -> Value {
+async fn settled(stage: &SecretScanFixture, run: &str) -> Value {
     let ends = ["awaiting_approval", "applied", "failed", "cancelled", "planned"];
     let run = stage.until(&format!("runs/{run}"), |run| ends.iter().any(|end| run["status"] == *end)).await;
     for position in
@@ -83,7 +83,7 @@ async fn settled(stage: &Stage, run: &str) -> Value {
 }
 
 /// Plans, approves and applies; answers what became of it.
-async fn apply(stage: &Stage, workspace: &str, variables: Value) -> Value {
+async fn apply(stage: &SecretScanFixture, workspace: &str, variables: Value) -> Value {
     let body = json!({ "workspace_id": workspace, "command": "apply", "variables": variables });
     let run = id(&stage.post("runs", body).await);
     let planned = settled(stage, &run).await;
@@ -96,7 +96,7 @@ async fn apply(stage: &Stage, workspace: &str, variables: Value) -> Value {
 }
 
 /// The run that is applied; its workspace.
-pub async fn applied(stage: &Stage, forge: &Forge, links: Value) -> String {
+pub async fn applied(stage: &SecretScanFixture, forge: &Forge, links: Value) -> String {
     let workspace = workspace(stage, forge, "shows", &SHOWS_ALL.replace("HOST", &forge.host)).await;
     stage.put(&format!("workspaces/{workspace}"), links).await;
     let shared = id(&stage.post("variable-sets", json!({ "name": "shared" })).await);
@@ -135,7 +135,7 @@ pub async fn applied(stage: &Stage, forge: &Forge, links: Value) -> String {
 }
 
 /// The runs that fail, and one that cannot even clone.
-pub async fn failed(stage: &Stage, forge: &Forge, scratch: &std::path::Path) {
+pub async fn failed(stage: &SecretScanFixture, forge: &Forge, scratch: &std::path::Path) {
     for (name, text) in FAILING {
         let workspace = workspace(stage, forge, name, text).await;
         set_for_failing(stage, &workspace, name).await;
@@ -153,7 +153,7 @@ pub async fn failed(stage: &Stage, forge: &Forge, scratch: &std::path::Path) {
     assert_eq!(run["status"], "failed", "{run}");
 }
 
-async fn set_for_failing(stage: &Stage, workspace: &str, name: &str) {
+async fn set_for_failing(stage: &SecretScanFixture, workspace: &str, name: &str) {
     let value = stage.plant("NewVariable.value", &format!("of a run that fails by its {name}"));
     let new = json!({ "key": "of_the_workspace", "value": value, "is_secret": true });
     stage.post(&format!("workspaces/{workspace}/variables"), new).await;

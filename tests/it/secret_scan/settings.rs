@@ -4,7 +4,7 @@ use http::Method;
 use plumbline_core::platform::config::{Kind, registry::SETTINGS};
 use serde_json::{Value, json};
 
-use super::stage::{Stage, id};
+use super::stage::{SecretScanFixture, id};
 
 /// The secret settings, and where they are set: the field of an integration, or by their own name.
 const PLACES: [(&str, &str, &str); 11] = [
@@ -22,7 +22,7 @@ const PLACES: [(&str, &str, &str); 11] = [
 ];
 
 /// Every secret setting.
-pub async fn settings(stage: &Stage) {
+pub async fn settings(stage: &SecretScanFixture) {
     for setting in SETTINGS.iter().filter(|setting| matches!(setting.kind, Kind::Secret(_))) {
         assert!(PLACES.iter().any(|(name, ..)| *name == setting.name), "{} is planted nowhere", setting.name);
     }
@@ -69,14 +69,14 @@ fn kubeconfig(core: &str) -> String {
 }
 
 /// Keys of AWS have a shape of their own.
-fn access_key(stage: &Stage, schema: &str) -> String {
+fn access_key(stage: &SecretScanFixture, schema: &str) -> String {
     let id = format!("AKIA{}", &uuid::Uuid::new_v4().simple().to_string().to_uppercase()[..16]);
     stage.plant_this(&format!("{schema}.access_key_id"), "AWS", &id);
     id
 }
 
 /// One account of each kind; what links them to a workspace.
-pub async fn accounts(stage: &Stage) -> Value {
+pub async fn accounts(stage: &SecretScanFixture) -> Value {
     // A scheduled scan would call the real clouds.
     stage.put("integrations/inventory", json!({ "interval_minutes": 0 })).await;
     let (subscription, uuid) =
@@ -135,7 +135,7 @@ pub async fn accounts(stage: &Stage) -> Value {
 }
 
 /// What is refused is not kept either, nor repeated.
-pub async fn refusals(stage: &Stage) {
+pub async fn refusals(stage: &SecretScanFixture) {
     let lost = |field: &str, what: &str| stage.plant_plain(field, what);
     let broken_config = |core: &str| kubeconfig(core).replace("users:", "users: [\"");
     let executed = |core: &str| {

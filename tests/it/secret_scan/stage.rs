@@ -38,7 +38,7 @@ pub struct Answer {
 }
 
 /// A running emulator, and all that was done with it.
-pub struct Stage {
+pub struct SecretScanFixture {
     pub up: Up,
     pub home: PathBuf,
     pub admin: String,
@@ -60,7 +60,7 @@ async fn start(home: &Path) -> Up {
     Up::spawn(up, home).await
 }
 
-impl Stage {
+impl SecretScanFixture {
     /// Starts it, and signs in as the admin.
     pub async fn start(home: &Path) -> Self {
         let mut stage = Self {

@@ -18,7 +18,7 @@ use uuid::Uuid;
 use super::function_program::FunctionProgram;
 use crate::plane::{ROOT_KEY, TestPlane};
 use crate::polling::{INTERVAL, ensure, poll};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// Values that `plant` did not make: the secret of access tokens, as somebody has signed in.
 const MORE: usize = 1;
@@ -40,9 +40,10 @@ fn superadmin() -> Ctx {
 }
 
 /// A plane whose functions have both root keys.
-async fn rotating() -> World {
+async fn rotating() -> WorkspaceFixture {
     let mut world =
-        World::on(TestPlane::start_with(Limits { bcrypt_cost: 4, ..Limits::default() }, 32).await).await;
+        WorkspaceFixture::on(TestPlane::start_with(Limits { bcrypt_cost: 4, ..Limits::default() }, 32).await)
+            .await;
     world.plane.deps.keys = both();
     world
 }
@@ -151,7 +152,7 @@ const HOMES: [Home; 3] = [Home::Run, Home::Task, Home::FinishedTask];
 type Truth = BTreeMap<(Home, Uuid), String>;
 
 /// Secrets in all columns, sealed with a root key.
-async fn plant(world: &World, keys: &Keyring, count: usize) -> Truth {
+async fn plant(world: &WorkspaceFixture, keys: &Keyring, count: usize) -> Truth {
     let run: Uuid = world.trigger("apply").await.parse().unwrap();
     let conn = world.plane.db().conn().await.unwrap();
     // No task is to be claimed: they are copied as they are.

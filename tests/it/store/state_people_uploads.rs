@@ -13,14 +13,14 @@ use super::object_stores::{self, Store};
 use super::state_client::{self, Backend, insert_workspace, lock_info, send_signed, state};
 use crate::plane::{TestPlane, slug};
 
-struct World {
+struct UserUploadFixture {
     backend: Backend,
     store: Store,
 }
 
 type Answer = (StatusCode, HeaderMap, Value);
 
-impl World {
+impl UserUploadFixture {
     async fn new() -> Self {
         let store = object_stores::s3s_fs().await;
         let mut plane = TestPlane::start().await;
@@ -89,7 +89,7 @@ async fn put(begun: &Value, body: &str) {
 
 #[tokio::test]
 async fn a_person_uploads_a_state_under_their_lock_and_the_same_calls_once_more_answer_the_same() {
-    let world = World::new().await;
+    let world = UserUploadFixture::new().await;
     let body = state(1, "l", &"x".repeat(6 << 20));
     let (inline, _, _) = world.backend.write(None, &body).await;
     assert_eq!(inline, StatusCode::PAYLOAD_TOO_LARGE);
@@ -112,7 +112,7 @@ async fn a_person_uploads_a_state_under_their_lock_and_the_same_calls_once_more_
 
 #[tokio::test]
 async fn without_a_lock_a_person_uploads_only_while_nobody_holds_one() {
-    let world = World::new().await;
+    let world = UserUploadFixture::new().await;
     let begun = world.send(None, &state(1, "l", "a")).await;
     assert_eq!(world.commit(&begun).await.2, json!("accepted"));
     let late = world.send(None, &state(2, "l", "b")).await;
@@ -130,7 +130,7 @@ async fn without_a_lock_a_person_uploads_only_while_nobody_holds_one() {
 
 #[tokio::test]
 async fn what_contradicts_the_head_is_refused_with_the_reason_and_not_kept_aside() {
-    let world = World::new().await;
+    let world = UserUploadFixture::new().await;
     world.backend.write(None, &state(5, "l", "a")).await;
     for (body, said) in
         [(state(4, "l", "b"), "higher serial"), (state(9, "other", "b"), "accept-next-lineage")]
@@ -156,7 +156,7 @@ async fn what_contradicts_the_head_is_refused_with_the_reason_and_not_kept_aside
 
 #[tokio::test]
 async fn what_came_under_a_lost_lock_or_was_never_committed_is_quarantined() {
-    let world = World::new().await;
+    let world = UserUploadFixture::new().await;
     world.backend.lock("l").await;
     let begun = world.send(Some("l"), &state(1, "l", "a")).await;
     assert_eq!(world.backend.send_as(&world.backend.token, "UNLOCK", &world.backend.path(), "").await.0, 200);
@@ -171,7 +171,7 @@ async fn what_came_under_a_lost_lock_or_was_never_committed_is_quarantined() {
 
 #[tokio::test]
 async fn nobody_commits_or_finds_the_upload_of_another() {
-    let world = World::new().await;
+    let world = UserUploadFixture::new().await;
     let body = state(1, "l", "a");
     let other = world.backend.plane.user(Role::Admin).await;
     let begun = world.send(None, &body).await;
@@ -209,7 +209,7 @@ async fn nobody_commits_or_finds_the_upload_of_another() {
 
 #[tokio::test]
 async fn those_who_may_not_write_the_state_may_not_upload_it() {
-    let world = World::new().await;
+    let world = UserUploadFixture::new().await;
     let plane = &world.backend.plane;
     let body = state(1, "l", "a");
     let begun = world.send(None, &body).await;
@@ -242,7 +242,7 @@ async fn those_who_may_not_write_the_state_may_not_upload_it() {
 
 #[tokio::test]
 async fn odd_requests_are_answered_with_a_problem_and_never_with_a_redirect_or_a_5xx() {
-    let world = World::new().await;
+    let world = UserUploadFixture::new().await;
     let token = Some(world.backend.token.as_str());
     let good = announce(None, &state(1, "l", "a"));
     for (field, value) in [

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::state_client::{self, Backend, lock_info, state};
 use crate::executors::FakeExecutor;
 use crate::plane::slug;
-use crate::world::{World, post};
+use crate::world::{WorkspaceFixture, post};
 
 /// A producer with a state, and an attempt of a run of another workspace.
 struct Sharing {
@@ -19,7 +19,7 @@ struct Sharing {
 
 impl Sharing {
     async fn start() -> Self {
-        let World { plane, workspace, .. } = World::new().await;
+        let WorkspaceFixture { plane, workspace, .. } = WorkspaceFixture::new().await;
         let backend = Backend::on(plane).await;
         assert_eq!(backend.write(None, &state(3, "l", "shared")).await.0, StatusCode::OK);
         Self { backend, consumer: workspace }

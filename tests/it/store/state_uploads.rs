@@ -21,13 +21,13 @@ use super::state_client::{self, Backend, lock_info, send_signed, state};
 use crate::plane::TestPlane;
 
 /// A plane over an S3 store that signed URLs reach, and an apply that holds the lock.
-struct World {
+struct RunUploadFixture {
     backend: Backend,
     apply: StateActor<'static>,
     _store: Store,
 }
 
-impl World {
+impl RunUploadFixture {
     async fn new() -> Self {
         let store = object_stores::s3s_fs().await;
         let mut plane = TestPlane::start().await;
@@ -140,7 +140,7 @@ impl BlobStore for OnlySigned {
 
 #[tokio::test]
 async fn a_state_of_30_megabytes_never_passes_through_the_control_plane() {
-    let mut world = World::new().await;
+    let mut world = RunUploadFixture::new().await;
     let deps = &mut world.backend.plane.deps;
     deps.blobs = Arc::new(OnlySigned(Arc::clone(&deps.blobs)));
     let body = state(1, "l", &"x".repeat(30 << 20));
@@ -171,7 +171,7 @@ async fn a_state_of_30_megabytes_never_passes_through_the_control_plane() {
 
 #[tokio::test]
 async fn the_lock_is_not_given_back_before_the_upload_is_committed() {
-    let world = World::new().await;
+    let world = RunUploadFixture::new().await;
     let body = state(1, "l", "a");
     let begun = world.begin(1, &body).await;
     assert!(matches!(world.unlock().await, Err(StateError::UploadUnresolved)));
@@ -186,7 +186,7 @@ async fn the_lock_is_not_given_back_before_the_upload_is_committed() {
 
 #[tokio::test]
 async fn other_bytes_than_announced_are_not_the_state() {
-    let world = World::new().await;
+    let world = RunUploadFixture::new().await;
     let (body, other) = (state(1, "l", "a"), state(1, "l", "b"));
     let begun = world.begin(1, &body).await;
     assert!(!upload(&begun.request, &other).await.is_success());
@@ -197,7 +197,7 @@ async fn other_bytes_than_announced_are_not_the_state() {
 
 #[tokio::test]
 async fn an_upload_that_is_committed_after_its_lock_was_lost_is_quarantined() {
-    let world = World::new().await;
+    let world = RunUploadFixture::new().await;
     let body = state(1, "l", "a");
     let begun = world.begin(1, &body).await;
     upload(&begun.request, &body).await;
@@ -220,7 +220,7 @@ async fn an_upload_that_is_committed_after_its_lock_was_lost_is_quarantined() {
 
 #[tokio::test]
 async fn an_upload_begun_without_the_lock_is_taken_for_quarantine() {
-    let world = World::new().await;
+    let world = RunUploadFixture::new().await;
     let body = state(1, "l", "a");
     let (deps, workspace) = (&world.backend.plane.as_function(Function::Callback), world.backend.workspace);
     let other = world.backend.executor(RunPhase::Apply).await;
@@ -240,7 +240,7 @@ async fn an_upload_begun_without_the_lock_is_taken_for_quarantine() {
 
 #[tokio::test]
 async fn the_sweep_commits_what_came_under_a_lock_that_still_holds() {
-    let world = World::new().await;
+    let world = RunUploadFixture::new().await;
     let body = state(1, "l", "a");
     let begun = world.begin(1, &body).await;
     upload(&begun.request, &body).await;
@@ -253,7 +253,7 @@ async fn the_sweep_commits_what_came_under_a_lock_that_still_holds() {
 
 #[tokio::test]
 async fn the_sweep_quarantines_what_came_under_a_lost_lock() {
-    let world = World::new().await;
+    let world = RunUploadFixture::new().await;
     let body = state(1, "l", "a");
     let begun = world.begin(1, &body).await;
     upload(&begun.request, &body).await;
@@ -266,7 +266,7 @@ async fn the_sweep_quarantines_what_came_under_a_lost_lock() {
 
 #[tokio::test]
 async fn an_upload_that_never_came_is_closed_a_day_after_its_url_expired() {
-    let world = World::new().await;
+    let world = RunUploadFixture::new().await;
     let begun = world.begin(1, &state(1, "l", "a")).await;
     world.backend.plane.advance(Duration::from_secs(23 * 3600)).await;
     assert_eq!(world.sweep().await, 0);
@@ -279,7 +279,7 @@ async fn an_upload_that_never_came_is_closed_a_day_after_its_url_expired() {
 
 #[tokio::test]
 async fn two_sweeps_and_a_commit_at_once_settle_an_upload_once() {
-    let world = World::new().await;
+    let world = RunUploadFixture::new().await;
     let body = state(1, "l", "a");
     let begun = world.begin(1, &body).await;
     upload(&begun.request, &body).await;
@@ -299,7 +299,7 @@ async fn two_sweeps_and_a_commit_at_once_settle_an_upload_once() {
 
 #[tokio::test]
 async fn a_body_that_is_not_what_was_announced_waits_in_quarantine() {
-    let world = World::new().await;
+    let world = RunUploadFixture::new().await;
     for (number, body) in [
         state(2, "l", "another serial"),
         state(1, "m", "another lineage"),
@@ -327,7 +327,7 @@ async fn a_body_that_is_not_what_was_announced_waits_in_quarantine() {
 
 #[tokio::test]
 async fn an_encrypted_upload_is_known_to_be_opaque() {
-    let world = World::new().await;
+    let world = RunUploadFixture::new().await;
     let data = "A".repeat(100_000);
     let body = format!(r#"{{"serial":1,"lineage":"l","meta":{{}},"encrypted_data":"{data}"}}"#);
     let begun = world.begin(1, &body).await;

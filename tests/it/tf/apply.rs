@@ -3,13 +3,13 @@
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use super::stage::{APPLY, MODULE, Stage};
+use super::stage::{APPLY, MODULE, TfCommandFixture};
 use crate::cli::server::ran;
 use crate::polling::eventually;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn terraform_inits_plans_applies_and_shows_through_plumb_and_nothing_is_left_behind() {
-    let Some(stage) = Stage::start(MODULE).await else { return };
+    let Some(stage) = TfCommandFixture::start(MODULE).await else { return };
     stage.ok(&["init", "-input=false"]).await;
     let planned = stage.tf(&["plan", "-input=false", "-detailed-exitcode", "-out=tfplan"]).await;
     assert_eq!(planned.code, 2, "terraform's own exit code: {planned:?}");
@@ -30,7 +30,8 @@ async fn terraform_inits_plans_applies_and_shows_through_plumb_and_nothing_is_le
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_empty_http_backend_is_used_as_it_is_and_another_backend_is_refused_by_name() {
-    let Some(stage) = Stage::start(&format!("terraform {{\n  backend \"http\" {{}}\n}}\n{MODULE}")).await
+    let Some(stage) =
+        TfCommandFixture::start(&format!("terraform {{\n  backend \"http\" {{}}\n}}\n{MODULE}")).await
     else {
         return;
     };
@@ -53,7 +54,7 @@ async fn an_empty_http_backend_is_used_as_it_is_and_another_backend_is_refused_b
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn exit_codes_are_the_tools_and_reasons_of_the_server_are_shown() {
-    let Some(stage) = Stage::start(MODULE).await else { return };
+    let Some(stage) = TfCommandFixture::start(MODULE).await else { return };
     assert_eq!(stage.tf(&["no-such-command"]).await.code, 1);
     let usage = stage.run(&["tf"]).await;
     assert_eq!(usage.code, 2, "{usage:?}");
@@ -86,7 +87,7 @@ resource "terraform_data" "after" {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_interrupt_reaches_terraform_once_and_its_state_is_kept_before_plumb_ends() {
-    let Some(stage) = Stage::start(SLOW).await else { return };
+    let Some(stage) = TfCommandFixture::start(SLOW).await else { return };
     stage.ok(&["init", "-input=false"]).await;
     let mut command = stage.plumb(&[&["tf", "--"], &APPLY[..]].concat());
     // A session of its own, as in CI: there is no terminal that would send the signal to both.
@@ -111,7 +112,7 @@ async fn an_interrupt_reaches_terraform_once_and_its_state_is_kept_before_plumb_
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_session_is_renewed_while_a_long_apply_runs() {
-    let Some(stage) = Stage::start(SLOW).await else { return };
+    let Some(stage) = TfCommandFixture::start(SLOW).await else { return };
     stage.backend.plane.admin_token().await;
     let person = |arguments: &[&str]| {
         let mut command = stage.plumb(arguments);
@@ -137,7 +138,7 @@ async fn the_session_is_renewed_while_a_long_apply_runs() {
 }
 
 /// With a token from before.
-fn all_versions(stage: &Stage) -> http::Request<axum::body::Body> {
+fn all_versions(stage: &TfCommandFixture) -> http::Request<axum::body::Body> {
     let path = format!("/api/v1/workspaces/{}/state-versions", stage.backend.workspace);
     let request = http::Request::get(path).header("authorization", format!("Bearer {}", stage.backend.token));
     request.body(axum::body::Body::empty()).unwrap()

@@ -6,7 +6,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tokio::process::Child;
 
-use super::stage::{APPLY, Stage};
+use super::stage::{APPLY, TfCommandFixture};
 use crate::cli::server::{Ran, ran};
 use crate::executor::world::PATIENCE;
 use crate::polling::{eventually, poll};
@@ -19,7 +19,7 @@ resource "terraform_data" "held" {
 }
 "#;
 
-async fn begin(stage: &Stage, more: &[&str]) -> Child {
+async fn begin(stage: &TfCommandFixture, more: &[&str]) -> Child {
     stage.ok(&["init", "-input=false"]).await;
     // Before it writes a first state, terraform reads once more; the tests are about the write.
     stage.ok(&[&APPLY[..], &["-target=terraform_data.first"]].concat()).await;
@@ -30,13 +30,13 @@ async fn begin(stage: &Stage, more: &[&str]) -> Child {
     child
 }
 
-fn let_go(stage: &Stage) {
+fn let_go(stage: &TfCommandFixture) {
     std::fs::write(stage.directory.path().join("go"), "").unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_read_before_a_first_state_is_written_waits_for_a_server_that_is_away() {
-    let Some(stage) = Stage::start(HELD).await else { return };
+    let Some(stage) = TfCommandFixture::start(HELD).await else { return };
     stage.ok(&["init", "-input=false"]).await;
     let child = stage.plumb(&[&["tf", "--"], &APPLY[..]].concat()).spawn().unwrap();
     eventually("the apply has begun", || stage.directory.path().join("begun").exists()).await;
@@ -56,7 +56,7 @@ async fn ended(child: Child) -> Ran {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_state_is_kept_on_disk_while_the_server_is_away_and_delivered_when_it_is_back() {
-    let Some(stage) = Stage::start(HELD).await else { return };
+    let Some(stage) = TfCommandFixture::start(HELD).await else { return };
     let child = begin(&stage, &[]).await;
     stage.set_away(true);
     let_go(&stage);
@@ -70,7 +70,7 @@ async fn a_state_is_kept_on_disk_while_the_server_is_away_and_delivered_when_it_
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_state_that_could_not_be_delivered_is_named_and_delivered_by_the_next_call() {
-    let Some(stage) = Stage::start(HELD).await else { return };
+    let Some(stage) = TfCommandFixture::start(HELD).await else { return };
     let child = begin(&stage, &["--patience-seconds", "6"]).await;
     stage.set_away(true);
     let_go(&stage);
@@ -95,7 +95,7 @@ async fn a_state_that_could_not_be_delivered_is_named_and_delivered_by_the_next_
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_call_that_is_killed_between_write_and_delivery_leaves_a_state_that_the_next_one_delivers() {
-    let Some(stage) = Stage::start(HELD).await else { return };
+    let Some(stage) = TfCommandFixture::start(HELD).await else { return };
     let mut child = begin(&stage, &[]).await;
     stage.set_away(true);
     let_go(&stage);

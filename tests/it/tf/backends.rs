@@ -2,12 +2,12 @@
 
 use std::process::Stdio;
 
-use super::stage::{MODULE, Stage};
+use super::stage::{MODULE, TfCommandFixture};
 use crate::cli::server::ran;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_printed_block_and_the_printed_exports_lead_a_stock_terraform_to_the_state() {
-    let Some(stage) = Stage::start(MODULE).await else { return };
+    let Some(stage) = TfCommandFixture::start(MODULE).await else { return };
     let workspace = stage.workspace();
     let block = stage.run(&["backend-config", &workspace]).await;
     assert_eq!(block.code, 0, "{block:?}");

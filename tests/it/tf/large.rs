@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use super::stage::{APPLY, Stage};
+use super::stage::{APPLY, TfCommandFixture};
 use crate::cli::server::ran;
 
 /// What one process may have in memory, whatever the state's size.
@@ -26,7 +26,7 @@ resource "terraform_data" "big" {{
 }
 
 /// Runs a call of `plumb` and gives its exit code, what it said, and the most memory that it ever had.
-async fn watched(stage: &Stage, arguments: &[&str]) -> (crate::cli::server::Ran, u64) {
+async fn watched(stage: &TfCommandFixture, arguments: &[&str]) -> (crate::cli::server::Ran, u64) {
     let child = stage.plumb(arguments).spawn().unwrap();
     let status = format!("/proc/{}/status", child.id().unwrap());
     let ended = child.wait_with_output();
@@ -49,7 +49,7 @@ fn peak_of(status: &Path) -> u64 {
 }
 
 async fn is_applied_pulled_and_pushed(resources: usize, bytes_min: usize) {
-    let Some(stage) = Stage::start(&stack(resources)).await else { return };
+    let Some(stage) = TfCommandFixture::start(&stack(resources)).await else { return };
     let workspace = stage.workspace();
     stage.ok(&["init", "-input=false"]).await;
     let (applied, apply_peak) = watched(&stage, &[&["tf", "--"], &APPLY[..]].concat()).await;

@@ -1,11 +1,11 @@
 //! `plumb state push`, `history`, `rm-lock`.
 
-use super::stage::{MODULE, Stage};
+use super::stage::{MODULE, TfCommandFixture};
 use crate::store::state_client::state;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_file_that_is_no_state_is_refused_before_anything_is_sent() {
-    let Some(stage) = Stage::start(MODULE).await else { return };
+    let Some(stage) = TfCommandFixture::start(MODULE).await else { return };
     let workspace = stage.workspace();
     // Nothing is asked of a server that is away.
     stage.set_away(true);
@@ -30,7 +30,7 @@ async fn a_file_that_is_no_state_is_refused_before_anything_is_sent() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_push_takes_the_lock_and_says_why_it_is_refused() {
-    let Some(stage) = Stage::start(MODULE).await else { return };
+    let Some(stage) = TfCommandFixture::start(MODULE).await else { return };
     let workspace = stage.workspace();
     let file = stage.directory.path().join("next.tfstate");
     let name = file.to_str().unwrap();
@@ -68,7 +68,7 @@ async fn a_push_takes_the_lock_and_says_why_it_is_refused() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_push_to_a_new_workspace_names_adopt_and_the_setting_that_allows_it() {
-    let Some(stage) = Stage::start(MODULE).await else { return };
+    let Some(stage) = TfCommandFixture::start(MODULE).await else { return };
     let new = "workspace create fresh --environment dev --repo-url https://git.example.com/infra.git --repo-ref main";
     let created = stage.run(&Vec::from_iter(new.split(' '))).await;
     assert_eq!(created.code, 0, "{created:?}");
@@ -89,7 +89,7 @@ async fn a_push_to_a_new_workspace_names_adopt_and_the_setting_that_allows_it() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lock_is_broken_by_rm_lock_after_a_question() {
-    let Some(stage) = Stage::start(MODULE).await else { return };
+    let Some(stage) = TfCommandFixture::start(MODULE).await else { return };
     let workspace = stage.workspace();
     stage.backend.lock("left-behind").await;
     let asked = stage.run(&["state", "rm-lock", &workspace]).await;
@@ -102,7 +102,7 @@ async fn a_lock_is_broken_by_rm_lock_after_a_question() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_state_saved_on_windows_is_stored_as_plain_utf8() {
-    let Some(stage) = Stage::start(MODULE).await else { return };
+    let Some(stage) = TfCommandFixture::start(MODULE).await else { return };
     let workspace = stage.workspace();
     let plain =
         include_str!("../../fixtures/cases/files/saved/state-bom.json").replace(['\u{feff}', '\r'], "");

@@ -27,7 +27,7 @@ output "value" { value = terraform_data.one.output }
 "#;
 
 /// The person's machine and the server.
-pub struct Stage {
+pub struct TfCommandFixture {
     pub backend: Arc<Backend>,
     pub url: String,
     pub directory: tempfile::TempDir,
@@ -44,7 +44,7 @@ struct Served {
     in_vain: Arc<AtomicUsize>,
 }
 
-impl Stage {
+impl TfCommandFixture {
     /// `None`, with the reason printed, where there is no terraform.
     pub async fn start(module: &str) -> Option<Self> {
         if !is_there().await {

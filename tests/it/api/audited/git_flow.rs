@@ -4,10 +4,10 @@ use serde_json::json;
 
 use super::super::git_rows::{connection, hold, link};
 use super::requests::Request;
-use super::stage::{Stage, Unit, text};
+use super::stage::{AuditFixture, Unit, text};
 
 /// `None` for a route of another feature.
-pub(super) async fn request(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Option<Request> {
+pub(super) async fn request(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Option<Request> {
     let connect = async || {
         text(&stage.made(unit, "POST", "repositories", connection("infra")).await["repository"]["id"])
     };

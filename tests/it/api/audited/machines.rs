@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::super::cloud_accounts;
 use super::requests::Request;
-use super::stage::{Stage, Unit, text};
+use super::stage::{AuditFixture, Unit, text};
 use crate::executors::{FakeExecutor, claim_and_prepare, nonce};
 use crate::instances::seeds;
 use crate::instances::workload_identity::eks_cluster;
@@ -48,7 +48,7 @@ fn some_state() -> Value {
 }
 
 /// A request to Terraform's backend that succeeds, of a person.
-pub(super) async fn state_request(stage: &Stage, method: &str, path: &str) -> Request {
+pub(super) async fn state_request(stage: &AuditFixture, method: &str, path: &str) -> Request {
     let unit = &stage.fresh().await;
     let workspace = stage.workspace(unit).await;
     if path.contains("/uploads") || path.contains("/adoptions") {
@@ -76,7 +76,7 @@ pub(super) async fn state_request(stage: &Stage, method: &str, path: &str) -> Re
 }
 
 /// Begins an upload or an adoption of a state, or commits one whose bytes have come.
-async fn upload(stage: &Stage, unit: &Unit, workspace: WorkspaceId, path: &str) -> Request {
+async fn upload(stage: &AuditFixture, unit: &Unit, workspace: WorkspaceId, path: &str) -> Request {
     let body = state(1, "l", "a");
     let begin = json!({
         "serial": 1, "lineage": "l", "size_bytes": body.len(), "md5": hex::encode(md5::Md5::digest(&body)),
@@ -105,7 +105,7 @@ async fn upload(stage: &Stage, unit: &Unit, workspace: WorkspaceId, path: &str) 
 }
 
 /// A request of an executor that succeeds.
-pub(super) async fn executor_request(stage: &Stage, method: &str, path: &str) -> Request {
+pub(super) async fn executor_request(stage: &AuditFixture, method: &str, path: &str) -> Request {
     let unit = &stage.fresh().await;
     let below = path.trim_start_matches("/executor/v1/");
     if below == "trade" {
@@ -164,7 +164,7 @@ fn of(executor: &FakeExecutor<'_>, unit: &Unit, method: &str, below: &str) -> Re
 }
 
 /// A run that is given a credential of each sort, about to get them.
-async fn trade(stage: &Stage, unit: &Unit) -> Request {
+async fn trade(stage: &AuditFixture, unit: &Unit) -> Request {
     let forge = json!({ "name": "forge", "kind": "token", "host": "git.example.com", "token": "planted" });
     stage.made(unit, "POST", "git-credentials", forge).await;
     stage.made(unit, "POST", "aws-accounts", cloud_accounts::aws()).await;
@@ -191,7 +191,7 @@ async fn trade(stage: &Stage, unit: &Unit) -> Request {
 }
 
 /// A report about an instance that is being installed.
-async fn instance(stage: &Stage, unit: &Unit, report: &str) -> Request {
+async fn instance(stage: &AuditFixture, unit: &Unit, report: &str) -> Request {
     let id = stage.id(unit, "instances", seeds::order()).await;
     let token = loop {
         let (task, launch) = claim_and_prepare(stage.plane()).await.expect("a task is due");
@@ -222,7 +222,7 @@ async fn instance(stage: &Stage, unit: &Unit, report: &str) -> Request {
 }
 
 /// A request of an executor that scans an OIDC account.
-async fn inventory(stage: &Stage, unit: &Unit, route: &str) -> Request {
+async fn inventory(stage: &AuditFixture, unit: &Unit, route: &str) -> Request {
     stage.made(unit, "POST", "aws-accounts", crate::api::issuer_keys::trusting_aws()).await;
     stage.made(unit, "POST", "inventory/scans", json!({})).await;
     queue_scans(stage.plane(), unit.id, 1).await;
@@ -249,7 +249,7 @@ async fn inventory(stage: &Stage, unit: &Unit, route: &str) -> Request {
     }
 }
 
-async fn plan(stage: &Stage, unit: &Unit, method: &str, below: &str) -> Request {
+async fn plan(stage: &AuditFixture, unit: &Unit, method: &str, below: &str) -> Request {
     let executor = stage.planning(unit).await;
     let text_of_plan = b"a plan in words";
     let announced = json!({ "kind": ArtifactKind::PlanText, "size_bytes": text_of_plan.len(),
@@ -278,7 +278,7 @@ async fn plan(stage: &Stage, unit: &Unit, method: &str, below: &str) -> Request 
 
 /// What an apply does with the state.
 async fn its_state(
-    stage: &Stage,
+    stage: &AuditFixture,
     executor: &FakeExecutor<'_>,
     unit: &Unit,
     method: &str,

@@ -9,7 +9,7 @@ use super::super::inventory_rows::{self, ignore_rule};
 use super::super::schedules::schedule;
 use super::super::shell::Route;
 use super::super::tenants::path_with;
-use super::stage::{Person, Stage, Unit, text};
+use super::stage::{AuditFixture, Person, Unit, text};
 use crate::instances::seeds;
 use crate::plane::PASSWORD;
 
@@ -52,7 +52,7 @@ impl Request {
 }
 
 /// A request that succeeds, after everything that it needs was done.
-pub(super) async fn request(stage: &Stage, route: &Route) -> Request {
+pub(super) async fn request(stage: &AuditFixture, route: &Route) -> Request {
     let path = route.pattern.trim_start_matches("/api/v1/");
     if route.method == "GET" {
         return read(stage, route, path);
@@ -81,7 +81,7 @@ pub(super) async fn request(stage: &Stage, route: &Route) -> Request {
 }
 
 /// Reads are of the unit that has one of everything.
-fn read(stage: &Stage, route: &Route, path: &str) -> Request {
+fn read(stage: &AuditFixture, route: &Route, path: &str) -> Request {
     let platforms = ["admin/", "auth/issuer-keys", "auth/jwt-secrets", "catalog/", "fleet", "runtime-config"];
     let by = if platforms.iter().any(|one| path.starts_with(one)) { &stage.superadmin } else { &stage.admin };
     let id = if path.contains('{') { stage.whole.id_for(route) } else { "" };
@@ -89,7 +89,7 @@ fn read(stage: &Stage, route: &Route, path: &str) -> Request {
     Request::of(by, &stage.default_unit(), "GET", path.trim_start_matches("/api/v1/"))
 }
 
-async fn sign_in(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request {
+async fn sign_in(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
     let member = stage.member(unit).await;
     let email = format!("{}@plumbline.test", member.id.0.simple());
     let credentials = json!({ "email": email, "password": PASSWORD });
@@ -128,7 +128,7 @@ async fn sign_in(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Reques
     }
 }
 
-async fn people(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request {
+async fn people(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
     let membership = |unit: &Unit| json!([{ "business_unit_id": unit.id, "role": "viewer" }]);
     let new = json!({ "email": format!("{}@plumbline.test", unit.slug), "memberships": membership(unit) });
     if path == "users" {
@@ -157,7 +157,7 @@ async fn people(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request
     }
 }
 
-async fn account(stage: &Stage, unit: &Unit, method: &str, path: &str, kind: &Kind) -> Request {
+async fn account(stage: &AuditFixture, unit: &Unit, method: &str, path: &str, kind: &Kind) -> Request {
     if method == "POST" && path == kind.path {
         return Request::of(&stage.admin, unit, method, path).with((kind.new)());
     }
@@ -166,7 +166,7 @@ async fn account(stage: &Stage, unit: &Unit, method: &str, path: &str, kind: &Ki
     if method == "PUT" { request.with((kind.replacement)()) } else { request }
 }
 
-async fn variables(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request {
+async fn variables(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
     let new = json!({ "key": "k", "value": "v" });
     let set = stage.id(unit, "variable-sets", json!({ "name": "shared" })).await;
     let workspace = stage.workspace(unit).await;
@@ -191,7 +191,7 @@ async fn variables(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Requ
     Request { body, ..request }
 }
 
-async fn services(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request {
+async fn services(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
     if path.starts_with("catalog") {
         let by = Request::of(&stage.superadmin, unit, method, &path.replace("{service}", "web"));
         if path.ends_with("resume") {
@@ -211,7 +211,7 @@ async fn services(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Reque
     if method == "PATCH" { request.with(json!({ "ttl": "2d" })) } else { request }
 }
 
-async fn policies(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request {
+async fn policies(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
     let new = json!({ "name": "tags", "rego": "package main" });
     let body = match (method, path) {
         ("POST", "policies") => Some(new.clone()),
@@ -228,7 +228,7 @@ async fn policies(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Reque
 }
 
 /// The unit has no cloud account, so a requested scan lists nothing.
-async fn scans(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request {
+async fn scans(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
     // Also the ID of an ignore rule and of an asset.
     let id = stage.workspace(unit).await.0;
     inventory_rows::ensure(stage.plane(), unit.id, id).await;
@@ -241,7 +241,7 @@ async fn scans(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request 
     Request { body, ..Request::of(&stage.admin, unit, method, &path.replace("{id}", &id.to_string())) }
 }
 
-async fn workspaces(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request {
+async fn workspaces(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
     let repository = json!({ "repo_url": "https://git.example.com/infra.git" });
     let mut new = json!({ "name": "net", "environment": "dev" });
     new["repo_url"] = repository["repo_url"].clone();
@@ -298,7 +298,7 @@ async fn workspaces(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Req
     Request { body, ..Request::of(&stage.admin, unit, method, &path) }
 }
 
-async fn runs(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request {
+async fn runs(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
     let (id, body) = match path {
         "runs" => {
             let workspace = stage.workspace(unit).await;
@@ -319,7 +319,7 @@ async fn runs(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request {
 }
 
 /// Routes are walked in the order of their paths, so `admin/resume` ends the pause before any run needs an executor.
-async fn maintenance(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request {
+async fn maintenance(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
     let reason = json!({ "reason": "maintenance" });
     let by = if path == "freeze" { &stage.admin } else { &stage.superadmin };
     let request = Request::of(by, unit, method, path);
@@ -334,7 +334,7 @@ async fn maintenance(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Re
     }
 }
 
-async fn others(stage: &Stage, unit: &Unit, method: &str, path: &str) -> Request {
+async fn others(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
     let by_admin = |path: &str| Request::of(&stage.admin, unit, method, path);
     let by_superadmin = |path: &str| Request::of(&stage.superadmin, unit, method, path);
     let key = json!({ "name": "ci" });

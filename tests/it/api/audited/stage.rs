@@ -34,8 +34,8 @@ pub(super) struct Unit {
     pub(super) slug: String,
 }
 
-/// The world.
-pub(super) struct Stage {
+/// The users and services that the audited routes need.
+pub(super) struct AuditFixture {
     /// A unit with one of everything, for routes that only read.
     pub(super) whole: Foreign,
     /// Signs the tokens of CI systems.
@@ -46,7 +46,7 @@ pub(super) struct Stage {
     units: AtomicUsize,
 }
 
-impl Stage {
+impl AuditFixture {
     /// `None`, with the reason printed, where there is nothing to make an identity provider's keys with.
     pub(super) async fn set() -> Option<Self> {
         let idp = Idp::start().await?;

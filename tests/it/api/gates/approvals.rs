@@ -11,9 +11,9 @@ use serde_json::{Value, json};
 use super::approval_rule;
 use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
 use crate::plane::slug;
-use crate::world::{World, post};
+use crate::world::{WorkspaceFixture, post};
 
-impl World {
+impl WorkspaceFixture {
     async fn rule(&self, rule: Value) -> String {
         let (status, made) = self.post("approval-rules", rule).await;
         assert_eq!(status, StatusCode::CREATED, "{made}");
@@ -43,7 +43,7 @@ impl World {
 
 #[tokio::test]
 async fn two_people_are_two_people_however_often_one_of_them_clicks() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.rule(approval_rule("two")).await;
     let run = world.planned().await;
     let second = world.plane.user(Role::Operator).await;
@@ -69,7 +69,7 @@ async fn two_people_are_two_people_however_often_one_of_them_clicks() {
 
 #[tokio::test]
 async fn twenty_people_who_approve_at_once_start_one_apply() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let rule = json!({ "name": "ten", "risk_min": "no_op", "approvers_min": 10 });
     world.rule(rule).await;
     let run = world.planned().await;
@@ -87,7 +87,7 @@ async fn twenty_people_who_approve_at_once_start_one_apply() {
 
 #[tokio::test]
 async fn a_rule_counts_only_whom_it_names_and_never_the_author_where_it_says_so() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let named = world.plane.user(Role::Operator).await;
     let other = world.plane.user(Role::Operator).await;
     let author = json!({ "name": "not the author", "risk_min": "no_op", "not_author": true });
@@ -108,7 +108,7 @@ async fn a_rule_counts_only_whom_it_names_and_never_the_author_where_it_says_so(
 
 #[tokio::test]
 async fn rules_hold_for_the_risk_the_place_and_the_hours_that_they_name() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     // The clock of a plane stands where the machine's does: the window is built around it.
     let conn = world.plane.db().conn().await.unwrap();
     let now = conn
@@ -157,7 +157,7 @@ async fn rules_hold_for_the_risk_the_place_and_the_hours_that_they_name() {
 
 #[tokio::test]
 async fn an_emergency_needs_an_admin_and_a_reason_and_no_second_person() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.rule(approval_rule("two")).await;
     let run = world.planned().await;
     let path = format!("/api/v1/approvals/{run}/approve");
@@ -182,14 +182,14 @@ async fn an_emergency_needs_an_admin_and_a_reason_and_no_second_person() {
 
 #[tokio::test]
 async fn approvals_go_with_their_plan_and_an_empty_plan_needs_none() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.rule(approval_rule("two")).await;
     let run = world.planned().await;
     assert_eq!(world.approve_as(&world.token, &run).await.1["status"], "awaiting_approval");
     world.plane.advance(world.plane.deps.limits.plan_age + Duration::from_secs(1)).await;
     let later = world.plane.user(Role::Admin).await;
     assert_eq!(slug(&world.approve_as(&later, &run).await.1), "plan-expired");
-    let world = World { token: later, ..world };
+    let world = WorkspaceFixture { token: later, ..world };
     assert_eq!(world.post(&format!("runs/{run}/cancel"), json!({})).await.0, StatusCode::OK);
     let body = json!({ "workspace_id": world.workspace, "command": "apply",
                        "auto_approve_if_no_changes": true, "auto_approve_skip_apply": true });

@@ -6,10 +6,10 @@ use serde_json::json;
 
 use super::{fail_scan, finding, plan};
 use crate::executors::FakeExecutor;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// Plans code that has the finding, applying the bundle's baseline as an executor does. Returns the run's status.
-async fn status_with_finding(world: &World, workspace: &str) -> String {
+async fn status_with_finding(world: &WorkspaceFixture, workspace: &str) -> String {
     let (_, run) = world.post("runs", json!({ "workspace_id": workspace, "command": "plan" })).await;
     let executor = FakeExecutor::start(&world.plane).await;
     let findings = exempt(GateKind::Scan, vec![finding(Severity::Block)], &executor.bundle.gates);
@@ -19,7 +19,7 @@ async fn status_with_finding(world: &World, workspace: &str) -> String {
 
 #[tokio::test]
 async fn accepted_findings_stop_blocking_in_their_workspace_until_the_baseline_is_cleared() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.set_gate(GateKind::Scan, GateMode::Enforce).await;
     let path = format!("workspaces/{}/baseline", world.workspace);
     let (status, problem) = world.post(&path, json!({ "reason": "legacy" })).await;

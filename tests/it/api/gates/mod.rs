@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::executors::{ADDS_ONE, FakeExecutor};
 use crate::plane::slug;
-use crate::world::{World, post};
+use crate::world::{WorkspaceFixture, post};
 
 /// A waiver that can be made.
 pub(crate) fn waiver(rule: &str) -> Value {
@@ -50,7 +50,7 @@ fn finding(severity: Severity) -> Finding {
     }
 }
 
-impl World {
+impl WorkspaceFixture {
     async fn set_gate(&self, gate: GateKind, mode: GateMode) {
         let name = match gate {
             GateKind::Scan => "checkov",
@@ -95,7 +95,7 @@ async fn plan(executor: &FakeExecutor<'_>, gate: GateKind, looked: Result<Vec<Fi
 
 #[tokio::test]
 async fn each_gate_blocks_what_it_must_in_enforce_alone() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for gate in GateKind::ALL {
         for mode in [GateMode::Off, GateMode::Warn, GateMode::Enforce] {
             world.set_gate(gate, mode).await;
@@ -133,7 +133,7 @@ async fn each_gate_blocks_what_it_must_in_enforce_alone() {
 
 #[tokio::test]
 async fn a_gate_that_an_executor_does_not_speak_of_is_closed() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.set_gate(GateKind::Policy, GateMode::Enforce).await;
     let run = world.trigger("apply").await;
     let executor = FakeExecutor::start(&world.plane).await;
@@ -147,7 +147,7 @@ async fn a_gate_that_an_executor_does_not_speak_of_is_closed() {
 
 #[tokio::test]
 async fn what_a_gate_kept_out_can_be_looked_at_and_never_applied() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.set_gate(GateKind::Policy, GateMode::Enforce).await;
     let run = world.trigger("apply").await;
     plan(&FakeExecutor::start(&world.plane).await, GateKind::Policy, Ok(vec![finding(Severity::Block)]))
@@ -160,7 +160,7 @@ async fn what_a_gate_kept_out_can_be_looked_at_and_never_applied() {
 
 #[tokio::test]
 async fn a_gate_closed_after_the_plan_holds_at_the_approval_and_at_the_apply() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.planned().await;
     world.set_gate(GateKind::Policy, GateMode::Enforce).await;
     let (status, problem) = world.post(&format!("approvals/{run}/approve"), json!({})).await;
@@ -180,7 +180,7 @@ async fn a_gate_closed_after_the_plan_holds_at_the_approval_and_at_the_apply() {
 
 #[tokio::test]
 async fn an_emergency_opens_policies_and_budget_for_one_run_and_says_who_and_why() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for gate in GateKind::ALL {
         world.set_gate(gate, GateMode::Enforce).await;
     }
@@ -210,7 +210,7 @@ async fn an_emergency_opens_policies_and_budget_for_one_run_and_says_who_and_why
 
 #[tokio::test]
 async fn waivers_reach_the_runs_they_are_for_until_they_end() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let of_the_next = async || {
         let run = world.trigger("plan").await;
         let executor = FakeExecutor::start(&world.plane).await;
@@ -241,13 +241,13 @@ async fn waivers_reach_the_runs_they_are_for_until_they_end() {
     assert_eq!(of_the_next().await, ["CKV_2"]);
     world.plane.advance(std::time::Duration::from_secs(31 * 86_400)).await;
     let token = world.plane.user(Role::Admin).await;
-    let world = World { token, ..world };
+    let world = WorkspaceFixture { token, ..world };
     assert_eq!(world.get("gate-waivers").await.1["items"], json!([]));
 }
 
 #[tokio::test]
 async fn the_policy_repository_reaches_the_executor_with_the_credential_of_its_host() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let host = "policies.example.com";
     let credential = json!({ "name": "policies", "kind": "token", "host": host, "token": "policy-token" });
     assert_eq!(world.post("git-credentials", credential).await.0, StatusCode::CREATED);

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{approval_rule, waiver};
 use crate::plane::slug;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 fn with(mut body: Value, field: &str, value: Value) -> Value {
     body[field] = value;
@@ -14,7 +14,7 @@ fn with(mut body: Value, field: &str, value: Value) -> Value {
 
 #[tokio::test]
 async fn waivers_and_rules_that_cannot_be_are_refused_by_the_field() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let window = |days: Value, from: &str, to: &str, zone: &str| json!({ "days": days, "from": from, "to": to, "zone": zone });
     let long = "x".repeat(1_001);
     let nobody = "01890000-0000-7000-8000-000000000000";
@@ -67,7 +67,7 @@ async fn waivers_and_rules_that_cannot_be_are_refused_by_the_field() {
 
 #[tokio::test]
 async fn a_misspelled_rule_setting_is_rejected_and_other_unknown_fields_are_ignored() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let rule = json!({ "name": "a", "risk_min": "destroy" });
     for (field, setting) in [
         ("approver_min", "approvers_min"),

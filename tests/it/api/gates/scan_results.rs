@@ -9,10 +9,10 @@ use serde_json::json;
 
 use super::finding;
 use crate::executors::FakeExecutor;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// Plans the branch or a pull request, and saves a result with this mark. Returns the marks of the offered results.
-async fn scan(world: &World, pull: Option<u8>, mark: u8) -> Vec<u8> {
+async fn scan(world: &WorkspaceFixture, pull: Option<u8>, mark: u8) -> Vec<u8> {
     let run: uuid::Uuid = world.trigger("plan").await.parse().unwrap();
     let head_ref = pull.map(|number| format!("refs/pull/{number}/head"));
     let conn = world.plane.db().conn().await.unwrap();
@@ -33,7 +33,7 @@ async fn scan(world: &World, pull: Option<u8>, mark: u8) -> Vec<u8> {
 
 #[tokio::test]
 async fn a_pull_request_shares_its_scan_result_with_no_other_and_never_evicts_that_of_the_branch() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.set_gate(GateKind::Scan, GateMode::Enforce).await;
     assert!(scan(&world, None, 100).await.is_empty());
     assert_eq!(scan(&world, Some(1), 1).await, [100]);
@@ -47,7 +47,7 @@ async fn a_pull_request_shares_its_scan_result_with_no_other_and_never_evicts_th
 
 #[tokio::test]
 async fn an_oversized_scan_result_is_rejected() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.trigger("plan").await;
     let mut large = finding(Severity::Block);
     large.message = "x".repeat(ScanResult::BYTES_MAX);

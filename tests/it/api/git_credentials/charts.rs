@@ -5,7 +5,7 @@ use plumbline_core::platform::db::Query as _;
 
 use super::*;
 use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 async fn logins(executor: &FakeExecutor<'_>, repositories: &[&str]) -> Value {
     let body = json!({ "repositories": repositories });
@@ -16,7 +16,7 @@ async fn logins(executor: &FakeExecutor<'_>, repositories: &[&str]) -> Value {
 
 #[tokio::test]
 async fn the_plan_of_a_chart_gets_the_logins_for_its_repositories_and_nobody_else_does() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for (name, prefix, token) in [("all", "", "for-all"), ("team", "charts/team", "for-team")] {
         let mut credential = token_for("charts.example.com", token);
         credential["name"] = json!(name);

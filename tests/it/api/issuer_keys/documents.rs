@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::{AUDIENCE, served_plane, token_of, trusting_aws, trusting_world};
 use crate::executors::{FakeExecutor, claim_and_prepare, nonce, trade};
 use crate::plane::{TestPlane, slug};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 const DISCOVERY: &str = "/.well-known/openid-configuration";
 const JWKS: &str = "/.well-known/jwks.json";
@@ -90,7 +90,7 @@ async fn a_private_key_is_published_nowhere_and_opened_by_callback_alone() {
 
 #[tokio::test]
 async fn without_a_public_https_address_there_is_no_issuer_and_whoever_needs_it_is_told() {
-    let mut world = World::on(TestPlane::start().await).await;
+    let mut world = WorkspaceFixture::on(TestPlane::start().await).await;
     let off = |body: &Value| {
         assert_eq!(slug(body), "issuer-off", "{body}");
         assert!(body["detail"].as_str().unwrap().contains("PLUMBLINE_PUBLIC_URL"), "{body}");
@@ -130,7 +130,7 @@ async fn a_slash_at_the_end_of_the_public_address_makes_no_other_issuer() {
 
 #[tokio::test]
 async fn an_account_that_trusts_tokens_has_roles_an_audience_and_no_keys() {
-    let world = World::on(served_plane().await).await;
+    let world = WorkspaceFixture::on(served_plane().await).await;
     let keys =
         json!({ "access_key_id": "AKIA0123456789ABCDEF", "secret_access_key": "hunter2+hunter2/hunter2" });
     for (change, field) in [

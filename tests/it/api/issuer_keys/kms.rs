@@ -13,18 +13,18 @@ use super::{AUDIENCE, fetch, token_of, trusting_world, verify};
 use crate::executors::FakeExecutor;
 use crate::plane::{ADMIN_EMAIL, slug};
 use crate::store::fake_kms::{FakeKms, rsa_name};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 const KEYS: &str = "/api/v1/auth/issuer-keys";
 
 /// Its issuer signs with the keys of this KMS.
-async fn world_with(kms: &FakeKms) -> World {
+async fn world_with(kms: &FakeKms) -> WorkspaceFixture {
     let mut world = trusting_world().await;
     world.plane.deps.issuer_signers = kms.named_signers();
     world
 }
 
-async fn rotate(world: &World, at_once: bool) -> (StatusCode, Value) {
+async fn rotate(world: &WorkspaceFixture, at_once: bool) -> (StatusCode, Value) {
     world.plane.admin_token().await;
     let superadmin = world.plane.login(ADMIN_EMAIL).await;
     let (status, _, body) = world.plane.call("POST", KEYS, &*superadmin, json!({ "at_once": at_once })).await;
@@ -74,7 +74,7 @@ async fn keys_of_a_kms_sign_one_after_the_other_and_nothing_secret_is_stored() {
 }
 
 /// Asks the use case: the route would answer with a 5xx, which the played executor takes for a defect.
-async fn issue(world: &World, executor: &FakeExecutor<'_>) -> Result<(), IssuerError> {
+async fn issue(world: &WorkspaceFixture, executor: &FakeExecutor<'_>) -> Result<(), IssuerError> {
     let deps = world.plane.as_function(Function::Callback);
     let caller = executors::service::authenticate(&deps, &executor.bundle.token).await.unwrap();
     plumbline_core::delivery::identity_tokens::issue(&deps, &caller, TokenFor::Aws).await.map(drop)
@@ -88,7 +88,7 @@ async fn without_its_kms_there_is_no_token_and_no_entry_of_one() {
     let executor = FakeExecutor::start(&world.plane).await;
     drop(token_of(&executor).await);
     let (launch, bundle) = (executor.launch.clone(), executor.bundle.clone());
-    let issued = async |world: &World| {
+    let issued = async |world: &WorkspaceFixture| {
         let (_, log) = world.get("audit?action=identity_token.issue").await;
         log["items"].as_array().unwrap().len()
     };

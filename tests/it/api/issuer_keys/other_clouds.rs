@@ -11,11 +11,11 @@ use super::{
 };
 use crate::api::cloud_accounts::{ACCOUNT, PROJECT, SUBSCRIPTION, azure, gcp};
 use crate::executors::{FakeExecutor, claim_and_prepare, nonce, trade};
-use crate::world::{World, post};
+use crate::world::{WorkspaceFixture, post};
 
 #[tokio::test]
 async fn azure_and_gcp_get_tokens_of_their_own_audience_and_nothing_secret_is_in_the_bundle() {
-    let world = World::on(served_plane().await).await;
+    let world = WorkspaceFixture::on(served_plane().await).await;
     let issuer = world.plane.deps.public_url.to_string();
     for (path, new) in [("azure-subscriptions", trusting_azure()), ("gcp-projects", trusting_gcp())] {
         let (status, made) = world.post(path, new).await;
@@ -57,7 +57,7 @@ async fn azure_and_gcp_get_tokens_of_their_own_audience_and_nothing_secret_is_in
 
 #[tokio::test]
 async fn a_subscription_or_a_project_has_either_a_secret_or_trust() {
-    let world = World::on(served_plane().await).await;
+    let world = WorkspaceFixture::on(served_plane().await).await;
     let both = |mut new: Value, more: Value| {
         new.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
         new
@@ -125,7 +125,7 @@ async fn a_subscription_or_a_project_has_either_a_secret_or_trust() {
 
 #[tokio::test]
 async fn trust_without_an_issuer_is_refused_and_a_run_that_needs_it_is_told() {
-    let mut world = World::on(served_plane().await).await;
+    let mut world = WorkspaceFixture::on(served_plane().await).await;
     for (path, new) in [("azure-subscriptions", trusting_azure()), ("gcp-projects", trusting_gcp())] {
         assert_eq!(world.post(path, new).await.0, StatusCode::CREATED);
     }

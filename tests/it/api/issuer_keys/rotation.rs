@@ -10,19 +10,19 @@ use serde_json::{Value, json};
 use super::{AUDIENCE, fetch, token_of, trusting_world, verify};
 use crate::executors::FakeExecutor;
 use crate::plane::{ADMIN_EMAIL, Answer, slug};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 const KEYS: &str = "/api/v1/auth/issuer-keys";
 
 /// A superadmin, who may rotate. Time moves, so their token is fetched anew.
-async fn rotate(world: &World, at_once: bool) -> Answer {
+async fn rotate(world: &WorkspaceFixture, at_once: bool) -> Answer {
     world.plane.admin_token().await;
     let superadmin = world.plane.login(ADMIN_EMAIL).await;
     world.plane.call("POST", KEYS, &*superadmin, json!({ "at_once": at_once })).await
 }
 
 /// Names and statuses of all keys, oldest first.
-async fn keys(world: &World) -> Vec<(String, String)> {
+async fn keys(world: &WorkspaceFixture) -> Vec<(String, String)> {
     let superadmin = world.plane.login(ADMIN_EMAIL).await;
     let (_, _, listed) = world.plane.call("GET", KEYS, &*superadmin, None).await;
     let text = |key: &Value, field: &str| key[field].as_str().unwrap().to_owned();
@@ -30,7 +30,7 @@ async fn keys(world: &World) -> Vec<(String, String)> {
     items.iter().rev().map(|key| (text(key, "kid"), text(key, "status"))).collect()
 }
 
-async fn published(world: &World) -> Vec<String> {
+async fn published(world: &WorkspaceFixture) -> Vec<String> {
     let keys = fetch(&format!("{}/.well-known/jwks.json", world.plane.deps.public_url)).await;
     keys["keys"].as_array().unwrap().iter().map(|key| key["kid"].as_str().unwrap().to_owned()).collect()
 }

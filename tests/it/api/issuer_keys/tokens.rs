@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::{AUDIENCE, ask, refused, token_of, trusting_world, verify};
 use crate::api::cloud_accounts::ACCOUNT;
 use crate::executors::{ADDS_ONE, FakeExecutor};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn plan_and_apply_get_tokens_that_a_cloud_verifies_and_that_name_them_by_ids() {
@@ -109,7 +109,7 @@ async fn whom_a_token_is_for_says_the_account_and_never_who_asks() {
 
 #[tokio::test]
 async fn a_workspace_without_such_an_account_gets_no_token_and_neither_do_strangers() {
-    let world = World::on(super::served_plane().await).await;
+    let world = WorkspaceFixture::on(super::served_plane().await).await;
     world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     assert_eq!(refused(&ask(&executor).await), (StatusCode::NOT_FOUND, "not-found"));

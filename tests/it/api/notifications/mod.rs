@@ -17,14 +17,14 @@ use serde_json::{Value, json};
 use crate::plane::TestPlane;
 use crate::queue::fake_launcher::FakeLauncher;
 use crate::receiver::Receiver;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 const BOT: &str = "xoxb-hunter2-0123456789";
 const SIGNING: &str = "hunter2 signs these events";
 
 /// A workspace on a plane that may call this machine, and a receiver there.
 struct Office {
-    world: World,
+    world: WorkspaceFixture,
     receiver: Receiver,
 }
 
@@ -40,7 +40,7 @@ async fn plane(receiver: &Receiver) -> TestPlane {
 impl Office {
     async fn open() -> Self {
         let receiver = Receiver::start().await;
-        Self { world: World::on(plane(&receiver).await).await, receiver }
+        Self { world: WorkspaceFixture::on(plane(&receiver).await).await, receiver }
     }
 
     /// Sets up an integration as the unit's admin.

@@ -4,7 +4,7 @@ use http::{StatusCode, header};
 use plumbline_core::formats::digest::Sha256Digest;
 use serde_json::json;
 
-use super::{Browser, LOGIN, World, ada};
+use super::{Browser, LOGIN, OidcFixture, ada};
 
 const SECRET: &str = "kept in this tab's session storage";
 
@@ -14,7 +14,7 @@ fn challenge() -> String {
 
 #[tokio::test]
 async fn a_bound_code_needs_the_browsers_secret() {
-    let Some(world) = World::start().await else { return };
+    let Some(world) = OidcFixture::start().await else { return };
     world.idp.person(ada());
     let mut browser = Browser::default();
     let address = browser.leave(&world, &format!("?{}", challenge())).await;
@@ -36,7 +36,7 @@ async fn a_bound_code_needs_the_browsers_secret() {
 
 #[tokio::test]
 async fn an_unbound_code_signs_in_no_browser_but_still_serves_api_clients() {
-    let Some(world) = World::start().await else { return };
+    let Some(world) = OidcFixture::start().await else { return };
     world.idp.person(ada());
     let code = Browser::default().sign_in(&world).await.code();
 
@@ -53,7 +53,7 @@ async fn an_unbound_code_signs_in_no_browser_but_still_serves_api_clients() {
 
 #[tokio::test]
 async fn a_malformed_or_ambiguous_challenge_starts_no_sign_in() {
-    let Some(world) = World::start().await else { return };
+    let Some(world) = OidcFixture::start().await else { return };
     let good = challenge();
     for query in [
         "challenge=".to_owned(),

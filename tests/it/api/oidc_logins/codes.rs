@@ -10,7 +10,7 @@ use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::limits::Limits;
 use serde_json::json;
 
-use super::{Browser, World, ada};
+use super::{Browser, OidcFixture, ada};
 use crate::idp::Idp;
 use crate::plane::slug;
 
@@ -21,21 +21,21 @@ fn nonce() -> String {
 }
 
 /// The address on the person's own machine that a command line's answer goes to.
-async fn to_command_line(world: &World) -> String {
+async fn to_command_line(world: &OidcFixture) -> String {
     let mut browser = Browser::default();
     let address = browser.leave(world, &format!("?cli_port=4711&cli_nonce={}", nonce())).await;
     let back = browser.at_provider(&address).await;
     browser.get(&world.plane, &back).await.location().to_owned()
 }
 
-async fn refused(world: &World, body: serde_json::Value) {
+async fn refused(world: &OidcFixture, body: serde_json::Value) {
     let (status, _, answer) = world.trade(body.clone()).await;
     assert_eq!((status, slug(&answer)), (StatusCode::UNAUTHORIZED, "sign-in-code-invalid"), "{body}");
 }
 
 #[tokio::test]
 async fn a_code_is_kept_as_a_digest_and_is_good_for_a_minute() {
-    let Some(world) = World::start().await else { return };
+    let Some(world) = OidcFixture::start().await else { return };
     world.idp.person(ada());
     let code = Browser::default().sign_in(&world).await.code();
     let rows = world.plane.every_row().await;
@@ -51,7 +51,7 @@ async fn a_code_is_kept_as_a_digest_and_is_good_for_a_minute() {
 
 #[tokio::test]
 async fn a_code_that_comes_twice_ends_the_session_that_it_opened() {
-    let Some(world) = World::start().await else { return };
+    let Some(world) = OidcFixture::start().await else { return };
     world.idp.person(ada());
     let code = Browser::default().sign_in(&world).await.code();
     let (_, _, tokens) = world.trade(json!({ "code": code })).await;
@@ -67,7 +67,7 @@ async fn a_code_that_comes_twice_ends_the_session_that_it_opened() {
 
 #[tokio::test]
 async fn of_many_trades_of_one_code_at_once_at_most_one_session_is_opened_and_none_stays() {
-    let Some(world) = World::start().await else { return };
+    let Some(world) = OidcFixture::start().await else { return };
     world.idp.person(ada());
     let code = Browser::default().sign_in(&world).await.code();
     let answers = futures::future::join_all((0..8).map(|_| world.trade(json!({ "code": code })))).await;
@@ -79,7 +79,7 @@ async fn of_many_trades_of_one_code_at_once_at_most_one_session_is_opened_and_no
 
 #[tokio::test]
 async fn a_command_lines_code_goes_to_this_machine_and_is_worth_nothing_without_its_secret() {
-    let Some(world) = World::start().await else { return };
+    let Some(world) = OidcFixture::start().await else { return };
     world.idp.person(ada());
     let place = to_command_line(&world).await;
     let rest = place.strip_prefix("http://127.0.0.1:4711/callback?code=").expect(&place);
@@ -110,7 +110,7 @@ async fn a_command_lines_code_goes_to_this_machine_and_is_worth_nothing_without_
 
 #[tokio::test]
 async fn a_command_line_is_told_why_not() {
-    let Some(world) = World::start().await else { return };
+    let Some(world) = OidcFixture::start().await else { return };
     let mut unverified = ada();
     unverified["email_verified"] = json!(false);
     world.idp.person(unverified);
@@ -122,7 +122,7 @@ async fn a_command_line_is_told_why_not() {
 async fn guesses_are_counted_by_address_and_so_are_returns() {
     let Some(idp) = Idp::start().await else { return };
     let limits = Limits { bcrypt_cost: 4, logins_per_minute: 3, ..Limits::default() };
-    let world = World::start_with(idp, limits).await.unwrap();
+    let world = OidcFixture::start_with(idp, limits).await.unwrap();
     world.idp.person(ada());
     // What is right is not counted.
     for _ in 0..5 {
@@ -147,7 +147,7 @@ async fn guesses_are_counted_by_address_and_so_are_returns() {
 
 #[tokio::test]
 async fn what_is_over_is_forgotten_but_not_before_its_session_is() {
-    let Some(world) = World::start().await else { return };
+    let Some(world) = OidcFixture::start().await else { return };
     world.idp.person(ada());
     world.sign_in().await;
     let count = async || -> i64 {

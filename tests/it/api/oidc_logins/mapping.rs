@@ -5,7 +5,7 @@ use plumbline_core::platform::access::Role;
 use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
-use super::{Browser, World, ada};
+use super::{Browser, OidcFixture, ada};
 use crate::plane::{ADMIN_EMAIL, TestPlane};
 
 /// Ada in these groups.
@@ -21,8 +21,8 @@ fn roles(me: &Value) -> Vec<(&str, &str)> {
     all.map(|one| (one["slug"].as_str().unwrap(), one["role"].as_str().unwrap())).collect()
 }
 
-async fn world() -> Option<World> {
-    let world = World::start().await?;
+async fn world() -> Option<OidcFixture> {
+    let world = OidcFixture::start().await?;
     for slug in ["default", "payments", "shared"] {
         world.plane.unit(slug).await;
     }

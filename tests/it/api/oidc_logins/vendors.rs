@@ -7,7 +7,7 @@ use http::{StatusCode, header};
 use serde_json::{Value, json};
 use url::Url;
 
-use super::{Browser, CALLBACK, World};
+use super::{Browser, CALLBACK, OidcFixture};
 use crate::idp::{CLIENT_ID, CLIENT_SECRET};
 use crate::ports::reserved_port;
 use crate::server_process::ServerProcess;
@@ -111,7 +111,7 @@ async fn default_settings_sign_in_at_a_real_provider_with_the_claims_of_each_ven
         eprintln!("SKIP: {MODULE} is not set");
         return;
     }
-    let Some(world) = World::start().await else { return };
+    let Some(world) = OidcFixture::start().await else { return };
     let operator = json!({ "default": "operator" });
     world
         .map(json!({ "engineers": operator, "/engineers": operator, ENTRA_GROUP: { "default": "admin" } }))

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::DENIES;
 use crate::executors::FakeExecutor;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 pub(super) fn case(path: &str) -> String {
     std::fs::read_to_string(format!("{}/fixtures/cases/files/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
@@ -18,24 +18,24 @@ fn plan_case(path: &str) -> Value {
 }
 
 /// Queues a policy test and returns its task's ID.
-async fn submit(world: &World, request: Value) -> String {
+async fn submit(world: &WorkspaceFixture, request: Value) -> String {
     let (status, accepted) = world.post("policies/test", request).await;
     assert_eq!(status, StatusCode::ACCEPTED, "{accepted}");
     accepted["task_id"].as_str().unwrap().to_owned()
 }
 
-async fn tested(world: &World, request: Value) -> Value {
+async fn tested(world: &WorkspaceFixture, request: Value) -> Value {
     submit(world, request).await;
     world.plane.do_short_and_settle().await.unwrap()
 }
 
-async fn is_stored(world: &World, text: &str) -> bool {
+async fn is_stored(world: &WorkspaceFixture, text: &str) -> bool {
     world.plane.every_row().await.values().any(|rows| rows.contains(text))
 }
 
 #[tokio::test]
 async fn a_test_against_a_run_reports_that_its_plan_is_redacted() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.saved("tags", DENIES).await;
     world.plane.do_short_and_settle().await.unwrap();
     let run = world.trigger("plan").await;
@@ -64,7 +64,7 @@ async fn a_test_against_a_run_reports_that_its_plan_is_redacted() {
 
 #[tokio::test]
 async fn policies_read_the_real_values_of_a_submitted_plan_or_manifests() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let acl = plan_case("policies/plan-sensitive-acl.json");
     let found = tested(&world, json!({ "plan_json": acl, "bundled": true })).await;
     assert_eq!((&found["ok"], &found["plan_redacted"]), (&json!(false), &json!(false)), "{found}");
@@ -88,7 +88,7 @@ async fn policies_read_the_real_values_of_a_submitted_plan_or_manifests() {
 
 #[tokio::test]
 async fn a_submitted_plan_is_encrypted_until_its_task_ends_and_masked_in_the_result() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let change = json!({ "actions": ["create"], "after": { "password": "planted-password", "user": "database" },
         "after_sensitive": { "password": true, "user": true } });
     let plan = json!({ "format_version": "1.2", "resource_changes": [{ "address": "a.database", "change": change }] });
@@ -127,7 +127,7 @@ async fn a_submitted_plan_is_encrypted_until_its_task_ends_and_masked_in_the_res
 
 #[tokio::test]
 async fn a_test_queued_by_the_previous_release_still_runs() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let plan = plan_case("policies/plan.json");
     submit(&world, json!({ "plan_json": plan, "rego": DENIES })).await;
     let downgrade = "UPDATE tasks SET payload = jsonb_set(payload - 'plan_sealed', '{plan_json}', $1)";

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::api::git_rows::connection;
 use crate::executors::FakeExecutor;
 use crate::store::state_client::insert_workspace;
-use crate::world::{World, post};
+use crate::world::{WorkspaceFixture, post};
 
 /// The repository of the world's workspace.
 const URL: &str = "https://git.example.com/infra.git";
@@ -18,7 +18,7 @@ fn token(name: &str, host: &str, prefix: &str) -> Value {
 
 #[tokio::test]
 async fn connecting_opts_in_the_workspaces_of_either_url_and_can_be_repeated() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let unrelated = insert_workspace(&world.plane, world.plane.unit("default").await, "runs_only").await;
     let request = json!({ "url": "git@git.example.com:infra.git", "forge": "none" });
 
@@ -36,7 +36,7 @@ async fn connecting_opts_in_the_workspaces_of_either_url_and_can_be_repeated() {
 
 #[tokio::test]
 async fn an_invalid_connection_names_its_field_and_stores_nothing() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let other = world.plane.unit("other-unit").await;
     let foreign_workspace = insert_workspace(&world.plane, other, "runs_only").await;
     let outsider = world.plane.member(other, Role::Admin).await;
@@ -65,7 +65,7 @@ async fn an_invalid_connection_names_its_field_and_stores_nothing() {
 
 #[tokio::test]
 async fn an_edit_needs_the_current_etag() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let admin = world.token.as_str();
     let (_, headers, _) = world.plane.call("POST", "/api/v1/repositories", admin, connection("infra")).await;
     let path = headers["location"].to_str().unwrap();
@@ -90,7 +90,7 @@ async fn an_edit_needs_the_current_etag() {
 
 #[tokio::test]
 async fn a_credential_that_is_reserved_for_the_api_is_not_in_a_bundle() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.post("git-credentials", token("clone", "git.example.com", "")).await;
     let (_, api) = world.post("git-credentials", token("api", "git.example.com", "infra.git")).await;
     let bundle = async || {

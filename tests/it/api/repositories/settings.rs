@@ -6,21 +6,21 @@ use serde_json::{Value, json};
 
 use crate::api::git_rows::hold;
 use crate::store::state_client::insert_workspace;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
-async fn edit(world: &World, token: &str, workspace: &str, change: Value) -> (StatusCode, Value) {
+async fn edit(world: &WorkspaceFixture, token: &str, workspace: &str, change: Value) -> (StatusCode, Value) {
     let path = format!("/api/v1/workspaces/{workspace}/git");
     let (status, _, body) = world.plane.call("PATCH", &path, token, change).await;
     (status, body)
 }
 
-async fn workspace_in(world: &World, unit: &str) -> String {
+async fn workspace_in(world: &WorkspaceFixture, unit: &str) -> String {
     insert_workspace(&world.plane, world.plane.unit(unit).await, "runs_only").await.to_string()
 }
 
 #[tokio::test]
 async fn an_operator_can_toggle_the_webhook_and_change_nothing_else() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let operator = world.plane.user(Role::Operator).await;
 
     for is_enabled in [true, false] {
@@ -42,7 +42,7 @@ async fn an_operator_can_toggle_the_webhook_and_change_nothing_else() {
 
 #[tokio::test]
 async fn dependencies_have_no_cycles_and_stay_within_what_the_caller_can_see() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (first, second) = (&world.workspace, &workspace_in(&world, "default").await);
     let (third, foreign) =
         (&workspace_in(&world, "default").await, &workspace_in(&world, "other-unit").await);
@@ -69,7 +69,7 @@ async fn dependencies_have_no_cycles_and_stay_within_what_the_caller_can_see() {
 
 #[tokio::test]
 async fn a_held_run_starts_when_it_is_released_and_only_a_held_run_can_be() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (first, held) = (world.trigger("apply").await, world.trigger("apply").await);
     hold(&world.plane, &held).await;
     assert_eq!(world.post(&format!("runs/{first}/cancel"), json!({})).await.0, StatusCode::OK);

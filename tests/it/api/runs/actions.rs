@@ -5,11 +5,11 @@ use super::*;
 const ACTIONS: [&str; 8] =
     ["approve", "break_glass", "reject", "cancel", "repeat", "promote", "release", "comment"];
 
-async fn actions(world: &World, token: &str, id: &str) -> Value {
+async fn actions(world: &WorkspaceFixture, token: &str, id: &str) -> Value {
     world.plane.call("GET", &format!("/api/v1/runs/{id}"), token, None).await.2["actions"].clone()
 }
 
-async fn perform(world: &World, token: &str, id: &str, action: &str) -> (StatusCode, Value) {
+async fn perform(world: &WorkspaceFixture, token: &str, id: &str, action: &str) -> (StatusCode, Value) {
     let (path, body) = match action {
         "approve" | "reject" => (format!("approvals/{id}/{action}"), json!({})),
         "break_glass" => (format!("approvals/{id}/approve"), json!({ "break_glass": "an outage" })),
@@ -20,7 +20,7 @@ async fn perform(world: &World, token: &str, id: &str, action: &str) -> (StatusC
 }
 
 /// Asserts that exactly these actions are offered, and that every other one has a reason and is refused.
-async fn assert_offers(world: &World, token: &str, id: &str, expected: &[&str]) {
+async fn assert_offers(world: &WorkspaceFixture, token: &str, id: &str, expected: &[&str]) {
     let offered = actions(world, token, id).await;
     for name in ACTIONS {
         let is_expected = expected.contains(&name);
@@ -36,7 +36,7 @@ async fn assert_offers(world: &World, token: &str, id: &str, expected: &[&str]) 
 
 #[tokio::test]
 async fn actions_follow_the_role_and_the_status() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (viewer, operator) = (world.plane.user(Role::Viewer).await, world.plane.user(Role::Operator).await);
     let plan = world.trigger("plan").await;
     assert_offers(&world, &operator, &plan, &["cancel", "comment"]).await;
@@ -55,7 +55,7 @@ async fn actions_follow_the_role_and_the_status() {
 
 #[tokio::test]
 async fn a_stale_plan_says_so_and_cannot_be_approved() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     assert_eq!(world.run(&id).await["is_stale"], false);
 
@@ -67,7 +67,7 @@ async fn a_stale_plan_says_so_and_cannot_be_approved() {
 
 #[tokio::test]
 async fn an_expired_plan_cannot_be_approved() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     world.plane.advance(Duration::from_secs(25 * 3600)).await;
     let admin = world.plane.user(Role::Admin).await;
@@ -81,7 +81,7 @@ async fn an_expired_plan_cannot_be_approved() {
 
 #[tokio::test]
 async fn a_gate_that_was_closed_after_the_plan_leaves_only_break_glass() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     let (path, enforce) = ("/api/v1/integrations/opa", json!({ "mode": "enforce" }));
     let set = world.plane.call_with("PUT", path, world.token.as_str(), enforce, &[("if-match", "*")]).await;
@@ -93,7 +93,7 @@ async fn a_gate_that_was_closed_after_the_plan_leaves_only_break_glass() {
 
 #[tokio::test]
 async fn rules_exclude_the_author_and_a_second_approval_by_the_same_user() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let rule = json!({ "name": "two", "risk_min": "no_op", "approvers_min": 2, "not_author": true });
     let (_, rule) = world.post("approval-rules", rule).await;
     let id = world.planned().await;

@@ -4,7 +4,7 @@ use super::*;
 
 #[tokio::test]
 async fn an_approved_run_is_applied_and_every_step_is_audited() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (id, executor) = world.applying().await;
     assert_eq!(world.status(&id).await, "applying");
     assert_eq!(executor.apply_done().await.0, StatusCode::NO_CONTENT);
@@ -19,7 +19,7 @@ async fn an_approved_run_is_applied_and_every_step_is_audited() {
 
 #[tokio::test]
 async fn of_fifty_parallel_approvals_one_wins_and_queues_one_apply() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     let path = format!("approvals/{id}/approve");
     let answers = futures::future::join_all((0..50).map(|_| world.post(&path, json!({})))).await;
@@ -36,7 +36,7 @@ async fn of_fifty_parallel_approvals_one_wins_and_queues_one_apply() {
 
 #[tokio::test]
 async fn an_approval_after_the_state_moved_is_refused_as_stale() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     world.move_state(7).await;
     let (status, problem) = world.post(&format!("approvals/{id}/approve"), json!({})).await;
@@ -47,7 +47,7 @@ async fn an_approval_after_the_state_moved_is_refused_as_stale() {
 
 #[tokio::test]
 async fn an_apply_whose_state_moved_after_approval_ends_as_stale() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     world.post(&format!("approvals/{id}/approve"), json!({})).await;
     world.move_state(7).await;
@@ -61,7 +61,7 @@ async fn an_apply_whose_state_moved_after_approval_ends_as_stale() {
 
 #[tokio::test]
 async fn a_swapped_plan_is_refused_at_approval_and_at_apply() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     let other = json!({"digest": "ab".repeat(32)});
     let (status, problem) = world.post(&format!("approvals/{id}/approve"), other).await;
@@ -80,7 +80,7 @@ async fn a_swapped_plan_is_refused_at_approval_and_at_apply() {
 
 #[tokio::test]
 async fn an_empty_plan_is_applied_without_an_executor_only_if_asked_and_provably_empty() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let body = json!({"workspace_id": world.workspace, "command": "apply",
                       "auto_approve_if_no_changes": true, "auto_approve_skip_apply": true});
     let (_, run) = world.post("runs", body.clone()).await;

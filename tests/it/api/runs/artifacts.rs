@@ -10,14 +10,14 @@ use crate::plane::{TestPlane, slug};
 use crate::store::object_stores::{self, Store};
 
 /// A plane whose signed URLs are answered.
-async fn served() -> (World, Store) {
+async fn served() -> (WorkspaceFixture, Store) {
     let store = object_stores::directory().await;
     let mut plane = TestPlane::start().await;
     plane.deps.blobs = store.blobs.clone();
-    (World::on(plane).await, store)
+    (WorkspaceFixture::on(plane).await, store)
 }
 
-impl World {
+impl WorkspaceFixture {
     /// Downloads as somebody: the way that was taken, and the bytes.
     async fn download(&self, run: &str, name: &str, token: &str) -> (StatusCode, Vec<u8>) {
         let path = format!("/api/v1/runs/{run}/artifacts/{name}");
@@ -41,7 +41,7 @@ impl World {
 }
 
 /// An apply that has uploaded one of every kind and logged two steps.
-async fn with_everything(world: &World) -> (String, Vec<(String, Vec<u8>)>) {
+async fn with_everything(world: &WorkspaceFixture) -> (String, Vec<(String, Vec<u8>)>) {
     let run = world.trigger("apply").await;
     let plan = FakeExecutor::start(&world.plane).await;
     let mut expected = vec![("log-1".to_owned(), "cloned: grün\n".as_bytes().to_vec())];
@@ -138,7 +138,7 @@ async fn a_long_log_is_downloaded_once_it_is_stored_and_read_by_pages_before() {
 
 #[tokio::test]
 async fn names_that_no_artifact_has_are_not_found() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let run = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     executor.log(1, 0, b"text").await;
@@ -170,7 +170,7 @@ async fn names_that_no_artifact_has_are_not_found() {
 
 #[tokio::test]
 async fn an_executor_that_did_not_restore_the_approved_working_directory_may_not_apply() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let archive = Sha256Digest::of(b"an archive");
     for (restored, expected) in
         [(None, "failed"), (Some(Sha256Digest::of(b"another")), "failed"), (Some(archive), "applying")]

@@ -4,7 +4,7 @@ use super::*;
 
 #[tokio::test]
 async fn a_plan_is_written_once_per_attempt() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     assert_eq!(executor.upload(ArtifactKind::PlanFile, b"one").await, StatusCode::NO_CONTENT);
@@ -15,7 +15,7 @@ async fn a_plan_is_written_once_per_attempt() {
 
 #[tokio::test]
 async fn a_begun_apply_is_asked_to_stop_and_ends_as_failed_with_the_reason() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (id, executor) = world.applying().await;
     let (status, run) = world.post(&format!("runs/{id}/cancel"), json!({"reason": "wrong account"})).await;
     assert_eq!((status, run["status"].as_str()), (StatusCode::OK, Some("applying")));
@@ -28,7 +28,7 @@ async fn a_begun_apply_is_asked_to_stop_and_ends_as_failed_with_the_reason() {
 
 #[tokio::test]
 async fn a_ticket_is_good_for_one_nonce_and_a_second_ends_the_attempt() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     let ticket = &executor.launch.ticket;
@@ -47,7 +47,7 @@ async fn a_ticket_is_good_for_one_nonce_and_a_second_ends_the_attempt() {
 
 #[tokio::test]
 async fn a_transient_failure_is_tried_again_with_fresh_steps_until_attempts_are_spent() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("apply").await;
     for attempt in 1..=3 {
         let executor = FakeExecutor::start(&world.plane).await;
@@ -68,7 +68,7 @@ async fn a_transient_failure_is_tried_again_with_fresh_steps_until_attempts_are_
 
 #[tokio::test]
 async fn an_executor_that_lost_its_lease_writes_nothing_anywhere() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     world.post(&format!("runs/{id}/cancel"), json!({})).await;
@@ -89,7 +89,7 @@ async fn an_executor_that_lost_its_lease_writes_nothing_anywhere() {
 
 #[tokio::test]
 async fn an_apply_that_does_not_vouch_for_its_state_blocks_its_workspace() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (id, executor) = world.applying().await;
     let killed = json!({"kind": "timed_out", "error": "killed"});
     assert_eq!(executor.call(Method::POST, "fail", killed).await.0, StatusCode::NO_CONTENT);
@@ -103,7 +103,7 @@ async fn an_apply_that_does_not_vouch_for_its_state_blocks_its_workspace() {
 
 #[tokio::test]
 async fn a_run_that_can_be_handed_to_no_executor_fails_at_once_and_says_why() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let secret = json!({"workspace_id": world.workspace, "command": "plan",
                         "variables": [{"key": "password", "value": "hunter2-hunter2", "is_secret": true}]});
     let (_, run) = world.post("runs", secret).await;
@@ -126,7 +126,7 @@ async fn a_run_that_can_be_handed_to_no_executor_fails_at_once_and_says_why() {
 
 #[tokio::test]
 async fn an_executor_that_is_to_stop_does_not_begin_an_apply() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     world.post(&format!("approvals/{id}/approve"), json!({})).await;
     let executor = FakeExecutor::start(&world.plane).await;
@@ -144,7 +144,7 @@ async fn an_executor_that_is_to_stop_does_not_begin_an_apply() {
 
 #[tokio::test]
 async fn the_tool_that_planned_is_the_tool_of_every_later_attempt() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.trigger("apply").await;
     let first = FakeExecutor::start(&world.plane).await;
     let tofu = json!({"status": "running", "tool": "tofu", "tool_version": "1.8.0"});

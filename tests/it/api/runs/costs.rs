@@ -24,7 +24,7 @@ impl FakeExecutor<'_> {
 
 #[tokio::test]
 async fn viewers_get_the_totals_and_operators_the_resources_too() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("plan").await;
     FakeExecutor::start(&world.plane).await.estimate_costs().await;
     let viewer = world.plane.user(Role::Viewer).await;
@@ -47,7 +47,7 @@ async fn viewers_get_the_totals_and_operators_the_resources_too() {
 
 #[tokio::test]
 async fn a_run_without_a_readable_estimate_has_no_costs() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     let report = json!({ "status": "succeeded", "summary": { "currency": "USD", "delta": "NaN" } });

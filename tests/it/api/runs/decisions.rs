@@ -5,7 +5,7 @@ use crate::plane::slug;
 
 #[tokio::test]
 async fn a_rejected_run_is_cancelled_for_good_and_says_so() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     let operator = world.plane.user(Role::Operator).await;
     let path = format!("/api/v1/approvals/{id}/reject");
@@ -41,7 +41,7 @@ async fn a_rejected_run_is_cancelled_for_good_and_says_so() {
 
 #[tokio::test]
 async fn a_waiting_run_says_what_it_waits_for() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (_, executor) = world.applying().await;
     let waiting =
         [world.trigger("apply").await, world.trigger("apply").await, world.trigger("destroy").await];
@@ -73,7 +73,7 @@ async fn a_waiting_run_says_what_it_waits_for() {
 
 #[tokio::test]
 async fn a_run_takes_its_own_branch_and_leaves_the_workspaces_alone() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let body = json!({"workspace_id": world.workspace, "command": "plan", "branch": "feature/a/b"});
     let (_, run) = world.post("runs", body).await;
     assert_eq!(run["branch"], "feature/a/b");
@@ -95,7 +95,7 @@ async fn a_run_takes_its_own_branch_and_leaves_the_workspaces_alone() {
 
 #[tokio::test]
 async fn words_for_the_history_are_kept_to_a_length() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     let long = "ä".repeat(1_001);
     let message = json!({"workspace_id": world.workspace, "command": "plan", "message": long});
@@ -114,7 +114,7 @@ async fn words_for_the_history_are_kept_to_a_length() {
 
 #[tokio::test]
 async fn a_list_of_one_workspaces_runs_has_no_others() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let other = json!({"name": "web", "environment": "dev", "repo_url": "https://git.example.com/web.git"});
     let (_, other) = world.post("workspaces", other).await;
     let mine = [world.trigger("plan").await, world.trigger("apply").await];

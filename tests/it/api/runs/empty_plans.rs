@@ -2,7 +2,7 @@
 
 use super::*;
 
-impl World {
+impl WorkspaceFixture {
     /// A run with these flags, planned with this plan: its id.
     async fn planned_with(&self, command: &str, flags: Value, plan: &str) -> String {
         let mut body = json!({"workspace_id": self.workspace, "command": command});
@@ -17,7 +17,7 @@ impl World {
 
 #[tokio::test]
 async fn an_empty_plan_waits_for_a_person_unless_the_run_asked_otherwise() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for command in ["apply", "destroy"] {
         let id = world.planned_with(command, json!({}), NO_CHANGES).await;
         let run = world.run(&id).await;
@@ -30,7 +30,7 @@ async fn an_empty_plan_waits_for_a_person_unless_the_run_asked_otherwise() {
 
 #[tokio::test]
 async fn an_empty_plan_that_may_approve_itself_is_still_applied_by_an_executor() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let flags = json!({"auto_approve_if_no_changes": true});
     let id = world.planned_with("apply", flags.clone(), NO_CHANGES).await;
     let run = world.run(&id).await;
@@ -53,7 +53,7 @@ async fn an_empty_plan_that_may_approve_itself_is_still_applied_by_an_executor()
 
 #[tokio::test]
 async fn a_plan_only_run_ends_at_its_plan_whatever_it_asked_for() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let flags = json!({"auto_approve_if_no_changes": true, "auto_approve_skip_apply": true});
     let id = world.planned_with("plan", flags, NO_CHANGES).await;
     let run = world.run(&id).await;
@@ -63,7 +63,7 @@ async fn a_plan_only_run_ends_at_its_plan_whatever_it_asked_for() {
 
 #[tokio::test]
 async fn each_kind_of_change_alone_keeps_a_plan_from_approving_itself_and_is_counted_by_itself() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let plan = |more: Value| {
         let mut plan = json!({"format_version": "1.2", "complete": true, "errored": false});
         plan.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());

@@ -7,7 +7,7 @@ use super::*;
 use crate::api::cloud_accounts::cluster;
 
 /// Runs a command to its end. Returns the run, and the release in its bundle.
-async fn apply(world: &World, command: &str, summary: Value) -> (Value, Value) {
+async fn apply(world: &WorkspaceFixture, command: &str, summary: Value) -> (Value, Value) {
     let body = json!({ "workspace_id": world.workspace, "command": command, "allow_destroy": true });
     let (_, run) = world.post("runs", body).await;
     let id = run["id"].as_str().unwrap();
@@ -26,7 +26,7 @@ async fn apply(world: &World, command: &str, summary: Value) -> (Value, Value) {
     (world.run(id).await, json!(planner.bundle.release))
 }
 
-async fn update(world: &World, change: Value) {
+async fn update(world: &WorkspaceFixture, change: Value) {
     let path = format!("/api/v1/workspaces/{}", world.workspace);
     let (status, _, answer) =
         world.plane.call_with("PUT", &path, world.token.as_str(), change, &[("if-match", "*")]).await;
@@ -35,7 +35,7 @@ async fn update(world: &World, change: Value) {
 
 #[tokio::test]
 async fn the_installed_release_is_kept_until_a_destroy_or_a_change_of_cluster() {
-    let mut world = World::new().await;
+    let mut world = WorkspaceFixture::new().await;
     let (_, first) = world.post("clusters", cluster()).await;
     let (_, second) =
         world.post("clusters", json!({ "name": "other", "kubeconfig": cluster()["kubeconfig"] })).await;

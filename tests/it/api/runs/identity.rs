@@ -14,7 +14,7 @@ use plumbline_core::platform::ports::LaunchRequest;
 use plumbline_runtime::Function;
 use serde_json::Value;
 
-use super::World;
+use super::WorkspaceFixture;
 use crate::executors::{FakeExecutor, nonce, prepare_on, record};
 use crate::fake_sts::{Canned, FakeSts, Principal};
 use crate::plane::slug;
@@ -28,7 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A control plane that knows executors on ECS, and a run whose executor was launched there.
 struct Ecs {
-    world: World,
+    world: WorkspaceFixture,
     sts: FakeSts,
     launch: LaunchRequest,
 }
@@ -37,7 +37,7 @@ impl Ecs {
     /// The same with another launcher, which does not say yet what it calls the executor.
     async fn prepared(launcher: &str) -> Self {
         let sts = FakeSts::start().await;
-        let mut world = World::new().await;
+        let mut world = WorkspaceFixture::new().await;
         let callers = Arc::new(sts.callers());
         world.plane.deps.task_identity = Some(TaskIdentity { callers, role: ROLE.into() });
         world.trigger("plan").await;

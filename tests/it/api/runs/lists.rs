@@ -2,7 +2,7 @@
 
 use super::*;
 
-async fn listed(world: &World, query: &str) -> Vec<String> {
+async fn listed(world: &WorkspaceFixture, query: &str) -> Vec<String> {
     let (status, page) = world.get(&format!("runs?{query}")).await;
     assert_eq!(status, StatusCode::OK, "{query}: {page}");
     page["items"].as_array().unwrap().iter().map(|run| run["id"].as_str().unwrap().to_owned()).collect()
@@ -10,7 +10,7 @@ async fn listed(world: &World, query: &str) -> Vec<String> {
 
 #[tokio::test]
 async fn every_response_names_the_workspace_and_the_users() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (_, me) = world.get("me").await;
     let (_, created) =
         world.post("runs", json!({ "workspace_id": world.workspace, "command": "apply" })).await;
@@ -37,7 +37,7 @@ async fn every_response_names_the_workspace_and_the_users() {
 
 #[tokio::test]
 async fn runs_and_approvals_of_a_deleted_user_are_still_listed() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     world.post(&format!("approvals/{id}/approve"), json!({})).await;
     let gone = uuid::Uuid::now_v7();
@@ -57,7 +57,7 @@ async fn runs_and_approvals_of_a_deleted_user_are_still_listed() {
 
 #[tokio::test]
 async fn a_commit_subject_is_optional_and_stored_as_one_short_line() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let without = world.planned().await;
     let with = world.trigger("plan").await;
     let subject = format!("Add\u{1b} {}\nBody", "a".repeat(300));
@@ -70,7 +70,7 @@ async fn a_commit_subject_is_optional_and_stored_as_one_short_line() {
 
 #[tokio::test]
 async fn runs_are_filtered_by_statuses_trigger_and_user() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let awaiting = world.planned().await;
     let cancelled = world.trigger("plan").await;
     world.post(&format!("runs/{cancelled}/cancel"), json!({})).await;

@@ -25,7 +25,7 @@ fn plan_of(changes: usize) -> String {
         .to_string()
 }
 
-async fn planned(world: &World) -> String {
+async fn planned(world: &WorkspaceFixture) -> String {
     let id = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     assert_eq!(executor.plan(&long_plan()).await.0, StatusCode::NO_CONTENT);
@@ -33,7 +33,7 @@ async fn planned(world: &World) -> String {
 }
 
 /// Every page of a list of changes.
-async fn all_changes(world: &World, path: &str, query: &str) -> Vec<Value> {
+async fn all_changes(world: &WorkspaceFixture, path: &str, query: &str) -> Vec<Value> {
     let (mut found, mut cursor) = (Vec::new(), String::new());
     loop {
         let (status, page) = world.get(&format!("{path}/changes?{query}{cursor}")).await;
@@ -48,7 +48,7 @@ async fn all_changes(world: &World, path: &str, query: &str) -> Vec<Value> {
 
 #[tokio::test]
 async fn a_plan_is_numbers_first_and_its_changes_come_by_the_page_the_most_dangerous_first() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let path = planned(&world).await;
     let (status, plan) = world.get(&path).await;
     assert_eq!(status, StatusCode::OK, "{plan}");
@@ -72,7 +72,7 @@ async fn a_plan_is_numbers_first_and_its_changes_come_by_the_page_the_most_dange
 
 #[tokio::test]
 async fn changes_are_found_and_counted_by_each_filter() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let path = planned(&world).await;
     for (query, expected) in [
         ("action=update", EACH),
@@ -95,7 +95,7 @@ async fn changes_are_found_and_counted_by_each_filter() {
 
 #[tokio::test]
 async fn a_plan_of_five_thousand_changes_is_paged_and_searched_to_its_end() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     assert_eq!(executor.plan(&plan_of(5_000)).await.0, StatusCode::NO_CONTENT);
@@ -113,7 +113,7 @@ async fn a_plan_of_five_thousand_changes_is_paged_and_searched_to_its_end() {
 
 #[tokio::test]
 async fn who_may_not_read_logs_sees_what_changes_and_no_values() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let path = planned(&world).await;
     let viewer = world.plane.user(Role::Viewer).await;
     let get = async |below: &str| {
@@ -130,7 +130,7 @@ async fn who_may_not_read_logs_sees_what_changes_and_no_values() {
 
 #[tokio::test]
 async fn a_plan_without_views_is_not_there() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("plan").await;
     let executor = FakeExecutor::start(&world.plane).await;
     executor.pin().await;

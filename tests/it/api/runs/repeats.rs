@@ -5,7 +5,7 @@ use crate::plane::slug;
 
 #[tokio::test]
 async fn a_run_is_repeated_with_what_it_was_asked_for_at_its_commit_or_at_the_newest() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let body = json!({
         "workspace_id": world.workspace, "command": "plan", "branch": "feature/x", "message": "look",
         "variables": [{ "key": "size", "value": "3", "is_secret": true }],
@@ -35,7 +35,7 @@ async fn a_run_is_repeated_with_what_it_was_asked_for_at_its_commit_or_at_the_ne
 
 #[tokio::test]
 async fn options_that_cannot_be_are_refused_by_the_field() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for (command, options, field) in [
         ("plan", json!({ "targets": [""] }), "options.targets"),
         ("plan", json!({ "targets": vec!["a"; 101] }), "options.targets"),

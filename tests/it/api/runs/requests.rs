@@ -4,7 +4,7 @@ use super::*;
 
 #[tokio::test]
 async fn a_run_of_another_unit_does_not_exist() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     let other = world.plane.unit("other-unit").await;
     let stranger = world.plane.member(other, Role::Admin).await;
@@ -35,7 +35,7 @@ async fn a_run_of_another_unit_does_not_exist() {
 
 #[tokio::test]
 async fn a_viewer_reads_and_an_operator_acts() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     let viewer = world.plane.user(Role::Viewer).await;
     for (path, expected) in
@@ -55,7 +55,7 @@ async fn a_viewer_reads_and_an_operator_acts() {
 
 #[tokio::test]
 async fn wrong_values_are_refused_with_the_field() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let cases = [
         (json!({"branch": "-rf"}), "branch"),
         (json!({"branch": "a..b"}), "branch"),
@@ -76,7 +76,7 @@ async fn wrong_values_are_refused_with_the_field() {
 
 #[tokio::test]
 async fn variables_reach_the_executor_and_nobody_else() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let body = json!({"workspace_id": world.workspace, "command": "plan",
                       "variables": [{"key": "password", "value": "hunter2-hunter2", "is_secret": true}]});
     let (_, run) = world.post("runs", body).await;
@@ -90,7 +90,7 @@ async fn variables_reach_the_executor_and_nobody_else() {
 
 #[tokio::test]
 async fn the_same_idempotency_key_triggers_one_run() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let body = json!({"workspace_id": world.workspace, "command": "plan"});
     let send = || {
         world.plane.call_with(
@@ -115,7 +115,7 @@ async fn the_same_idempotency_key_triggers_one_run() {
 
 #[tokio::test]
 async fn lists_are_filtered_and_paged_without_gaps() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let mut triggered = Vec::new();
     for _ in 0..5 {
         triggered.push(world.trigger("plan").await);

@@ -10,7 +10,7 @@ async fn tell(executor: &FakeExecutor<'_>, resources: Value) -> (StatusCode, Val
     executor.call(Method::POST, "apply/touched", json!({"resources": resources})).await
 }
 
-async fn unrecorded(world: &World, run: &str) -> Value {
+async fn unrecorded(world: &WorkspaceFixture, run: &str) -> Value {
     let (status, answer) = world.get(&format!("runs/{run}/unrecorded-resources")).await;
     assert_eq!(status, StatusCode::OK, "{answer}");
     answer
@@ -35,7 +35,7 @@ async fn store(executor: &FakeExecutor<'_>, state: Value) {
 
 #[tokio::test]
 async fn a_lost_apply_shows_what_it_made_and_the_state_lacks_with_import_commands() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (id, executor) = world.applying().await;
     let begun =
         json!([touched("x_y.kept[\"a\"]", None), touched("x_y.made", None), touched("x_y.unknown", None)]);
@@ -71,7 +71,7 @@ async fn a_lost_apply_shows_what_it_made_and_the_state_lacks_with_import_command
 
 #[tokio::test]
 async fn an_apply_that_was_given_up_still_tells_what_it_touches() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (id, executor) = world.applying().await;
     let conn = world.plane.db().conn().await.unwrap();
     conn.execute("UPDATE tasks SET lease_token = lease_token + 1", &[]).await.unwrap();
@@ -83,7 +83,7 @@ async fn an_apply_that_was_given_up_still_tells_what_it_touches() {
 
 #[tokio::test]
 async fn a_state_that_cannot_be_read_hides_nothing() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let (id, executor) = world.applying().await;
     tell(&executor, json!([touched("x_y.made", Some("i-1"))])).await;
     // As OpenTofu encrypts it.
@@ -99,7 +99,7 @@ async fn a_state_that_cannot_be_read_hides_nothing() {
 
 #[tokio::test]
 async fn only_a_begun_apply_is_heard_and_only_reasonable_reports() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.planned().await;
     world.post(&format!("approvals/{id}/approve"), json!({})).await;
     let executor = FakeExecutor::start(&world.plane).await;

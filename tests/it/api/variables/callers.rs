@@ -6,11 +6,11 @@ use serde_json::json;
 
 use super::{SECRET, text};
 use crate::plane::{Answer, slug};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn viewers_read_operators_write_workspaces_and_admins_write_the_unit_and_sets() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let set = world.variable_set(json!({"name": "shared"})).await;
     let secret = json!({"key": "password", "value": SECRET, "is_secret": true});
     let in_set = format!("variable-sets/{set}/variables");
@@ -52,7 +52,7 @@ async fn viewers_read_operators_write_workspaces_and_admins_write_the_unit_and_s
 
 #[tokio::test]
 async fn of_many_writers_of_one_key_one_makes_it_and_of_many_edits_of_one_version_one_counts() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     for place in ["variables".to_owned(), world.own()] {
         let writers = (0..8).map(|n| world.api("POST", &place, json!({"key": "k", "value": n.to_string()})));
         let answers = futures::future::join_all(writers).await;
@@ -81,7 +81,7 @@ async fn of_many_writers_of_one_key_one_makes_it_and_of_many_edits_of_one_versio
 
 #[tokio::test]
 async fn a_superadmin_looks_at_every_unit_and_writes_in_one() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let made = world.set("variables", json!({"key": "k", "value": "v"})).await;
     let blue = world.plane.unit("blue").await;
     let theirs = world.plane.member(blue, Role::Admin).await;
@@ -100,7 +100,7 @@ async fn a_superadmin_looks_at_every_unit_and_writes_in_one() {
 
 #[tokio::test]
 async fn another_units_workspaces_and_sets_are_not_there_for_variables() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let blue = world.plane.unit("blue").await;
     let theirs = world.plane.member(blue, Role::Admin).await;
     let set = world.variable_set(json!({"name": "ours"})).await;

@@ -6,7 +6,7 @@ use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use super::{SECRET, text};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 fn items(view: &Value) -> Vec<(&str, &Value, &Value)> {
     let items = view["items"].as_array().unwrap();
@@ -15,7 +15,7 @@ fn items(view: &Value) -> Vec<(&str, &Value, &Value)> {
 
 #[tokio::test]
 async fn each_value_names_its_source_and_whom_it_wins_over() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let low = world.variable_set(json!({"name": "low", "all_workspaces": true})).await;
     let high = world.variable_set(json!({"name": "high", "priority": 5})).await;
     let tied = world.variable_set(json!({"name": "tied", "priority": 5})).await;
@@ -61,7 +61,7 @@ async fn each_value_names_its_source_and_whom_it_wins_over() {
 
 #[tokio::test]
 async fn secrets_are_masked_whoever_looks_and_a_weaker_open_value_does_not_show_them() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.set("variables", json!({"key": "k", "value": "open"})).await;
     world.set(&world.own(), json!({"key": "k", "value": SECRET, "is_secret": true})).await;
     for token in [world.token.clone(), world.plane.user(Role::Viewer).await] {
@@ -76,7 +76,7 @@ async fn secrets_are_masked_whoever_looks_and_a_weaker_open_value_does_not_show_
 
 #[tokio::test]
 async fn more_than_a_run_may_have_is_said_and_such_a_run_is_refused() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let long = "x".repeat(64 << 10);
     for (place, count) in [("variables".to_owned(), 7), (world.own(), 2)] {
         for n in 0..count {
@@ -103,7 +103,7 @@ async fn more_than_a_run_may_have_is_said_and_such_a_run_is_refused() {
 
 #[tokio::test]
 async fn a_value_that_cannot_be_opened_is_named_in_the_view() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.set("variables", json!({"key": "k", "value": "v"})).await;
     let conn = world.plane.db().conn().await.unwrap();
     conn.execute("UPDATE variables SET value_sealed = 'other' || value_sealed", &[]).await.unwrap();

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::{SECRET, text};
 use crate::executors::{ADDS_ONE, FakeExecutor};
 use crate::plane::slug;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 fn env(key: &str, value: &str) -> Value {
     json!({"key": key, "category": "env", "value": value})
@@ -19,7 +19,7 @@ fn described(variables: &[Variable]) -> Vec<(&str, &str, bool)> {
     variables.iter().map(|one| (one.key.as_str(), one.value.as_str(), one.warn_if_unused)).collect()
 }
 
-async fn approve<'a>(world: &'a World, run: &str) -> FakeExecutor<'a> {
+async fn approve<'a>(world: &'a WorkspaceFixture, run: &str) -> FakeExecutor<'a> {
     let (status, answer) = world.post(&format!("approvals/{run}/approve"), json!({})).await;
     assert_eq!(status, StatusCode::OK, "{answer}");
     FakeExecutor::start(&world.plane).await
@@ -27,7 +27,7 @@ async fn approve<'a>(world: &'a World, run: &str) -> FakeExecutor<'a> {
 
 #[tokio::test]
 async fn environment_variables_of_every_scope_are_merged_apart_from_terraform_variables_and_pinned() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let set = world.variable_set(json!({"name": "shared", "all_workspaces": true})).await;
     let namesake = world.set(&world.own(), json!({"key": "A", "value": "terraform"})).await;
     assert_eq!(namesake["category"], "terraform");
@@ -76,7 +76,7 @@ async fn environment_variables_of_every_scope_are_merged_apart_from_terraform_va
 #[tokio::test]
 async fn a_run_that_was_pinned_before_there_were_categories_is_applied_with_its_variables() {
     const PIN: &str = "UPDATE runs SET pinned_variables = $2, pinned_variables_sealed = $3 WHERE id = $1";
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("apply").await;
     assert_eq!(FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);
     let row: uuid::Uuid = id.parse().unwrap();

@@ -9,14 +9,14 @@ use serde_json::{Value, json};
 
 use super::{SECRET, text};
 use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce, trade};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 fn pairs(variables: &[Variable]) -> Vec<(&str, &str)> {
     variables.iter().map(|one| (one.key.as_str(), one.value.as_str())).collect()
 }
 
 /// What the API says of a run's variables.
-async fn shown(world: &World, run: &str) -> Value {
+async fn shown(world: &WorkspaceFixture, run: &str) -> Value {
     let (status, view) = world.get(&format!("runs/{run}/variables")).await;
     assert_eq!(status, StatusCode::OK, "{view}");
     view
@@ -24,7 +24,7 @@ async fn shown(world: &World, run: &str) -> Value {
 
 #[tokio::test]
 async fn a_run_is_pinned_when_it_first_begins_and_its_retry_and_apply_get_the_same() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.set("variables", json!({"key": "a", "value": "unit"})).await;
     let unit = world.set("variables", json!({"key": "b", "value": "unit"})).await;
     world.set(&world.own(), json!({"key": "b", "value": SECRET, "is_secret": true})).await;
@@ -76,7 +76,7 @@ async fn a_run_is_pinned_when_it_first_begins_and_its_retry_and_apply_get_the_sa
 
 #[tokio::test]
 async fn a_promoted_run_keeps_its_own_variables_and_is_pinned_anew() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.set("variables", json!({"key": "a", "value": "then"})).await;
     let body = json!({"workspace_id": world.workspace, "command": "plan",
                       "variables": [{"key": "own", "value": SECRET, "is_secret": true}]});
@@ -96,7 +96,7 @@ async fn a_promoted_run_keeps_its_own_variables_and_is_pinned_anew() {
 }
 
 /// Begins a run whose stored values somebody has tampered with, and gives what the run then says.
-async fn begun_after(world: &World, id: &str, tampering: &str) -> Value {
+async fn begun_after(world: &WorkspaceFixture, id: &str, tampering: &str) -> Value {
     let conn = world.plane.db().conn().await.unwrap();
     conn.batch(tampering).await.unwrap();
     drop(conn);
@@ -112,7 +112,7 @@ async fn a_run_that_needs_a_value_that_cannot_be_opened_fails_and_says_which_and
     for (place, whose) in
         [("variables", "the business unit"), ("own", "the workspace"), ("set", "the variable set s")]
     {
-        let world = World::new().await;
+        let world = WorkspaceFixture::new().await;
         let set = world.variable_set(json!({"name": "s", "all_workspaces": true})).await;
         let place = match place {
             "own" => world.own(),
@@ -135,7 +135,7 @@ async fn a_run_that_needs_a_value_that_cannot_be_opened_fails_and_says_which_and
 
 #[tokio::test]
 async fn a_value_that_cannot_be_opened_does_not_matter_where_another_wins_over_it() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.set("variables", json!({"key": "k", "value": "lost"})).await;
     let conn = world.plane.db().conn().await.unwrap();
     conn.execute("UPDATE variables SET value_sealed = ''", &[]).await.unwrap();
@@ -155,7 +155,7 @@ async fn an_apply_whose_pinned_values_are_gone_damaged_or_fewer_fails_and_change
             "some of the variables are missing",
         ),
     ] {
-        let world = World::new().await;
+        let world = WorkspaceFixture::new().await;
         let body = json!({"workspace_id": world.workspace, "command": "apply",
                           "variables": [{"key": "k", "value": SECRET, "is_secret": true}]});
         let (_, run) = world.post("runs", body).await;
@@ -174,7 +174,7 @@ async fn an_apply_whose_pinned_values_are_gone_damaged_or_fewer_fails_and_change
 
 #[tokio::test]
 async fn more_than_a_run_may_have_when_it_begins_fails_it_with_the_numbers() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let id = world.trigger("plan").await;
     let long = "x".repeat(64 << 10);
     for n in 0..7 {
@@ -190,7 +190,7 @@ async fn more_than_a_run_may_have_when_it_begins_fails_it_with_the_numbers() {
 
 #[tokio::test]
 async fn own_variables_that_cannot_be_opened_are_a_conflict_for_whoever_asks_for_them() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let body = json!({"workspace_id": world.workspace, "command": "plan",
                       "variables": [{"key": "k", "value": SECRET, "is_secret": true}]});
     let (_, run) = world.post("runs", body).await;
@@ -214,7 +214,7 @@ async fn own_variables_that_cannot_be_opened_are_a_conflict_for_whoever_asks_for
 
 #[tokio::test]
 async fn which_secrets_an_attempt_was_handed_is_recorded_once() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.set("variables", json!({"key": "open", "value": "v"})).await;
     world.set(&world.own(), json!({"key": "password", "value": SECRET, "is_secret": true})).await;
     let id = world.trigger("plan").await;

@@ -5,11 +5,11 @@ use serde_json::json;
 
 use super::text;
 use crate::plane::slug;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 #[tokio::test]
 async fn a_set_is_made_edited_and_removed_with_its_variables() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let made = world.set("variable-sets", json!({"name": "certificates", "description": "tls"})).await;
     assert_eq!((&made["priority"], &made["all_workspaces"]), (&json!(0), &json!(false)), "{made}");
     let one = format!("variable-sets/{}", text(&made["id"]));
@@ -46,7 +46,7 @@ async fn a_set_is_made_edited_and_removed_with_its_variables() {
 
 #[tokio::test]
 async fn what_a_set_cannot_be_is_refused_and_names_the_field() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let set = world.variable_set(json!({"name": "fine"})).await;
     for (wrong, field) in [
         (json!({"name": ""}), "name"),
@@ -75,7 +75,7 @@ async fn what_a_set_cannot_be_is_refused_and_names_the_field() {
 
 #[tokio::test]
 async fn attaching_twice_is_attaching_once_and_a_deleted_workspace_is_detached() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     let set = world.variable_set(json!({"name": "shared"})).await;
     let attached = format!("variable-sets/{set}/workspaces");
     let one = format!("{attached}/{}", world.workspace);

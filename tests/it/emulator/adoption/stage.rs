@@ -15,7 +15,7 @@ use crate::emulator::template::initialised;
 use crate::git::{Repository, commit_and_push, init_with_work_tree, serve};
 use crate::store::object_stores::serve_s3s_to;
 
-pub struct Stage {
+pub struct AdoptionFixture {
     pub emulator: Emulator,
     pub session: Session,
     pub repository: Repository,
@@ -29,7 +29,7 @@ pub struct Stage {
     _scratch: tempfile::TempDir,
 }
 
-impl Stage {
+impl AdoptionFixture {
     pub async fn start() -> Self {
         let scratch = scratch();
         let [root, outside, bucket] = ["git", "outside", "s3/states"].map(|name| scratch.path().join(name));

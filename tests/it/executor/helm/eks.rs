@@ -6,7 +6,7 @@ use plumbline_core::formats::protocol::{AwsCredentials, AwsRole, EksAccess};
 use plumbline_local_kubernetes::{Options, Server};
 use serde_json::{Value, json};
 
-use super::world::{HelmWorld, helms, helms_of};
+use super::world::{HelmFixture, helms, helms_of};
 use crate::executor::credentials::{EXTERNAL_ID, ROLE, USER, aws, keys_of, role};
 use crate::executor::world::open_directory;
 use crate::fake_sts::FakeSts;
@@ -25,7 +25,7 @@ spec:
 ";
 
 /// Makes runs authenticate with tokens that are signed with the keys of an AWS role.
-fn use_eks(shop: &mut HelmWorld, sts: &FakeSts) {
+fn use_eks(shop: &mut HelmFixture, sts: &FakeSts) {
     let access = shop.world.bundle.cluster.as_mut().unwrap();
     let mut kubeconfig: Value = serde_json::from_str(&access.kubeconfig).unwrap();
     kubeconfig["users"][0]["user"] = json!({ "exec": { "command": "aws" } });
@@ -51,7 +51,7 @@ async fn install(helm: std::path::PathBuf, until_expiry: bool) {
     let options =
         Options { eks_token_age_max: Some(TOKEN_AGE_MAX), ..Options::new(state.path().join("eks")) };
     let cluster = Server::start(&options).await.unwrap();
-    let mut shop = HelmWorld::on(cluster.kubeconfig(), helm, &files);
+    let mut shop = HelmFixture::on(cluster.kubeconfig(), helm, &files);
     let sts = FakeSts::start().await;
     use_eks(&mut shop, &sts);
     let planned = shop.plan().await;

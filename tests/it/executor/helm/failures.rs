@@ -2,13 +2,13 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use plumbline_core::delivery::runs::has_changes;
 
-use super::world::{DEPLOYMENT, HelmWorld, Plan, SETTINGS, helms, one_helm, tool_dirs};
+use super::world::{DEPLOYMENT, HelmFixture, Plan, SETTINGS, helms, one_helm, tool_dirs};
 use crate::executor::world::open_directory;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_deployment_that_never_gets_ready_goes_back_to_what_it_was() {
     for helm in helms() {
-        let shop = HelmWorld::start(helm);
+        let shop = HelmFixture::start(helm);
         shop.install();
         shop.world.commit(&[
             ("prod.yaml", "tag: never-ready\n"),
@@ -28,7 +28,7 @@ async fn a_deployment_that_never_gets_ready_goes_back_to_what_it_was() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failed_release_is_a_change_even_if_every_object_is_as_it_should_be() {
     for helm in helms() {
-        let shop = HelmWorld::start(helm);
+        let shop = HelmFixture::start(helm);
         shop.install();
         // Fails after it has given everything: only the release itself knows.
         assert!(
@@ -56,7 +56,7 @@ async fn a_failed_release_is_a_change_even_if_every_object_is_as_it_should_be() 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_release_whose_helm_was_killed_is_recovered_by_the_next_apply() {
     for helm in helms() {
-        let shop = HelmWorld::start(helm);
+        let shop = HelmFixture::start(helm);
         for (tag, left) in [("v1", "pending-install"), ("v2", "pending-upgrade")] {
             shop.world.commit(&[("prod.yaml", "tag: never-ready\n"), ("plumbline.yaml", SETTINGS)]);
             let planned = shop.plan().await;
@@ -88,7 +88,7 @@ async fn a_release_whose_helm_was_killed_is_recovered_by_the_next_apply() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_helm_that_fails_is_never_a_plan_without_changes() {
     let Some(helm) = one_helm() else { return };
-    let mut shop = HelmWorld::start(helm.clone());
+    let mut shop = HelmFixture::start(helm.clone());
     shop.install();
     for (command, code) in [("package", 1), ("history", 2), ("get", 1), ("upgrade", 1), ("upgrade", 2)] {
         let tools = open_directory();
@@ -109,7 +109,7 @@ async fn a_helm_that_fails_is_never_a_plan_without_changes() {
 #[tokio::test(flavor = "multi_thread")]
 async fn objects_of_somebody_else_are_named_before_anything_is_changed() {
     for helm in helms() {
-        let shop = HelmWorld::start(helm);
+        let shop = HelmFixture::start(helm);
         shop.install();
         shop.world.commit(&[("plumbline.yaml", "helm: {release_name: other, chart: chart}\n")]);
         shop.world.commit(&[(

@@ -3,12 +3,12 @@ use plumbline_core::delivery::runs::has_changes;
 use plumbline_core::formats::protocol::PolicyText;
 use serde_json::json;
 
-use super::world::{HelmWorld, Plan, helms, one_helm};
+use super::world::{HelmFixture, Plan, helms, one_helm};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_release_goes_from_its_first_plan_to_its_end() {
     for helm in helms() {
-        let mut shop = HelmWorld::start(helm);
+        let mut shop = HelmFixture::start(helm);
         let first = shop.plan().await;
         let plan = Plan::of(&first);
         plan.assert_counts([2, 0, 0]);
@@ -56,7 +56,7 @@ async fn a_release_goes_from_its_first_plan_to_its_end() {
 #[tokio::test(flavor = "multi_thread")]
 async fn what_was_reviewed_is_installed_whatever_the_repository_says_by_then() {
     for helm in helms() {
-        let shop = HelmWorld::start(helm);
+        let shop = HelmFixture::start(helm);
         let planned = shop.plan().await;
         shop.world.commit(&[("prod.yaml", "tag: v2\n"), ("chart/templates/deployment.yaml", "")]);
         shop.applied(&planned).await;
@@ -67,7 +67,7 @@ async fn what_was_reviewed_is_installed_whatever_the_repository_says_by_then() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_release_that_others_moved_after_the_plan_is_left_alone() {
     let Some(helm) = one_helm() else { return };
-    let shop = HelmWorld::start(helm);
+    let shop = HelmFixture::start(helm);
     shop.install();
     shop.world.commit(&[("prod.yaml", "tag: v2\n")]);
     let planned = shop.plan().await;
@@ -88,7 +88,7 @@ async fn a_release_that_others_moved_after_the_plan_is_left_alone() {
 #[tokio::test(flavor = "multi_thread")]
 async fn what_others_changed_by_hand_is_shown_and_set_right() {
     for helm in helms() {
-        let shop = HelmWorld::start(helm);
+        let shop = HelmFixture::start(helm);
         shop.install();
         shop.patch("deployment", "web", &json!({ "spec": { "replicas": 5 } }));
         let planned = shop.plan().await;
@@ -114,7 +114,7 @@ deny contains msg if {
 #[tokio::test(flavor = "multi_thread")]
 async fn policies_judge_the_rendered_objects_and_no_other_gate_is_in_the_way() {
     let Some(helm) = one_helm() else { return };
-    let mut shop = HelmWorld::start(helm);
+    let mut shop = HelmFixture::start(helm);
     let enforce = GateMode::Enforce;
     shop.world.bundle.gates.modes = GateModes { scan: enforce, policy: enforce, budget: enforce };
     let policy = |rego: &str| PolicyText {

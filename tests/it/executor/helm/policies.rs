@@ -2,7 +2,7 @@
 
 use plumbline_core::delivery::gates::Verdict;
 
-use super::world::{HelmWorld, one_helm};
+use super::world::{HelmFixture, one_helm};
 use crate::executor::gates::own;
 use crate::executor::policies::{enforce, use_repository};
 
@@ -22,7 +22,7 @@ deny contains sprintf("%s is %s", [encoded, base64.decode(encoded)]) if {
 #[tokio::test(flavor = "multi_thread")]
 async fn policies_get_each_manifest_and_real_secrets_whose_values_stay_hidden() {
     let Some(helm) = one_helm() else { return };
-    let mut shop = HelmWorld::start(helm);
+    let mut shop = HelmFixture::start(helm);
     shop.world.commit(&[("prod.yaml", "{tag: v1, password: hunter22}")]);
     shop.world.bundle.gates.policies.own = vec![own(PRINTS)];
     use_repository(&mut shop.world, &[("kind.rego", KIND)]);

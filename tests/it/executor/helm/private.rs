@@ -13,7 +13,7 @@ use base64::engine::general_purpose::STANDARD;
 use plumbline_core::formats::protocol::ChartLogin;
 
 use super::sources::{chart_files, registry};
-use super::world::{HelmWorld, helms};
+use super::world::{HelmFixture, helms};
 use crate::executor::fake_callback::FakeCallback;
 use crate::executor::fake_tool;
 use crate::executor::world::{Finished, open_directory};
@@ -60,7 +60,7 @@ fn watched(helm: &Path, tools: &Path, signs: &Path) -> PathBuf {
 }
 
 /// Plans with these logins.
-async fn plan(shop: &HelmWorld, repositories: &[&str]) -> Finished {
+async fn plan(shop: &HelmFixture, repositories: &[&str]) -> Finished {
     let fake = FakeCallback::start(shop.world.bundle.clone()).await;
     let login = |repository: &&str| ChartLogin {
         repository: (*repository).into(),
@@ -88,7 +88,7 @@ async fn the_fetching_calls_have_the_login_and_send_it_to_no_other_host() {
         let url = format!("http://127.0.0.1:{port}/");
         let (tools, signs) = (open_directory(), open_directory());
         let own = settings(&format!("chart: sub, repo: '{url}'"));
-        let shop = HelmWorld::with(watched(&helm, tools.path(), signs.path()), &[("plumbline.yaml", &own)]);
+        let shop = HelmFixture::with(watched(&helm, tools.path(), signs.path()), &[("plumbline.yaml", &own)]);
 
         let planned = plan(&shop, &[&url]).await;
 
@@ -126,7 +126,7 @@ async fn dependencies_of_a_private_repository_are_fetched() {
             "apiVersion: v2\nname: web\nversion: 1.0.0\ndependencies: [{{name: sub, version: 0.1.x, repository: '{url}'}}]\n"
         );
         let own = settings("chart: .");
-        let shop = HelmWorld::with(helm, &[("plumbline.yaml", &own), ("Chart.yaml", &chart)]);
+        let shop = HelmFixture::with(helm, &[("plumbline.yaml", &own), ("Chart.yaml", &chart)]);
         let planned = plan(&shop, &[&url]).await;
         assert!(planned.fake.told().plan_done.is_some(), "{}", planned.fake.all_logs());
     }
@@ -138,7 +138,7 @@ async fn a_registry_gets_the_login_for_its_host() {
         let [_, (_, chart)] = chart_files(&helm);
         let address = format!("oci://{}/charts/sub", registry(chart, Some(basic())).await);
         let own = settings(&format!("chart: '{address}'"));
-        let shop = HelmWorld::with(helm, &[("plumbline.yaml", &own)]);
+        let shop = HelmFixture::with(helm, &[("plumbline.yaml", &own)]);
         let planned = plan(&shop, &[&address]).await;
         assert!(planned.fake.told().plan_done.is_some(), "{}", planned.fake.all_logs());
         let refused = plan(&shop, &[]).await.fake.told().failed.clone().expect("a report").error;

@@ -1,12 +1,12 @@
 //! The effect of a Helm plan.
 
-use super::world::{HelmWorld, one_helm};
+use super::world::{HelmFixture, one_helm};
 use crate::executor::pull_requests::{differences, effect_of};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_pull_request_has_the_effect_of_its_merge_commit_until_a_secret_changes() {
     let Some(helm) = one_helm() else { return };
-    let mut shop = HelmWorld::start(helm);
+    let mut shop = HelmFixture::start(helm);
     // Without a committed lock file, every run generates one with the current time.
     let chart = "apiVersion: v2\nname: web\nversion: 1.0.0\n\
                  dependencies: [{name: part, version: 1.0.0, repository: 'file://../part'}]\n";

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::world::{HelmWorld, SETTINGS, helms};
+use super::world::{HelmFixture, SETTINGS, helms};
 use crate::executor::world::Finished;
 
 /// The API server quotes the name that it rejects. This one has a generated value, a short one, the same in base64,
@@ -39,7 +39,7 @@ async fn an_error_shows_no_old_new_live_or_generated_value_in_the_clear_or_in_ba
             ("chart/Chart.yaml", "apiVersion: v2\nname: web\nversion: 1.0.0\n"),
             ("chart/templates/objects.yaml", OBJECTS),
         ];
-        let shop = HelmWorld::with(helm, &files);
+        let shop = HelmFixture::with(helm, &files);
         shop.install();
         shop.world.commit(&[("prod.yaml", "password: NewPin\n")]);
         let planned = shop.plan().await;

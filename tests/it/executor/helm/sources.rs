@@ -9,7 +9,7 @@ use plumbline_core::delivery::runs::has_changes;
 use plumbline_core::formats::digest::Sha256Digest;
 use serde_json::json;
 
-use super::world::{HelmWorld, Plan, helms, one_helm};
+use super::world::{HelmFixture, Plan, helms, one_helm};
 use crate::executor::tools::mirror;
 use crate::kubernetes::unique;
 
@@ -84,7 +84,7 @@ async fn a_chart_of_a_repository_is_fetched_in_the_version_that_is_wanted() {
         let settings = |version: &str| {
             format!("helm: {{release_name: one, chart: sub, repo: '{url}', version: {version}}}\n")
         };
-        let shop = HelmWorld::with(helm, &[("plumbline.yaml", &settings("^0.1.0"))]);
+        let shop = HelmFixture::with(helm, &[("plumbline.yaml", &settings("^0.1.0"))]);
         let plan = Plan::of(&shop.plan().await);
         plan.assert_line(&["chart: sub-0.1.0"]);
         plan.assert_line(&[&shop.address("ConfigMap", "one")]);
@@ -100,7 +100,7 @@ async fn a_chart_of_a_registry_is_fetched() {
         let (_, chart) = charts(&helm).await;
         let address = registry(chart, None).await;
         let settings = format!("helm: {{release_name: one, chart: 'oci://{address}/charts/sub'}}\n");
-        let shop = HelmWorld::with(helm, &[("plumbline.yaml", &settings)]);
+        let shop = HelmFixture::with(helm, &[("plumbline.yaml", &settings)]);
         let plan = Plan::of(&shop.plan().await);
         plan.assert_line(&["chart: sub-0.1.0"]);
         plan.assert_line(&[&shop.address("ConfigMap", "one")]);
@@ -115,7 +115,7 @@ async fn dependencies_are_fetched_with_and_without_a_lock() {
             "apiVersion: v2\nname: web\nversion: 1.0.0\ndependencies: [{{name: sub, version: 0.1.x, repository: '{url}'}}]\n"
         );
         let settings = "helm: {release_name: web}\n";
-        let shop = HelmWorld::with(helm, &[("plumbline.yaml", settings), ("Chart.yaml", &chart)]);
+        let shop = HelmFixture::with(helm, &[("plumbline.yaml", settings), ("Chart.yaml", &chart)]);
         Plan::of(&shop.plan().await).assert_line(&[&shop.address("ConfigMap", "one")]);
         shop.helm_ok(&["dependency", "update"]);
         std::fs::remove_dir_all(shop.world.repo().join("charts")).unwrap();
@@ -128,7 +128,7 @@ async fn dependencies_are_fetched_with_and_without_a_lock() {
 #[tokio::test(flavor = "multi_thread")]
 async fn values_that_lead_out_of_the_repository_are_not_read() {
     let Some(helm) = one_helm() else { return };
-    let shop = HelmWorld::start(helm);
+    let shop = HelmFixture::start(helm);
     let values = shop.world.repo().join("prod.yaml");
     std::fs::remove_file(&values).unwrap();
     std::os::unix::fs::symlink("/etc/hostname", &values).unwrap();
@@ -166,7 +166,7 @@ async fn a_chart_that_brings_its_own_kinds_is_planned_before_the_cluster_knows_t
             ("crds/widgets.yaml", definition.as_str()),
             ("templates/widget.yaml", widget.as_str()),
         ];
-        let shop = HelmWorld::with(helm, &files);
+        let shop = HelmFixture::with(helm, &files);
         let planned = shop.plan().await;
         let plan = Plan::of(&planned);
         assert_eq!(plan.summary.add, 2, "{}", plan.text);
@@ -179,7 +179,7 @@ async fn a_chart_that_brings_its_own_kinds_is_planned_before_the_cluster_knows_t
 #[tokio::test]
 async fn a_missing_kubeconfig_plugin_fails_the_run_with_its_name() {
     let Some(helm) = one_helm() else { return };
-    let mut stage = HelmWorld::start(helm);
+    let mut stage = HelmFixture::start(helm);
     stage.world.bundle.cluster.as_mut().unwrap().kubeconfig =
         r#"{"users": [{"name": "u", "user": {"exec": {"command": "absent-auth-plugin"}}}]}"#.into();
     let error = stage.refused().await;
@@ -199,7 +199,7 @@ async fn helm_is_downloaded_in_its_vendors_layout() {
     let sum = format!("{}  {name}\n", Sha256Digest::of(&archive));
     let url = mirror([(format!("{name}.sha256sum"), sum.into_bytes()), (name, archive)].into()).await;
 
-    let mut stage = HelmWorld::start(helm);
+    let mut stage = HelmFixture::start(helm);
     stage.world.bundle.tool.version = Some("3.96.0".into());
     stage.world.environment.push(("PLUMBLINE_HELM_MIRROR".into(), url));
     let log = stage.world.run().await.fake.all_logs();

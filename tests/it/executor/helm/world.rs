@@ -8,7 +8,7 @@ use plumbline_core::formats::protocol::{ClusterAccess, RunCommand, StepSpec};
 use plumbline_core::targets::workspaces::WorkspaceKind;
 use serde_json::Value;
 
-use crate::executor::world::{Finished, Running, World};
+use crate::executor::world::{ExecutorFixture, Finished, Running};
 use crate::kubernetes::{Cluster, unique};
 
 /// A chart whose Deployment is ready with these images alone.
@@ -38,8 +38,8 @@ pub(super) const SETTINGS: &str = "helm:
 ";
 
 /// What the tests of one `helm` share.
-pub(super) struct HelmWorld {
-    pub(super) world: World,
+pub(super) struct HelmFixture {
+    pub(super) world: ExecutorFixture,
     /// The cluster's default namespace for this test. It does not exist at first.
     pub(super) namespace: String,
     kubeconfig: PathBuf,
@@ -74,7 +74,7 @@ pub(crate) fn kubectl() -> PathBuf {
     std::env::var_os("PLUMBLINE_TEST_KUBECTL").map_or_else(|| "kubectl".into(), PathBuf::from)
 }
 
-impl HelmWorld {
+impl HelmFixture {
     /// A chart with a Deployment and a Secret.
     pub(super) fn start(helm: PathBuf) -> Self {
         Self::with(
@@ -97,7 +97,7 @@ impl HelmWorld {
     /// For a cluster other than the shared one.
     pub(super) fn on(kubeconfig: &Path, helm: PathBuf, files: &[(&str, &str)]) -> Self {
         let namespace = unique("shop");
-        let mut world = World::with(files);
+        let mut world = ExecutorFixture::with(files);
         world.bundle.kind = WorkspaceKind::Helm;
         world.bundle.steps = steps(StepPhase::Plan);
         world.bundle.cluster = Some(ClusterAccess {

@@ -13,7 +13,7 @@ mod world;
 use std::time::{Duration, Instant};
 
 use operations::{Operation, schedule};
-use world::{World, limits};
+use world::{FaultScheduleFixture, limits};
 
 use crate::plane::TestPlane;
 
@@ -50,7 +50,7 @@ async fn no_schedule_breaks_an_invariant() {
 #[expect(clippy::print_stdout, reason = "what a soak shows of each seed")]
 async fn run(seed: u64) {
     let plane = TestPlane::start_with(limits(), 16).await;
-    let history = World::new(&plane).await.run(&schedule(seed, OPERATIONS)).await;
+    let history = FaultScheduleFixture::new(&plane).await.run(&schedule(seed, OPERATIONS)).await;
     let applied = history.runs.iter().filter(|run| run.status == "applied").count();
     let accepted = history.reports.iter().filter(|report| report.is_accepted).count();
     println!(

@@ -9,12 +9,12 @@ use serde_json::{Value, json};
 use super::actors::{Actor, Next};
 use super::history::{Report, StateWrite};
 use super::operations::Answer;
-use super::world::World;
+use super::world::FaultScheduleFixture;
 use crate::executors::{ADDS_ONE, FakeExecutor, nonce, trade};
 
 const COMMIT: &str = "c0ffee0000000000000000000000000000000000";
 
-impl<'p> World<'p> {
+impl<'p> FaultScheduleFixture<'p> {
     /// One step of a living executor.
     pub async fn step(&self, actor: &mut Actor<'p>, answer: Answer) {
         if actor.next == Next::Nothing {

@@ -6,14 +6,14 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::history::{Running, Settled, Version};
-use super::world::{CAP, World};
+use super::world::{CAP, FaultScheduleFixture};
 
 /// Words of the audit log that the schedule counts.
 const AUDITED: [&str; 6] =
     ["run.trigger", "run.approve", "run.reject", "run.cancel", "run.planned", "run.apply_begin"];
 
 /// Completes the history.
-pub async fn complete(world: &World<'_>) {
+pub async fn complete(world: &FaultScheduleFixture<'_>) {
     running(world).await;
     versions(world).await;
     audit(world).await;
@@ -21,14 +21,14 @@ pub async fn complete(world: &World<'_>) {
     left_over(world).await;
 }
 
-async fn running(world: &World<'_>) {
+async fn running(world: &FaultScheduleFixture<'_>) {
     const JOURNAL: &str = "SELECT unit, running FROM fault_journal WHERE class = 'executor' ORDER BY at";
     let rows = world.plane.db().conn().await.unwrap().query(JOURNAL, &[]).await.unwrap();
     let seen = rows.iter().map(|row| Running { unit: row.get(0), running: row.get(1), cap: CAP });
     world.note(|history| history.running.extend(seen));
 }
 
-async fn versions(world: &World<'_>) {
+async fn versions(world: &FaultScheduleFixture<'_>) {
     const VERSIONS: &str = "SELECT workspace_id, serial, lineage, sha256 FROM state_versions ORDER BY id";
     let rows = world.plane.db().conn().await.unwrap().query(VERSIONS, &[]).await.unwrap();
     let versions = rows.iter().map(|row| Version {
@@ -40,7 +40,7 @@ async fn versions(world: &World<'_>) {
     world.note(|history| history.versions.extend(versions));
 }
 
-async fn audit(world: &World<'_>) {
+async fn audit(world: &FaultScheduleFixture<'_>) {
     const COUNTS: &str = "SELECT action, count(*) FROM audit_entries GROUP BY action";
     let rows = world.plane.db().conn().await.unwrap().query(COUNTS, &[]).await.unwrap();
     for row in &rows {
@@ -58,7 +58,7 @@ async fn audit(world: &World<'_>) {
     world.note(|history| history.is_chain_whole = is_whole);
 }
 
-async fn runs(world: &World<'_>) {
+async fn runs(world: &FaultScheduleFixture<'_>) {
     const RUNS: &str = "
         SELECT r.id, r.status, r.status_reason, r.completed_at IS NOT NULL AS is_over, r.waiting,
                EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = r.id) AS has_task,
@@ -80,7 +80,7 @@ async fn runs(world: &World<'_>) {
 }
 
 /// A waiting run must wait for somebody; everything else must be gone.
-async fn left_over(world: &World<'_>) {
+async fn left_over(world: &FaultScheduleFixture<'_>) {
     const LEFT: [(&str, &str); 5] = [
         ("task", "SELECT id FROM tasks"),
         ("executor that may live", "SELECT id FROM executors WHERE status <> 'stopped'"),

@@ -35,8 +35,8 @@ const TICK: Duration = Duration::from_secs(45);
 
 type Shared<'p> = Arc<tokio::sync::Mutex<Actor<'p>>>;
 
-/// The whole.
-pub struct World<'p> {
+/// The control plane, executors and history of one fault schedule.
+pub struct FaultScheduleFixture<'p> {
     pub plane: &'p TestPlane,
     pub launcher: SimLauncher,
     /// Workspaces, each with the token of an admin of its unit.
@@ -62,7 +62,7 @@ pub fn limits() -> Limits {
     }
 }
 
-impl<'p> World<'p> {
+impl<'p> FaultScheduleFixture<'p> {
     pub async fn new(plane: &'p TestPlane) -> Self {
         const JOURNAL: &str = "
             CREATE TABLE fault_journal (at bigserial, unit uuid, class text, running integer);

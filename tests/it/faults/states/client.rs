@@ -11,7 +11,7 @@ use super::answers::written;
 use super::history::{Operation, Who, Written};
 use super::script::Step;
 use super::servers::{Draft, Reply};
-use super::world::{Asked, World};
+use super::world::{Asked, StateFaultFixture};
 use crate::store::state_client::{basic, md5_of};
 
 /// Lock ids of others, tried every now and then.
@@ -21,7 +21,7 @@ const RETRY_WAIT: Duration = Duration::from_millis(20);
 
 /// One client, which is at one workspace at a time.
 pub struct Client {
-    pub world: Arc<World>,
+    pub world: Arc<StateFaultFixture>,
     pub who: Who,
     pub place: usize,
     /// Begins every state's and lock's name.
@@ -42,12 +42,18 @@ pub struct Client {
 }
 
 impl Client {
-    pub fn person(world: Arc<World>, number: usize) -> Self {
+    pub fn person(world: Arc<StateFaultFixture>, number: usize) -> Self {
         let authorization = basic(&world.people[number]);
         Self::new(world, Who::Person(number), 0, format!("p{number}"), authorization)
     }
 
-    pub fn new(world: Arc<World>, who: Who, place: usize, name: String, authorization: String) -> Self {
+    pub fn new(
+        world: Arc<StateFaultFixture>,
+        who: Who,
+        place: usize,
+        name: String,
+        authorization: String,
+    ) -> Self {
         let mut client = Self {
             world,
             who,

@@ -11,7 +11,7 @@ use uuid::Uuid;
 
 use super::history::{Operation, Who};
 use super::servers::{Draft, Reply, Server};
-use super::world::{Asked, World};
+use super::world::{Asked, StateFaultFixture};
 use crate::plane::TestPlane;
 use crate::store::state_client::md5_of;
 
@@ -100,7 +100,7 @@ impl Planted {
     }
 
     /// Serves a call as a service with the defect would.
-    pub async fn serve(&self, world: &World, asked: &mut Asked, server: u8) -> Option<Reply> {
+    pub async fn serve(&self, world: &StateFaultFixture, asked: &mut Asked, server: u8) -> Option<Reply> {
         let place = asked.workspace;
         match (self.defect, asked.operation.clone()) {
             (Defect::NoIdCheck, Operation::Write { lock: Some(_), .. })
@@ -185,15 +185,15 @@ fn give_body(draft: &mut Draft, body: Bytes) {
     draft.body = body;
 }
 
-async fn query(world: &World, sql: &str, params: &[&dyn Param]) -> Option<Row> {
+async fn query(world: &StateFaultFixture, sql: &str, params: &[&dyn Param]) -> Option<Row> {
     world.plane.db().conn().await.unwrap().query_opt(sql, params).await.unwrap()
 }
 
-async fn execute(world: &World, sql: &str, params: &[&dyn Param]) {
+async fn execute(world: &StateFaultFixture, sql: &str, params: &[&dyn Param]) {
     world.plane.db().conn().await.unwrap().execute(sql, params).await.unwrap();
 }
 
-async fn persons_lock(world: &World, place: usize) -> Option<String> {
+async fn persons_lock(world: &StateFaultFixture, place: usize) -> Option<String> {
     const HELD: &str = "SELECT lock_id FROM tfstates WHERE workspace_id = $1 AND lock_user_id IS NOT NULL";
     let workspace: Uuid = world.workspaces[place];
     query(world, HELD, &[&workspace]).await?.get(0)

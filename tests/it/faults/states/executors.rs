@@ -17,7 +17,7 @@ use super::client::Client;
 use super::history::{Operation, Who, Written};
 use super::platform::Platform;
 use super::script::{Act, Part, Script, Step};
-use super::world::World;
+use super::world::StateFaultFixture;
 use crate::executors::{ADDS_ONE, FakeExecutor, nonce, prepare_on, record, trade};
 use crate::plane::{TestPlane, slug};
 
@@ -29,7 +29,7 @@ const LOOKS_MAX: usize = 40;
 
 /// The executors of one workspace, one after the other.
 pub struct Executors {
-    world: Arc<World>,
+    world: Arc<StateFaultFixture>,
     place: usize,
     script: Script,
     living: Option<Executor>,
@@ -56,7 +56,7 @@ struct Upload {
 }
 
 impl Executors {
-    pub fn new(world: &Arc<World>, place: usize) -> Self {
+    pub fn new(world: &Arc<StateFaultFixture>, place: usize) -> Self {
         let script = Script::new(world.cast.seed, Part::Executor(place));
         Self { world: world.clone(), place, script, living: None, number: 0 }
     }
@@ -265,7 +265,7 @@ impl Executor {
 }
 
 /// A run of the workspace that has begun to apply. `None`: not this time.
-async fn prepare(world: &Arc<World>, place: usize, name: String) -> Option<Executor> {
+async fn prepare(world: &Arc<StateFaultFixture>, place: usize, name: String) -> Option<Executor> {
     let _calm = world.calm.lock().await;
     let plane = &world.plane;
     let workspace = world.workspaces[place];
@@ -316,7 +316,7 @@ async fn launch(plane: &TestPlane) -> (LaunchRequest, Bundle) {
 }
 
 /// Waits for the workspace to be free of the run before, and unblocks it.
-async fn clear(world: &World, workspace: Uuid) -> Option<()> {
+async fn clear(world: &StateFaultFixture, workspace: Uuid) -> Option<()> {
     const STANDS: &str = "
         SELECT active_run_id IS NOT NULL AS is_taken, blocked_at IS NOT NULL AS is_blocked
         FROM workspaces WHERE id = $1";

@@ -7,7 +7,7 @@ use super::people::Person;
 use super::script::Act::{self, *};
 use super::script::{Delivery, Step};
 use super::truth;
-use super::world::{Cast, World};
+use super::world::{Cast, StateFaultFixture};
 
 /// One step of the first user, the second user, or an executor.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -57,7 +57,9 @@ const CASES: [(Defect, &[Turn], &str); 19] = [
 ];
 
 async fn violations(turns: &[Turn], defect: Option<Defect>) -> Vec<(&'static str, String)> {
-    let world = World::new(Cast { seed: 1, people: 2, workspaces: 1, is_broken_hard: false, defect }).await;
+    let world =
+        StateFaultFixture::new(Cast { seed: 1, people: 2, workspaces: 1, is_broken_hard: false, defect })
+            .await;
     let (mut a, mut b, mut e) = (Person::new(&world, 0), Person::new(&world, 1), Executors::new(&world, 0));
     let step = |act| Step { act, pick: 1, server: 1, padding: 0, delivery: Delivery::Seen };
     world.chronicle.go_on();

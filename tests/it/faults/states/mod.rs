@@ -30,7 +30,7 @@ use std::time::{Duration, Instant};
 
 use history::History;
 use script::{Part, Script};
-use world::{Cast, World};
+use world::{Cast, StateFaultFixture};
 
 /// The suite's own seed.
 const SEED: u64 = 7;
@@ -84,7 +84,7 @@ async fn no_history_breaks_a_promise_of_the_state_service() {
 /// Returns the history, in which the checkers have found nothing.
 async fn round(seed: u64) -> History {
     let cast = Cast { seed, people: 8, workspaces: 3, is_broken_hard: true, defect: None };
-    let world = World::new(cast).await;
+    let world = StateFaultFixture::new(cast).await;
     world.run(ROUND).await;
     world.settle().await;
     let history = truth::history(&world).await;

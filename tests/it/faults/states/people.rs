@@ -10,7 +10,7 @@ use super::client::Client;
 use super::history::{Operation, Who};
 use super::script::{Act, Part, Script, Step};
 use super::servers::Reply;
-use super::world::World;
+use super::world::StateFaultFixture;
 
 /// Refusals after which somebody takes the lock away from whoever has forgotten it.
 const IMPATIENCE: usize = 4;
@@ -23,7 +23,7 @@ pub struct Person {
 }
 
 impl Person {
-    pub fn new(world: &Arc<World>, number: usize) -> Self {
+    pub fn new(world: &Arc<StateFaultFixture>, number: usize) -> Self {
         let script = Script::new(world.cast.seed, Part::Person(number));
         Self { client: Client::person(world.clone(), number), script, refused: 0 }
     }

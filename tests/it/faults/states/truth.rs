@@ -10,7 +10,7 @@ use super::client::Client;
 use super::history::{Entry, History, Kept, Move, Operation, Version, Written};
 use super::script::{Act, Delivery, Step};
 use super::weather::event;
-use super::world::World;
+use super::world::StateFaultFixture;
 use crate::plane::TestPlane;
 
 /// From now on each change of a head or a lock is written down with it, in the order of the commits.
@@ -33,7 +33,7 @@ pub async fn keep_a_journal(plane: &TestPlane) {
 }
 
 /// The whole history.
-pub async fn history(world: &std::sync::Arc<World>) -> History {
+pub async fn history(world: &std::sync::Arc<StateFaultFixture>) -> History {
     last_reads(world).await;
     let mut history = History {
         workspaces: world.workspaces.len(),
@@ -96,7 +96,7 @@ pub async fn history(world: &std::sync::Arc<World>) -> History {
     history
 }
 
-async fn rows(world: &World, sql: &str) -> Vec<Row> {
+async fn rows(world: &StateFaultFixture, sql: &str) -> Vec<Row> {
     world.plane.db().conn().await.unwrap().query(sql, &[]).await.unwrap()
 }
 
@@ -109,7 +109,7 @@ fn state(row: &Row) -> Written {
 }
 
 /// Whether the object store has exactly the body that a row names.
-async fn has_body(world: &World, row: &Row) -> bool {
+async fn has_body(world: &StateFaultFixture, row: &Row) -> bool {
     let Ok(body) = world.objects.get(row.get("key")).await else { return false };
     let size: i64 = row.get("size_bytes");
     Sha256Digest::of(&body).0.as_slice() == row.get::<_, &[u8]>("sha256")
@@ -117,7 +117,7 @@ async fn has_body(world: &World, row: &Row) -> bool {
 }
 
 /// Every process is asked what the head is, now that nothing changes it any more.
-async fn last_reads(world: &std::sync::Arc<World>) {
+async fn last_reads(world: &std::sync::Arc<StateFaultFixture>) {
     let mut client = Client::person(world.clone(), 0);
     for place in 0..world.workspaces.len() {
         client.go_to(place);
@@ -128,7 +128,7 @@ async fn last_reads(world: &std::sync::Arc<World>) {
     }
 }
 
-async fn left_over(world: &World) -> Vec<String> {
+async fn left_over(world: &StateFaultFixture) -> Vec<String> {
     const LEFT: [(&str, &str); 3] = [
         ("pending upload", "SELECT id FROM state_uploads WHERE status = 'pending'"),
         ("executor that may live", "SELECT id FROM executors WHERE status <> 'stopped'"),

@@ -15,7 +15,7 @@ use super::executors::Executors;
 use super::history::{Answer, Event, Operation, Who, Window};
 use super::people::Person;
 use super::script::{Blow, Part, Script};
-use super::world::World;
+use super::world::StateFaultFixture;
 use crate::polling::poll;
 
 const POLL: Duration = Duration::from_millis(5);
@@ -29,7 +29,7 @@ const RESTART_EVERY: usize = 12;
 const SETTLE_ROUNDS: usize = 6;
 const UPLOADS_ARE_OVER: Duration = Duration::from_secs(25 * 3600);
 
-impl World {
+impl StateFaultFixture {
     /// Everybody acts, until the time is over.
     pub async fn run(self: &Arc<Self>, time: Duration) {
         self.chronicle.go_on();

@@ -42,8 +42,8 @@ pub struct Cast {
     pub defect: Option<super::defects::Defect>,
 }
 
-/// The whole.
-pub struct World {
+/// The servers, database and object store into which state tests inject faults.
+pub struct StateFaultFixture {
     pub cast: Cast,
     pub plane: TestPlane,
     pub chronicle: Arc<Chronicle>,
@@ -72,7 +72,7 @@ pub struct Asked {
     pub draft: Draft,
 }
 
-impl World {
+impl StateFaultFixture {
     pub async fn new(cast: Cast) -> Arc<Self> {
         let limits = Limits {
             bcrypt_cost: 4,

@@ -13,12 +13,12 @@ use serde_json::{Value, json};
 use super::{CLEAN, DRIFTED, execute, subscribe};
 use crate::executors::FakeExecutor;
 use crate::plane::TestPlane;
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// Workspaces with a state, beside `net`, which has none. `world.workspace` is the last one.
-async fn fleet(unit_executors_max: i32, names: &[&str]) -> World {
+async fn fleet(unit_executors_max: i32, names: &[&str]) -> WorkspaceFixture {
     let limits = Limits { bcrypt_cost: 4, unit_executors_max, ..Limits::default() };
-    let mut world = World::on(TestPlane::start_with(limits, 8).await).await;
+    let mut world = WorkspaceFixture::on(TestPlane::start_with(limits, 8).await).await;
     for name in names {
         let new =
             json!({ "name": name, "environment": name, "repo_url": "https://git.example.com/infra.git" });
@@ -31,21 +31,21 @@ async fn fleet(unit_executors_max: i32, names: &[&str]) -> World {
 }
 
 /// The longest interval, so that no test crosses the end of one.
-async fn enable(world: &World) {
+async fn enable(world: &WorkspaceFixture) {
     let (path, body) = ("/api/v1/integrations/drift", json!({ "interval_hours": 720 }));
     let set = world.plane.call_with("PUT", path, world.token.as_str(), body, &[("if-match", "*")]).await;
     assert_eq!(set.0, StatusCode::OK, "{}", set.2);
 }
 
 /// Returns whether work was queued.
-async fn tick(world: &World) -> bool {
+async fn tick(world: &WorkspaceFixture) -> bool {
     let tick = scan_dispatch::enqueue_due(&world.plane.as_function(Function::Drift)).await.unwrap();
     assert_eq!(tick.failed_units, 0);
     tick.queued_units > 0
 }
 
 /// Runs the queued dispatches and drops other short tasks. Returns the workspaces with a check in progress.
-async fn dispatch(world: &World) -> Vec<String> {
+async fn dispatch(world: &WorkspaceFixture) -> Vec<String> {
     let deps = world.plane.as_function(Function::Worker);
     let claim = async || tasks::service::claim(&deps.db, TaskClass::Short, "test", 1, &deps.limits).await;
     while let Some(task) = claim().await.unwrap().pop() {
@@ -61,13 +61,13 @@ async fn dispatch(world: &World) -> Vec<String> {
     conn.query(sql, &[]).await.unwrap().iter().map(|row| row.get(0)).collect()
 }
 
-async fn scan(world: &World) -> Value {
+async fn scan(world: &WorkspaceFixture) -> Value {
     let (status, _, scan) = world.plane.call("POST", "/api/v1/drift/scan", world.token.as_str(), None).await;
     assert_eq!(status, StatusCode::ACCEPTED, "{scan}");
     scan
 }
 
-async fn summary(world: &World) -> Value {
+async fn summary(world: &WorkspaceFixture) -> Value {
     let (status, summary) = world.get("drift/summary").await;
     assert_eq!(status, StatusCode::OK, "{summary}");
     summary

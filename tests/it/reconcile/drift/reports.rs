@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{CLEAN, execute, is, subscribe};
 use crate::executors::{ADDS_ONE, FakeExecutor, plan_file};
-use crate::world::World;
+use crate::world::WorkspaceFixture;
 
 /// A plan that reverts outside changes, each an address with `update` or `delete`.
 fn drifted(changes: &[(&str, &str)]) -> String {
@@ -30,27 +30,27 @@ fn drifted(changes: &[(&str, &str)]) -> String {
     json!({ "format_version": "1.2", "resource_drift": drift, "resource_changes": planned }).to_string()
 }
 
-async fn report(world: &World) -> Value {
+async fn report(world: &WorkspaceFixture) -> Value {
     let (status, report) = world.get(&format!("drift/{}", world.workspace)).await;
     assert_eq!(status, StatusCode::OK, "{report}");
     report
 }
 
 /// The new resources of each notification, oldest first.
-async fn notified(world: &World) -> Vec<Value> {
+async fn notified(world: &WorkspaceFixture) -> Vec<Value> {
     let sql = "SELECT payload #> '{notice,drift,new_resources}' FROM tasks WHERE kind = 'notification' ORDER BY created_at";
     let conn = world.plane.db().conn().await.unwrap();
     conn.query(sql, &[]).await.unwrap().iter().map(|row| row.get(0)).collect()
 }
 
-async fn start(world: &World, mut run: Value) -> String {
+async fn start(world: &WorkspaceFixture, mut run: Value) -> String {
     run["workspace_id"] = json!(world.workspace);
     let (status, run) = world.post("runs", run).await;
     assert_eq!(status, StatusCode::CREATED, "{run}");
     run["id"].as_str().unwrap().to_owned()
 }
 
-async fn apply(world: &World, run: &str) {
+async fn apply(world: &WorkspaceFixture, run: &str) {
     assert_eq!(world.post(&format!("approvals/{run}/approve"), json!({})).await.0, StatusCode::OK);
     let executor = FakeExecutor::start(&world.plane).await;
     assert_eq!(executor.begin_apply().await.0, StatusCode::NO_CONTENT);
@@ -59,7 +59,7 @@ async fn apply(world: &World, run: &str) {
 
 #[tokio::test]
 async fn a_report_lists_findings_without_values_and_only_new_drift_is_notified() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     subscribe(&world, "drifted").await;
     world.look(&drifted(&[("a.one", "update")])).await;
     let first = report(&world).await;
@@ -91,7 +91,7 @@ async fn a_report_lists_findings_without_values_and_only_new_drift_is_notified()
 
 #[tokio::test]
 async fn drift_from_an_earlier_release_or_executor_has_a_truncated_report_and_is_not_notified_again() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     subscribe(&world, "drifted").await;
     execute(&world, "UPDATE workspaces SET drift_status = 'drifted', drift_checked_at = plumbline_now()")
         .await;
@@ -122,7 +122,7 @@ async fn drift_from_an_earlier_release_or_executor_has_a_truncated_report_and_is
 
 #[tokio::test]
 async fn a_full_apply_clears_the_report_unless_drift_was_found_after_its_plan_began() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.look(&drifted(&[("a.one", "update")])).await;
     for partial in [
         json!({ "command": "apply", "options": { "targets": ["a.b"] } }),
@@ -154,7 +154,7 @@ async fn a_full_apply_clears_the_report_unless_drift_was_found_after_its_plan_be
 
 #[tokio::test]
 async fn only_a_check_of_the_tracked_code_replaces_the_report_and_an_edit_makes_it_stale() {
-    let world = World::new().await;
+    let world = WorkspaceFixture::new().await;
     world.look(&drifted(&[("a.one", "update")])).await;
     for other in [
         json!({ "command": "drift", "options": { "refresh_only": true } }),

@@ -7,12 +7,12 @@ use plumbline_runtime::Function;
 use serde_json::json;
 
 use super::super::state_client::state;
-use super::{ONE, World};
+use super::{ONE, StateStoreFixture};
 use crate::plane::slug;
 
 #[tokio::test]
 async fn an_account_is_not_deleted_while_a_state_lies_there_or_a_workspace_would_put_one_there() {
-    let mut world = World::start().await;
+    let mut world = StateStoreFixture::start().await;
     world.cloud.make("states-one");
     let account = world.account(ONE, Some("states-one")).await;
     world.backend.workspace = world.workspace(ONE).await;
@@ -45,7 +45,7 @@ async fn an_account_is_not_deleted_while_a_state_lies_there_or_a_workspace_would
 
 #[tokio::test]
 async fn expired_versions_leave_the_bucket_and_wait_while_it_cannot_be_used() {
-    let world = World::with_a_bucket().await;
+    let world = StateStoreFixture::with_a_bucket().await;
     for serial in 1..=4 {
         world.backend.write(None, &state(serial, "l", "a")).await;
     }

@@ -4,12 +4,12 @@ use http::StatusCode;
 use serde_json::json;
 
 use super::super::state_client::state;
-use super::{KEY, ONE, SECRET, TWO, World, problem};
+use super::{KEY, ONE, SECRET, StateStoreFixture, TWO, problem};
 use crate::plane::slug;
 
 #[tokio::test]
 async fn a_missing_bucket_is_424_and_never_no_state_and_once_it_is_there_everything_goes_on() {
-    let mut world = World::start().await;
+    let mut world = StateStoreFixture::start().await;
     world.account(ONE, Some("states-one")).await;
     world.backend.workspace = world.workspace(ONE).await;
     // Before the first state: whoever plans now must not find out at the end of the apply.
@@ -52,7 +52,7 @@ async fn a_missing_bucket_is_424_and_never_no_state_and_once_it_is_there_everyth
 
 #[tokio::test]
 async fn refused_credentials_are_424_with_the_reason_until_they_are_replaced() {
-    let world = World::with_a_bucket().await;
+    let world = StateStoreFixture::with_a_bucket().await;
     world.backend.write(None, &state(1, "l", "a")).await;
     let (_, page) = world.api("GET", "aws-accounts", None).await;
     let account = page["items"][0]["id"].as_str().unwrap().to_owned();
@@ -75,7 +75,7 @@ async fn refused_credentials_are_424_with_the_reason_until_they_are_replaced() {
 
 #[tokio::test]
 async fn an_account_that_only_trusts_runs_keeps_no_state_and_says_so() {
-    let mut world = World::start().await;
+    let mut world = StateStoreFixture::start().await;
     world.cloud.make("states-one");
     let account = world.account(ONE, Some("states-one")).await;
     world.backend.workspace = world.workspace(ONE).await;
@@ -104,7 +104,7 @@ async fn an_account_that_only_trusts_runs_keeps_no_state_and_says_so() {
 
 #[tokio::test]
 async fn a_store_that_is_away_is_503_and_passes() {
-    let mut world = World::with_a_bucket().await;
+    let mut world = StateStoreFixture::with_a_bucket().await;
     world.backend.write(None, &state(1, "l", "a")).await;
     let there =
         std::mem::replace(&mut world.backend.plane.deps.state_stores, super::stores_at("http://127.0.0.1:9"));
@@ -116,7 +116,7 @@ async fn a_store_that_is_away_is_503_and_passes() {
 
 #[tokio::test]
 async fn a_workspace_whose_bucket_is_gone_for_good_goes_by_force_alone() {
-    let world = World::with_a_bucket().await;
+    let world = StateStoreFixture::with_a_bucket().await;
     world.backend.write(None, &state(1, "l", "a")).await;
     world.cloud.lose("states-one");
     let path = format!("workspaces/{}", world.backend.workspace);

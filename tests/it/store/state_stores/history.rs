@@ -7,11 +7,11 @@ use plumbline_runtime::Function;
 use serde_json::json;
 
 use super::super::state_client::state;
-use super::{ONE, World};
+use super::{ONE, StateStoreFixture};
 
 #[tokio::test]
 async fn versions_in_two_places_are_compared_rolled_back_and_indexed() {
-    let mut world = World::start().await;
+    let mut world = StateStoreFixture::start().await;
     world.cloud.make("states-one");
     let account = world.account(ONE, None).await;
     world.backend.workspace = world.workspace(ONE).await;
@@ -36,7 +36,7 @@ async fn versions_in_two_places_are_compared_rolled_back_and_indexed() {
 
 #[tokio::test]
 async fn a_promoted_body_that_needs_another_serial_goes_to_where_new_ones_go() {
-    let mut world = World::start().await;
+    let mut world = StateStoreFixture::start().await;
     world.cloud.make("states-one");
     let account = world.account(ONE, None).await;
     world.backend.workspace = world.workspace(ONE).await;
@@ -56,7 +56,7 @@ async fn a_promoted_body_that_needs_another_serial_goes_to_where_new_ones_go() {
 
 #[tokio::test]
 async fn viewers_read_outputs_and_have_no_way_to_the_bucket() {
-    let world = World::with_a_bucket().await;
+    let world = StateStoreFixture::with_a_bucket().await;
     world.backend.write(None, &state(1, "l", "a")).await;
     let viewer = world.backend.plane.user(Role::Viewer).await;
     let version = world.backend.versions().await[0]["id"].as_str().unwrap().to_owned();

@@ -84,14 +84,14 @@ fn files(directory: &Path, below: &str, found: &mut Vec<String>) {
 }
 
 /// A plane over stores that signed URLs reach, and a cloud where accounts have buckets.
-struct World {
+struct StateStoreFixture {
     backend: Backend,
     cloud: Cloud,
     /// What the platform's own store holds.
     platform: object_stores::Store,
 }
 
-impl World {
+impl StateStoreFixture {
     async fn start() -> Self {
         let (cloud, platform) = (Cloud::start().await, object_stores::s3s_fs().await);
         let mut plane = TestPlane::start().await;
@@ -194,7 +194,7 @@ async fn workspace_in(
 }
 
 /// An admin of another unit, which has the same account registered with a bucket of its own.
-async fn neighbour(world: &World, bucket: Option<&str>) -> (String, WorkspaceId) {
+async fn neighbour(world: &StateStoreFixture, bucket: Option<&str>) -> (String, WorkspaceId) {
     let unit = world.backend.plane.unit("neighbours").await;
     let token = world.backend.plane.member(unit, Role::Admin).await;
     let new = json!({

@@ -6,12 +6,12 @@ use serde_json::json;
 
 use super::super::state_client::state;
 use super::super::terraform_client::{self, APPLY, Terraform};
-use super::{ONE, TWO, World, neighbour};
+use super::{ONE, StateStoreFixture, TWO, neighbour};
 use crate::plane::slug;
 
 #[tokio::test]
 async fn the_state_of_a_workspace_lies_in_the_bucket_of_its_account_and_in_no_other() {
-    let world = World::start().await;
+    let world = StateStoreFixture::start().await;
     world.cloud.make("states-one");
     world.cloud.make("states-two");
     world.account(ONE, Some("states-one")).await;
@@ -39,7 +39,7 @@ async fn a_real_terraform_works_on_a_state_in_an_accounts_bucket() {
     if !terraform_client::is_there().await {
         return;
     }
-    let World { backend, cloud, platform } = World::with_a_bucket().await;
+    let StateStoreFixture { backend, cloud, platform } = StateStoreFixture::with_a_bucket().await;
     let terraform = Terraform::at(backend).await;
     terraform.ok(&["init", "-input=false", "-no-color"]).await;
     terraform.ok(&APPLY).await;
@@ -54,7 +54,7 @@ async fn a_real_terraform_works_on_a_state_in_an_accounts_bucket() {
 
 #[tokio::test]
 async fn an_account_may_keep_the_state_of_a_workspace_that_is_in_another() {
-    let world = World::start().await;
+    let world = StateStoreFixture::start().await;
     world.cloud.make("states-two");
     world.account(ONE, None).await;
     world.account(TWO, Some("states-two")).await;
@@ -69,7 +69,7 @@ async fn an_account_may_keep_the_state_of_a_workspace_that_is_in_another() {
 
 #[tokio::test]
 async fn a_changed_bucket_takes_new_versions_and_old_ones_are_read_where_they_are() {
-    let mut world = World::start().await;
+    let mut world = StateStoreFixture::start().await;
     for bucket in ["states-one", "states-new"] {
         world.cloud.make(bucket);
     }
@@ -100,7 +100,7 @@ async fn a_changed_bucket_takes_new_versions_and_old_ones_are_read_where_they_ar
 
 #[tokio::test]
 async fn another_units_account_is_never_used_and_its_place_cannot_be_named() {
-    let world = World::start().await;
+    let world = StateStoreFixture::start().await;
     world.cloud.make("states-one");
     world.cloud.make("states-theirs");
     // The same number, registered by both units; the first names no bucket.
@@ -128,7 +128,7 @@ async fn another_units_account_is_never_used_and_its_place_cannot_be_named() {
 
 #[tokio::test]
 async fn one_place_has_one_row_however_many_write_there_at_once() {
-    let world = World::start().await;
+    let world = StateStoreFixture::start().await;
     world.cloud.make("states-one");
     world.account(ONE, Some("states-one")).await;
     let mut workspaces = Vec::new();
@@ -147,7 +147,7 @@ async fn one_place_has_one_row_however_many_write_there_at_once() {
 
 #[tokio::test]
 async fn a_workspace_that_asks_for_a_kind_of_store_gets_it_or_is_told_why_not() {
-    let mut world = World::with_a_bucket().await;
+    let mut world = StateStoreFixture::with_a_bucket().await;
     let path = format!("workspaces/{}", world.backend.workspace);
     let ask = async |kind: &str| world.api("PUT", &path, Some(json!({ "state_backend": kind }))).await;
     assert_eq!(ask("nfs").await.0, StatusCode::UNPROCESSABLE_ENTITY);

@@ -20,17 +20,17 @@ use serde_json::json;
 use super::super::object_stores;
 use super::super::state_client::{self, lock_info, send_signed, state};
 use super::super::state_memory::{Program, RESIDENT_KILOBYTES_MAX};
-use super::{KEY, ONE, SECRET, TWO, World, problem};
+use super::{KEY, ONE, SECRET, StateStoreFixture, TWO, problem};
 
 /// An apply that holds the lock of the world's workspace.
 struct Apply<'a> {
-    world: &'a World,
+    world: &'a StateStoreFixture,
     actor: StateActor<'static>,
     deps: Deps,
 }
 
 impl<'a> Apply<'a> {
-    async fn begin(world: &'a World) -> Self {
+    async fn begin(world: &'a StateStoreFixture) -> Self {
         let actor = world.backend.executor(RunPhase::Apply).await;
         let apply = Self { world, actor, deps: world.backend.plane.as_function(Function::Callback) };
         service::lock(&apply.deps, &apply.actor, world.backend.workspace, &lock()).await.unwrap();
@@ -99,13 +99,13 @@ async fn upload(request: &Presigned, body: &str) {
     assert!(status.is_success(), "{status}: {answer:?}");
 }
 
-async fn sweep(world: &World) -> Result<usize, StateError> {
+async fn sweep(world: &StateStoreFixture) -> Result<usize, StateError> {
     service::sweep_uploads(&world.backend.plane.as_function(Function::Reconciler)).await
 }
 
 #[tokio::test]
 async fn a_large_body_is_copied_to_the_accounts_bucket_and_does_not_stay_where_it_came() {
-    let world = World::with_a_bucket().await;
+    let world = StateStoreFixture::with_a_bucket().await;
     let apply = Apply::begin(&world).await;
     let body = state(1, "l", &"x".repeat(30 << 20));
     let begun = apply.arrived(1, &body).await;
@@ -126,7 +126,7 @@ async fn a_state_of_120_megabytes_is_copied_in_80_megabytes() {
         std::fs::create_dir(scratch.path().join(bucket)).unwrap();
     }
     let url = object_stores::serve_s3s_to(scratch.path().to_owned(), KEY, SECRET).await;
-    let mut world = World::start().await;
+    let mut world = StateStoreFixture::start().await;
     world.backend.plane.deps.blobs = Arc::new(plumbline_s3::S3Store::with_keys(&plumbline_s3::Keys {
         endpoint: url.clone(),
         region: "us-east-1".into(),
@@ -158,7 +158,7 @@ async fn a_state_of_120_megabytes_is_copied_in_80_megabytes() {
 
 #[tokio::test]
 async fn a_commit_that_is_killed_between_copy_and_row_is_sent_again_and_leaves_nothing_behind() {
-    let world = World::with_a_bucket().await;
+    let world = StateStoreFixture::with_a_bucket().await;
     let apply = Apply::begin(&world).await;
     let body = state(1, "l", &"x".repeat(6 << 20));
     let begun = apply.arrived(1, &body).await;
@@ -176,7 +176,7 @@ async fn a_commit_that_is_killed_between_copy_and_row_is_sent_again_and_leaves_n
 
 #[tokio::test]
 async fn a_bucket_that_changes_during_a_commit_leaves_the_version_where_its_body_is() {
-    let mut world = World::start().await;
+    let mut world = StateStoreFixture::start().await;
     for bucket in ["states-one", "states-new"] {
         world.cloud.make(bucket);
     }
@@ -208,7 +208,7 @@ async fn a_bucket_that_changes_during_a_commit_leaves_the_version_where_its_body
 
 #[tokio::test]
 async fn an_upload_waits_for_a_missing_bucket_and_keeps_nobody_else_waiting() {
-    let mut world = World::with_a_bucket().await;
+    let mut world = StateStoreFixture::with_a_bucket().await;
     let apply = Apply::begin(&world).await;
     let body = state(1, "l", "a");
     let begun = apply.arrived(1, &body).await;
@@ -241,7 +241,7 @@ async fn an_upload_waits_for_a_missing_bucket_and_keeps_nobody_else_waiting() {
 
 #[tokio::test]
 async fn a_person_is_told_424_at_commit_and_sends_the_same_commit_again() {
-    let world = World::with_a_bucket().await;
+    let world = StateStoreFixture::with_a_bucket().await;
     let (backend, workspace) = (&world.backend, world.backend.workspace);
     let body = state(1, "l", "a");
     backend.lock("l").await;
@@ -262,7 +262,7 @@ async fn a_person_is_told_424_at_commit_and_sends_the_same_commit_again() {
 
 #[tokio::test]
 async fn what_is_refused_is_nowhere_and_what_is_quarantined_lies_in_the_bucket() {
-    let world = World::with_a_bucket().await;
+    let world = StateStoreFixture::with_a_bucket().await;
     let (backend, workspace) = (&world.backend, world.backend.workspace);
     // A person's, without a lock: the head moves while the bytes come.
     let late = StateUploadBegin { lock_id: None, ..announce(1, &state(1, "l", "late")) };

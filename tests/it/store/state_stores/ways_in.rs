@@ -12,7 +12,7 @@ use plumbline_runtime::{AccountStores, StoreEndpoints};
 use serde_json::json;
 
 use super::super::state_client::state;
-use super::{ONE, World, problem, workspace_in};
+use super::{ONE, StateStoreFixture, problem, workspace_in};
 use crate::api::cloud_accounts::{PROJECT, SUBSCRIPTION, azure, gcp};
 use crate::fake_sts::FakeSts;
 use crate::plane::slug;
@@ -23,7 +23,7 @@ const ROLE: &str = "arn:aws:iam::111111111111:role/apply";
 #[tokio::test]
 async fn a_role_is_assumed_for_the_bucket_alone_and_one_that_does_not_trust_is_named() {
     let sts = FakeSts::start().await;
-    let mut world = World::start().await;
+    let mut world = StateStoreFixture::start().await;
     world.cloud.make("states-one");
     let endpoints = StoreEndpoints {
         s3: Some(world.cloud.url.clone()),
@@ -83,7 +83,7 @@ impl StateStores for Remembering {
 #[tokio::test]
 async fn azure_and_google_are_reached_with_what_their_own_accounts_hold() {
     let opener = Arc::new(Remembering { directory: tempfile::tempdir().unwrap(), asked: Mutex::default() });
-    let mut world = World::start().await;
+    let mut world = StateStoreFixture::start().await;
     world.backend.plane.deps.state_stores = Arc::new(OpenStores::new(opener.clone()));
     let (mut subscription, mut project) = (azure(), gcp());
     subscription["state_storage_account"] = json!("acmestates");

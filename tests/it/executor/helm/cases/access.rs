@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmWorld, helms};
+use crate::executor::helm::world::{HelmFixture, helms};
 use crate::kubernetes::Cluster;
 use crate::ports::reserved_port;
 
@@ -14,7 +14,7 @@ const QUOTA: &str =
 #[tokio::test(flavor = "multi_thread")]
 async fn credentials_for_one_namespace_install_a_chart_and_a_denied_verb_fails_the_plan() {
     for helm in helms() {
-        let mut shop = HelmWorld::of_cases(helm, &["one-namespace-only"]);
+        let mut shop = HelmFixture::of_cases(helm, &["one-namespace-only"]);
         let kubeconfig = Cluster::shared().namespace_kubeconfig(&shop.namespace);
         shop.world.bundle.cluster.as_mut().unwrap().kubeconfig = kubeconfig;
 
@@ -29,7 +29,7 @@ async fn credentials_for_one_namespace_install_a_chart_and_a_denied_verb_fails_t
 #[tokio::test(flavor = "multi_thread")]
 async fn an_unreachable_cluster_fails_the_plan_with_the_cause() {
     for helm in helms() {
-        let mut shop = HelmWorld::start(helm);
+        let mut shop = HelmFixture::start(helm);
         let access = shop.world.bundle.cluster.as_mut().unwrap();
         let mut kubeconfig: Value = serde_json::from_str(&access.kubeconfig).unwrap();
         let address = format!("127.0.0.1:{}", reserved_port());

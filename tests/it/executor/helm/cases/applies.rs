@@ -3,12 +3,12 @@
 use serde_json::json;
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmWorld, Plan, helms};
+use crate::executor::helm::world::{HelmFixture, Plan, helms};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_object_edited_after_the_plan_is_reported_as_a_difference() {
     for helm in helms() {
-        let shop = HelmWorld::of_cases(helm, &["changed-lookup"]);
+        let shop = HelmFixture::of_cases(helm, &["changed-lookup"]);
         shop.install_case();
         shop.commit_second_values();
         let planned = shop.plan().await;
@@ -27,7 +27,7 @@ async fn an_object_edited_after_the_plan_is_reported_as_a_difference() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_apply_that_would_delete_an_object_that_the_plan_did_not_name_changes_nothing() {
     for helm in helms() {
-        let shop = HelmWorld::of_cases(helm, &["changed-lookup"]);
+        let shop = HelmFixture::of_cases(helm, &["changed-lookup"]);
         shop.install_case();
         shop.commit_second_values();
         let planned = shop.plan().await;

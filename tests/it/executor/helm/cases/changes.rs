@@ -3,11 +3,11 @@
 use serde_json::{Value, json};
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmWorld, Plan, helms, helms_of};
+use crate::executor::helm::world::{HelmFixture, Plan, helms, helms_of};
 
 /// The case, installed, with its second values committed.
-fn before_upgrade(helm: std::path::PathBuf, case: &str) -> HelmWorld {
-    let shop = HelmWorld::of_cases(helm, &[case]);
+fn before_upgrade(helm: std::path::PathBuf, case: &str) -> HelmFixture {
+    let shop = HelmFixture::of_cases(helm, &[case]);
     shop.install_case();
     shop.commit_second_values();
     shop
@@ -93,7 +93,7 @@ async fn a_switch_to_the_recreate_strategy_is_planned_only_if_helm_can_apply_it(
 async fn nulls_finalizers_secret_keys_and_duplicate_ports_of_a_helm_3_release_are_planned_as_helm_applies_them()
  {
     for helm in helms() {
-        let mut shop = HelmWorld::of_cases(helms_of("3").remove(0), &["patch-details"]);
+        let mut shop = HelmFixture::of_cases(helms_of("3").remove(0), &["patch-details"]);
         shop.install_case();
         shop.use_helm(helm);
         shop.commit_second_values();

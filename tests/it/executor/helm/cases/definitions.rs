@@ -4,12 +4,12 @@ use plumbline_core::formats::plans::RiskClass;
 use serde_json::json;
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmWorld, Plan, helms};
+use crate::executor::helm::world::{HelmFixture, Plan, helms};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_definition_that_exists_is_no_change_for_an_upgrade_or_a_reinstall() {
     for helm in helms() {
-        let shop = HelmWorld::of_cases(helm, &["definition-after-dashes", "definition-already-there"]);
+        let shop = HelmFixture::of_cases(helm, &["definition-after-dashes", "definition-already-there"]);
         shop.install_case();
         let upgrade = Plan::of(&shop.plan().await);
         assert!(!upgrade.summary.has_changes(), "{}", upgrade.text);
@@ -25,7 +25,7 @@ async fn a_definition_that_exists_is_no_change_for_an_upgrade_or_a_reinstall() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_upgrade_reports_that_helm_does_not_install_a_new_definition_and_fails_if_an_object_needs_it() {
     for helm in helms() {
-        let shop = HelmWorld::of_cases(helm, &["new-definition"]);
+        let shop = HelmFixture::of_cases(helm, &["new-definition"]);
         shop.install_case();
         let definition = format!("gauges.{}", shop.group());
 
@@ -42,7 +42,7 @@ async fn an_upgrade_reports_that_helm_does_not_install_a_new_definition_and_fail
 #[tokio::test(flavor = "multi_thread")]
 async fn a_manual_edit_of_a_custom_resource_is_reverted() {
     for helm in helms() {
-        let shop = HelmWorld::of_cases(helm, &["custom-resource-drift"]);
+        let shop = HelmFixture::of_cases(helm, &["custom-resource-drift"]);
         shop.install_case();
         let dials = format!("dials.{}", shop.group());
         shop.patch(&dials, "main", &json!({ "spec": { "level": 9 } }));
@@ -58,7 +58,7 @@ async fn a_manual_edit_of_a_custom_resource_is_reverted() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_definition_below_templates_is_changed_and_its_deletion_is_a_stateful_destroy() {
     for helm in helms() {
-        let shop = HelmWorld::of_cases(helm, &["crds-below-templates"]);
+        let shop = HelmFixture::of_cases(helm, &["crds-below-templates"]);
         shop.install_case();
 
         shop.commit_second_values();

@@ -4,9 +4,9 @@ use plumbline_core::formats::plans::{DriftType, PlanDrift};
 use plumbline_core::formats::protocol::RunCommand;
 use serde_json::json;
 
-use crate::executor::helm::world::{HelmWorld, Plan, helms};
+use crate::executor::helm::world::{HelmFixture, Plan, helms};
 
-async fn check_drift(shop: &mut HelmWorld) -> (Plan, PlanDrift) {
+async fn check_drift(shop: &mut HelmFixture) -> (Plan, PlanDrift) {
     shop.world.bundle.command = RunCommand::Drift;
     let checked = shop.plan().await;
     let drift = checked.fake.told().plan_done.clone().and_then(|done| done.drift);
@@ -16,7 +16,8 @@ async fn check_drift(shop: &mut HelmWorld) -> (Plan, PlanDrift) {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_older_api_version_fields_that_the_server_fills_and_a_port_for_two_protocols_are_no_drift() {
     for helm in helms() {
-        let mut shop = HelmWorld::of_cases(helm, &["older-api-version", "empty-then-filled", "tcp-and-udp"]);
+        let mut shop =
+            HelmFixture::of_cases(helm, &["older-api-version", "empty-then-filled", "tcp-and-udp"]);
         shop.install_case();
         let role = format!("clusterrole/{}", shop.namespace);
         shop.kubectl(&["wait", &role, "--for=jsonpath={.rules[0].verbs[0]}", "--timeout=60s"]);
@@ -34,7 +35,7 @@ async fn an_older_api_version_fields_that_the_server_fills_and_a_port_for_two_pr
 #[tokio::test(flavor = "multi_thread")]
 async fn a_generated_password_and_a_manually_added_field_are_shown_and_tolerated() {
     for helm in helms() {
-        let mut shop = HelmWorld::of_cases(helm, &["made-up-password", "added-by-hand"]);
+        let mut shop = HelmFixture::of_cases(helm, &["made-up-password", "added-by-hand"]);
         shop.install_case();
         shop.kubectl(&["set", "env", "deployment/web", "DEBUG=1"]);
 
@@ -68,7 +69,7 @@ data: {checksum: "{{ include "password" . | sha256sum }}", colour: {{ .Values.co
 #[tokio::test(flavor = "multi_thread")]
 async fn what_unchanged_inputs_render_differently_is_explained_and_tolerated_until_the_inputs_change() {
     for helm in helms() {
-        let mut shop = HelmWorld::of_cases(helm, &["made-up-password"]);
+        let mut shop = HelmFixture::of_cases(helm, &["made-up-password"]);
         shop.world.commit(&[("chart/templates/login.yaml", CHECKSUM)]);
         shop.applied(&shop.plan().await).await;
 
@@ -86,7 +87,7 @@ async fn what_unchanged_inputs_render_differently_is_explained_and_tolerated_unt
 #[tokio::test(flavor = "multi_thread")]
 async fn an_edit_that_helm_cannot_revert_fails_a_plan_and_is_reported_by_a_drift_check() {
     for helm in helms() {
-        let mut shop = HelmWorld::of_cases(helm, &["patch-details"]);
+        let mut shop = HelmFixture::of_cases(helm, &["patch-details"]);
         shop.world.commit(&[("values.yaml", "second: true\n")]);
         shop.install_case();
         let edit = json!([{ "op": "replace", "path": "/spec/ports/1/port", "value": 91 }]);

@@ -10,13 +10,13 @@ mod secrets;
 
 use std::path::{Path, PathBuf};
 
-use super::world::HelmWorld;
+use super::world::HelmFixture;
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/cases/helm");
 /// The API group of the fixtures' CRDs. Each test replaces it, because CRDs are cluster-scoped.
 const GROUP: &str = "cases.example.com";
 
-impl HelmWorld {
+impl HelmFixture {
     /// A repository with the files of these cases; later cases overwrite files of the same name. The release is `app`.
     fn of_cases(helm: PathBuf, cases: &[&str]) -> Self {
         let mut shop = Self::with(helm, &[]);

@@ -6,13 +6,13 @@ use plumbline_core::formats::plans::RiskClass;
 use plumbline_core::formats::releases::ReleaseName;
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmWorld, Plan, helms};
+use crate::executor::helm::world::{HelmFixture, Plan, helms};
 use crate::executor::tools::mirror;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_chart_that_fails_lint_without_a_cluster_is_installed() {
     for helm in helms() {
-        let shop = HelmWorld::of_cases(helm, &["lint-without-cluster"]);
+        let shop = HelmFixture::of_cases(helm, &["lint-without-cluster"]);
 
         let planned = shop.plan().await;
         assert_contains(&planned.fake.log_of("Helm Lint"), &["nil pointer"]);
@@ -26,7 +26,7 @@ async fn a_chart_that_fails_lint_without_a_cluster_is_installed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_vendored_dependency_is_used_without_its_repository() {
     for helm in helms() {
-        let shop = HelmWorld::of_cases(helm, &["vendored-dependency"]);
+        let shop = HelmFixture::of_cases(helm, &["vendored-dependency"]);
         let chart = shop.read("chart/Chart.yaml").replace("REPOSITORY", &mirror(BTreeMap::new()).await);
         shop.world.commit(&[("chart/Chart.yaml", &chart)]);
 
@@ -39,7 +39,7 @@ async fn a_vendored_dependency_is_used_without_its_repository() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_renamed_release_is_refused_and_a_destroy_removes_the_installed_one() {
     for helm in helms() {
-        let mut shop = HelmWorld::of_cases(helm, &["renamed-release"]);
+        let mut shop = HelmFixture::of_cases(helm, &["renamed-release"]);
         shop.install_case();
         let installed = ReleaseName { namespace: shop.namespace.clone(), name: "app".into() };
         let refusal = format!("this workspace manages the release {installed}, which is still installed");
@@ -59,7 +59,7 @@ async fn a_renamed_release_is_refused_and_a_destroy_removes_the_installed_one() 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_destroy_names_the_claims_that_it_deletes_and_those_that_it_keeps() {
     for helm in helms() {
-        let mut shop = HelmWorld::of_cases(helm, &["claim-retention"]);
+        let mut shop = HelmFixture::of_cases(helm, &["claim-retention"]);
         shop.install_case();
         let ready = "--for=jsonpath={.status.readyReplicas}=1";
         shop.kubectl(&["wait", "statefulset/cache", "statefulset/store", ready, "--timeout=60s"]);

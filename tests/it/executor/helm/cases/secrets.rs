@@ -4,12 +4,12 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
 use super::assert_contains;
-use crate::executor::helm::world::{HelmWorld, helms};
+use crate::executor::helm::world::{HelmFixture, helms};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn passwords_in_a_charts_notes_are_not_logged() {
     for helm in helms() {
-        let shop = HelmWorld::of_cases(helm, &["password-in-notes"]);
+        let shop = HelmFixture::of_cases(helm, &["password-in-notes"]);
 
         let logs = shop.applied(&shop.plan().await).await.fake.all_logs();
 
@@ -25,7 +25,7 @@ async fn passwords_in_a_charts_notes_are_not_logged() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_secret_that_the_server_would_quote_fails_the_plan_without_its_values() {
     for helm in helms() {
-        let shop = HelmWorld::of_cases(helm, &["secret-in-error"]);
+        let shop = HelmFixture::of_cases(helm, &["secret-in-error"]);
         shop.install_case();
         shop.commit_second_values();
 
