@@ -26,4 +26,6 @@ pub use model::{
     Candidate, DeclaredBackend, DiscoverRequest, Discovered, ImportEntry, ImportRequest, ImportResult,
     ImportedWorkspace, Oddity, SkippedEntry,
 };
-pub use rules::{CANDIDATES_MAX, Found, candidate_at, discover, repository_name};
+#[allow(deprecated)]
+pub use rules::candidate_at;
+pub use rules::{CANDIDATES_MAX, Found, discover, repository_name};

@@ -32,6 +32,7 @@ pub fn discover<'p>(files: impl IntoIterator<Item = &'p str>, repository: &str) 
 }
 
 /// The candidate in one directory, also where discovery would skip it. `None` if there is no code in it.
+#[deprecated(note = "it ignores file contents and var files; import the directory by its path instead")]
 pub fn candidate_at<'p>(
     files: impl IntoIterator<Item = &'p str>,
     path: &str,

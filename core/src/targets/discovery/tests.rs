@@ -2,7 +2,9 @@
 
 mod layouts;
 
-use super::{CANDIDATES_MAX, Candidate, candidate_at, discover, repository_name};
+use super::rules::Survey;
+use super::tree::Tree;
+use super::{CANDIDATES_MAX, Candidate, discover, repository_name};
 use crate::targets::workspaces::WorkspaceKind;
 
 fn candidates(files: &[&str]) -> Vec<Candidate> {
@@ -175,7 +177,13 @@ fn more_candidates_than_the_limit_are_counted() {
 #[test]
 fn a_named_directory_is_found_where_discovery_does_not_look() {
     let files = ["modules/vpc/main.tf", "account-1/x/main.tf", "main.tf", "docs/readme"];
-    let at = |path| candidate_at(files, path, "infra").map(|found| (found.name, found.aws_account_id));
+    let tree = Tree { paths: files.map(str::to_owned).into(), ..Tree::default() };
+    let survey = Survey::new(&tree, "infra");
+    let at = |path: &str| {
+        let mut found = survey.candidates(path);
+        assert!(found.len() <= 1, "{path}: {found:?}");
+        found.pop().map(|found| (found.name, found.aws_account_id))
+    };
     assert_eq!(at("modules/vpc"), Some(("vpc".into(), "global".into())));
     assert_eq!(at("account-1/x"), Some(("x".into(), "global".into())));
     assert_eq!(at("."), Some(("infra".into(), "global".into())));

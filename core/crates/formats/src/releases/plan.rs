@@ -30,6 +30,7 @@ const COUNTERS: [&str; 3] = [
 type Show = fn(&ObjectKey, &Value, Option<&Value>) -> Value;
 
 /// An estimate of what `helm upgrade --install` would do, without dry runs. [`Evidence::plan`] is exact.
+#[deprecated(note = "use `Evidence::plan` with the wanted release")]
 pub fn plan_upgrade(
     release: &ReleaseName,
     wanted: WantedRelease<'_>,
@@ -39,6 +40,7 @@ pub fn plan_upgrade(
 }
 
 /// What `helm uninstall` would do. Nothing, if nothing is installed.
+#[deprecated(note = "use `Evidence::plan` without a wanted release")]
 pub fn plan_uninstall(release: &ReleaseName, live: LiveRelease<'_>) -> ReleasePlan {
     Planner::new(release, None, live, &Evidence::default(), masked).uninstall()
 }

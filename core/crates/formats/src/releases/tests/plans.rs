@@ -3,7 +3,6 @@ use serde_json::{Value, json};
 use crate::plans::{Known, PlanDrift, PlanSummary, find_drift, summarise};
 use crate::releases::{
     Action, Conflicts, Evidence, History, LiveRelease, Manifest, ReleaseName, ReleasePlan, WantedRelease,
-    plan_uninstall, plan_upgrade,
 };
 use crate::yaml::{Dialect, from_slice};
 
@@ -123,7 +122,12 @@ impl There {
 
     fn upgrade(&self, chart: &str) -> Result<ReleasePlan, Conflicts> {
         let manifest = Manifest::parse(chart.as_bytes(), "team").unwrap();
-        plan_upgrade(&release(), WantedRelease { chart: "web-1.0.0", manifest: &manifest }, self.live())
+        let wanted = WantedRelease { chart: "web-1.0.0", manifest: &manifest };
+        Evidence::default().plan(&release(), Some(wanted), self.live())
+    }
+
+    fn uninstall(&self) -> ReleasePlan {
+        Evidence::default().plan(&release(), None, self.live()).unwrap()
     }
 }
 
@@ -217,7 +221,7 @@ fn a_secret_is_counted_and_its_values_are_nowhere() {
         made.objects[0]["data"],
         json!({ "password": "(sensitive value)", "user": "(sensitive value)" })
     );
-    for plan in [&changed, &made, &plan_uninstall(&release(), there.live())] {
+    for plan in [&changed, &made, &there.uninstall()] {
         let all = format!("{}{}", plan.text(), plan.document());
         for value in ["hunter", "aHVudGVy", "bWU="] {
             assert!(!all.contains(value), "{all}");
@@ -246,11 +250,11 @@ fn what_leaves_a_chart_goes_unless_it_says_that_it_stays() {
     let there = There::deployed(&both, &[LIVE, kept, gone]);
     let plan = there.upgrade(CHART).unwrap();
     assert_eq!(actions(&plan), [Action::Keep, Action::Forget, Action::Delete]);
-    let end = plan_uninstall(&release(), there.live());
+    let end = there.uninstall();
     assert_eq!(actions(&end), [Action::Delete, Action::Forget, Action::Delete]);
     assert_eq!((summary(&end).destroy, summary(&end).forget, summary(&end).outputs), (2, 1, 2));
     assert!(end.text().contains("\n  status: deployed -> (none)\n"), "{}", end.text());
-    assert_eq!(actions(&plan_uninstall(&release(), There::nothing().live())), []);
+    assert_eq!(actions(&There::nothing().uninstall()), []);
 }
 
 #[test]
@@ -273,7 +277,7 @@ fn an_upgrade_reads_the_keep_policy_from_the_live_object_and_an_uninstall_from_t
     {
         let there = There::deployed(manifest, &[live]);
         assert_eq!(actions(&there.upgrade("").unwrap()), [upgrade]);
-        assert_eq!(actions(&plan_uninstall(&release(), there.live())), [uninstall]);
+        assert_eq!(actions(&there.uninstall()), [uninstall]);
     }
 }
 
