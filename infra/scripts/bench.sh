@@ -6,8 +6,15 @@ set -euo pipefail
 need_cargo
 need_git
 
+# Copies a section, and names this machine above its table.
+name_machine() {
+  local model
+  model=$(sed -n '/^model name/{s/^[^:]*: //p;q}' /proc/cpuinfo)
+  awk -v machine="$(nproc) cores of ${model:-an unnamed CPU}" '/^\| / && !named++ { print "Measured on " machine ".\n" } 1'
+}
+
 bench_lambda() {
-  PROFILE=release infra/scripts/package.sh >&2 && infra/scripts/bench_lambda.py "${BIN%/*}/lambda"
+  PROFILE=release infra/scripts/package.sh >&2 && infra/scripts/bench_lambda.py "${BIN%/*}/lambda" | name_machine
 }
 
 if [ "$*" = lambda ]; then
@@ -61,13 +68,13 @@ write_section() {
 
 # Only a whole run updates the document.
 if [ $# -eq 0 ] || [[ " $* " == *" console "* ]]; then
-  output=$(PLUMBLINE_BIN=$release infra/scripts/ui.sh bench) || status=1
+  output=$(PLUMBLINE_BIN=$release infra/scripts/ui.sh bench | name_machine) || status=1
   say "$output"
   [ $# -gt 0 ] || write_section "Web console" "$output"
 fi
 
 if [ $# -eq 0 ] || [[ " $* " == *" helm "* ]]; then
-  output=$(infra/scripts/kubernetes.sh infra/scripts/bench_helm.py "$release") || status=1
+  output=$(infra/scripts/kubernetes.sh infra/scripts/bench_helm.py "$release" | name_machine) || status=1
   say "$output"
   [ $# -gt 0 ] || write_section "Helm plans" "$output"
 fi

@@ -5,11 +5,20 @@ import type { Figure } from "./report";
 
 const REPETITIONS = 5;
 const TIMEOUT_MS = 60_000;
+const RATIO_MAX = 1.3;
 
 export const report = (figure: Figure) => test.info().attach("figure", { body: JSON.stringify(figure) });
 
 export const milliseconds = (value: number) => `${Math.round(value)} ms`;
-export const withinSecond = (value: number) => ({ text: "≤ 1000 ms", isMet: value <= 1000 });
+
+/** A time and its target. The target is relative, because absolute times depend on the processor. */
+export function withinRatio(measured: number, baseline: number): Pick<Figure, "measured" | "target"> {
+  const ratio = measured / baseline;
+  return {
+    measured: `${milliseconds(measured)}, ${ratio.toFixed(2)} × baseline`,
+    target: { text: `≤ ${RATIO_MAX} × baseline`, isMet: ratio <= RATIO_MAX },
+  };
+}
 
 /** Uses a page whose cache is empty. */
 export async function withPage<T>(

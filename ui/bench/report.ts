@@ -11,7 +11,7 @@ export interface Figure {
 const METHOD = `
 - Chromium and the emulator share the machine, so there is no network latency. Postgres runs with \`fsync\` off.
 - Each page load has an empty cache. Times run from the start of the navigation and are the median of five loads,
-  interleaved with the baseline's.
+  interleaved with the baseline's. They depend on the processor, so their targets are ratios to the baseline.
 - JavaScript is counted as transferred, until the network is idle. 1 KB is 1,000 bytes.
 - The plans are Terraform's, of \`terraform_data\` resources. The time includes pasting the last address into the
   search field, and its result.

@@ -1,6 +1,6 @@
 import { byId, data, expect, stacks, test, waitFor } from "../e2e/harness";
 import { bytes, number } from "../src/text/format";
-import { compare, milliseconds, report, timeUntil, withinSecond, withPage } from "./measure";
+import { compare, milliseconds, report, timeUntil, withinRatio, withPage } from "./measure";
 
 const CHANGES = 5_000;
 const LOG_BYTES = 50_000_000;
@@ -26,9 +26,8 @@ test("large plan", async ({ browser, unit }) => {
   );
   await report({
     name: `plan of ${number(CHANGES)} changes: navigation → first changes → search result`,
-    measured: milliseconds(measured),
     baseline: `${milliseconds(baseline)} with ${small.count} changes`,
-    target: withinSecond(measured),
+    ...withinRatio(measured, baseline),
   });
 });
 
@@ -58,8 +57,7 @@ test("large log", async ({ browser, unit }) => {
   );
   await report({
     name: `step log of ${bytes(LOG_BYTES)}: navigation → last line`,
-    measured: milliseconds(measured),
     baseline: `${milliseconds(baseline)} with ${bytes(small.size)}`,
-    target: withinSecond(measured),
+    ...withinRatio(measured, baseline),
   });
 });

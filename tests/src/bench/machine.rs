@@ -18,7 +18,6 @@ const GIT_METHOD: &str = "\
   executor is launched. The previous runs have ended before a push, except in the row that supersedes them.
 - Acknowledgement is measured with the worker stopped. Each delivery is verified and stored, and sends a wake-up;
   its sync is deduplicated with the one already queued.
-- Terraducktel's figures were measured separately; `make bench` does not run it.
 ";
 
 const INVENTORY_METHOD: &str = "\
@@ -41,6 +40,8 @@ pub(crate) fn document(table: &str) -> String {
          Postgres with `fsync` on. CPU is the user and system time of the server process, including the emulator's gateway.\n\
          Where that would include the object store, the functions run as separate processes and only their CPU is counted.\n\
          Postgres CPU is listed under details. `make bench` fails if a figure is over its budget.\n\n\
+         Two rows compare Plumbline with Terraducktel, another self-hosted orchestrator for Terraform and Helm. Its figures were\n\
+         measured separately; `make bench` does not run it.\n\n\
          Measured on {}.\n\n{table}\n{GIT_METHOD}\n{INVENTORY_METHOD}",
         describe()
     )
