@@ -86,6 +86,7 @@ struct Grant {
 }
 
 /// A token of a run's attempt for an account that trusts the issuer. The account decides the audience, never the caller.
+#[plumbline_macros::boxed]
 pub async fn issue(
     deps: &Deps,
     caller: &ExecutorCaller,
@@ -123,6 +124,7 @@ pub async fn issue(
 }
 
 /// A token of a scan's attempt, for the account of its scope only.
+#[plumbline_macros::boxed]
 pub async fn issue_for_inventory(
     deps: &Deps,
     caller: &InventoryCaller,

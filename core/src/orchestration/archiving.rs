@@ -8,6 +8,7 @@ use crate::state_backend::tfstates;
 
 /// Takes a unit out of use, or puts it back. Repeating it changes nothing. What was under way there ends by the next
 /// sweep.
+#[plumbline_macros::boxed]
 pub async fn set_archived(
     deps: &Deps,
     ctx: &Ctx,

@@ -10,6 +10,7 @@ use crate::provisioning::instances;
 use crate::state_backend::{inventory, resources};
 
 /// An attempt failed: its task is queued again, or is a dead letter, and then its feature learns of it.
+#[plumbline_macros::boxed]
 pub async fn fail_attempt(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -24,6 +25,7 @@ pub async fn fail_attempt(
 }
 
 /// What follows from a dead letter, in the transaction that made it one.
+#[plumbline_macros::boxed]
 pub async fn dead_lettered(
     tx: &Tx<'_>,
     ids: IdSource,
@@ -48,6 +50,7 @@ pub async fn dead_lettered(
 
 /// Locks the rows of the task's feature, in their own order, before the task itself is locked: everything else that
 /// touches both does the same, so there are no deadlocks.
+#[plumbline_macros::boxed]
 pub async fn lock_subject(tx: &Tx<'_>, kind: TaskKind, subject_id: uuid::Uuid) -> Result<(), DbError> {
     match kind.subject() {
         Subject::Run => runs::tasks::lock_subject(tx, RunId(subject_id)).await,

@@ -95,6 +95,7 @@ pub struct RestoreProgress {
 }
 
 /// Runs one page of the recovery, and leaves the installation paused.
+#[plumbline_macros::boxed]
 pub async fn advance(deps: &Deps, ctx: &Ctx, at: RestorePosition) -> Result<RestoreProgress, TaskError> {
     ctx.require(Permission::AdministerPlatform)?;
     holds::pause_in(&deps.db.conn().await?, ctx, PAUSE_REASON).await?;

@@ -23,6 +23,7 @@ pub struct Tick {
 }
 
 /// Updates each unit's inventory scopes and queues a dispatch or classification where one is due. Safe to run concurrently.
+#[plumbline_macros::boxed]
 pub async fn enqueue_due(deps: &Deps) -> Result<Tick, DbError> {
     let units = business_units::service::list_active(&deps.db.conn().await?).await?;
     let mut tick = Tick::default();
@@ -58,6 +59,7 @@ async fn enqueue_for(tx: &Tx<'_>, deps: &Deps, unit: BusinessUnitId) -> Result<b
 }
 
 /// The `scan_dispatch` task.
+#[plumbline_macros::boxed]
 pub async fn dispatch(deps: &Deps, task: &ClaimedTask) -> Result<Value, RunError> {
     let unit = task.business_unit_id;
     let mut conn = deps.db.conn().await?;

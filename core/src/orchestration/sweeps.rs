@@ -28,6 +28,7 @@ pub struct SweepReport {
 /// Runs every sweep, one after the other. One that fails does not keep the others from running: what it left is found
 /// by the next tick. The order matters only for speed: fates are known before leases are judged, leases are judged
 /// before unwanted executors are stopped.
+#[plumbline_macros::boxed]
 pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
     vec![
         run("executors.adopt", executors::liveness::adopt_unrecorded(deps, launcher)).await,

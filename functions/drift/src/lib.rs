@@ -24,6 +24,7 @@ pub struct Outcome {
 }
 
 /// One invocation. Only the watchdog uses `now`, because it cannot rely on the database's clock.
+#[plumbline_macros::boxed]
 pub async fn handle(deps: &Deps, watchdog: Option<&Watchdog>, now: DateTime<Utc>) -> Outcome {
     // In sequence: the function has one connection, and a probe that waited for it would report an outage.
     let watchdog = match watchdog {
@@ -31,8 +32,7 @@ pub async fn handle(deps: &Deps, watchdog: Option<&Watchdog>, now: DateTime<Utc>
         None => Ok(()),
     };
     let watchdog = watchdog.inspect_err(|error| tracing::error!(%error, "the watchdog failed"));
-    let scans = match tokio::time::timeout(ENQUEUE_TIMEOUT, Box::pin(scan_dispatch::enqueue_due(deps))).await
-    {
+    let scans = match tokio::time::timeout(ENQUEUE_TIMEOUT, scan_dispatch::enqueue_due(deps)).await {
         Ok(result) => result.map_err(|error| error.to_string()),
         Err(_) => Err("the database did not respond in time".to_owned()),
     };

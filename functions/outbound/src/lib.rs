@@ -35,6 +35,7 @@ pub async fn check_git(deps: &Deps) {
 }
 
 /// Does a claimed task and gives its result. Only an inventory scan finishes its own task.
+#[plumbline_macros::boxed]
 pub async fn handle(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     match task.kind {
         TaskKind::RepositoryDiscover => discovery::tasks::look(deps, task).await,
@@ -54,10 +55,10 @@ pub async fn handle(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
         TaskKind::Notification => channels::notify(deps, task).await,
         TaskKind::IssuerKeys => ci_logins::tasks::fetch_keys(deps, task).await,
         TaskKind::ReleaseScan => releases::scan(deps, task).await,
-        TaskKind::RepositorySync => Box::pin(repositories::observation::observe(deps, task)).await,
-        TaskKind::PullRequestSync => Box::pin(pull_requests::observation::observe(deps, task)).await,
-        TaskKind::ForgeReport => Box::pin(pull_requests::publishing::publish(deps, task)).await,
-        TaskKind::ChangelogSync => Box::pin(changelog::tasks::sync(deps, task)).await,
+        TaskKind::RepositorySync => repositories::observation::observe(deps, task).await,
+        TaskKind::PullRequestSync => pull_requests::observation::observe(deps, task).await,
+        TaskKind::ForgeReport => pull_requests::publishing::publish(deps, task).await,
+        TaskKind::ChangelogSync => changelog::tasks::sync(deps, task).await,
         TaskKind::InventoryScan => Box::pin(inventory::scan(deps, task)).await,
         TaskKind::RunPlan
         | TaskKind::RunApply
@@ -133,6 +134,7 @@ impl From<TaskAnswer> for Result<Value, FailedAttempt> {
 }
 
 /// Does the task that the reference names, if the attempt still holds it.
+#[plumbline_macros::boxed]
 pub async fn invoke(deps: &Deps, reference: TaskReference) -> Result<TaskAnswer, TaskError> {
     let lease = Lease { task_id: reference.task_id, token: reference.lease_token };
     // The transaction ends before the work begins: no network call inside one.

@@ -45,6 +45,7 @@ pub struct Worked {
 }
 
 /// Claims and works until there is nothing to claim. Safe to be called concurrently and for nothing.
+#[plumbline_macros::boxed]
 pub async fn handle(
     deps: &Deps,
     launcher: &dyn Launcher,

@@ -124,26 +124,26 @@ async fn work(
     task: &ClaimedTask,
 ) -> Result<Option<Value>, FailedAttempt> {
     if instances::tasks::operation_of(task.kind).is_some() {
-        let advanced = Box::pin(instances::modules::advance(deps, task)).await;
+        let advanced = instances::modules::advance(deps, task).await;
         return advanced.map(|()| None).map_err(|error| FailedAttempt::Retry(error.to_string()));
     }
     // These change runs, in the transaction that also finishes the task.
     let settled = match task.kind {
         TaskKind::RepositorySync => {
-            Box::pin(repositories::sync::complete(deps, task, outbound.handle(deps, task).await?)).await
+            repositories::sync::complete(deps, task, outbound.handle(deps, task).await?).await
         }
         TaskKind::PullRequestSync => {
-            Box::pin(pull_requests::sync::complete(deps, task, outbound.handle(deps, task).await?)).await
+            pull_requests::sync::complete(deps, task, outbound.handle(deps, task).await?).await
         }
-        TaskKind::ApprovalCarryOver => Box::pin(pull_requests::carry_over::complete(deps, task)).await,
-        TaskKind::DependencyCheck => Box::pin(repositories::dependencies::complete(deps, task)).await,
+        TaskKind::ApprovalCarryOver => pull_requests::carry_over::complete(deps, task).await,
+        TaskKind::DependencyCheck => repositories::dependencies::complete(deps, task).await,
         TaskKind::StateIndex => return bounded(resources::tasks::index(deps, task).await?).map(Some),
         TaskKind::ScanDispatch => {
-            let started = Box::pin(scan_dispatch::dispatch(deps, task)).await;
+            let started = scan_dispatch::dispatch(deps, task).await;
             return started.map(Some).map_err(|error| FailedAttempt::Retry(error.to_string()));
         }
         TaskKind::InventoryClassify => {
-            return Box::pin(inventory::classification::run(deps, task)).await.map(Some);
+            return inventory::classification::run(deps, task).await.map(Some);
         }
         // Its last page finishes the task, so that the dispatch which follows sees the free slot.
         TaskKind::InventoryScan => return outbound.handle(deps, task).await.map(|_| None),

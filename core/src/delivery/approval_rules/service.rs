@@ -20,6 +20,7 @@ use crate::targets::workspaces::Workspace;
 const RULES_MAX: i64 = 100;
 
 /// Makes a rule in the caller's transaction. It holds for every approval from now on.
+#[plumbline_macros::boxed]
 pub async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -70,6 +71,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Appr
 }
 
 /// Takes a rule away.
+#[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: ApprovalRuleId) -> Result<(), GateError> {
     ctx.require(Permission::AdministerGates)?;
     deps.db

@@ -46,6 +46,7 @@ pub async fn create(
 }
 
 /// Deletes an entry. That of a pull request is not added again.
+#[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: ChangelogEntryId) -> Result<(), RepositoryError> {
     ctx.require(Permission::AdministerIntegrations)?;
     let mut conn = deps.db.conn().await?;
@@ -58,6 +59,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: ChangelogEntryId) -> Result<(), 
 }
 
 /// Queues a task that adds a repository's recently merged pull requests. Wake the worker after the commit.
+#[plumbline_macros::boxed]
 pub async fn request_sync(
     tx: &Tx<'_>,
     deps: &Deps,

@@ -12,6 +12,7 @@ use crate::platform::tasks::service::database;
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 
 /// Adds the merged ones among a repository's most recently updated pull requests. Repeating it is safe.
+#[plumbline_macros::boxed]
 pub async fn sync(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let (unit, id) = (Some(task.business_unit_id), RepositoryId(task.subject_id));
     let conn = deps.db.conn().await.map_err(database)?;

@@ -54,11 +54,13 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<DriftReport,
 }
 
 /// Starts a check of one workspace as an ordinary run. Wake the worker after the commit.
+#[plumbline_macros::boxed]
 pub async fn check(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<Run, RunError> {
     runs::service::trigger(tx, deps, ctx, &NewRun::drift_check(id)).await
 }
 
 /// Requests a background check of every workspace that can be checked now, regardless of intervals and schedules.
+#[plumbline_macros::boxed]
 pub async fn request_checks(deps: &Deps, ctx: &Ctx) -> Result<FleetDriftScan, RunError> {
     ctx.require(Permission::PlanRuns)?;
     let unit = ctx.unit()?;

@@ -65,6 +65,7 @@ pub async fn list(
 const CLEAR: &str = "DELETE FROM gate_baseline_entries WHERE business_unit_id = $1 AND workspace_id = $2";
 
 /// Removes every entry of a workspace's baseline.
+#[plumbline_macros::boxed]
 pub async fn clear(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<(), GateError> {
     ctx.require(Permission::AdministerGates)?;
     let mut conn = deps.db.conn().await?;

@@ -77,6 +77,7 @@ const COUNT: &str =
     "SELECT count(*) FROM gate_waivers WHERE business_unit_id = $1 AND expires_at > plumbline_now()";
 
 /// Makes a waiver in the caller's transaction. It counts from the next plan on.
+#[plumbline_macros::boxed]
 pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewWaiver) -> Result<Waiver, GateError> {
     ctx.require(Permission::AdministerGates)?;
     let unit = ctx.unit()?;
@@ -130,6 +131,7 @@ const END: &str = "
     RETURNING business_unit_id, id, workspace_id, gate, rule, resource, reason, expires_at, created_by, created_at";
 
 /// Ends a waiver. It counts from the next plan on.
+#[plumbline_macros::boxed]
 pub async fn end(deps: &Deps, ctx: &Ctx, id: GateWaiverId) -> Result<(), GateError> {
     ctx.require(Permission::AdministerGates)?;
     deps.db

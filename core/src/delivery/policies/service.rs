@@ -25,6 +25,7 @@ pub async fn for_run(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<Pol
 }
 
 /// Makes a policy in the caller's transaction, so that an idempotency key can commit with it.
+#[plumbline_macros::boxed]
 pub async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -59,6 +60,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Poli
 }
 
 /// Saves a new version. `version` is the one that the caller saw; `None` edits whatever is there.
+#[plumbline_macros::boxed]
 pub async fn update(
     deps: &Deps,
     ctx: &Ctx,
@@ -86,6 +88,7 @@ pub async fn update(
 }
 
 /// Makes an older version the newest, under the policy's present name; brings back a policy that was deleted.
+#[plumbline_macros::boxed]
 pub async fn restore(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -112,6 +115,7 @@ pub async fn restore(
 }
 
 /// Deletes a policy; its versions stay.
+#[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: PolicyId) -> Result<(), PolicyError> {
     ctx.require(Permission::AdministerGates)?;
     deps.db

@@ -20,6 +20,7 @@ use crate::targets::workspaces::InvalidField;
 const NAMED_MAX: usize = 100;
 
 /// Asks for an evaluation without consequences. The result of the task has what was found.
+#[plumbline_macros::boxed]
 pub async fn request_test(
     tx: &Tx<'_>,
     deps: &Deps,

@@ -19,6 +19,7 @@ use crate::targets::workspaces::{self, InvalidField, Workspace, WorkspaceError, 
 
 /// Plans in the next environment what was applied in this workspace, all in the caller's transaction. Wake the worker
 /// after the commit.
+#[plumbline_macros::boxed]
 pub async fn promote(
     tx: &Tx<'_>,
     deps: &Deps,

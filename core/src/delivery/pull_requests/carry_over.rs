@@ -13,6 +13,7 @@ use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
 use crate::targets::workspaces;
 
 /// Approves the task's run if a pull request approved an equivalent plan, and finishes the task.
+#[plumbline_macros::boxed]
 pub async fn complete(deps: &Deps, task: &ClaimedTask) -> Result<(), RepositoryError> {
     let (unit, id) = (task.business_unit_id, RunId(task.subject_id));
     let mut conn = deps.db.conn().await?;

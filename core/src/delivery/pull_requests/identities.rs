@@ -61,6 +61,7 @@ const CALLER: &str = "
     WHERE i.business_unit_id = $1 AND i.account = $2";
 
 /// Starts linking the caller to an account, in place of their link on that host. The code is not stored.
+#[plumbline_macros::boxed]
 pub async fn request(
     deps: &Deps,
     ctx: &Ctx,

@@ -57,6 +57,7 @@ pub(super) struct Changes {
 }
 
 /// Reads the pull request of a `pull_request_sync` task. The result is for [`super::sync::complete`].
+#[plumbline_macros::boxed]
 pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let (unit, id) = (Some(task.business_unit_id), PullRequestId(task.subject_id));
     let deleted = || FailedAttempt::Permanent("the pull request was deleted".into());

@@ -37,6 +37,7 @@ const ACKNOWLEDGE: &str =
 const FORGET: &str = "UPDATE pull_requests SET published = published - $2 WHERE id = $1";
 
 /// Publishes what has changed. A lasting failure is recorded on the pull request, and the next poll tries again.
+#[plumbline_macros::boxed]
 pub async fn publish(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let (unit, id, turn) = (Some(task.business_unit_id), PullRequestId(task.subject_id), task.lease.task_id);
     let mut conn = deps.db.conn().await.map_err(database)?;

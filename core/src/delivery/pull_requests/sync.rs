@@ -19,6 +19,7 @@ use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
 
 /// Applies the result of [`super::observation::observe`] and finishes the task, in one transaction.
+#[plumbline_macros::boxed]
 pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Result<(), RepositoryError> {
     let observed: Observation =
         serde_json::from_value(observed).map_err(|error| DbError::Row(error.to_string()))?;

@@ -35,6 +35,7 @@ pub(crate) async fn refresh_new(tx: &Tx<'_>, batch: &mut Batch, runs: &[GitRun])
 }
 
 /// Does a `dependency_check` task, whose subject is a workspace in which a run has ended, and finishes it.
+#[plumbline_macros::boxed]
 pub async fn complete(deps: &Deps, task: &ClaimedTask) -> Result<(), RepositoryError> {
     let (unit, upstream) = (task.business_unit_id, WorkspaceId(task.subject_id));
     let mut conn = deps.db.conn().await?;
@@ -94,6 +95,7 @@ pub async fn sweep(deps: &Deps) -> Result<usize, DbError> {
 }
 
 /// Lets a held run start although an upstream workspace has not applied.
+#[plumbline_macros::boxed]
 pub async fn release(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, RepositoryError> {
     ctx.require(Permission::ApplyRuns)?;
     let run = runs::service::get(deps, ctx, id).await?;

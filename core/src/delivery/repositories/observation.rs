@@ -53,6 +53,7 @@ pub(super) struct ReadBranch {
 }
 
 /// Reads the repository of a `repository_sync` task. The result is for [`super::sync::complete`].
+#[plumbline_macros::boxed]
 pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let conn = deps.db.conn().await.map_err(database)?;
     let found =

@@ -27,6 +27,7 @@ const NOT_FOUND: RepositoryError = RepositoryError::NotFound("repository");
 
 /// Sets a repository's forge, opts its workspaces in, and queues the task that registers the webhook and runs the first sync.
 /// Repeating it is safe. Wake the worker after the commit.
+#[plumbline_macros::boxed]
 pub async fn connect(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -93,6 +94,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Repo
 }
 
 /// Edits a repository. `version` is the one that the caller saw; `None` skips that check.
+#[plumbline_macros::boxed]
 pub async fn update(
     deps: &Deps,
     ctx: &Ctx,
@@ -123,6 +125,7 @@ pub async fn update(
 }
 
 /// Queues a sync. The task's result has `runs_started` and `error`. Wake the worker after the commit.
+#[plumbline_macros::boxed]
 pub async fn request_sync(
     tx: &Tx<'_>,
     deps: &Deps,

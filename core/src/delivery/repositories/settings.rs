@@ -31,6 +31,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<WorkspaceGit
 }
 
 /// Changes them. Operators may only opt the workspace in or out.
+#[plumbline_macros::boxed]
 pub async fn update(
     deps: &Deps,
     ctx: &Ctx,

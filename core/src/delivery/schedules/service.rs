@@ -21,6 +21,7 @@ const SCHEDULES_MAX: i64 = 50;
 const TIMES_SHOWN: usize = 3;
 
 /// Makes a schedule in the caller's transaction.
+#[plumbline_macros::boxed]
 pub async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -71,6 +72,7 @@ pub async fn list(
 }
 
 /// Edits a schedule. `version` is the one that the caller saw; `None` edits whatever is there.
+#[plumbline_macros::boxed]
 pub async fn update(
     deps: &Deps,
     ctx: &Ctx,
@@ -106,6 +108,7 @@ fn next(before: &Schedule, new: &NewSchedule, timing: &Timing, now: DateTime<Utc
 }
 
 /// Removes a schedule. What it has started goes on.
+#[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: ScheduleId) -> Result<(), ScheduleError> {
     deps.db
         .transaction(async |tx| {

@@ -16,6 +16,7 @@ use crate::platform::db::Query;
 /// Verifies a delivery for the business unit `slug`, stores it and queues the sync that it calls for.
 ///
 /// A repeated delivery is not stored again but still queues its sync, because redelivering is how users retry.
+#[plumbline_macros::boxed]
 pub async fn receive(deps: &Deps, slug: &str, delivery: &RawDelivery<'_>) -> Result<Receipt, WebhookError> {
     check_slug(slug).map_err(|_| WebhookError::Unverified)?;
     let mut conn = deps.db.conn().await?;

@@ -22,6 +22,7 @@ use crate::targets::workspaces::{InvalidField, Workspace, WorkspaceError};
 const REASON_CHARS_MAX: usize = 1000;
 
 /// Locks a workspace for its caller. The holder's own request once more changes the reason, if it has another.
+#[plumbline_macros::boxed]
 pub async fn lock(
     tx: &Tx<'_>,
     ctx: &Ctx,
@@ -56,6 +57,7 @@ pub async fn lock(
 
 /// Ends a lock and lets runs go on. For its holder; an admin may do it for somebody else, which the audit log calls
 /// forced.
+#[plumbline_macros::boxed]
 pub async fn unlock(
     tx: &Tx<'_>,
     deps: &Deps,

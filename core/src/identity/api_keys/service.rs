@@ -54,6 +54,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: ApiKeyId) -> Result<ApiKeyView, Api
 }
 
 /// Makes a key that acts for the caller.
+#[plumbline_macros::boxed]
 pub async fn create(deps: &Deps, ctx: &Ctx, new: &NewApiKey) -> Result<MintedKey, ApiKeyError> {
     ctx.require(Permission::AdministerKeys)?;
     let (unit, owner) = (ctx.unit()?, ctx.person()?);
@@ -78,6 +79,7 @@ pub async fn create(deps: &Deps, ctx: &Ctx, new: &NewApiKey) -> Result<MintedKey
 
 /// Gives a key another token; the old one is dead at once. It acts for the caller from now on: whoever is shown a token
 /// answers for what is done with it.
+#[plumbline_macros::boxed]
 pub async fn regenerate(deps: &Deps, ctx: &Ctx, id: ApiKeyId) -> Result<MintedKey, ApiKeyError> {
     ctx.require(Permission::AdministerKeys)?;
     let owner = ctx.person()?;
@@ -106,6 +108,7 @@ pub async fn regenerate(deps: &Deps, ctx: &Ctx, id: ApiKeyId) -> Result<MintedKe
 }
 
 /// Makes a successor that acts for the caller, and ends the key after an overlap in which both are good.
+#[plumbline_macros::boxed]
 pub async fn rotate(
     deps: &Deps,
     ctx: &Ctx,

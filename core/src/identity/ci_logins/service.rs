@@ -28,6 +28,7 @@ const RULES_MAX: i64 = 200;
 const PENDING_SECONDS: u64 = 2;
 
 /// Makes a rule in the caller's transaction, so that an idempotency key can commit with it.
+#[plumbline_macros::boxed]
 pub async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -75,6 +76,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Trus
 }
 
 /// Removes a rule; the keys that it gave are dead with it.
+#[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: TrustRuleId) -> Result<(), CiLoginError> {
     ctx.require(Permission::AdministerKeys)?;
     deps.db
@@ -94,6 +96,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: TrustRuleId) -> Result<(), CiLog
 }
 
 /// A short key for a job's identity token.
+#[plumbline_macros::boxed]
 pub async fn login(deps: &Deps, wish: &CiLogin, origin: &Origin) -> Result<CiKey, CiLoginError> {
     if wish.business_unit.is_none() && wish.trust_rule_id.is_none() {
         return Err(CiLoginError::Invalid {

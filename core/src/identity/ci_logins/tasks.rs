@@ -34,6 +34,7 @@ struct Discovery {
 }
 
 /// Fetches and keeps the keys. The result says how many there are.
+#[plumbline_macros::boxed]
 pub async fn fetch_keys(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let Payload { issuer } = serde_json::from_value(task.payload.clone())
         .map_err(|_| FailedAttempt::Permanent("the task payload has no issuer".into()))?;

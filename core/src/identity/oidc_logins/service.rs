@@ -47,6 +47,7 @@ pub async fn admit(
 }
 
 /// Like [`admit`], for any client. `challenge` is the SHA-256 digest of the secret that must accompany the code.
+#[plumbline_macros::boxed]
 pub async fn admit_with_challenge(
     deps: &Deps,
     provider: &Provider,

@@ -36,6 +36,7 @@ enum Traded {
 }
 
 /// Opens a session for a code. A code that comes twice ends the session that it opened.
+#[plumbline_macros::boxed]
 pub async fn trade(deps: &Deps, wish: &CodeTrade, origin: &Origin) -> Result<TokenPair, OidcError> {
     let attempt = throttle::admit_code(deps, origin).await?;
     let code = digest(&wish.code);

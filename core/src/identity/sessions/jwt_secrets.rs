@@ -147,6 +147,7 @@ async fn make_first(deps: &Deps) -> Result<JwtSecret, SessionError> {
 }
 
 /// Makes the secret that signs from now on, in the caller's transaction, so that an idempotency key can commit with it.
+#[plumbline_macros::boxed]
 pub async fn rotate(
     deps: &Deps,
     tx: &Tx<'_>,

@@ -88,6 +88,7 @@ fn ctx(claims: &Claims, standing: Standing, requested: Requested<'_>) -> Result<
 }
 
 /// Signs in with e-mail and password.
+#[plumbline_macros::boxed]
 pub async fn login(
     deps: &Deps,
     email: &str,
@@ -143,6 +144,7 @@ async fn renew_hash(deps: &Deps, person: &Person, password: &str, cost: u32) {
 }
 
 /// The next pair for a refresh token. The token is used up; using an old one ends the session.
+#[plumbline_macros::boxed]
 pub async fn refresh(deps: &Deps, refresh_token: &str) -> Result<TokenPair, SessionError> {
     let presented = RefreshToken::decode(&deps.keys, refresh_token)?;
     let next = RefreshToken { sequence: presented.sequence + 1, secret: secret(), ..presented };
@@ -190,6 +192,7 @@ pub async fn refresh(deps: &Deps, refresh_token: &str) -> Result<TokenPair, Sess
 
 /// Ends the session of an access token. Ending an ended one is success. A token that is good for nothing else, because it
 /// is old or its secret was replaced, still is for this: its refresh token may be good.
+#[plumbline_macros::boxed]
 pub async fn logout(deps: &Deps, bearer: &str) -> Result<(), SessionError> {
     let presented = tokens::presented(bearer)?;
     let sealed = jwt_secrets_store::find(&deps.db.conn().await?, presented.secret).await?;

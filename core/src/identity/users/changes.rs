@@ -62,6 +62,7 @@ pub async fn check_new(deps: &Deps, ctx: &Ctx, new: NewUser) -> Result<CheckedUs
 }
 
 /// Makes somebody, in the caller's transaction, so that an idempotency key can commit with it.
+#[plumbline_macros::boxed]
 pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: CheckedUser) -> Result<UserView, UserError> {
     let admin = administrator(tx, ctx).await?;
     if new.is_superadmin {
@@ -98,6 +99,7 @@ pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: CheckedUser) -> Re
 }
 
 /// Edits a person and their memberships, all or nothing.
+#[plumbline_macros::boxed]
 pub async fn update(deps: &Deps, ctx: &Ctx, id: UserId, change: UserChange) -> Result<UserView, UserError> {
     if let Some(name) = &change.display_name {
         check_name(name.as_deref())?;
@@ -167,6 +169,7 @@ async fn change_memberships(
 }
 
 /// Keeps a person out: sessions, tokens and API keys end at once, and an invitation is void. They keep their memberships.
+#[plumbline_macros::boxed]
 pub async fn disable(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<UserView, UserError> {
     deps.db
         .transaction(async |tx| {
@@ -188,6 +191,7 @@ pub async fn disable(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<UserView, Use
 }
 
 /// Lets a disabled person in again. What ended when they were disabled stays ended.
+#[plumbline_macros::boxed]
 pub async fn enable(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<UserView, UserError> {
     deps.db
         .transaction(async |tx| {
@@ -205,6 +209,7 @@ pub async fn enable(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<UserView, User
 }
 
 /// Removes a person. Whatever they did stays and keeps their id; the entry of their end says who that was.
+#[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<(), UserError> {
     deps.db
         .transaction(async |tx| {
@@ -227,6 +232,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<(), UserError>
 }
 
 /// Ends every session of a person.
+#[plumbline_macros::boxed]
 pub async fn end_sessions(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<(), UserError> {
     deps.db
         .transaction(async |tx| {

@@ -26,6 +26,7 @@ const INVITE_PREFIX: &str = "pli_";
 const NEW: &str = "new_password";
 
 /// Gives a person a password that they must change. Every session of theirs ends.
+#[plumbline_macros::boxed]
 pub async fn set_password(deps: &Deps, ctx: &Ctx, id: UserId, password: &Password) -> Result<(), UserError> {
     let email = get(deps, ctx, id).await?.email;
     check_password("password", &password.0, &email)?;
@@ -47,6 +48,7 @@ pub async fn set_password(deps: &Deps, ctx: &Ctx, id: UserId, password: &Passwor
 }
 
 /// Changes one's own password. Every other session of theirs ends; this one goes on, and may do everything again.
+#[plumbline_macros::boxed]
 pub async fn change_own_password(
     deps: &Deps,
     bearer: &Bearer,
@@ -111,6 +113,7 @@ pub(crate) async fn renew_hash(
 }
 
 /// A one-time way in for a person, in place of an older one. The token is in the answer and nowhere else.
+#[plumbline_macros::boxed]
 pub async fn invite(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<Invite, UserError> {
     let (token, kept) = mint();
     deps.db
@@ -132,6 +135,7 @@ pub async fn invite(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<Invite, UserEr
 }
 
 /// Voids a person's invitation. That there is none is no error.
+#[plumbline_macros::boxed]
 pub async fn revoke_invite(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<(), UserError> {
     deps.db
         .transaction(async |tx| {
@@ -148,6 +152,7 @@ pub async fn revoke_invite(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<(), Use
 }
 
 /// Sets the password of whoever was invited, which uses the invitation up. Older sessions of theirs end.
+#[plumbline_macros::boxed]
 pub async fn accept_invite(
     deps: &Deps,
     token: &str,

@@ -25,6 +25,7 @@ pub async fn authenticate(deps: &Deps, token: &str) -> Result<InstanceCaller, Ex
 }
 
 /// An identity token for the AWS account of the instance's cluster.
+#[plumbline_macros::boxed]
 pub async fn identity_token(
     deps: &Deps,
     caller: &InstanceCaller,

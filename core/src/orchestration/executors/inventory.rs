@@ -27,6 +27,7 @@ pub async fn authenticate(deps: &Deps, token: &str) -> Result<InventoryCaller, E
 }
 
 /// Stores a report. Repeating one has no effect, even the last, which finished the task.
+#[plumbline_macros::boxed]
 pub async fn report(
     deps: &Deps,
     caller: &InventoryCaller,
@@ -43,6 +44,7 @@ pub async fn report(
 }
 
 /// Ends a failed attempt. The next one resumes the scan; after the last, the scope is stale with this error.
+#[plumbline_macros::boxed]
 pub async fn failed(deps: &Deps, caller: &InventoryCaller, failed: &AttemptFailed) -> Result<(), TaskError> {
     let error = failed.error.chars().take(ERROR_CHARS_MAX).collect();
     let failure = match failed.kind {

@@ -67,6 +67,7 @@ pub async fn record_launched(deps: &Deps, id: ExecutorId, handle: &str) -> Resul
 }
 
 /// A launch did not work: the attempt is given back, tried again later, or was the last one.
+#[plumbline_macros::boxed]
 pub async fn launch_failed(
     deps: &Deps,
     task: &ClaimedTask,

@@ -30,6 +30,7 @@ const NONCE_CHARS_MIN: usize = 32;
 
 /// Trades a ticket for its bundle. Who does not prove to be its task learns nothing of it. The same ticket with the same
 /// nonce gives the same token again.
+#[plumbline_macros::boxed]
 pub async fn trade(deps: &Deps, request: &TradeRequest) -> Result<Assignment, ExecutorError> {
     if request.protocol == 0 || request.protocol > VERSION {
         return Err(ExecutorError::Protocol(request.protocol));

@@ -30,6 +30,7 @@ pub async fn view(deps: &Deps, workspace: Workspace) -> Result<WorkspaceView, Db
 }
 
 /// What needs attention among the workspaces that the caller can access.
+#[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx) -> Result<UnitOverview, WorkspaceError> {
     ctx.require(Permission::Read)?;
     // These take their own connections, so they come first: a function may have only one.

@@ -14,6 +14,7 @@ use crate::state_backend::inventory;
 
 /// The metrics of all business units. `None` unless `token` is the setting `metrics.token`: a scraper outlives every session,
 /// and no API key reaches beyond its unit.
+#[plumbline_macros::boxed]
 pub async fn scrape(deps: &Deps, token: &str) -> Result<Option<Metrics>, ConfigError> {
     let conn = deps.db.conn().await?;
     let settings = config::service::platform(&conn, &[&registry::METRICS_TOKEN]).await?;

@@ -14,6 +14,7 @@ use crate::platform::page::PageRequest;
 const BATCH: i64 = 1000;
 
 /// Checks every chain of the caller's scope from its first entry, and the checkpoints.
+#[plumbline_macros::boxed]
 pub async fn verify(deps: &Deps, ctx: &Ctx) -> Result<Verification, AuditError> {
     ctx.require(Permission::ReadAudit)?;
     let scope = service::chain_of(ctx);

@@ -58,6 +58,7 @@ pub async fn rename(
 }
 
 /// Holds the tasks of the request's unit that change infrastructure. Freezing again replaces the actor and the reason.
+#[plumbline_macros::boxed]
 pub async fn freeze(deps: &Deps, ctx: &Ctx, reason: &str) -> Result<BusinessUnitView, BusinessUnitError> {
     ctx.require(Permission::AdministerGates)?;
     if !is_line(reason, holds::REASON_CHARS_MAX) {
@@ -67,6 +68,7 @@ pub async fn freeze(deps: &Deps, ctx: &Ctx, reason: &str) -> Result<BusinessUnit
 }
 
 /// Ends the freeze of the request's unit, if there is one.
+#[plumbline_macros::boxed]
 pub async fn unfreeze(deps: &Deps, ctx: &Ctx) -> Result<BusinessUnitView, BusinessUnitError> {
     ctx.require(Permission::AdministerGates)?;
     let unit = set_frozen(deps, ctx, None).await?;

@@ -77,6 +77,7 @@ pub async fn get_tunable(deps: &Deps, ctx: &Ctx, key: &str) -> Result<SettingVie
 
 /// Sets a tunable of the platform; `None` takes its value away. `seen` is the version that the caller saw; `None` edits
 /// whatever is there.
+#[plumbline_macros::boxed]
 pub async fn set_tunable(
     deps: &Deps,
     ctx: &Ctx,
@@ -118,6 +119,7 @@ pub async fn get_integration(
 
 /// Changes fields of an integration: those that are absent stay, those that are null go back to their default. `seen` is
 /// the version that the caller saw; `None` edits whatever is there.
+#[plumbline_macros::boxed]
 pub async fn update_integration(
     deps: &Deps,
     ctx: &Ctx,
@@ -138,6 +140,7 @@ pub async fn update_integration(
 }
 
 /// Takes every value of an integration away.
+#[plumbline_macros::boxed]
 pub async fn delete_integration(
     deps: &Deps,
     ctx: &Ctx,

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use deadpool_postgres::{Hook, HookError, Manager, ManagerConfig, Pool, RecyclingMethod};
+use futures::future::BoxFuture;
 use tokio_postgres::{Config, NoTls};
 
 use super::{Conn, DbError, Tx};
@@ -117,7 +118,11 @@ impl Db {
 
     /// A connection; it goes back to the pool when dropped.
     pub async fn conn(&self) -> Result<Conn, DbError> {
-        Ok(Conn { client: self.pool.get().await?, mode: self.mode })
+        self.conn_boxed().await
+    }
+
+    fn conn_boxed(&self) -> BoxFuture<'_, Result<Conn, DbError>> {
+        Box::pin(async move { Ok(Conn { client: self.pool.get().await?, mode: self.mode }) })
     }
 
     /// Runs `work` in one transaction and commits if it returns `Ok`. Anything else rolls back.

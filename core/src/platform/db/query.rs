@@ -2,10 +2,15 @@
 
 use std::future::Future;
 
+use futures::future::BoxFuture;
+use tokio_postgres::Row;
 use tokio_postgres::types::{ToSql, Type};
-use tokio_postgres::{Row, Statement};
 
 use super::{DbError, Param, PgMode};
+
+/// Hides the driver's deeply nested futures. Otherwise the compiler analyzes them again for every statement of every
+/// use case. Only a function that is not `async` hides them from its callers.
+type Boxed<'f, T> = BoxFuture<'f, Result<T, DbError>>;
 
 /// Something that statements can be sent to.
 pub trait Query: Sync {
@@ -34,11 +39,7 @@ pub trait Query: Sync {
         sql: &str,
         params: &[&dyn Param],
     ) -> impl Future<Output = Result<Row, DbError>> + Send {
-        async move {
-            self.query_opt(sql, params)
-                .await?
-                .ok_or_else(|| DbError::Row("the query unexpectedly returned no rows".into()))
-        }
+        async move { self.query_opt(sql, params).await?.ok_or_else(no_rows) }
     }
 }
 
@@ -57,7 +58,11 @@ pub struct Tx<'a> {
 impl Conn {
     /// Begins a transaction.
     pub async fn begin(&mut self) -> Result<Tx<'_>, DbError> {
-        Ok(Tx { tx: self.client.transaction().await?, mode: self.mode })
+        self.begin_boxed().await
+    }
+
+    fn begin_boxed(&mut self) -> Boxed<'_, Tx<'_>> {
+        Box::pin(async move { Ok(Tx { tx: self.client.transaction().await?, mode: self.mode }) })
     }
 
     /// Several statements without parameters: migrations and tests only.
@@ -69,13 +74,21 @@ impl Conn {
 impl Tx<'_> {
     /// Makes everything since `begin` durable.
     pub async fn commit(self) -> Result<(), DbError> {
-        Ok(self.tx.commit().await?)
+        commit_boxed(self).await
     }
 
     /// Several statements without parameters: migrations and tests only.
     pub async fn batch(&self, sql: &str) -> Result<(), DbError> {
         Ok(self.tx.batch_execute(sql).await?)
     }
+}
+
+fn commit_boxed(tx: Tx<'_>) -> Boxed<'_, ()> {
+    Box::pin(async move { Ok(tx.tx.commit().await?) })
+}
+
+fn no_rows() -> DbError {
+    DbError::Row("the query unexpectedly returned no rows".into())
 }
 
 fn types(params: &[&dyn Param]) -> Vec<Type> {
@@ -94,24 +107,44 @@ macro_rules! implement_query {
     ($target:ty, $field:ident) => {
         impl Query for $target {
             async fn query(&self, sql: &str, params: &[&dyn Param]) -> Result<Vec<Row>, DbError> {
-                Ok(match self.mode {
-                    PgMode::Direct => {
-                        let statement: Statement =
-                            self.$field.prepare_typed_cached(sql, &types(params)).await?;
-                        self.$field.query(&statement, &untyped(params)).await?
-                    }
-                    PgMode::Pooled => self.$field.query_typed(sql, &typed(params)).await?,
-                })
+                self.query_boxed(sql, params).await
             }
 
             async fn execute(&self, sql: &str, params: &[&dyn Param]) -> Result<u64, DbError> {
-                Ok(match self.mode {
-                    PgMode::Direct => {
-                        let statement: Statement =
-                            self.$field.prepare_typed_cached(sql, &types(params)).await?;
-                        self.$field.execute(&statement, &untyped(params)).await?
-                    }
-                    PgMode::Pooled => self.$field.execute_typed(sql, &typed(params)).await?,
+                self.execute_boxed(sql, params).await
+            }
+
+            async fn query_opt(&self, sql: &str, params: &[&dyn Param]) -> Result<Option<Row>, DbError> {
+                Ok(self.query_boxed(sql, params).await?.into_iter().next())
+            }
+
+            async fn query_one(&self, sql: &str, params: &[&dyn Param]) -> Result<Row, DbError> {
+                self.query_boxed(sql, params).await?.into_iter().next().ok_or_else(no_rows)
+            }
+        }
+
+        impl $target {
+            fn query_boxed<'f>(&'f self, sql: &'f str, params: &'f [&'f dyn Param]) -> Boxed<'f, Vec<Row>> {
+                Box::pin(async move {
+                    Ok(match self.mode {
+                        PgMode::Direct => {
+                            let statement = self.$field.prepare_typed_cached(sql, &types(params)).await?;
+                            self.$field.query(&statement, &untyped(params)).await?
+                        }
+                        PgMode::Pooled => self.$field.query_typed(sql, &typed(params)).await?,
+                    })
+                })
+            }
+
+            fn execute_boxed<'f>(&'f self, sql: &'f str, params: &'f [&'f dyn Param]) -> Boxed<'f, u64> {
+                Box::pin(async move {
+                    Ok(match self.mode {
+                        PgMode::Direct => {
+                            let statement = self.$field.prepare_typed_cached(sql, &types(params)).await?;
+                            self.$field.execute(&statement, &untyped(params)).await?
+                        }
+                        PgMode::Pooled => self.$field.execute_typed(sql, &typed(params)).await?,
+                    })
                 })
             }
         }

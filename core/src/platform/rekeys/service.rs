@@ -12,6 +12,7 @@ use crate::platform::db::{Query, Tx};
 
 /// Begins to seal everything under the current root key, or gives the job that does so already. One for an earlier root
 /// key ends: its work is done again by the new one.
+#[plumbline_macros::boxed]
 pub async fn request(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx) -> Result<Rekey, RekeyError> {
     ctx.require(Permission::AdministerPlatform)?;
     let key_id = deps.keys.key_id();

@@ -38,6 +38,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: TaskId) -> Result<TaskView, TaskErr
 }
 
 /// A dead letter's work once more: a new task, linked to the old one. The caller wakes the worker.
+#[plumbline_macros::boxed]
 pub async fn replay(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: TaskId) -> Result<TaskView, TaskError> {
     ctx.require(Permission::ReplayTasks)?;
     let unit = ctx.scope.unit();

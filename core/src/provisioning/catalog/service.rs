@@ -54,6 +54,7 @@ pub async fn versions(
 }
 
 /// What applying a file would do. Changes nothing.
+#[plumbline_macros::boxed]
 pub async fn compare(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogChange, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
     let file = rules::parse(&new.catalog)?;
@@ -63,6 +64,7 @@ pub async fn compare(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<Catalog
 }
 
 /// Makes a file the catalog. Instances follow by themselves, as their rollouts allow.
+#[plumbline_macros::boxed]
 pub async fn apply(deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<CatalogChange, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
     let file = rules::parse(&new.catalog)?;
@@ -141,6 +143,7 @@ async fn changes(query: &impl Query, file: &CatalogFile) -> Result<Vec<ServiceCh
 }
 
 /// Begins no more upgrades of a service, or goes on with them.
+#[plumbline_macros::boxed]
 pub async fn set_rollout(
     deps: &Deps,
     ctx: &Ctx,

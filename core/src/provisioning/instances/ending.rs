@@ -51,6 +51,7 @@ fn shortened(why: &str) -> String {
 }
 
 /// Ends the attempt, and moves the instance on.
+#[plumbline_macros::boxed]
 pub(super) async fn end(
     tx: &Tx<'_>,
     deps: &Deps,

@@ -32,6 +32,7 @@ const RUN_PAUSE: Duration = Duration::from_secs(300);
 const BUSY_PAUSE: Duration = Duration::from_secs(15);
 
 /// Takes a claimed task one step further and settles it. On an error it is still held.
+#[plumbline_macros::boxed]
 pub async fn advance(deps: &Deps, task: &ClaimedTask) -> Result<(), InstanceError> {
     let stepped = async { settle(deps, task, Ok(read(deps, task).await?)).await }.await;
     match stepped {

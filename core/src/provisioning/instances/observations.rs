@@ -26,6 +26,7 @@ pub struct Observed {
 
 /// Sets the health of the cluster's ready instances that have no task and no newer report; one that is absent from `unready` is
 /// healthy, unless it has stopped wanting pods. Stops reporting the volumes that were retained before `began_at` and are gone.
+#[plumbline_macros::boxed]
 pub async fn record(
     deps: &Deps,
     cluster_id: ClusterId,

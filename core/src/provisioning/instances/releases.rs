@@ -61,6 +61,7 @@ pub struct Compared {
 }
 
 /// Compares all releases of a cluster, in whichever status, with its instances.
+#[plumbline_macros::boxed]
 pub async fn compare(
     deps: &Deps,
     cluster_id: ClusterId,

@@ -26,6 +26,7 @@ use crate::targets::workspaces::InvalidField;
 const EVENTS_MAX: i64 = 50;
 
 /// Orders an instance: its row and the task that builds it, in the caller's transaction.
+#[plumbline_macros::boxed]
 pub async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -111,6 +112,7 @@ pub async fn list(
 }
 
 /// What one needs to get in, in the clear. Every look is recorded.
+#[plumbline_macros::boxed]
 pub async fn reveal(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<RevealedOutputs, InstanceError> {
     ctx.require(Permission::RevealOutputs)?;
     let found = store::find(&deps.db.conn().await?, ctx.scope, id)
@@ -140,6 +142,7 @@ fn module_outputs(found: &StoredInstance) -> &[String] {
 }
 
 /// Changes an instance's size or how long it lives.
+#[plumbline_macros::boxed]
 pub async fn update(
     deps: &Deps,
     ctx: &Ctx,
@@ -193,6 +196,7 @@ pub async fn update(
 }
 
 /// Installs an instance again: one that failed, or a ready one that is down or whose last upgrade failed.
+#[plumbline_macros::boxed]
 pub async fn retry(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<Instance, InstanceError> {
     ctx.require(Permission::OrderInstances)?;
     let found = lock(tx, ctx, id).await?;
@@ -215,6 +219,7 @@ pub async fn retry(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: InstanceId) -> Resul
 }
 
 /// Begins to remove an instance. One that is being removed, or is gone, stays as it is.
+#[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: InstanceId) -> Result<Instance, InstanceError> {
     ctx.require(Permission::OrderInstances)?;
     deps.db

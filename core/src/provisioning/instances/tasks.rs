@@ -173,6 +173,7 @@ pub(super) async fn seen_shapes(
 }
 
 /// The attempt has done what it was to do, or has found that it must not.
+#[plumbline_macros::boxed]
 pub async fn done(deps: &Deps, caller: &InstanceCaller, done: &InstanceDone) -> Result<(), InstanceError> {
     let outputs_sealed = secrets::seal_outputs(&deps.keys, caller.instance_id, &done.outputs)?;
     report(deps, caller, |found| match (&done.refused, &done.unmade, caller.operation) {
@@ -192,6 +193,7 @@ pub async fn done(deps: &Deps, caller: &InstanceCaller, done: &InstanceDone) -> 
 }
 
 /// Records whether the instance's workloads are ready. Ignored while the instance is being installed or deleted.
+#[plumbline_macros::boxed]
 pub async fn report_health(
     deps: &Deps,
     caller: &InstanceCaller,
@@ -210,6 +212,7 @@ pub async fn report_health(
 
 /// The attempt has not worked. Every kind of failure is tried again while there are attempts: what a cluster says today it may
 /// not say in a minute.
+#[plumbline_macros::boxed]
 pub async fn failed(
     deps: &Deps,
     caller: &InstanceCaller,

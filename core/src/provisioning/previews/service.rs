@@ -18,6 +18,7 @@ use crate::provisioning::instances::wishes::{Cause, Subject, Wish};
 const KEPT_DAYS: i32 = 30;
 
 /// Asks for a look at every instance that a file would upgrade, in the caller's transaction. Wake the worker after the commit.
+#[plumbline_macros::boxed]
 pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewCatalog) -> Result<Preview, CatalogError> {
     ctx.require(Permission::AdministerPlatform)?;
     let file = catalog::parse(&new.catalog)?;

@@ -35,6 +35,7 @@ pub async fn is_outdated(query: &impl Query, unit: BusinessUnitId) -> Result<boo
 }
 
 /// The task.
+#[plumbline_macros::boxed]
 pub async fn run(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let unit = task.business_unit_id;
     let done = deps.db.transaction(async |tx| classify(tx, deps.ids, unit).await).await;

@@ -21,6 +21,7 @@ const RULES_MAX: usize = 200;
 const EXAMPLES_MAX: usize = 20;
 
 /// Creates a rule in the caller's transaction. Wake the worker after the commit.
+#[plumbline_macros::boxed]
 pub async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -83,6 +84,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Igno
 }
 
 /// Deletes a rule.
+#[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: IgnoreRuleId) -> Result<(), InventoryError> {
     ctx.require(Permission::AdministerCloudAccounts)?;
     deps.db

@@ -54,6 +54,7 @@ pub async fn find_open(
 }
 
 /// Stores a report and returns the next position. `None`: the scan has ended, and its task is finished.
+#[plumbline_macros::boxed]
 pub async fn record(
     deps: &Deps,
     lease: Lease,
@@ -88,6 +89,7 @@ pub async fn record(
 }
 
 /// Finishes the task and, unless its scope was removed, queues another that resumes the scan after `delay`.
+#[plumbline_macros::boxed]
 pub async fn continue_later(deps: &Deps, lease: Lease, delay: Duration) -> Result<(), TaskError> {
     deps.db
         .transaction(async |tx| {

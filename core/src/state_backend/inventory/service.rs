@@ -24,6 +24,7 @@ const PROBLEMS_MAX: usize = 50;
 const IMPORTS_MAX: usize = 1_000;
 
 /// Totals of the matching assets, and how far they can be trusted.
+#[plumbline_macros::boxed]
 pub async fn summary(
     deps: &Deps,
     ctx: &Ctx,
@@ -102,6 +103,7 @@ pub async fn list_scopes(deps: &Deps, ctx: &Ctx) -> Result<Vec<InventoryScope>, 
 }
 
 /// Requests a scan regardless of the interval, and returns the scopes that will be scanned.
+#[plumbline_macros::boxed]
 pub async fn request_scan(
     deps: &Deps,
     ctx: &Ctx,

@@ -32,6 +32,7 @@ pub async fn enqueue(
 }
 
 /// Brings the index of a workspace to the newest version of its state.
+#[plumbline_macros::boxed]
 pub async fn index(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let place = (task.business_unit_id, WorkspaceId(task.subject_id));
     let Ok(_one) = READING.acquire().await else {

@@ -89,6 +89,7 @@ macro_rules! use_cases {
         type Outcome<T> = Result<T, CloudAccountError>;
 
         /// Registers an account in the caller's transaction, so that an idempotency key can commit with it.
+        #[plumbline_macros::boxed]
         pub async fn create(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: $new) -> Outcome<$view> {
             service::create::<$kind>(tx, deps, ctx, new).await
         }
@@ -105,6 +106,7 @@ macro_rules! use_cases {
         }
 
         /// Edits an account if it is still at version `seen`; `None` skips that check.
+        #[plumbline_macros::boxed]
         pub async fn update(
             deps: &Deps,
             ctx: &Ctx,
@@ -116,11 +118,13 @@ macro_rules! use_cases {
         }
 
         /// Deletes an unused account and its credentials.
+        #[plumbline_macros::boxed]
         pub async fn delete(deps: &Deps, ctx: &Ctx, id: $id) -> Outcome<()> {
             service::delete::<$kind>(deps, ctx, id.0).await
         }
 
         /// Queues a connection test.
+        #[plumbline_macros::boxed]
         pub async fn request_test(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: $id) -> Outcome<TaskId> {
             service::request_test::<$kind>(tx, deps, ctx, id.0).await
         }

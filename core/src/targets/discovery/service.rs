@@ -54,6 +54,7 @@ struct SealedLogin {
 }
 
 /// Asks for the candidates of a repository.
+#[plumbline_macros::boxed]
 pub async fn request_discovery(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -72,6 +73,7 @@ pub async fn request_discovery(
 }
 
 /// Asks for workspaces for the named directories, or for all candidates.
+#[plumbline_macros::boxed]
 pub async fn request_import(
     tx: &Tx<'_>,
     deps: &Deps,

@@ -25,12 +25,14 @@ const MISSING_CLUSTER: &str =
     "runs need a cluster; set it with plumb workspace update NAME --cluster CLUSTER";
 
 /// Discovers the candidates of a repository: a [`Discovered`].
+#[plumbline_macros::boxed]
 pub async fn look(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     Ok(json!(discover(deps, task, &payload(task)?).await?))
 }
 
 /// Creates workspaces for the request's entries, or for every candidate: an [`ImportResult`]. A repeated attempt gives the
 /// same result and no second workspace.
+#[plumbline_macros::boxed]
 pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let payload = payload(task)?;
     let found = discover(deps, task, &payload).await?;

@@ -64,6 +64,7 @@ pub async fn list(
 }
 
 /// The workspaces that would miss it.
+#[plumbline_macros::boxed]
 pub async fn usage(
     deps: &Deps,
     ctx: &Ctx,
@@ -79,6 +80,7 @@ pub async fn usage(
 }
 
 /// Edits a credential. `version` is the one that the caller saw; `None` edits whatever is there.
+#[plumbline_macros::boxed]
 pub async fn update(
     deps: &Deps,
     ctx: &Ctx,
@@ -108,6 +110,7 @@ pub async fn update(
 }
 
 /// Deletes a credential; one that workspaces use only with `force`.
+#[plumbline_macros::boxed]
 pub async fn delete(
     deps: &Deps,
     ctx: &Ctx,
@@ -134,6 +137,7 @@ pub async fn delete(
 }
 
 /// Asks for a look at a repository with the credential. What was found is the result of the task.
+#[plumbline_macros::boxed]
 pub async fn request_test(
     tx: &Tx<'_>,
     deps: &Deps,

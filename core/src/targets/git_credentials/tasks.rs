@@ -47,6 +47,7 @@ pub(crate) async fn login(
 }
 
 /// Looks at a repository with one credential: a [`TestResult`]. That it cannot be reached is a result, too.
+#[plumbline_macros::boxed]
 pub async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let payload: Payload = serde_json::from_value(task.payload.clone())
         .map_err(|_| FailedAttempt::Permanent("the task payload is invalid".into()))?;

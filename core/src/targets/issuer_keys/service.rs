@@ -71,6 +71,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Issu
 
 /// Lets the next key sign, in the caller's transaction, so that an idempotency key can commit with it. The function that
 /// signs makes another next one when it next signs.
+#[plumbline_macros::boxed]
 pub async fn rotate(
     deps: &Deps,
     tx: &Tx<'_>,

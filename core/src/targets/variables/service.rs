@@ -18,6 +18,7 @@ use crate::targets::workspaces;
 
 /// Makes a variable in the caller's transaction, so that an idempotency key can commit with it. Of two writers of one
 /// key one makes it, and the other hears that it is there.
+#[plumbline_macros::boxed]
 pub async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -87,6 +88,7 @@ pub async fn list(
 }
 
 /// Edits a variable. `version` is the one that the caller saw; `None` edits whatever is there.
+#[plumbline_macros::boxed]
 pub async fn update(
     deps: &Deps,
     ctx: &Ctx,
@@ -119,6 +121,7 @@ pub async fn update(
 }
 
 /// Removes a variable.
+#[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, owner: Owner, id: VariableId) -> Result<(), VariableError> {
     ctx.require(write_permission(owner))?;
     deps.db

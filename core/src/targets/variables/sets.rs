@@ -14,6 +14,7 @@ use crate::platform::page::{Page, PageRequest};
 use crate::targets::workspaces;
 
 /// Makes a set in the caller's transaction, so that an idempotency key can commit with it.
+#[plumbline_macros::boxed]
 pub async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -52,6 +53,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Vari
 }
 
 /// Edits a set. `version` is the one that the caller saw; `None` edits whatever is there.
+#[plumbline_macros::boxed]
 pub async fn update(
     deps: &Deps,
     ctx: &Ctx,
@@ -84,6 +86,7 @@ pub async fn update(
 }
 
 /// Removes a set with its variables.
+#[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: VariableSetId) -> Result<(), VariableError> {
     ctx.require(Permission::AdministerVariables)?;
     deps.db
@@ -97,6 +100,7 @@ pub async fn delete(deps: &Deps, ctx: &Ctx, id: VariableSetId) -> Result<(), Var
 }
 
 /// Attaches a set to a workspace of the same unit. Attaching again changes nothing.
+#[plumbline_macros::boxed]
 pub async fn attach(
     deps: &Deps,
     ctx: &Ctx,
@@ -121,6 +125,7 @@ pub async fn attach(
 }
 
 /// Detaches a set from a workspace.
+#[plumbline_macros::boxed]
 pub async fn detach(
     deps: &Deps,
     ctx: &Ctx,

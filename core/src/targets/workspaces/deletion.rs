@@ -17,6 +17,7 @@ use crate::targets::state_stores::{self, StateStoreError};
 
 /// Deletes a workspace with its runs and state history. Never destroys what the state names: a workspace whose state
 /// has resources, or whose state cannot be read, needs `force`.
+#[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: WorkspaceId, force: bool) -> Result<(), WorkspaceError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     // The state's object is read before the transaction: no network call inside one.

@@ -69,6 +69,7 @@ pub async fn list(
 }
 
 /// Edits a workspace. `version` is the one that the caller saw; `None` edits whatever is there.
+#[plumbline_macros::boxed]
 pub async fn update(
     deps: &Deps,
     ctx: &Ctx,
@@ -108,6 +109,7 @@ pub async fn update(
 
 /// A person has looked at what a lost apply left behind, and lets the workspace go on. In the caller's transaction,
 /// which also starts the next waiting run.
+#[plumbline_macros::boxed]
 pub async fn unblock(
     tx: &Tx<'_>,
     ctx: &Ctx,

@@ -14,6 +14,7 @@ use crate::targets::git_credentials;
 const BRANCHES_MAX: usize = 1000;
 
 /// Lists the branches of a workspace's repository: `{default_branch, branches, truncated}`.
+#[plumbline_macros::boxed]
 pub async fn branches(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let workspace = {
         let conn = deps.db.conn().await.map_err(database)?;

@@ -39,6 +39,7 @@ pub struct Approval {
 }
 
 /// Approves exactly the plan that is there. The run waits on as long as a rule wants more people.
+#[plumbline_macros::boxed]
 pub async fn approve(deps: &Deps, ctx: &Ctx, id: RunId, approval: &Approval) -> Result<Run, RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
@@ -239,6 +240,7 @@ pub(super) async fn record_break_glass(
 }
 
 /// Refuses the plan; the run is over.
+#[plumbline_macros::boxed]
 pub async fn reject(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) -> Result<Run, RunError> {
     ctx.require(Permission::ApplyRuns)?;
     check_words("comment", comment)?;

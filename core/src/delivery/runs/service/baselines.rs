@@ -31,6 +31,7 @@ pub struct BaselineRequest {
 }
 
 /// Adds a run's blocking scan findings to the baseline of its workspace.
+#[plumbline_macros::boxed]
 pub async fn accept(
     deps: &Deps,
     ctx: &Ctx,

@@ -17,6 +17,7 @@ const REPOSITORIES_MAX: usize = 50;
 
 /// The logins that the unit has for these repositories. Nothing but the plan of a Helm workspace fetches charts, so nobody
 /// else gets any.
+#[plumbline_macros::boxed]
 pub async fn find(
     deps: &Deps,
     caller: &ExecutorCaller,

@@ -61,6 +61,7 @@ pub async fn list(
 }
 
 /// Says something about a run, in the caller's transaction.
+#[plumbline_macros::boxed]
 pub async fn create(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -80,6 +81,7 @@ pub async fn create(
 }
 
 /// Takes a comment back: one's own, or as an admin anybody's.
+#[plumbline_macros::boxed]
 pub async fn delete(deps: &Deps, ctx: &Ctx, id: RunId, comment: RunCommentId) -> Result<(), RunError> {
     ctx.require(Permission::CommentRuns)?;
     deps.db

@@ -62,6 +62,7 @@ impl From<ResourceCost> for RunResourceCost {
 }
 
 /// The estimate for a run's plan.
+#[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunCosts, RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;

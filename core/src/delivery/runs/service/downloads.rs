@@ -69,6 +69,7 @@ pub async fn list(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<ArtifactView>
 }
 
 /// The bytes of an artifact or a log, for a person.
+#[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId, name: ArtifactName) -> Result<Download, RunError> {
     match name {
         ArtifactName::Kind(kind) => artifact(deps, ctx, id, kind).await.map(Download::Elsewhere),

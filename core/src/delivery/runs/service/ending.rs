@@ -31,6 +31,7 @@ pub(crate) struct Ending<'a> {
 
 /// Ends a run, frees its workspace and starts the next waiting run. The caller has locked workspace and run, in this
 /// order, and says what it read.
+#[plumbline_macros::boxed]
 pub(crate) async fn end(
     tx: &Tx<'_>,
     ids: IdSource,

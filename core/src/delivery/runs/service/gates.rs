@@ -104,6 +104,7 @@ pub(super) async fn keep(
 }
 
 /// An executor stopped at a closed gate: the run is over.
+#[plumbline_macros::boxed]
 pub async fn blocked(deps: &Deps, caller: &ExecutorCaller, blocked: &PlanBlocked) -> Result<(), RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
@@ -147,6 +148,7 @@ pub(super) async fn close(
 }
 
 /// What the gates of a run's newest plan found. Empty if none was asked.
+#[plumbline_macros::boxed]
 pub async fn findings(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<GateReport>, RunError> {
     ctx.require(Permission::ReadLogs)?;
     let conn = deps.db.conn().await?;

@@ -70,6 +70,7 @@ const CHUNKS: &str = "
     ORDER BY offset_bytes";
 
 /// A piece of a step's log from an offset on: only what is new.
+#[plumbline_macros::boxed]
 pub async fn read(
     deps: &Deps,
     ctx: &Ctx,

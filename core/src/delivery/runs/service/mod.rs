@@ -55,6 +55,7 @@ use crate::targets::workspaces::{self, Workspace};
 
 /// Asks for a run: run, steps, task and audit entry in the caller's transaction. A run that can change its workspace
 /// waits while another holds it or a person has locked it. Wake the worker after the commit.
+#[plumbline_macros::boxed]
 pub async fn trigger(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewRun) -> Result<Run, RunError> {
     ctx.require(permission_for(new.command))?;
     if new.break_glass.is_some() {
@@ -81,6 +82,7 @@ pub async fn trigger_proven(
 
 /// Turns a finished plan-only run into a run that can be applied: the same commit and variables, planned again on
 /// the current state.
+#[plumbline_macros::boxed]
 pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, RunError> {
     ctx.require(Permission::ApplyRuns)?;
     let from = store::lock(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
@@ -98,6 +100,7 @@ pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<R
 
 /// Asks for the same once more: an ended run's command, branch, variables and options, planned anew on today's state. At the
 /// commit that it was at, or at the newest one.
+#[plumbline_macros::boxed]
 pub async fn repeat(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -389,6 +392,7 @@ pub async fn steps(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Vec<Step>, RunEr
 
 /// Stops a run. Before its apply has begun it is over at once; a begun apply is asked to stop and ends as failed,
 /// with the reason `cancelled`, when Terraform has put down what it holds.
+#[plumbline_macros::boxed]
 pub async fn cancel(deps: &Deps, ctx: &Ctx, id: RunId, reason: Option<&str>) -> Result<Run, RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
@@ -470,6 +474,7 @@ async fn finish_cancelled(tx: &Tx<'_>, held: Vec<Lease>) -> Result<(), RunError>
 }
 
 /// A blocked workspace was released: the next waiting run may begin. Call it in the transaction that unblocked.
+#[plumbline_macros::boxed]
 pub async fn start_waiting(tx: &Tx<'_>, deps: &Deps, workspace_id: WorkspaceId) -> Result<(), RunError> {
     let workspace = workspaces::service::lock(tx, Scope::All, workspace_id).await?;
     if workspace.is_some_and(|workspace| workspace.takes_next_run()) {

@@ -108,6 +108,7 @@ pub struct PlanChanges {
 }
 
 /// The plan of a run.
+#[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<PlanView, RunError> {
     let Views { index, .. } = find(deps, ctx, id).await?.1;
     Ok(PlanView {
@@ -162,6 +163,7 @@ pub(crate) async fn first_changes(deps: &Deps, id: RunId) -> Result<(Vec<PlanCha
 }
 
 /// What needs what.
+#[plumbline_macros::boxed]
 pub async fn graph(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<PlanGraph, RunError> {
     let views = find(deps, ctx, id).await?.1;
     PlanIndex::read_graph(&views.read(deps, &views.index.graph_range()).await?).map_err(unreadable)

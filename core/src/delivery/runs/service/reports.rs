@@ -62,6 +62,7 @@ const PLAN_DONE: &str = "
 
 /// The plan is there: writes it and the next status, ends the task, and approves a provably empty plan if the run was
 /// asked to.
+#[plumbline_macros::boxed]
 pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) -> Result<(), RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
@@ -239,6 +240,7 @@ const BEGIN_APPLY: &str = "
 
 /// The executor asks to start changing things. A plan that was not approved so, or whose state has moved, ends the
 /// run here, and so does a person's lock that came between approval and now.
+#[plumbline_macros::boxed]
 pub async fn begin_apply(deps: &Deps, caller: &ExecutorCaller, begun: &ApplyBegun) -> Result<(), RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
@@ -310,6 +312,7 @@ async fn may_begin(tx: &Tx<'_>, deps: &Deps, run: &StoredRun, begun: &ApplyBegun
 }
 
 /// The apply is over and all of its state writes are committed.
+#[plumbline_macros::boxed]
 pub async fn apply_done(deps: &Deps, caller: &ExecutorCaller, done: &ApplyDone) -> Result<(), RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
@@ -338,6 +341,7 @@ pub async fn apply_done(deps: &Deps, caller: &ExecutorCaller, done: &ApplyDone) 
 }
 
 /// The attempt did not work. What can be tried again is; everything else ends the run.
+#[plumbline_macros::boxed]
 pub async fn attempt_failed(
     deps: &Deps,
     caller: &ExecutorCaller,

@@ -85,6 +85,7 @@ const CREATED: &str = "
     SELECT address, resource_id FROM touched_resources WHERE run_id = $1 AND action = 'create' ORDER BY address";
 
 /// What a run's apply made, as far as it could report, and the newest state does not have.
+#[plumbline_macros::boxed]
 pub async fn unrecorded(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<UnrecordedResources, RunError> {
     ctx.require(Permission::ReadState)?;
     let conn = deps.db.conn().await?;

@@ -52,6 +52,7 @@ pub async fn of(query: &impl Query, run: Run) -> Result<RunView, RunError> {
 }
 
 /// One run, with its staleness and what the caller can do with it.
+#[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunView, RunError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
@@ -62,6 +63,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<RunView, RunError>
 }
 
 /// [`approvals::standing`] with the approvers' names.
+#[plumbline_macros::boxed]
 pub async fn standing(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<ApprovalsView, RunError> {
     let standing = approvals::standing(deps, ctx, id).await?;
     let ids: Vec<UserId> = standing.approvals.iter().map(|vote| vote.user_id).collect();

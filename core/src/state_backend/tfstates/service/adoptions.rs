@@ -21,6 +21,7 @@ use crate::targets::state_stores::service::Home;
 const SOURCE_BYTES_MAX: usize = 2048;
 
 /// Decides an adoption and, if there is something to store, returns where to upload the state.
+#[plumbline_macros::boxed]
 pub async fn begin_adoption(
     deps: &Deps,
     ctx: &Ctx,

@@ -26,6 +26,7 @@ const WAITERS_MAX: i64 = 20;
 ///
 /// Like [`unlock`], decided by a plain read and done by one statement that does nothing if the row has changed since:
 /// two round trips, and no lock of the database is held between them.
+#[plumbline_macros::boxed]
 pub async fn lock(
     deps: &Deps,
     actor: &StateActor<'_>,

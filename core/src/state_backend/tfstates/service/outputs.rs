@@ -13,6 +13,7 @@ use crate::state_backend::tfstates::store::{self, VersionRow};
 use crate::state_backend::tfstates::{StateError, StateOutputs, StateVersionView};
 
 /// The outputs of a version. Sensitive values are a part of the state: they need its permission and are audited.
+#[plumbline_macros::boxed]
 pub async fn version_outputs(
     deps: &Deps,
     ctx: &Ctx,
@@ -25,6 +26,7 @@ pub async fn version_outputs(
 }
 
 /// The outputs of a workspace's newest version; `None` before the first one.
+#[plumbline_macros::boxed]
 pub async fn workspace_outputs(
     deps: &Deps,
     ctx: &Ctx,

@@ -36,6 +36,7 @@ pub async fn list_quarantined(
 }
 
 /// Makes a quarantined body the head. If its serial is not above the head's, it gets the next one.
+#[plumbline_macros::boxed]
 pub async fn promote(deps: &Deps, ctx: &Ctx, id: QuarantinedStateId) -> Result<StateVersionView, StateError> {
     ctx.require(Permission::AdministerState)?;
     ctx.person()?;

@@ -35,6 +35,7 @@ pub enum StateBody {
 }
 
 /// The head's body. A person's read is audited; a run's is part of the run.
+#[plumbline_macros::boxed]
 pub async fn read(
     deps: &Deps,
     actor: &StateActor<'_>,
@@ -69,12 +70,14 @@ pub async fn read(
 }
 
 /// The body of one version.
+#[plumbline_macros::boxed]
 pub async fn download(deps: &Deps, ctx: &Ctx, id: StateVersionId) -> Result<StateBody, StateError> {
     let (version, located) = begin_download(deps, ctx, id).await?;
     body(deps, (located, &version.key), version.view.size_bytes, version.md5).await
 }
 
 /// A presigned URL for one version, whatever its size. Audited like [`download`].
+#[plumbline_macros::boxed]
 pub async fn download_link(deps: &Deps, ctx: &Ctx, id: StateVersionId) -> Result<Presigned, StateError> {
     let (version, located) = begin_download(deps, ctx, id).await?;
     let blobs = state_stores::service::open_located(deps, located).await?;

@@ -35,6 +35,7 @@ pub async fn list_consumers(
 }
 
 /// Says whose runs may read the workspace's outputs: these and no others. Counts from their next read on.
+#[plumbline_macros::boxed]
 pub async fn share(
     tx: &Tx<'_>,
     ctx: &Ctx,
@@ -72,6 +73,7 @@ pub async fn share(
 
 /// The outputs of another workspace, for a run of one that it shares them with: a state of the same lineage and serial
 /// without resources.
+#[plumbline_macros::boxed]
 pub async fn read_shared(
     deps: &Deps,
     reader: &RunReader,

@@ -110,6 +110,7 @@ pub(super) async fn presign(
 
 /// Makes an uploaded body the head if its lock still holds, else keeps it in quarantine. The same commit once more
 /// answers the same.
+#[plumbline_macros::boxed]
 pub async fn commit_upload(
     deps: &Deps,
     actor: &StateActor<'_>,
@@ -183,6 +184,7 @@ pub(super) async fn arrived(deps: &Deps, upload: &UploadRow) -> Result<Option<Be
 
 /// Copies an arrived body to where the workspace's state lies, under the same key: done again it finds what it did. Until the
 /// row that names the copy is there, the bytes also stay where they came.
+#[plumbline_macros::boxed]
 pub(super) async fn bring_home(deps: &Deps, upload: &UploadRow) -> Result<Home, StateError> {
     let home = state_stores::service::home_of(deps, upload.workspace_id).await?;
     let Some(store_id) = home.store_id else { return Ok(home) };

@@ -41,6 +41,7 @@ pub async fn get_version(deps: &Deps, ctx: &Ctx, id: StateVersionId) -> Result<S
 
 /// What changed from one version to another; by default from the one before. Returns both ids, older first; the first
 /// version is compared with nothing.
+#[plumbline_macros::boxed]
 pub async fn diff_versions(
     deps: &Deps,
     ctx: &Ctx,
@@ -77,6 +78,7 @@ pub async fn diff_versions(
 
 /// Makes an old version's content the newest version: the same body with the next serial. Nothing of the history is
 /// changed, and nothing in the cloud. Asked again, it answers the version that it made.
+#[plumbline_macros::boxed]
 pub async fn rollback(deps: &Deps, ctx: &Ctx, id: StateVersionId) -> Result<StateVersionView, StateError> {
     ctx.require(Permission::AdministerState)?;
     ctx.person()?;

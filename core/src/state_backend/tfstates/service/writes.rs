@@ -52,6 +52,7 @@ pub(super) enum Settled {
 
 /// Writes a state that fits into one request. A quarantined one is kept, and still an error: the writer must know
 /// that it is not the head.
+#[plumbline_macros::boxed]
 pub async fn write_inline(
     deps: &Deps,
     actor: &StateActor<'_>,
