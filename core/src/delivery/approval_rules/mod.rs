@@ -13,4 +13,6 @@ mod store;
 mod tests;
 
 pub use model::{ApprovalRule, NewApprovalRule, RuleState, Vote, Weekday, Window};
-pub use rules::{Moment, applies, standing, turned_away};
+#[expect(deprecated, reason = "a released path")]
+pub use rules::standing;
+pub use rules::{Moment, applies, turned_away};

@@ -59,6 +59,7 @@ pub fn turned_away(
 }
 
 /// Where a run stands with a rule that fits it.
+#[deprecated(note = "it supports only one author; use `service::standing`")]
 pub fn standing(rule: &ApprovalRule, votes: &[Vote], author: Option<UserId>) -> RuleState {
     standing_with(rule, votes, &Vec::from_iter(author.map(Some)))
 }

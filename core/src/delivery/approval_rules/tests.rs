@@ -3,6 +3,7 @@
 use chrono::DateTime;
 use uuid::Uuid;
 
+use super::rules::standing_with;
 use super::*;
 use crate::formats::ids::UserId;
 use crate::formats::plans::RiskClass;
@@ -53,9 +54,9 @@ fn the_author_is_turned_away_and_never_counted() {
     let rule = rule(two_people());
     assert!(turned_away(&rule, Some(user(1)), Some(user(1)), NOON).unwrap().contains("your own run"));
     assert_eq!(turned_away(&rule, Some(user(2)), Some(user(1)), NOON), None);
-    let state = standing(&rule, &votes(&[1, 2]), Some(user(1)));
+    let state = standing_with(&rule, &votes(&[1, 2]), &[Some(user(1))]);
     assert_eq!((state.counted, state.missing.as_deref()), (1, Some("1 more approval required")));
-    assert_eq!(standing(&rule, &votes(&[2, 3]), Some(user(1))).missing, None);
+    assert_eq!(standing_with(&rule, &votes(&[2, 3]), &[Some(user(1))]).missing, None);
 }
 
 #[test]
@@ -63,7 +64,7 @@ fn nobody_counts_who_is_not_named_or_not_a_person() {
     let rule = rule(NewApprovalRule { approvers: vec![user(7), user(8)], ..two_people() });
     assert!(turned_away(&rule, Some(user(2)), None, NOON).unwrap().contains("not a listed approver"));
     assert!(turned_away(&rule, None, None, NOON).unwrap().contains("has no owner"));
-    assert_eq!(standing(&rule, &votes(&[2, 3, 7]), None).counted, 1);
+    assert_eq!(standing_with(&rule, &votes(&[2, 3, 7]), &[]).counted, 1);
 }
 
 #[test]

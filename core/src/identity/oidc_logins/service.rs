@@ -35,6 +35,7 @@ pub async fn claim(deps: &Deps, state: &str) -> Result<(), OidcError> {
 }
 
 /// Lets somebody in: finds, links or makes them, gives what their groups give, and makes a one-time code.
+#[deprecated(note = "use `admit_with_challenge`")]
 pub async fn admit(
     deps: &Deps,
     provider: &Provider,

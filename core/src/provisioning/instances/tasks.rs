@@ -64,6 +64,7 @@ pub(super) async fn lock(
 }
 
 /// [`begin_attempt_with_secrets`] without keys. It fails for an instance that has generated secrets.
+#[deprecated(note = "use `begin_attempt_with_secrets`")]
 pub async fn begin_attempt(
     tx: &Tx<'_>,
     task: &ClaimedTask,

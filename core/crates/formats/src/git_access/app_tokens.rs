@@ -57,6 +57,7 @@ pub enum AppTokenError {
 }
 
 /// Makes a token that may read the installation's repositories.
+#[deprecated(note = "use `mint_within`")]
 pub async fn mint(app: &AppKey, allow_private: bool) -> Result<InstallationToken, AppTokenError> {
     mint_within(app, allow_private, &PrivateNetworks::default()).await
 }
