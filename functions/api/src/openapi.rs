@@ -94,7 +94,7 @@ fn complete(document: &mut OpenApi) {
             operation.parameters.get_or_insert_default().push(RefOr::T(cached));
         }
         for operation in operations(item) {
-            complete_operation(operation);
+            complete_operation(operation, components);
         }
     }
 }
@@ -105,7 +105,7 @@ fn operations(item: &mut PathItem) -> impl Iterator<Item = &mut Operation> {
         .filter_map(Option::as_mut)
 }
 
-fn complete_operation(operation: &mut Operation) {
+fn complete_operation(operation: &mut Operation, components: &mut Components) {
     // The first sentence of a handler's doc comment is the summary, and the rest is the description.
     let text = operation.summary.as_deref().unwrap_or_default().replace('\n', " ");
     if let Some((summary, description)) = text.split_once(". ") {
@@ -154,16 +154,24 @@ fn complete_operation(operation: &mut Operation) {
     let responses = &mut operation.responses.responses;
     for (applies, status, description) in answers {
         if applies && !responses.contains_key(status) {
-            responses.insert(status.into(), RefOr::T(Response::new(description)));
+            let (name, mut shared) = (format!("Status{status}"), Response::new(description));
+            complete_response(status, &mut shared);
+            responses.insert(status.into(), RefOr::Ref(Ref::from_response_name(&name)));
+            components.responses.insert(name, RefOr::T(shared));
         }
     }
     for (status, response) in responses.iter_mut() {
-        let RefOr::T(response) = response else { continue };
-        if status.starts_with(['4', '5']) {
-            let content = Content::new(Some(Ref::from_schema_name(Problem::name())));
-            response.content = ResponseBuilder::new().content(PROBLEM_TYPE, content).build().content;
-        } else if response.description.is_empty() {
-            response.description = "The request succeeded.".into();
+        if let RefOr::T(response) = response {
+            complete_response(status, response);
         }
+    }
+}
+
+fn complete_response(status: &str, response: &mut Response) {
+    if status.starts_with(['4', '5']) {
+        let content = Content::new(Some(Ref::from_schema_name(Problem::name())));
+        response.content = ResponseBuilder::new().content(PROBLEM_TYPE, content).build().content;
+    } else if response.description.is_empty() {
+        response.description = "The request succeeded.".into();
     }
 }

@@ -16,6 +16,7 @@ export interface JsonSchema {
 }
 
 export interface Content {
+  $ref?: string;
   description?: string;
   content?: Record<string, { schema?: JsonSchema }>;
 }
@@ -37,7 +38,7 @@ export type Schemas = Record<string, JsonSchema>;
 export interface Document {
   info: { version: string };
   paths: Record<string, Record<string, Omit<Operation, "method" | "path">>>;
-  components: { schemas: Schemas };
+  components: { schemas: Schemas; responses?: Record<string, Content> };
 }
 
 export interface Property {
@@ -47,17 +48,23 @@ export interface Property {
   description?: string;
 }
 
-export function operationsOf({ paths }: Document): Operation[] {
+const nameOf = (ref: string): string => ref.slice(ref.lastIndexOf("/") + 1);
+
+/** Every operation, with references to shared responses resolved. */
+export function operationsOf({ paths, components }: Document): Operation[] {
+  const resolve = (response: Content): Content =>
+    response.$ref ? (components.responses?.[nameOf(response.$ref)] ?? response) : response;
   return Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({
       ...operation,
       method: method.toUpperCase(),
       path,
+      responses: Object.fromEntries(
+        Object.entries(operation.responses).map(([status, response]) => [status, resolve(response)]),
+      ),
     })),
   );
 }
-
-const nameOf = (ref: string): string => ref.slice(ref.lastIndexOf("/") + 1);
 
 /** `string | null`, `array of Run`, `"plan" | "apply"`. */
 export function typeOf(schema: JsonSchema, schemas: Schemas): string {
