@@ -2,31 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-macro_rules! words {
-    ($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident => $word:literal,)* }) => {
-        $(#[$doc])*
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-        pub enum $name {
-            $($(#[$variant_doc])* #[serde(rename = $word)] $variant,)*
-        }
-
-        impl $name {
-            /// All of them.
-            pub const ALL: &[Self] = &[$(Self::$variant,)*];
-            /// The words for them, in the same order.
-            pub const WORDS: &[&str] = &[$($word,)*];
-
-            /// The word in settings and on the wire.
-            pub fn as_str(self) -> &'static str {
-                match self { $(Self::$variant => $word,)* }
-            }
-        }
-    };
-}
+use crate::text::words;
 
 words! {
     /// What a channel can be told of.
-    Event {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    #[serde(rename_all = "snake_case")]
+    pub enum Event {
         /// A plan waits for a person.
         AwaitingApproval => "awaiting_approval",
         /// A plan without changes was approved by nobody, as its run had asked.
@@ -47,12 +29,14 @@ words! {
         InstanceExpiring => "instance_expiring",
         /// A failed upgrade halted a service's rollout.
         RolloutHalted => "rollout_halted",
-    }
+    } with lists
 }
 
 words! {
     /// Where messages go. The words are the names of the integrations that set them up.
-    Channel {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    #[serde(rename_all = "snake_case")]
+    pub enum Channel {
         /// A channel in Slack, by a bot or an incoming webhook.
         Slack => "slack",
         /// A channel in Microsoft Teams.
@@ -60,6 +44,7 @@ words! {
         /// Mail.
         Smtp => "smtp",
         /// A program of the unit's own.
+        #[serde(rename = "notification")]
         Webhook => "notification",
-    }
+    } with lists
 }

@@ -1,30 +1,57 @@
 //! What many short texts have in common, and the enums that are one word in the database and on the wire.
 
-/// An enum of words: each variant with its word, which is the same in JSON, in SQL and for people.
+/// Declares an enum whose variants each have a word, and its `as_str`. There are two forms:
+///
+/// - `Name { Variant => "word", }` also gets the usual derives, `parse` and `Display`. JSON uses the same words.
+/// - `pub enum Name { Variant => "word", }` has only the attributes written above it. `with parse` after the body adds
+///   `parse`, and `with lists` adds `ALL` and `WORDS`.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! words {
-    ($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident => $word:literal,)* }) => {
-        $(#[$doc])*
-        #[derive(
-            Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, serde::Serialize, serde::Deserialize, utoipa::ToSchema,
-        )]
-        // The document's generator does not see words that come from a macro.
-        #[schema(rename_all = "snake_case")]
+    (@enum [$($head:tt)*] $name:ident { $($(#[$($attribute:tt)*])* $variant:ident => $word:literal,)* }) => {
+        $($head)*
         pub enum $name {
-            $($(#[$variant_doc])* #[serde(rename = $word)] $variant,)*
+            $($(#[$($attribute)*])* $variant,)*
         }
 
         impl $name {
-            /// The word in the database and on the wire.
+            /// The word in the database, in settings and in the API.
             pub fn as_str(self) -> &'static str {
                 match self { $(Self::$variant => $word,)* }
             }
-
+        }
+    };
+    (@parse $name:ident { $($(#[$($attribute:tt)*])* $variant:ident => $word:literal,)* }) => {
+        impl $name {
             /// `None` for an unknown word.
             pub fn parse(word: &str) -> Option<Self> {
                 match word { $($word => Some(Self::$variant),)* _ => None }
             }
+        }
+    };
+    (@lists $name:ident { $($(#[$($attribute:tt)*])* $variant:ident => $word:literal,)* }) => {
+        impl $name {
+            /// Every variant.
+            pub const ALL: &[Self] = &[$(Self::$variant,)*];
+            /// The word of every variant, in the same order.
+            pub const WORDS: &[&str] = &[$($word,)*];
+        }
+    };
+    ($(#[$($attribute:tt)*])* pub enum $name:ident $variants:tt $(with $extra:ident)?) => {
+        $crate::words!(@enum [$(#[$($attribute)*])*] $name $variants);
+        $($crate::words!(@$extra $name $variants);)?
+    };
+    ($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident => $word:literal,)* }) => {
+        $crate::words! {
+            $(#[$doc])*
+            #[derive(
+                Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, serde::Serialize, serde::Deserialize, utoipa::ToSchema,
+            )]
+            // The document's generator does not see words that come from a macro.
+            #[schema(rename_all = "snake_case")]
+            pub enum $name {
+                $($(#[$variant_doc])* #[serde(rename = $word)] $variant => $word,)*
+            } with parse
         }
 
         impl std::fmt::Display for $name {

@@ -6,33 +6,20 @@ use serde_json::Value;
 
 use crate::delivery::gates::Severity;
 use crate::formats::ids::{BusinessUnitId, PolicyId, RunId, UserId};
+use crate::formats::text::words;
 
-/// Validation status of a policy version.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum CheckStatus {
-    /// The version has not been validated yet. Runs evaluate it only if no version of the policy has passed.
-    Waiting,
-    /// The version is valid, and runs can evaluate it.
-    Passed,
-    /// The version failed validation, and runs never evaluate it.
-    Refused,
-}
-
-impl CheckStatus {
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Waiting => "waiting",
-            Self::Passed => "passed",
-            Self::Refused => "refused",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        [Self::Waiting, Self::Passed, Self::Refused].into_iter().find(|status| status.as_str() == word)
-    }
+words! {
+    /// Validation status of a policy version.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum CheckStatus {
+        /// The version has not been validated yet. Runs evaluate it only if no version of the policy has passed.
+        Waiting => "waiting",
+        /// The version is valid, and runs can evaluate it.
+        Passed => "passed",
+        /// The version failed validation, and runs never evaluate it.
+        Refused => "refused",
+    } with parse
 }
 
 /// Validation result of a policy version.

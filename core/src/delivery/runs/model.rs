@@ -10,6 +10,7 @@ use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RunId, StateVersionId, UserId, WorkspaceId};
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::{ArtifactKind, RunCommand, StepStatus};
+use crate::formats::text::words;
 use crate::targets::cloud_accounts::UsedCredential;
 use crate::targets::variables::RunVariable;
 
@@ -56,74 +57,36 @@ impl NewRun {
     }
 }
 
-/// Why a run ended. Null for a run that completed normally.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum EndReason {
-    /// A user cancelled the run.
-    Cancelled,
-    /// A user rejected the plan.
-    Rejected,
-    /// The plan expired before it was approved.
-    Expired,
-    /// The state changed after the plan was created.
-    StalePlan,
-    /// A user locked the workspace before the apply started.
-    WorkspaceLocked,
-    /// The executor repeatedly failed to start or stopped responding.
-    Lost,
-    /// The configuration, the tool or a provider reported an error.
-    Error,
-    /// The run exceeded its time limit.
-    TimedOut,
-    /// The plan had no changes, and the apply was skipped as requested.
-    NoChanges,
-    /// The business unit was archived before the apply started.
-    UnitArchived,
-    /// The scan, policy or budget gate failed.
-    GateClosed,
-    /// A newer commit, or closing the pull request, made the run obsolete.
-    Superseded,
-}
-
-impl EndReason {
-    const ALL: [Self; 12] = [
-        Self::Cancelled,
-        Self::Rejected,
-        Self::Expired,
-        Self::StalePlan,
-        Self::WorkspaceLocked,
-        Self::Lost,
-        Self::Error,
-        Self::TimedOut,
-        Self::NoChanges,
-        Self::UnitArchived,
-        Self::GateClosed,
-        Self::Superseded,
-    ];
-
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Cancelled => "cancelled",
-            Self::Rejected => "rejected",
-            Self::Expired => "expired",
-            Self::StalePlan => "stale_plan",
-            Self::WorkspaceLocked => "workspace_locked",
-            Self::Lost => "lost",
-            Self::Error => "error",
-            Self::TimedOut => "timed_out",
-            Self::NoChanges => "no_changes",
-            Self::UnitArchived => "unit_archived",
-            Self::GateClosed => "gate_closed",
-            Self::Superseded => "superseded",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|reason| reason.as_str() == word)
-    }
+words! {
+    /// Why a run ended. Null for a run that completed normally.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum EndReason {
+        /// A user cancelled the run.
+        Cancelled => "cancelled",
+        /// A user rejected the plan.
+        Rejected => "rejected",
+        /// The plan expired before it was approved.
+        Expired => "expired",
+        /// The state changed after the plan was created.
+        StalePlan => "stale_plan",
+        /// A user locked the workspace before the apply started.
+        WorkspaceLocked => "workspace_locked",
+        /// The executor repeatedly failed to start or stopped responding.
+        Lost => "lost",
+        /// The configuration, the tool or a provider reported an error.
+        Error => "error",
+        /// The run exceeded its time limit.
+        TimedOut => "timed_out",
+        /// The plan had no changes, and the apply was skipped as requested.
+        NoChanges => "no_changes",
+        /// The business unit was archived before the apply started.
+        UnitArchived => "unit_archived",
+        /// The scan, policy or budget gate failed.
+        GateClosed => "gate_closed",
+        /// A newer commit, or closing the pull request, made the run obsolete.
+        Superseded => "superseded",
+    } with parse
 }
 
 /// Why a run is queued.
@@ -280,32 +243,18 @@ pub struct RunSearch {
     pub pull_request_id: Option<PullRequestId>,
 }
 
-/// The run phase that a step belongs to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum StepPhase {
-    /// Performed by the plan executor.
-    Plan,
-    /// Waits for a user's approval.
-    Approval,
-    /// Performed by the apply executor.
-    Apply,
-}
-
-impl StepPhase {
-    /// The word in the database.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Plan => "plan",
-            Self::Approval => "approval",
-            Self::Apply => "apply",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        [Self::Plan, Self::Approval, Self::Apply].into_iter().find(|phase| phase.as_str() == word)
-    }
+words! {
+    /// The run phase that a step belongs to.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum StepPhase {
+        /// Performed by the plan executor.
+        Plan => "plan",
+        /// Waits for a user's approval.
+        Approval => "approval",
+        /// Performed by the apply executor.
+        Apply => "apply",
+    } with parse
 }
 
 /// A step of a run.

@@ -6,6 +6,7 @@ use chrono::{DateTime, Utc};
 
 use super::{OidcError, RoleMapping};
 use crate::Deps;
+use crate::formats::text::words;
 use crate::platform::access::Role;
 use crate::platform::config::{Setting, Values, registry, service as config};
 use crate::platform::db::{DbError, Query};
@@ -14,16 +15,18 @@ use crate::platform::secrets::SecretText;
 /// The path that the provider sends people back to.
 pub const CALLBACK: &str = "/api/v1/auth/oidc/callback";
 
-/// How people sign in.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mode {
-    /// With e-mail and password.
-    Local,
-    /// Through the provider. Only a superadmin's password still opens the door: somebody must be able to set right what
-    /// keeps everybody out.
-    Oidc,
-    /// Either way.
-    Both,
+words! {
+    /// How people sign in.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Mode {
+        /// With e-mail and password.
+        Local => "local",
+        /// Through the provider. Only a superadmin's password still opens the door: somebody must be able to set right what
+        /// keeps everybody out.
+        Oidc => "oidc",
+        /// Either way.
+        Both => "both",
+    }
 }
 
 impl Mode {
@@ -33,15 +36,6 @@ impl Mode {
             Some("oidc") => Self::Oidc,
             Some("both") => Self::Both,
             _ => Self::Local,
-        }
-    }
-
-    /// The word in the setting.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Local => "local",
-            Self::Oidc => "oidc",
-            Self::Both => "both",
         }
     }
 }

@@ -6,71 +6,45 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 
 use crate::formats::ids::{ApiKeyId, BusinessUnitId, SessionId, UserId, WorkspaceId};
+use crate::formats::text::words;
 
-/// Role of a member in a business unit. Each role includes the permissions of the lower roles.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, utoipa::ToSchema,
-)]
-#[serde(rename_all = "snake_case")]
-pub enum Role {
-    /// Has read-only access.
-    Viewer,
-    /// Triggers, approves, rejects and cancels runs.
-    Operator,
-    /// Creates and deletes workspaces, changes settings.
-    Admin,
+words! {
+    /// Role of a member in a business unit. Each role includes the permissions of the lower roles.
+    #[derive(
+        Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, utoipa::ToSchema,
+    )]
+    #[serde(rename_all = "snake_case")]
+    pub enum Role {
+        /// Has read-only access.
+        Viewer => "viewer",
+        /// Triggers, approves, rejects and cancels runs.
+        Operator => "operator",
+        /// Creates and deletes workspaces, changes settings.
+        Admin => "admin",
+    } with parse
 }
 
-impl Role {
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Viewer => "viewer",
-            Self::Operator => "operator",
-            Self::Admin => "admin",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        [Self::Viewer, Self::Operator, Self::Admin].into_iter().find(|role| role.as_str() == word)
-    }
-}
-
-/// Permission level of an API key, limited by its owner's role. Each capability includes the lower ones.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, utoipa::ToSchema,
-)]
-#[serde(rename_all = "snake_case")]
-pub enum Capability {
-    /// Has the read access of a viewer.
-    Read,
-    /// Can start plans but cannot apply them.
-    Plan,
-    /// Plans, approves and applies.
-    Apply,
-    /// Has business unit admin permissions, except managing users, API keys and business units.
-    Admin,
+words! {
+    /// Permission level of an API key, limited by its owner's role. Each capability includes the lower ones.
+    #[derive(
+        Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, utoipa::ToSchema,
+    )]
+    #[serde(rename_all = "snake_case")]
+    pub enum Capability {
+        /// Has the read access of a viewer.
+        Read => "read",
+        /// Can start plans but cannot apply them.
+        Plan => "plan",
+        /// Plans, approves and applies.
+        Apply => "apply",
+        /// Has business unit admin permissions, except managing users, API keys and business units.
+        Admin => "admin",
+    } with parse
 }
 
 impl Capability {
     /// Every capability, from the least.
     pub const ALL: [Self; 4] = [Self::Read, Self::Plan, Self::Apply, Self::Admin];
-
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Read => "read",
-            Self::Plan => "plan",
-            Self::Apply => "apply",
-            Self::Admin => "admin",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|capability| capability.as_str() == word)
-    }
 
     /// The highest role that a key of this capability acts with.
     pub fn ceiling(self) -> Role {

@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::model::ChainId;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, RunId, UserId, WorkspaceId};
+use crate::formats::text::words;
 
 /// Audit log entry.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
@@ -58,23 +59,15 @@ pub struct HeadView {
     pub hash: Sha256Digest,
 }
 
-/// Signature algorithm of an audit checkpoint.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum SignatureAlgorithm {
-    /// Ed25519 over the body.
-    Ed25519,
-    /// ECDSA with the curve P-256 over the SHA-256 of the body, in DER.
-    EcdsaP256Sha256,
-}
-
-impl SignatureAlgorithm {
-    /// The word in checkpoints.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Ed25519 => "ed25519",
-            Self::EcdsaP256Sha256 => "ecdsa_p256_sha256",
-        }
+words! {
+    /// Signature algorithm of an audit checkpoint.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum SignatureAlgorithm {
+        /// Ed25519 over the body.
+        Ed25519 => "ed25519",
+        /// ECDSA with the curve P-256 over the SHA-256 of the body, in DER.
+        EcdsaP256Sha256 => "ecdsa_p256_sha256",
     }
 }
 

@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use super::model::{Setting, Value};
 use crate::formats::ids::UserId;
+use crate::formats::text::words;
 
 /// Masked view of a secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
@@ -77,32 +78,18 @@ pub struct IntegrationView {
     pub version: i32,
 }
 
-/// Type of change to a setting.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Changed {
-    /// A value was set where none existed.
-    Set,
-    /// An existing value was replaced.
-    Replaced,
-    /// The value was removed.
-    Deleted,
-}
-
-impl Changed {
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Set => "set",
-            Self::Replaced => "replaced",
-            Self::Deleted => "deleted",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        [Self::Set, Self::Replaced, Self::Deleted].into_iter().find(|change| change.as_str() == word)
-    }
+words! {
+    /// Type of change to a setting.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum Changed {
+        /// A value was set where none existed.
+        Set => "set",
+        /// An existing value was replaced.
+        Replaced => "replaced",
+        /// The value was removed.
+        Deleted => "deleted",
+    } with parse
 }
 
 /// Entry in a setting's change history.

@@ -5,38 +5,22 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use crate::formats::ids::UserId;
+use crate::formats::text::words;
 
-/// Status of a rekey job.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum RekeyStatus {
-    /// Values are being re-encrypted.
-    Running,
-    /// All values use the current root key. Previous root keys can be removed.
-    Done,
-    /// Some values could not be decrypted and must be replaced or deleted. All others were re-encrypted.
-    Failed,
-    /// The root key was rotated again before the job finished.
-    Superseded,
-}
-
-impl RekeyStatus {
-    /// The word in the database.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Running => "running",
-            Self::Done => "done",
-            Self::Failed => "failed",
-            Self::Superseded => "superseded",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        [Self::Running, Self::Done, Self::Failed, Self::Superseded]
-            .into_iter()
-            .find(|status| status.as_str() == word)
-    }
+words! {
+    /// Status of a rekey job.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum RekeyStatus {
+        /// Values are being re-encrypted.
+        Running => "running",
+        /// All values use the current root key. Previous root keys can be removed.
+        Done => "done",
+        /// Some values could not be decrypted and must be replaced or deleted. All others were re-encrypted.
+        Failed => "failed",
+        /// The root key was rotated again before the job finished.
+        Superseded => "superseded",
+    } with parse
 }
 
 /// Job that re-encrypts all stored secrets with the current root key.

@@ -8,121 +8,75 @@ use serde_json::Value;
 
 use super::TaskKind;
 use crate::formats::ids::{BusinessUnitId, TaskId, UserId};
+use crate::formats::text::words;
 use crate::platform::access::TraceParent;
 
-/// Where a task runs: in a dedicated executor, or as a short task inside a function.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum TaskClass {
-    /// A launched executor.
-    Executor,
-    /// The `outbound` function; the worker itself if no address of a tenant's is called.
-    Short,
-}
-
-impl TaskClass {
-    /// The word in the database.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Executor => "executor",
-            Self::Short => "short",
-        }
+words! {
+    /// Where a task runs: in a dedicated executor, or as a short task inside a function.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum TaskClass {
+        /// A launched executor.
+        Executor => "executor",
+        /// The `outbound` function; the worker itself if no address of a tenant's is called.
+        Short => "short",
     }
 }
 
-/// Status of a background task.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum TaskStatus {
-    /// Waiting to be claimed.
-    Queued,
-    /// Claimed by a worker.
-    Running,
-    /// Completed successfully.
-    Done,
-    /// Dead-lettered after a permanent failure or too many attempts.
-    Dead,
-    /// Cancelled before completion.
-    Cancelled,
-    /// Replaced by a newer task.
-    Superseded,
+words! {
+    /// Status of a background task.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum TaskStatus {
+        /// Waiting to be claimed.
+        Queued => "queued",
+        /// Claimed by a worker.
+        Running => "running",
+        /// Completed successfully.
+        Done => "done",
+        /// Dead-lettered after a permanent failure or too many attempts.
+        Dead => "dead",
+        /// Cancelled before completion.
+        Cancelled => "cancelled",
+        /// Replaced by a newer task.
+        Superseded => "superseded",
+    } with parse
 }
 
 impl TaskStatus {
     /// Every status.
     pub const ALL: [Self; 6] =
         [Self::Queued, Self::Running, Self::Done, Self::Dead, Self::Cancelled, Self::Superseded];
+}
 
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Queued => "queued",
-            Self::Running => "running",
-            Self::Done => "done",
-            Self::Dead => "dead",
-            Self::Cancelled => "cancelled",
-            Self::Superseded => "superseded",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|status| status.as_str() == word)
+words! {
+    /// How a task leaves the queue.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(rename_all = "snake_case")]
+    pub enum FinishedOutcome {
+        /// Finished well.
+        Done => "done",
+        /// Spent its attempts, or can never work: a dead letter, with its error.
+        Dead => "dead",
+        /// Withdrawn.
+        Cancelled => "cancelled",
+        /// Replaced by a newer one.
+        Superseded => "superseded",
     }
 }
 
-/// How a task leaves the queue.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum FinishedOutcome {
-    /// Finished well.
-    Done,
-    /// Spent its attempts, or can never work: a dead letter, with its error.
-    Dead,
-    /// Withdrawn.
-    Cancelled,
-    /// Replaced by a newer one.
-    Superseded,
-}
-
-impl FinishedOutcome {
-    /// The word in the database.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Done => "done",
-            Self::Dead => "dead",
-            Self::Cancelled => "cancelled",
-            Self::Superseded => "superseded",
-        }
-    }
-}
-
-/// Phase of a running task's lease.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum LeasePhase {
-    /// Claimed, but the executor has not redeemed its ticket, so no work has started.
-    Launching,
-    /// The executor is sending heartbeats.
-    Live,
-    /// An apply in progress missed its heartbeat and may still be changing infrastructure.
-    Unresponsive,
-}
-
-impl LeasePhase {
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Launching => "launching",
-            Self::Live => "live",
-            Self::Unresponsive => "unresponsive",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        [Self::Launching, Self::Live, Self::Unresponsive].into_iter().find(|phase| phase.as_str() == word)
-    }
+words! {
+    /// Phase of a running task's lease.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum LeasePhase {
+        /// Claimed, but the executor has not redeemed its ticket, so no work has started.
+        Launching => "launching",
+        /// The executor is sending heartbeats.
+        Live => "live",
+        /// An apply in progress missed its heartbeat and may still be changing infrastructure.
+        Unresponsive => "unresponsive",
+    } with parse
 }
 
 /// A task to enqueue.

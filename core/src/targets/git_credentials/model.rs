@@ -4,36 +4,25 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 
 use crate::formats::ids::{BusinessUnitId, GitCredentialId, WorkspaceId};
+use crate::formats::text::words;
 use crate::platform::secrets::SecretText;
 use crate::targets::workspaces::Transport;
 
-/// Authentication method of the Git credential.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum GitCredentialKind {
-    /// A personal access token or password, used over HTTPS.
-    Token,
-    /// A private key, used over SSH.
-    SshKey,
-    /// A GitHub App installation, used over HTTPS with short-lived tokens.
-    GithubApp,
+words! {
+    /// Authentication method of the Git credential.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum GitCredentialKind {
+        /// A personal access token or password, used over HTTPS.
+        Token => "token",
+        /// A private key, used over SSH.
+        SshKey => "ssh_key",
+        /// A GitHub App installation, used over HTTPS with short-lived tokens.
+        GithubApp => "github_app",
+    } with parse
 }
 
 impl GitCredentialKind {
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Token => "token",
-            Self::SshKey => "ssh_key",
-            Self::GithubApp => "github_app",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        [Self::Token, Self::SshKey, Self::GithubApp].into_iter().find(|kind| kind.as_str() == word)
-    }
-
     /// How Git speaks with the host.
     pub fn transport(self) -> Transport {
         match self {

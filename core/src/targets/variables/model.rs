@@ -4,6 +4,7 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 
 use crate::formats::ids::{BusinessUnitId, VariableId, VariableSetId, WorkspaceId};
+use crate::formats::text::words;
 
 /// A value in clear. Its `Debug` prints none of it.
 #[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -55,28 +56,22 @@ pub enum VariableScope {
     Run,
 }
 
-/// How a variable is passed to Terraform. Each category has its own key namespace.
-#[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema,
-)]
-#[serde(rename_all = "snake_case")]
-pub enum VariableCategory {
-    /// An input variable of the root module.
-    #[default]
-    Terraform,
-    /// An environment variable of the Terraform process.
-    Env,
+words! {
+    /// How a variable is passed to Terraform. Each category has its own key namespace.
+    #[derive(
+        Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema,
+    )]
+    #[serde(rename_all = "snake_case")]
+    pub enum VariableCategory {
+        /// An input variable of the root module.
+        #[default]
+        Terraform => "terraform",
+        /// An environment variable of the Terraform process.
+        Env => "env",
+    }
 }
 
 impl VariableCategory {
-    /// The value in the database and in the API.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Terraform => "terraform",
-            Self::Env => "env",
-        }
-    }
-
     /// Whether this is the default, which stored runs omit.
     pub fn is_terraform(&self) -> bool {
         *self == Self::Terraform

@@ -11,6 +11,7 @@ use crate::ids::{ExecutorId, RunId, StateVersionId, TaskId, WorkspaceId};
 use crate::releases::ReleaseName;
 use crate::repositories::PrivateNetworks;
 use crate::runs::RunOptions;
+use crate::text::words;
 use crate::workspaces::WorkspaceKind;
 
 /// `POST /executor/v1/trade`. Unknown fields are let through: an executor of a later protocol is to hear that it is one.
@@ -144,38 +145,23 @@ pub enum RunPhase {
     Apply,
 }
 
-/// Operation that a run performs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum RunCommand {
-    /// Plan without applying.
-    Plan,
-    /// Plan, then apply once approved.
-    Apply,
-    /// Plan the destruction of all resources, then apply once approved.
-    Destroy,
-    /// Check whether the infrastructure has drifted from the state.
-    Drift,
+words! {
+    /// Operation that a run performs.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum RunCommand {
+        /// Plan without applying.
+        Plan => "plan",
+        /// Plan, then apply once approved.
+        Apply => "apply",
+        /// Plan the destruction of all resources, then apply once approved.
+        Destroy => "destroy",
+        /// Check whether the infrastructure has drifted from the state.
+        Drift => "drift",
+    } with parse
 }
 
 impl RunCommand {
-    const ALL: [Self; 4] = [Self::Plan, Self::Apply, Self::Destroy, Self::Drift];
-
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Plan => "plan",
-            Self::Apply => "apply",
-            Self::Destroy => "destroy",
-            Self::Drift => "drift",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|command| command.as_str() == word)
-    }
-
     /// Whether the run may end in an apply, and so must own its workspace.
     pub fn mutates(self) -> bool {
         match self {

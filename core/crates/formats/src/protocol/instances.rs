@@ -10,33 +10,23 @@ use crate::catalog::{ChartTarget, VolumePolicy};
 use crate::ids::{ExecutorId, InstanceId, TaskId};
 use crate::releases::ReleaseName;
 use crate::shapes::Shape;
+use crate::text::words;
 
-/// What is done to an instance.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Operation {
-    /// Install it.
-    Provision,
-    /// Bring it to what the catalog says.
-    Upgrade,
-    /// See whether it is healthy.
-    Verify,
-    /// Remove it.
-    Deprovision,
-    /// See what an upgrade would change.
-    Preview,
-}
-
-impl Operation {
-    /// Its name in the protocol and in identity tokens.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Provision => "provision",
-            Self::Upgrade => "upgrade",
-            Self::Verify => "verify",
-            Self::Deprovision => "deprovision",
-            Self::Preview => "preview",
-        }
+words! {
+    /// What is done to an instance.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+    #[serde(rename_all = "snake_case")]
+    pub enum Operation {
+        /// Install it.
+        Provision => "provision",
+        /// Bring it to what the catalog says.
+        Upgrade => "upgrade",
+        /// See whether it is healthy.
+        Verify => "verify",
+        /// Remove it.
+        Deprovision => "deprovision",
+        /// See what an upgrade would change.
+        Preview => "preview",
     }
 }
 

@@ -9,6 +9,7 @@ use crate::digest::Sha256Digest;
 use crate::gates::GateResult;
 use crate::ids::StateUploadId;
 use crate::plans::{PlanDrift, PlanSummary, RiskClass};
+use crate::text::words;
 
 /// `POST heartbeat` (empty body) answers this.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,40 +30,22 @@ pub enum CancelMode {
     Interrupt,
 }
 
-/// Status of a run step.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum StepStatus {
-    /// Not started.
-    Pending,
-    /// In progress.
-    Running,
-    /// Completed successfully.
-    Succeeded,
-    /// Ended with an error.
-    Failed,
-    /// Not needed.
-    Skipped,
-}
-
-impl StepStatus {
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Pending => "pending",
-            Self::Running => "running",
-            Self::Succeeded => "succeeded",
-            Self::Failed => "failed",
-            Self::Skipped => "skipped",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        [Self::Pending, Self::Running, Self::Succeeded, Self::Failed, Self::Skipped]
-            .into_iter()
-            .find(|status| status.as_str() == word)
-    }
+words! {
+    /// Status of a run step.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum StepStatus {
+        /// Not started.
+        Pending => "pending",
+        /// In progress.
+        Running => "running",
+        /// Completed successfully.
+        Succeeded => "succeeded",
+        /// Ended with an error.
+        Failed => "failed",
+        /// Not needed.
+        Skipped => "skipped",
+    } with parse
 }
 
 /// `PUT steps/{position}`. Steps only go forward; repeating a report is fine.
@@ -96,34 +79,36 @@ pub struct LogAnswer {
     pub next_offset: u64,
 }
 
-/// Type of run artifact.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema,
-)]
-#[serde(rename_all = "snake_case")]
-pub enum ArtifactKind {
-    /// The binary plan; only apply phases read it.
-    PlanFile,
-    /// The plan as Terraform prints it.
-    PlanText,
-    /// The plan as JSON, unredacted.
-    PlanJson,
-    /// The plan as JSON without sensitive values.
-    PlanJsonRedacted,
-    /// Plan index: summary, risk classes, changes and dependency graph.
-    PlanViews,
-    /// `.terraform.lock.hcl`.
-    LockFile,
-    /// `terraform output -json`.
-    Outputs,
-    /// The state that Terraform could not write.
-    ErroredState,
-    /// Gate results with their findings.
-    GateResults,
-    /// Monthly cost estimate.
-    Costs,
-    /// Gzipped tar archive of the checkout after planning; only apply phases read it.
-    WorkingDirectory,
+words! {
+    /// Type of run artifact.
+    #[derive(
+        Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema,
+    )]
+    #[serde(rename_all = "snake_case")]
+    pub enum ArtifactKind {
+        /// The binary plan; only apply phases read it.
+        PlanFile => "plan_file",
+        /// The plan as Terraform prints it.
+        PlanText => "plan_text",
+        /// The plan as JSON, unredacted.
+        PlanJson => "plan_json",
+        /// The plan as JSON without sensitive values.
+        PlanJsonRedacted => "plan_json_redacted",
+        /// Plan index: summary, risk classes, changes and dependency graph.
+        PlanViews => "plan_views",
+        /// `.terraform.lock.hcl`.
+        LockFile => "lock_file",
+        /// `terraform output -json`.
+        Outputs => "outputs",
+        /// The state that Terraform could not write.
+        ErroredState => "errored_state",
+        /// Gate results with their findings.
+        GateResults => "gate_results",
+        /// Monthly cost estimate.
+        Costs => "costs",
+        /// Gzipped tar archive of the checkout after planning; only apply phases read it.
+        WorkingDirectory => "working_directory",
+    } with parse
 }
 
 impl ArtifactKind {
@@ -141,28 +126,6 @@ impl ArtifactKind {
         Self::Costs,
         Self::WorkingDirectory,
     ];
-
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::PlanFile => "plan_file",
-            Self::PlanText => "plan_text",
-            Self::PlanJson => "plan_json",
-            Self::PlanJsonRedacted => "plan_json_redacted",
-            Self::PlanViews => "plan_views",
-            Self::LockFile => "lock_file",
-            Self::Outputs => "outputs",
-            Self::ErroredState => "errored_state",
-            Self::GateResults => "gate_results",
-            Self::Costs => "costs",
-            Self::WorkingDirectory => "working_directory",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|kind| kind.as_str() == word)
-    }
 }
 
 /// `POST artifacts`: asks for a URL. Each kind once per attempt; the same request again gives a fresh URL, another

@@ -5,29 +5,33 @@ use std::collections::BTreeMap;
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 
-/// Where a revision stands, in Helm's words.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum RevisionStatus {
-    /// Live.
-    Deployed,
-    /// Was live, until a later one.
-    Superseded,
-    /// Did not work; some of its objects may be there.
-    Failed,
-    /// Removed, but remembered.
-    Uninstalled,
-    /// In the middle of its removal, or left there.
-    Uninstalling,
-    /// In the middle of the first installation, or left there.
-    PendingInstall,
-    /// In the middle of an upgrade, or left there.
-    PendingUpgrade,
-    /// In the middle of going back, or left there.
-    PendingRollback,
-    /// Helm does not know, or it is a word that we do not.
-    #[serde(other)]
-    Unknown,
+use crate::text::words;
+
+words! {
+    /// Where a revision stands, in Helm's words.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(rename_all = "kebab-case")]
+    pub enum RevisionStatus {
+        /// Live.
+        Deployed => "deployed",
+        /// Was live, until a later one.
+        Superseded => "superseded",
+        /// Did not work; some of its objects may be there.
+        Failed => "failed",
+        /// Removed, but remembered.
+        Uninstalled => "uninstalled",
+        /// In the middle of its removal, or left there.
+        Uninstalling => "uninstalling",
+        /// In the middle of the first installation, or left there.
+        PendingInstall => "pending-install",
+        /// In the middle of an upgrade, or left there.
+        PendingUpgrade => "pending-upgrade",
+        /// In the middle of going back, or left there.
+        PendingRollback => "pending-rollback",
+        /// Helm does not know, or it is a word that we do not.
+        #[serde(other)]
+        Unknown => "unknown",
+    }
 }
 
 impl RevisionStatus {
@@ -37,21 +41,6 @@ impl RevisionStatus {
             self,
             Self::PendingInstall | Self::PendingUpgrade | Self::PendingRollback | Self::Uninstalling
         )
-    }
-
-    /// Helm's word.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Deployed => "deployed",
-            Self::Superseded => "superseded",
-            Self::Failed => "failed",
-            Self::Uninstalled => "uninstalled",
-            Self::Uninstalling => "uninstalling",
-            Self::PendingInstall => "pending-install",
-            Self::PendingUpgrade => "pending-upgrade",
-            Self::PendingRollback => "pending-rollback",
-            Self::Unknown => "unknown",
-        }
     }
 }
 

@@ -2,28 +2,32 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Status of a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum RunStatus {
-    /// Queued until the workspace and an executor are available.
-    Pending,
-    /// An executor is preparing the run.
-    Running,
-    /// The plan is in progress.
-    Planning,
-    /// The plan is complete. This is the final status of a plan-only run.
-    Planned,
-    /// The plan must be approved or rejected.
-    AwaitingApproval,
-    /// The approved plan is being applied.
-    Applying,
-    /// The apply completed successfully.
-    Applied,
-    /// Ended with an error.
-    Failed,
-    /// Cancelled before any changes were applied.
-    Cancelled,
+use crate::text::words;
+
+words! {
+    /// Status of a run.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum RunStatus {
+        /// Queued until the workspace and an executor are available.
+        Pending => "pending",
+        /// An executor is preparing the run.
+        Running => "running",
+        /// The plan is in progress.
+        Planning => "planning",
+        /// The plan is complete. This is the final status of a plan-only run.
+        Planned => "planned",
+        /// The plan must be approved or rejected.
+        AwaitingApproval => "awaiting_approval",
+        /// The approved plan is being applied.
+        Applying => "applying",
+        /// The apply completed successfully.
+        Applied => "applied",
+        /// Ended with an error.
+        Failed => "failed",
+        /// Cancelled before any changes were applied.
+        Cancelled => "cancelled",
+    } with parse
 }
 
 impl RunStatus {
@@ -69,26 +73,6 @@ impl RunStatus {
     /// Whether nothing can happen to the run any more.
     pub fn is_terminal(self) -> bool {
         self.next().is_empty()
-    }
-
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Pending => "pending",
-            Self::Running => "running",
-            Self::Planning => "planning",
-            Self::Planned => "planned",
-            Self::AwaitingApproval => "awaiting_approval",
-            Self::Applying => "applying",
-            Self::Applied => "applied",
-            Self::Failed => "failed",
-            Self::Cancelled => "cancelled",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|status| status.as_str() == word)
     }
 }
 

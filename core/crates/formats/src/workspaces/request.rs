@@ -28,41 +28,23 @@ words! {
     }
 }
 
-/// Storage backend for a workspace's Terraform state.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum StateBackend {
-    /// The first state store configured on the workspace's AWS, Azure or GCP account, in that order; else the platform's.
-    #[default]
-    Automatic,
-    /// The platform's object store, even if the workspace's cloud accounts have state stores.
-    Platform,
-    /// The S3 bucket of the workspace's AWS account.
-    S3,
-    /// The blob container of the workspace's Azure subscription.
-    Azureblob,
-    /// The Cloud Storage bucket of the workspace's GCP project.
-    Gcs,
-}
-
-impl StateBackend {
-    const ALL: [Self; 5] = [Self::Automatic, Self::Platform, Self::S3, Self::Azureblob, Self::Gcs];
-
-    /// The word in the database and on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Automatic => "automatic",
-            Self::Platform => "platform",
-            Self::S3 => "s3",
-            Self::Azureblob => "azureblob",
-            Self::Gcs => "gcs",
-        }
-    }
-
-    /// `None` for an unknown word.
-    pub fn parse(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|backend| backend.as_str() == word)
-    }
+words! {
+    /// Storage backend for a workspace's Terraform state.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+    #[serde(rename_all = "snake_case")]
+    pub enum StateBackend {
+        /// The first state store configured on the workspace's AWS, Azure or GCP account, in that order; else the platform's.
+        #[default]
+        Automatic => "automatic",
+        /// The platform's object store, even if the workspace's cloud accounts have state stores.
+        Platform => "platform",
+        /// The S3 bucket of the workspace's AWS account.
+        S3 => "s3",
+        /// The blob container of the workspace's Azure subscription.
+        Azureblob => "azureblob",
+        /// The Cloud Storage bucket of the workspace's GCP project.
+        Gcs => "gcs",
+    } with parse
 }
 
 /// Request to create a workspace.
