@@ -10,6 +10,7 @@ use chrono::Utc;
 use plumbline_formats::protocol::{
     Assignment, HeartbeatAnswer, LogAnswer, StepReport, TradeRequest, VERSION,
 };
+use plumbline_formats::text::truncate;
 use plumbline_state_proxy::{Away, Call, Pauses, Upstream, is_passing};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde::Serialize;
@@ -43,7 +44,7 @@ impl Refusal {
     }
 
     fn into_error(self, what: &str) -> StepError {
-        let text: String = String::from_utf8_lossy(&self.body).chars().take(300).collect();
+        let text = truncate(&String::from_utf8_lossy(&self.body), 300);
         let message = format!("the control plane rejected the {what} request with {}: {text}", self.status);
         if self.is_fence() || self.slug == "stale-plan" {
             StepError::Fenced(message)

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use plumbline_formats::protocol::TokenFor;
+use plumbline_formats::text::truncate;
 use plumbline_state_proxy::is_passing;
 use reqwest::RequestBuilder;
 use reqwest::header::CONTENT_TYPE;
@@ -88,7 +89,7 @@ async fn request_token(
         .into_iter()
         .find_map(|text| text.as_str()?.lines().next())
         .unwrap_or("no reason given");
-    let reason: String = reason.replace(presented, "***").chars().take(REASON_CHARS_MAX).collect();
+    let reason = truncate(&reason.replace(presented, "***"), REASON_CHARS_MAX);
     let message = format!("{service} rejected the token request with {status}: {reason}");
     Err(if is_passing(status) { StepError::Transient(message) } else { StepError::Permanent(message) })
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use plumbline_formats::protocol::{
     Assignment, AttemptFailed, Bundle, CancelMode, LeaseTerms, RunPhase, VERSION,
 };
+use plumbline_formats::text::truncate;
 use plumbline_formats::workspaces::WorkspaceKind;
 use plumbline_telemetry as telemetry;
 use reqwest::Method;
@@ -132,7 +133,7 @@ pub(crate) async fn finish(callback: &Callback, result: Result<(), StepError>, l
     tracing::warn!(%error, "attempt failed");
     telemetry::mark_failed(&Span::current());
     let Some(kind) = error.kind() else { return Outcome::Fenced };
-    let text = error.to_string().chars().take(ERROR_CHARS_MAX).collect();
+    let text = truncate(&error.to_string(), ERROR_CHARS_MAX);
     let failed = AttemptFailed { kind, error: text, is_state_whole: left.is_state_whole };
     match callback.tell(Method::POST, "fail", &failed).await {
         Ok(()) => Outcome::Reported,

@@ -8,6 +8,7 @@ use plumbline_core::delivery::policies::tasks::{
     load_input, postpone_check, record_check, to_check, to_test, to_verify,
 };
 use plumbline_core::delivery::policies::{Candidate, CheckStatus, PolicyCheck, TestInput};
+use plumbline_core::formats::text::truncate;
 use plumbline_core::formats::text_files::normalize;
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_policy::{
@@ -89,7 +90,7 @@ fn scrubbed(finding: &Finding, input: &TestInput) -> Value {
         input.sensitive.scrub_json(&mut shown[field]);
     }
     let message = input.sensitive.scrub(&finding.message);
-    shown["message"] = json!(String::from_iter(message.chars().take(MESSAGE_CHARS_MAX)));
+    shown["message"] = json!(truncate(&message, MESSAGE_CHARS_MAX));
     shown["resource"] = json!(finding.resource.as_deref().map(|resource| input.scrub_resource(resource)));
     shown
 }

@@ -19,6 +19,7 @@ use aws_sdk_ecs::types::{
 };
 use aws_smithy_http_client::tls::{self, rustls_provider::CryptoMode};
 use plumbline_core::formats::ids::TaskId;
+use plumbline_core::formats::text::truncate;
 use plumbline_core::platform::ports::{ExecutorFate, LaunchError, LaunchRequest, Launcher};
 
 use failures::{failure_error, sdk_error};
@@ -181,7 +182,7 @@ impl Launcher for EcsLauncher {
     }
 
     async fn stop(&self, handle: &str, reason: &str) -> Result<(), LaunchError> {
-        let reason: String = reason.chars().take(REASON_CHARS_MAX).collect();
+        let reason = truncate(reason, REASON_CHARS_MAX);
         self.client
             .stop_task()
             .cluster(&self.settings.cluster)

@@ -74,6 +74,12 @@ pub fn similar_name<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Opt
     (similarity >= SIMILARITY_MIN).then_some(nearest)
 }
 
+/// The first `chars_max` characters of a text.
+#[doc(hidden)]
+pub fn truncate(text: &str, chars_max: usize) -> String {
+    text.chars().take(chars_max).collect()
+}
+
 /// The last four characters of a secret; `None` below twelve characters, where they would reveal too much.
 pub fn secret_tail(secret: &str) -> Option<String> {
     let length = secret.chars().count();

@@ -12,6 +12,7 @@ use object_store::client::{
     ReqwestConnector,
 };
 use object_store::{BackoffConfig, ClientOptions, RetryConfig};
+use plumbline_core::formats::text::truncate;
 use plumbline_core::platform::ports::BlobError;
 use url::Url;
 
@@ -131,8 +132,7 @@ fn said(text: &str) -> (Option<String>, Option<String>) {
         }
         Err(_) => (element("Code"), element("Message")),
     };
-    let first_line =
-        |text: String| text.lines().next().map(|line| line.chars().take(REASON_CHARS_MAX).collect());
+    let first_line = |text: String| text.lines().next().map(|line| truncate(line, REASON_CHARS_MAX));
     (code.and_then(first_line), message.and_then(first_line))
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use plumbline_formats::text::truncate;
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde_json::Value;
 
@@ -79,7 +80,7 @@ impl Refusal {
         let said = serde_json::from_slice::<Value>(&self.body).ok();
         let detail = said.as_ref().and_then(|said| said.get("detail")?.as_str());
         let text = detail.map_or_else(|| String::from_utf8_lossy(&self.body).into_owned(), str::to_owned);
-        text.chars().take(SHOWN_CHARS_MAX).collect()
+        truncate(&text, SHOWN_CHARS_MAX)
     }
 }
 

@@ -4,7 +4,7 @@ use chrono::{DateTime, Datelike as _, NaiveDate, NaiveTime, Utc};
 
 use super::model::{Content, NewChangelogEntry};
 use crate::formats::fields::InvalidField;
-use crate::formats::text::is_line;
+use crate::formats::text::{is_line, truncate};
 use crate::targets::forges::ForgePullRequest;
 
 const TITLE_CHARS_MAX: usize = 500;
@@ -36,7 +36,7 @@ pub(super) fn manual(new: &NewChangelogEntry, author: String) -> Result<Content,
 /// Never fails: the text of a pull request must not stop its sync.
 pub(super) fn merged(pull: &ForgePullRequest) -> Content {
     Content {
-        title: pull.title.chars().take(TITLE_CHARS_MAX).collect(),
+        title: truncate(&pull.title, TITLE_CHARS_MAX),
         body: Some(truncated_body(&pull.body)).filter(|body| !body.trim().is_empty()),
         author: pull.author.login.clone(),
         url: Some(pull.url.clone()).filter(|url| is_link(url)),
@@ -46,7 +46,7 @@ pub(super) fn merged(pull: &ForgePullRequest) -> Content {
 
 /// The part of a pull request's description that the changelog stores.
 pub(crate) fn truncated_body(body: &str) -> String {
-    body.chars().take(BODY_CHARS_MAX).collect()
+    truncate(body, BODY_CHARS_MAX)
 }
 
 fn is_link(text: &str) -> bool {

@@ -11,6 +11,7 @@ use super::tokens::{self, Presented};
 use super::{CiLoginError, rules};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, TrustRuleId};
+use crate::formats::text::truncate;
 use crate::identity::api_keys::{self, KeyOfRule};
 use crate::identity::sessions::{Origin, throttle};
 use crate::platform::access::{Actor, Ctx, Permission, TraceParent};
@@ -147,7 +148,7 @@ async fn make_key(
     claims: &CiClaims,
     rule: &TrustRuleView,
 ) -> Result<CiKey, CiLoginError> {
-    let name = format!("ci: {}", claims.sub.chars().take(200).collect::<String>());
+    let name = format!("ci: {}", truncate(&claims.sub, 200));
     let wanted = KeyOfRule {
         unit: rule.business_unit_id,
         rule: rule.id,

@@ -10,6 +10,7 @@ use crate::formats::assets::{AssetProvider, ScanReport};
 use crate::formats::protocol::{
     AttemptFailed, FailureKind, InventoryBundle, ScanProgress, TradeRequest, VERSION,
 };
+use crate::formats::text::truncate;
 use crate::orchestration::dispatch;
 use crate::platform::business_units;
 use crate::platform::db::Tx;
@@ -46,7 +47,7 @@ pub async fn report(
 /// Ends a failed attempt. The next one resumes the scan; after the last, the scope is stale with this error.
 #[plumbline_macros::boxed]
 pub async fn failed(deps: &Deps, caller: &InventoryCaller, failed: &AttemptFailed) -> Result<(), TaskError> {
-    let error = failed.error.chars().take(ERROR_CHARS_MAX).collect();
+    let error = truncate(&failed.error, ERROR_CHARS_MAX);
     let failure = match failed.kind {
         FailureKind::Permanent => FailedAttempt::Permanent(error),
         FailureKind::Transient | FailureKind::Cancelled | FailureKind::TimedOut => {

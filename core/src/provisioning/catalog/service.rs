@@ -12,7 +12,7 @@ use super::{
 use crate::Deps;
 use crate::delivery::approval_rules;
 use crate::formats::ids::{BusinessUnitId, ClusterId, InstanceId};
-use crate::formats::text::is_line;
+use crate::formats::text::{is_line, truncate};
 use crate::platform::access::{Actor, Ctx, Permission};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
@@ -183,7 +183,7 @@ pub(crate) async fn halt(
     reason: &str,
 ) -> Result<(), DbError> {
     // Also of a service that is no longer offered: it may come back.
-    let reason: String = reason.chars().take(REASON_CHARS_MAX).collect();
+    let reason = truncate(reason, REASON_CHARS_MAX);
     store::set_rollout(tx, name, RolloutState::Halted, Some(&reason), Some(instance.1)).await?;
     let details = json!({ "instance_id": instance.1, "business_unit_id": instance.0, "reason": reason });
     record(tx, &Actor::System, Action::RolloutHalt, name, details).await

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::environments;
 use super::places::is_region;
+use crate::formats::text::truncate;
 
 /// Leaves room for a number within the 255 characters of a name.
 const NAME_CHARS_MAX: usize = 245;
@@ -87,7 +88,7 @@ pub(super) fn unique(choices: &[Vec<String>], taken: &BTreeSet<String>) -> Vec<S
 /// Replaces `_` and the characters that a name cannot have with dashes.
 fn sanitize(text: &str) -> String {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '.').filter(|word| !word.is_empty());
-    let name: String = words.collect::<Vec<_>>().join("-").chars().take(NAME_CHARS_MAX).collect();
+    let name = truncate(&words.collect::<Vec<_>>().join("-"), NAME_CHARS_MAX);
     let name = name.trim_matches(['-', '.']);
     if name.is_empty() { "root".into() } else { name.to_owned() }
 }

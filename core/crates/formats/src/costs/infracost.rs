@@ -8,6 +8,7 @@ use super::decimal::Decimal;
 use super::estimate::{Side, assemble};
 use super::model::{BILLED_BY_USE, CostError, CostReport, Price};
 use super::plan::{Planned, read_resources};
+use crate::text::truncate;
 
 /// Where prices are asked for. Said always, so that nothing else can say another place: the key would go there.
 const PRICES_URL: &str = "https://pricing.api.infracost.io";
@@ -129,7 +130,7 @@ pub fn estimate(
 }
 
 fn short(text: &str) -> String {
-    text.trim().chars().take(ERROR_CHARS_MAX).collect()
+    truncate(text.trim(), ERROR_CHARS_MAX)
 }
 
 /// Looks resources up by address. Infracost leaves out what it takes for free, and what it does not know.

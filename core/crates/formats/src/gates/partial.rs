@@ -2,6 +2,7 @@
 
 use super::rules::{REASON_CHARS_MAX, conclude};
 use super::{Finding, GateKind, GateMode, GateReport, Verdict};
+use crate::text::truncate;
 
 /// Like [`conclude`], but keeps the findings when there are errors. Any error makes the gate broken, because the
 /// findings may be incomplete. The reason is the first error and the number of further errors.
@@ -14,7 +15,7 @@ pub fn conclude_partly(
     let mut report = conclude(gate, mode, Ok(findings));
     let Some((first, others)) = errors.split_first() else { return report };
     let more = if others.is_empty() { String::new() } else { format!(" (and {} more)", others.len()) };
-    let first: String = first.chars().take(REASON_CHARS_MAX - more.len()).collect();
+    let first = truncate(first, REASON_CHARS_MAX - more.len());
     report.result.reason = Some(first + &more);
     if mode != GateMode::Off {
         report.result.verdict = Verdict::Broken;

@@ -4,7 +4,7 @@ use super::{
     Finding, FindingCounts, GateKind, GateMode, GateModes, GateReport, GateResult, Severity, Verdict, Waived,
 };
 use crate::protocol;
-use crate::text::matches_wildcard;
+use crate::text::{matches_wildcard, truncate};
 
 /// Findings that are kept of one gate; more are counted.
 pub const FINDINGS_MAX: usize = 2_000;
@@ -19,7 +19,7 @@ const MESSAGE_CHARS_MAX: usize = 4_000;
 pub fn conclude(gate: GateKind, mode: GateMode, looked: Result<Vec<Finding>, String>) -> GateReport {
     let (mut findings, reason) = match looked {
         Ok(findings) => (findings, None),
-        Err(reason) => (Vec::new(), Some(reason.chars().take(REASON_CHARS_MAX).collect())),
+        Err(reason) => (Vec::new(), Some(truncate(&reason, REASON_CHARS_MAX))),
     };
     let counts = count(&findings);
     let verdict = match (mode, &reason) {

@@ -10,6 +10,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::{PlanChange, PlanGraph, PlanRisk, PlanSummary, RiskClass};
+use crate::text::truncate;
 
 /// No index is longer, in bytes; its line break included.
 pub const INDEX_BYTES_MAX: u64 = 64 << 10;
@@ -123,7 +124,7 @@ impl PlanBook {
             at += bytes(&entry.line) + 1;
         }
         stops.push(at);
-        let version = |version: String| version.chars().take(VERSION_CHARS_MAX).collect();
+        let version = |version: String| truncate(&version, VERSION_CHARS_MAX);
         let mut index = PlanIndex {
             summary: facts.summary,
             risk: facts.risk,

@@ -10,6 +10,8 @@ use serde::de::{Deserializer as _, Error as _, MapAccess, Visitor};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
+use crate::text::truncate;
+
 /// Why a plan could not be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PlanUnreadable {
@@ -202,7 +204,7 @@ fn check(document: &str) -> Result<(), PlanUnreadable> {
     let is_plan = KEYS_OF_PLANS.iter().any(|key| keys.contains_key(*key));
     match version {
         Some(Ok(version)) if !is_supported(&version) => {
-            Err(PlanUnreadable::Format(version.chars().take(VERSION_CHARS_MAX).collect()))
+            Err(PlanUnreadable::Format(truncate(&version, VERSION_CHARS_MAX)))
         }
         Some(Ok(_)) if is_plan => Ok(()),
         Some(Err(_)) => Err(not_a_plan("format_version is not a string")),

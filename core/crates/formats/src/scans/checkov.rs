@@ -5,6 +5,7 @@ use serde::de::IgnoredAny;
 
 use super::model::{Code, Ended, OUTPUT_BYTES_MAX, Scanner};
 use crate::gates::{Finding, Severity, Waived};
+use crate::text::truncate;
 
 /// Checkov.
 pub const CHECKOV: Scanner = Scanner {
@@ -91,7 +92,7 @@ fn findings(ended: &Ended<'_>, root: &str) -> Result<Vec<Finding>, String> {
     let said = || {
         let text = String::from_utf8_lossy(ended.stderr);
         let last = text.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("no error output");
-        last.trim().chars().take(ERROR_CHARS_MAX).collect::<String>()
+        truncate(last.trim(), ERROR_CHARS_MAX)
     };
     match ended.exit_code {
         Some(0 | 1) => {}
@@ -193,7 +194,7 @@ fn logged_error(line: &str) -> Option<Finding> {
         Some(Finding { resource: Some(resource.to_owned()), ..finding(rule, Severity::Block, &message) })
     };
     let other = || {
-        let text: String = text.chars().take(ERROR_CHARS_MAX).collect();
+        let text = truncate(text, ERROR_CHARS_MAX);
         finding("scanner-error", Severity::Block, &format!("Checkov reports an error: {text}"))
     };
     Some(crashed().unwrap_or_else(other))

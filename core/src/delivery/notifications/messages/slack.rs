@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::Message;
+use crate::formats::text::truncate;
 
 /// Longest header, in characters.
 const HEADER_CHARS_MAX: usize = 150;
@@ -12,9 +13,10 @@ const VALUE_CHARS_MAX: usize = 300;
 
 /// What an incoming webhook takes, and a bot with the channel beside it.
 pub fn render(message: &Message, id: Uuid) -> Value {
-    let header = cut(&[message.icon, " ", &message.title].concat(), HEADER_CHARS_MAX);
+    let header = truncate(&[message.icon, " ", &message.title].concat(), HEADER_CHARS_MAX);
     // Even with `verbatim`, `mrkdwn` formats *, _ and `, which cannot be escaped.
-    let field = |(name, value): &(&str, String)| plain(&format!("{name}:\n{}", cut(value, VALUE_CHARS_MAX)));
+    let field =
+        |(name, value): &(&str, String)| plain(&format!("{name}:\n{}", truncate(value, VALUE_CHARS_MAX)));
     let fields: Vec<Value> = message.facts.iter().map(field).collect();
     // Seen by whoever looks for a repetition.
     let mut blocks = vec![
@@ -44,8 +46,4 @@ fn plain(text: &str) -> Value {
 /// The fallback text is parsed for `<!channel>` and links even without `mrkdwn`.
 fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
-}
-
-fn cut(text: &str, chars_max: usize) -> String {
-    text.chars().take(chars_max).collect()
 }

@@ -18,6 +18,7 @@ use markdown::{code, counted, prose};
 use super::model::Report;
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::links;
+use crate::formats::text::truncate;
 
 /// GitHub rejects a comment of more than 65,536 characters.
 const COMMENT_BYTES_MAX: usize = 60_000;
@@ -79,7 +80,7 @@ fn opening(report: &Report, entries: &[Entry<'_>]) -> String {
         stages.iter().map(|(stage, count)| format!("{count} {}", stage.label())).collect();
     let headline = if stages.is_empty() { "no workspace is affected".to_owned() } else { stages.join(", ") };
 
-    let short = |sha: &str| code(&sha.chars().take(SHORT_SHA_CHARS).collect::<String>(), SHORT_SHA_CHARS);
+    let short = |sha: &str| code(&truncate(sha, SHORT_SHA_CHARS), SHORT_SHA_CHARS);
     let commit = match pull.status {
         PullRequestStatus::Open => format!("Commit {}", short(&pull.head_sha)),
         PullRequestStatus::Merged => {

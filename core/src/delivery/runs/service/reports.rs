@@ -21,6 +21,7 @@ use crate::formats::protocol::{
     ApplyBegun, ApplyDone, ArtifactKind, AttemptFailed, FailureKind, PlanDone, RunCommand, RunPhase,
     StepStatus,
 };
+use crate::formats::text::truncate;
 use crate::platform::access::{Actor, Scope};
 use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::audit::{self, Action};
@@ -350,7 +351,7 @@ pub async fn attempt_failed(
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     let run = lock(&tx, caller).await?;
-    let error: String = failed.error.chars().take(ERROR_CHARS_MAX).collect();
+    let error = truncate(&failed.error, ERROR_CHARS_MAX);
     let begun = run.apply_begun_at.is_some();
     // An executor that was told to stop says `cancelled`, whoever told it. Without a person's word it was the sweep or
     // the platform, and the run has lost nothing but an attempt.
