@@ -176,6 +176,7 @@ fn endpoints(environment: &Environment) -> Result<Endpoints, SettingError> {
 }
 
 /// Only the database, from this process's variables.
+#[deprecated(note = "use `database_from` with `Environment::of_process`")]
 pub fn database_from_environment() -> anyhow::Result<Db> {
     Ok(database_from(&Environment::of_process())?)
 }
@@ -186,6 +187,7 @@ pub fn database_from(environment: &Environment) -> Result<Db, SettingError> {
 }
 
 /// The address that executors call back.
+#[deprecated(note = "read the callback URL from `Environment`")]
 pub fn launcher_url() -> anyhow::Result<String> {
     let environment = Environment::of_process();
     Ok(environment.find_url(CALLBACK_URL)?.map_or_else(|| public_url(&environment), Ok)?)

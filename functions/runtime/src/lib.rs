@@ -20,9 +20,10 @@ mod stores;
 
 pub use account_stores::{AccountStores, StoreEndpoints};
 pub use environment::{
-    Environment, SettingError, database_from, database_from_environment, deps_from, deps_from_environment,
-    deps_of, launcher_url, private_networks,
+    Environment, SettingError, database_from, deps_from, deps_from_environment, deps_of, private_networks,
 };
+#[allow(deprecated, reason = "released names")]
+pub use environment::{database_from_environment, launcher_url};
 pub use functions::Function;
 pub use identity::task_identity;
 pub use keys::root_keyring;

@@ -114,6 +114,7 @@ impl Helm {
     }
 
     /// What a chart says of itself.
+    #[deprecated(note = "Plumbline does not run `helm show chart`")]
     pub fn show_chart(&self, chart: &str) -> Vec<String> {
         line(&["show", "chart"], [], [chart])
     }
@@ -124,6 +125,7 @@ impl Helm {
     }
 
     /// The definitions that a chart brings along.
+    #[deprecated(note = "Plumbline does not run `helm show crds`")]
     pub fn show_definitions(&self, chart: &str) -> Vec<String> {
         line(&["show", "crds"], [], [chart])
     }

@@ -117,6 +117,7 @@ impl<'a> Git<'a> {
 
     /// The files of a branch or tag, or of the default branch. Fetches one commit's trees, and no file's content from
     /// servers that can leave it out.
+    #[deprecated(note = "Plumbline no longer lists files this way")]
     pub async fn list_files(
         &self,
         repository: &RepoUrl,
