@@ -4,6 +4,7 @@
 
 pub mod body;
 pub mod caller;
+mod endpoint;
 pub mod etag;
 pub mod guard;
 pub mod idempotency;
@@ -34,7 +35,7 @@ pub fn router(deps: Deps) -> Router {
 }
 
 static ROUTES: LazyLock<Router<Deps>> = LazyLock::new(|| {
-    let (router, document) = openapi::documented_router();
+    let (router, document) = openapi::mount(endpoint::undocumented(routes::endpoints()));
     let wrong = guard::mismatches(&document);
     assert!(wrong.is_empty(), "routes without a rule, or rules without a route: {wrong:?}");
     router.layer(from_fn(etag::revalidate)).merge(openapi::route())

@@ -39,13 +39,13 @@ struct TaskResults;
 
 /// The whole document.
 pub fn document() -> OpenApi {
-    let (_, mut document) = documented_router();
+    let (_, mut document) = mount(routes::all());
     complete(&mut document);
     document
 }
 
-/// The router, and what its handlers say of themselves.
-pub(crate) fn documented_router() -> (Router<Deps>, OpenApi) {
+/// The router and the document of `routes`, under the API prefix.
+pub(crate) fn mount(routes: OpenApiRouter<Deps>) -> (Router<Deps>, OpenApi) {
     let blank = OpenApiBuilder::new()
         .info(
             InfoBuilder::new()
@@ -57,7 +57,7 @@ pub(crate) fn documented_router() -> (Router<Deps>, OpenApi) {
                 .build(),
         )
         .build();
-    OpenApiRouter::with_openapi(blank).nest(PREFIX, routes::all()).split_for_parts()
+    OpenApiRouter::with_openapi(blank).nest(PREFIX, routes).split_for_parts()
 }
 
 /// The document as it is checked in. Made when it is first asked for: that takes longer than all else of a cold start.

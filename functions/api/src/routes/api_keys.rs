@@ -8,19 +8,14 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::ApiKeyId;
 use plumbline_core::identity::api_keys::{self, ApiKeyView, MintedKey, NewApiKey, Rotation};
 use plumbline_core::platform::page::Page;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_api_keys, create_api_key))
-        .routes(routes!(get_api_key, revoke_api_key))
-        .routes(routes!(regenerate_api_key))
-        .routes(routes!(rotate_api_key))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_api_keys, create_api_key, get_api_key, revoke_api_key, regenerate_api_key, rotate_api_key]
 }
 
 /// List API keys. Returns the business unit's keys, newest first, including revoked and expired keys.

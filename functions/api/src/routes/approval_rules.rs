@@ -12,20 +12,16 @@ use plumbline_core::formats::text::similar_name;
 use plumbline_core::platform::page::Page;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{PageQuery, Path, Query, decode, invalid_field};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_approval_rules, create_approval_rule))
-        .routes(routes!(delete_approval_rule))
-        .routes(routes!(get_run_approvals))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_approval_rules, create_approval_rule, delete_approval_rule, get_run_approvals]
 }
 
 /// List approval rules, newest first. If there are none, one approval from an authorized user is enough.

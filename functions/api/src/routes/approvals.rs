@@ -8,16 +8,15 @@ use plumbline_core::delivery::runs::approvals::{self, Approval};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::ids::RunId;
 use serde::{Deserialize, Serialize};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Body, Path};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(approve_run)).routes(routes!(reject_run))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![approve_run, reject_run]
 }
 
 /// Request to approve a run.

@@ -7,19 +7,14 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::{RunId, UserId, WorkspaceId};
 use plumbline_core::platform::audit::{self, ChainId, Chains, EntryPage, Export, Filter, Verification};
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::Query;
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_audit_entries))
-        .routes(routes!(verify_audit_log))
-        .routes(routes!(export_audit_log))
-        .routes(routes!(list_audit_chains))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_audit_entries, verify_audit_log, export_audit_log, list_audit_chains]
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]

@@ -12,25 +12,25 @@ use plumbline_core::identity::sessions::{self, SessionError, TokenPair};
 use plumbline_core::identity::users::{self, Me, Password};
 use plumbline_core::platform::secrets::SecretText;
 use serde::{Deserialize, Serialize};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Body, invalid_field};
 use crate::caller::{Caller, Client, Own, bearer};
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 use crate::refresh_cookie::{SameOrigin, deliver};
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(sign_in))
-        .routes(routes!(refresh_tokens))
-        .routes(routes!(sign_out))
-        .routes(routes!(sign_out_everywhere))
-        .routes(routes!(accept_invite))
-        .routes(routes!(exchange_oidc_code))
-        .routes(routes!(get_auth_config))
-        .routes(routes!(get_current_user))
-        .routes(routes!(change_password))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        sign_in,
+        refresh_tokens,
+        sign_out,
+        sign_out_everywhere,
+        accept_invite,
+        exchange_oidc_code,
+        get_auth_config,
+        get_current_user,
+        change_password
+    ]
 }
 
 /// Sign-in credentials.

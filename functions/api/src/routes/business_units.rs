@@ -10,22 +10,25 @@ use plumbline_core::platform::business_units::{self, BusinessUnitChange, Busines
 use plumbline_core::platform::page::{Page, PageRequest};
 use plumbline_core::platform::tasks::holds::HoldRequest;
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use crate::body::{Body, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_business_units, create_business_unit))
-        .routes(routes!(get_business_unit, rename_business_unit))
-        .routes(routes!(archive_business_unit))
-        .routes(routes!(unarchive_business_unit))
-        .routes(routes!(freeze_business_unit, unfreeze_business_unit))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        list_business_units,
+        create_business_unit,
+        get_business_unit,
+        rename_business_unit,
+        archive_business_unit,
+        unarchive_business_unit,
+        freeze_business_unit,
+        unfreeze_business_unit
+    ]
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]

@@ -7,21 +7,15 @@ use plumbline_core::provisioning::catalog::{
     Catalog, CatalogChange, CatalogVersion, NewCatalog, Rollout, RolloutState, service,
 };
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Body, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(get_catalog, apply_catalog))
-        .routes(routes!(diff_catalog))
-        .routes(routes!(list_catalog_versions))
-        .routes(routes!(pause_rollout))
-        .routes(routes!(resume_rollout))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![get_catalog, apply_catalog, diff_catalog, list_catalog_versions, pause_rollout, resume_rollout]
 }
 
 /// Get the service catalog. Lists the available services, their sizes and their rollout status.

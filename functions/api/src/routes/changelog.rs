@@ -8,21 +8,17 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::changelog::{self, ChangelogEntry, NewChangelogEntry, SyncChangelog};
 use plumbline_core::formats::ids::ChangelogEntryId;
 use plumbline_core::platform::page::Page;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::workspaces::TaskAccepted;
 use crate::body::{PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_changelog_entries, create_changelog_entry))
-        .routes(routes!(sync_changelog))
-        .routes(routes!(delete_changelog_entry))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_changelog_entries, create_changelog_entry, sync_changelog, delete_changelog_entry]
 }
 
 /// List changelog entries, newest date first. Merged pull requests of connected repositories are added automatically.

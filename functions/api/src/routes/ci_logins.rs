@@ -8,19 +8,15 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::TrustRuleId;
 use plumbline_core::identity::ci_logins::{self, CiKey, CiLogin, NewTrustRule, TrustRuleView};
 use plumbline_core::platform::page::Page;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::{Caller, Client};
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(exchange_ci_token))
-        .routes(routes!(list_trust_rules, create_trust_rule))
-        .routes(routes!(get_trust_rule, delete_trust_rule))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![exchange_ci_token, list_trust_rules, create_trust_rule, get_trust_rule, delete_trust_rule]
 }
 
 /// Exchange a CI job's OIDC token for a short-lived API key.

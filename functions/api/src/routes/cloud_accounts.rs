@@ -10,20 +10,19 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::{AwsAccountId, AzureSubscriptionId, ClusterId, GcpProjectId};
 use plumbline_core::platform::page::{Page, PageRequest};
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use super::workspaces::TaskAccepted;
 use crate::body::{Body, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once, OnceByPath};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    aws::routes().merge(azure::routes()).merge(clusters::routes()).merge(gcp::routes())
+pub(super) fn routes() -> Vec<Endpoint> {
+    [aws::routes(), azure::routes(), clusters::routes(), gcp::routes()].concat()
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -47,9 +46,8 @@ macro_rules! account_routes {
 
             use super::*;
 
-            pub(super) fn routes() -> OpenApiRouter<Deps> {
-                let router = OpenApiRouter::new().routes(routes!(list, create));
-                router.routes(routes!(get, update, delete)).routes(routes!(test))
+            pub(super) fn routes() -> Vec<Endpoint> {
+                endpoints![list, create, get, update, delete, test]
             }
 
             #[utoipa::path(get, path = concat!("/", $path), tag = $path, params(ListAccounts),

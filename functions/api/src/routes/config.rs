@@ -10,19 +10,15 @@ use plumbline_core::Deps;
 use plumbline_core::platform::config::{self, HistoryEntry, SettingView};
 use plumbline_core::platform::page::Page;
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::problem::Problem;
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_settings))
-        .routes(routes!(get_setting, set_setting, reset_setting))
-        .routes(routes!(list_setting_history))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_settings, get_setting, set_setting, reset_setting, list_setting_history]
 }
 
 /// The new value of a setting.

@@ -13,22 +13,17 @@ use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::page::PageRequest;
 use plumbline_core::targets::workspaces::DriftStatus;
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use crate::body::{Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, OnceByPath};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(get_drift_summary))
-        .routes(routes!(start_fleet_drift_scan))
-        .routes(routes!(get_drift_report))
-        .routes(routes!(start_drift_scan))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![get_drift_summary, start_fleet_drift_scan, get_drift_report, start_drift_scan]
 }
 
 /// Which workspaces the summary lists.

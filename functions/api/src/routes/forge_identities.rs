@@ -8,18 +8,15 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::pull_requests::{ForgeIdentity, ForgeLinkCode, NewForgeIdentity, identities};
 use plumbline_core::formats::ids::ForgeIdentityId;
 use plumbline_core::platform::page::Page;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_forge_identities, create_forge_identity))
-        .routes(routes!(delete_forge_identity))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_forge_identities, create_forge_identity, delete_forge_identity]
 }
 
 /// List linked forge accounts, newest first. Admins see those of all users; other users see their own.

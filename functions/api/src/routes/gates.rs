@@ -12,22 +12,25 @@ use plumbline_core::delivery::runs;
 use plumbline_core::delivery::runs::baselines::BaselineRequest;
 use plumbline_core::formats::ids::{GateWaiverId, RunId, WorkspaceId};
 use plumbline_core::platform::page::Page;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::runs::Items;
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_run_findings))
-        .routes(routes!(list_waivers, create_waiver))
-        .routes(routes!(revoke_waiver))
-        .routes(routes!(list_baseline, accept_baseline, clear_baseline))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        list_run_findings,
+        list_waivers,
+        create_waiver,
+        revoke_waiver,
+        list_baseline,
+        accept_baseline,
+        clear_baseline
+    ]
 }
 
 /// List a run's gate findings. Returns at most 2,000 findings per gate, highest severity first.

@@ -11,23 +11,26 @@ use plumbline_core::targets::git_credentials::{
     self, GitCredential, GitCredentialChange, GitCredentialUsage, NewGitCredential, TestGitCredential,
 };
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::workspaces::TaskAccepted;
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_git_credentials, create_git_credential))
-        .routes(routes!(get_git_credential, update_git_credential, delete_git_credential))
-        .routes(routes!(get_git_credential_usage))
-        .routes(routes!(test_git_credential))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        list_git_credentials,
+        create_git_credential,
+        get_git_credential,
+        update_git_credential,
+        delete_git_credential,
+        get_git_credential_usage,
+        test_git_credential
+    ]
 }
 
 /// List Git credentials, newest first. Secrets are never returned.

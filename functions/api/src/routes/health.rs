@@ -5,16 +5,12 @@ use axum::extract::State;
 use plumbline_core::Deps;
 use plumbline_core::platform::db::pending_migrations;
 use serde::Serialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(check_liveness))
-        .routes(routes!(check_readiness))
-        .routes(routes!(get_server_info))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![check_liveness, check_readiness, get_server_info]
 }
 
 #[derive(Serialize, utoipa::ToSchema)]

@@ -14,23 +14,26 @@ use plumbline_core::provisioning::instances::{
     service,
 };
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use crate::body::{Body, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once, OnceByPath};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_instances, create_instance))
-        .routes(routes!(get_instance, update_instance, delete_instance))
-        .routes(routes!(get_instance_outputs))
-        .routes(routes!(retry_instance))
-        .routes(routes!(get_fleet))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        list_instances,
+        create_instance,
+        get_instance,
+        update_instance,
+        delete_instance,
+        get_instance_outputs,
+        retry_instance,
+        get_fleet
+    ]
 }
 
 /// Which ones, and which page.

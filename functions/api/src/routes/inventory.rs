@@ -15,27 +15,29 @@ use plumbline_core::state_backend::inventory::{
     InventoryScope, InventorySummary, NewIgnoreRule, ignore_rules, service,
 };
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use super::runs::Items;
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(get_inventory_summary))
-        .routes(routes!(get_inventory_breakdown))
-        .routes(routes!(list_inventory_assets))
-        .routes(routes!(list_inventory_scans, start_inventory_scan))
-        .routes(routes!(list_ignore_rules, create_ignore_rule))
-        .routes(routes!(dry_run_ignore_rule))
-        .routes(routes!(delete_ignore_rule))
-        .routes(routes!(generate_import_blocks))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        get_inventory_summary,
+        get_inventory_breakdown,
+        list_inventory_assets,
+        list_inventory_scans,
+        start_inventory_scan,
+        list_ignore_rules,
+        create_ignore_rule,
+        dry_run_ignore_rule,
+        delete_ignore_rule,
+        generate_import_blocks
+    ]
 }
 
 /// Declares query parameters that start with the asset filters. Serde cannot flatten while it refuses unknown fields.

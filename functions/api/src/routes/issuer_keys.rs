@@ -10,11 +10,10 @@ use plumbline_core::platform::page::Page;
 use plumbline_core::targets::issuer_keys::service::{self, JWKS_PATH};
 use plumbline_core::targets::issuer_keys::{IssuerKeyView, RotateIssuerKey, RotatedIssuerKey};
 use serde::Serialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{PageQuery, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::etag;
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
@@ -24,8 +23,8 @@ const CACHED: &str = "public, max-age=300";
 /// Nobody shall remember that there was no key yet.
 const NOT_CACHED: &str = "no-cache";
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list_issuer_keys, rotate_issuer_key))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_issuer_keys, rotate_issuer_key]
 }
 
 /// The documents of the issuer, at the root of our address: open to everybody, and no part of the API.

@@ -6,16 +6,15 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::identity::sessions::jwt_secrets::{self, JwtSecretView, RotateJwtSecret};
 use plumbline_core::platform::page::Page;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{PageQuery, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list_jwt_secrets, rotate_jwt_secret))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_jwt_secrets, rotate_jwt_secret]
 }
 
 /// List access token signing secrets, newest first. Secret values are never returned. Superadmins only.

@@ -5,19 +5,14 @@ use axum::extract::State;
 use plumbline_core::Deps;
 use plumbline_core::orchestration::restores::{self, RestorePosition, RestoreProgress};
 use plumbline_core::platform::tasks::holds::{self, HoldRequest, InstallationStatus};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::Body;
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(get_installation_status))
-        .routes(routes!(pause_installation))
-        .routes(routes!(resume_installation))
-        .routes(routes!(recover_after_restore))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![get_installation_status, pause_installation, resume_installation, recover_after_restore]
 }
 
 /// Show whether the installation is paused and how many executors are running. Superadmins only.

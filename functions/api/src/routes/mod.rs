@@ -52,52 +52,60 @@ mod workspaces;
 use plumbline_core::Deps;
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::endpoint::{self, Endpoint};
+
 /// Every feature's routes.
 pub fn all() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .merge(api_keys::routes())
-        .merge(approval_rules::routes())
-        .merge(approvals::routes())
-        .merge(audit::routes())
-        .merge(auth::routes())
-        .merge(business_units::routes())
-        .merge(catalog::routes())
-        .merge(changelog::routes())
-        .merge(config::routes())
-        .merge(drift::routes())
-        .merge(forge_identities::routes())
-        .merge(gates::routes())
-        .merge(git_credentials::routes())
-        .merge(cloud_accounts::routes())
-        .merge(ci_logins::routes())
-        .merge(health::routes())
-        .merge(rekeys::routes())
-        .merge(repositories::routes())
-        .merge(overviews::routes())
-        .merge(plans::routes())
-        .merge(policies::routes())
-        .merge(presence::routes())
-        .merge(previews::routes())
-        .merge(promotions::routes())
-        .merge(pull_requests::routes())
-        .merge(instances::routes())
-        .merge(integrations::routes())
-        .merge(inventory::routes())
-        .merge(issuer_keys::routes())
-        .merge(jwt_secrets::routes())
-        .merge(maintenance::routes())
-        .merge(resources::routes())
-        .merge(run_comments::routes())
-        .merge(runs::routes())
-        .merge(schedules::routes())
-        .merge(sessions::routes())
-        .merge(state_consumers::routes())
-        .merge(state_locks::routes())
-        .merge(state_outputs::routes())
-        .merge(state_versions::routes())
-        .merge(tasks::routes())
-        .merge(users::routes())
-        .merge(variable_sets::routes())
-        .merge(variables::routes())
-        .merge(workspaces::routes())
+    endpoint::documented(endpoints())
+}
+
+pub(crate) fn endpoints() -> Vec<Endpoint> {
+    [
+        api_keys::routes(),
+        approval_rules::routes(),
+        approvals::routes(),
+        audit::routes(),
+        auth::routes(),
+        business_units::routes(),
+        catalog::routes(),
+        changelog::routes(),
+        config::routes(),
+        drift::routes(),
+        forge_identities::routes(),
+        gates::routes(),
+        git_credentials::routes(),
+        cloud_accounts::routes(),
+        ci_logins::routes(),
+        health::routes(),
+        rekeys::routes(),
+        repositories::routes(),
+        overviews::routes(),
+        plans::routes(),
+        policies::routes(),
+        presence::routes(),
+        previews::routes(),
+        promotions::routes(),
+        pull_requests::routes(),
+        instances::routes(),
+        integrations::routes(),
+        inventory::routes(),
+        issuer_keys::routes(),
+        jwt_secrets::routes(),
+        maintenance::routes(),
+        resources::routes(),
+        run_comments::routes(),
+        runs::routes(),
+        schedules::routes(),
+        sessions::routes(),
+        state_consumers::routes(),
+        state_locks::routes(),
+        state_outputs::routes(),
+        state_versions::routes(),
+        tasks::routes(),
+        users::routes(),
+        variable_sets::routes(),
+        variables::routes(),
+        workspaces::routes(),
+    ]
+    .concat()
 }

@@ -7,16 +7,15 @@ use plumbline_core::delivery::runs::{Run, RunView};
 use plumbline_core::orchestration::overviews::{self, HaltedRollout, OverviewCounts, Sample, WorkspaceView};
 use plumbline_core::platform::access::Ctx;
 use serde::Serialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::runs::views;
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(get_overview))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![get_overview]
 }
 
 /// What needs attention in a business unit, and how much of it is set up.

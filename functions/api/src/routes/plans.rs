@@ -10,21 +10,16 @@ use plumbline_core::formats::ids::RunId;
 use plumbline_core::formats::plans::{ChangeKind, PlanAction, PlanGraph, RiskClass};
 use plumbline_core::formats::protocol::ArtifactKind;
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::downloads::{DownloadLink, DownloadQuery};
 use crate::body::{Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(get_plan))
-        .routes(routes!(list_plan_changes))
-        .routes(routes!(get_plan_graph))
-        .routes(routes!(download_plan_text))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![get_plan, list_plan_changes, get_plan_graph, download_plan_text]
 }
 
 /// Get a run's plan summary. Includes change counts and the risk assessment.

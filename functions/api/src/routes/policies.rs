@@ -13,26 +13,29 @@ use plumbline_core::delivery::policies::{
 };
 use plumbline_core::formats::ids::PolicyId;
 use plumbline_core::platform::page::Page;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::workspaces::TaskAccepted;
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once, OnceByPath};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_policies, create_policy))
-        .routes(routes!(test_policies))
-        .routes(routes!(verify_policy))
-        .routes(routes!(get_policy, update_policy, delete_policy))
-        .routes(routes!(list_policy_versions))
-        .routes(routes!(get_policy_version))
-        .routes(routes!(restore_policy_version))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        list_policies,
+        create_policy,
+        test_policies,
+        verify_policy,
+        get_policy,
+        update_policy,
+        delete_policy,
+        list_policy_versions,
+        get_policy_version,
+        restore_policy_version
+    ]
 }
 
 /// List policies, newest first. The Rego source is omitted.

@@ -7,15 +7,14 @@ use plumbline_core::Deps;
 use plumbline_core::identity::presence::{self, PresenceView};
 use plumbline_core::platform::page::Page;
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Body, PageQuery, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list_presence, report_presence))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_presence, report_presence]
 }
 
 /// The business unit that the caller is viewing.

@@ -7,17 +7,16 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::PreviewId;
 use plumbline_core::provisioning::catalog::NewCatalog;
 use plumbline_core::provisioning::previews::{Preview, service};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::Path;
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(create_catalog_preview)).routes(routes!(get_catalog_preview))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![create_catalog_preview, get_catalog_preview]
 }
 
 /// Preview a catalog file's effect on every live instance. After the file is applied, the rollout halts if an upgrade

@@ -5,17 +5,16 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::delivery::promotions::{self, NewPromotion, Promotion};
 use plumbline_core::formats::ids::WorkspaceId;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::Path;
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(promote_workspace))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![promote_workspace]
 }
 
 /// Promote a workspace's applied change to the next environment. If the target workspace does not exist, it is created

@@ -8,17 +8,16 @@ use plumbline_core::formats::forges::PullRequestStatus;
 use plumbline_core::formats::ids::{PullRequestId, RepositoryId};
 use plumbline_core::platform::page::{Page, PageRequest};
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use crate::body::{Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list_pull_requests)).routes(routes!(get_pull_request))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_pull_requests, get_pull_request]
 }
 
 /// Filters for pull requests.

@@ -5,15 +5,14 @@ use axum::extract::State;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::platform::rekeys::{self, Rekey};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, OnceByPath};
 use crate::problem::Problem;
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(get_rekey, start_rekey))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![get_rekey, start_rekey]
 }
 
 /// Get the progress of the latest re-encryption job. Superadmins only.

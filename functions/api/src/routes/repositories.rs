@@ -13,26 +13,29 @@ use plumbline_core::delivery::runs::RunView;
 use plumbline_core::formats::ids::{RepositoryId, RunId, WorkspaceId};
 use plumbline_core::platform::page::{Page, PageRequest};
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use super::workspaces::TaskAccepted;
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once, OnceByPath};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_repositories, connect_repository))
-        .routes(routes!(get_repository, update_repository))
-        .routes(routes!(sync_repository))
-        .routes(routes!(list_deliveries))
-        .routes(routes!(get_workspace_git, update_workspace_git))
-        .routes(routes!(release_run))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        list_repositories,
+        connect_repository,
+        get_repository,
+        update_repository,
+        sync_repository,
+        list_deliveries,
+        get_workspace_git,
+        update_workspace_git,
+        release_run
+    ]
 }
 
 /// List repositories, newest first. Includes those that workspaces use but that are not connected.

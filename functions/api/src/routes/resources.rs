@@ -7,17 +7,16 @@ use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::page::{Page, PageRequest};
 use plumbline_core::state_backend::resources::{ResourceError, ResourceView, Search, service};
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use crate::body::Query;
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(search_resources))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![search_resources]
 }
 
 /// Which resources.

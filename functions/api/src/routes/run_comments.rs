@@ -9,19 +9,16 @@ use plumbline_core::delivery::runs::comments::{self, RunComment};
 use plumbline_core::formats::ids::{RunCommentId, RunId};
 use plumbline_core::platform::page::Page;
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_run_comments, create_run_comment))
-        .routes(routes!(delete_run_comment))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_run_comments, create_run_comment, delete_run_comment]
 }
 
 /// List a run's comments, newest first. Includes approval and rejection comments.

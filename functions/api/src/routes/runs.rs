@@ -17,31 +17,32 @@ use plumbline_core::formats::protocol::RunCommand;
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::page::{Page, PageRequest};
 use serde::{Deserialize, Serialize};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use super::downloads::{DownloadLink, DownloadQuery};
 use super::run_statuses::RunStatuses;
 use crate::body::{Body, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(create_run, list_runs))
-        .routes(routes!(get_run))
-        .routes(routes!(cancel_run))
-        .routes(routes!(promote_run))
-        .routes(routes!(repeat_run))
-        .routes(routes!(list_run_steps))
-        .routes(routes!(get_run_costs))
-        .routes(routes!(get_run_log))
-        .routes(routes!(list_run_artifacts))
-        .routes(routes!(download_run_artifact))
-        .routes(routes!(list_unrecorded_resources))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        create_run,
+        list_runs,
+        get_run,
+        cancel_run,
+        promote_run,
+        repeat_run,
+        list_run_steps,
+        get_run_costs,
+        get_run_log,
+        list_run_artifacts,
+        download_run_artifact,
+        list_unrecorded_resources
+    ]
 }
 
 /// Adds names and totals to runs that the caller has read, with one query. Takes a connection, so hold none.

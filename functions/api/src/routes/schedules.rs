@@ -8,21 +8,24 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::schedules::{NewSchedule, Schedule, ScheduleChange, service};
 use plumbline_core::formats::ids::{ScheduleId, WorkspaceId};
 use plumbline_core::platform::page::Page;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_schedules))
-        .routes(routes!(get_schedule, update_schedule, delete_schedule))
-        .routes(routes!(list_workspace_schedules, create_schedule))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        list_schedules,
+        get_schedule,
+        update_schedule,
+        delete_schedule,
+        list_workspace_schedules,
+        create_schedule
+    ]
 }
 
 /// List the schedules of all workspaces, newest first.

@@ -7,15 +7,14 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::SessionId;
 use plumbline_core::identity::sessions::{self, SessionView};
 use plumbline_core::platform::page::Page;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{PageQuery, Path, Query};
 use crate::caller::Own;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list_sessions)).routes(routes!(revoke_session))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_sessions, revoke_session]
 }
 
 /// List the caller's active sessions, newest first.

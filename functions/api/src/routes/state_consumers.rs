@@ -6,16 +6,15 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::state_backend::tfstates::{StateConsumer, service};
 use serde::{Deserialize, Serialize};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Body, Path};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list_state_consumers, set_state_consumers))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_state_consumers, set_state_consumers]
 }
 
 /// The workspaces that can read this workspace's outputs. At most 200; not paginated.

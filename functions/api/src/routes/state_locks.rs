@@ -7,18 +7,15 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::state_backend::tfstates::LockView;
 use plumbline_core::state_backend::tfstates::service::{self, StateActor};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::Path;
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(get_state_lock, force_unlock_state))
-        .routes(routes!(accept_next_lineage))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![get_state_lock, force_unlock_state, accept_next_lineage]
 }
 
 /// Get a workspace's state lock. Shows the holder and how long the lock has been held.

@@ -7,16 +7,15 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::{StateVersionId, WorkspaceId};
 use plumbline_core::state_backend::tfstates::{StateOutput, StateOutputs, StateVersionView, service};
 use serde::{Deserialize, Serialize};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(get_state_version_outputs)).routes(routes!(get_workspace_outputs))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![get_state_version_outputs, get_workspace_outputs]
 }
 
 /// What to show.

@@ -10,25 +10,25 @@ use plumbline_core::platform::page::Page;
 use plumbline_core::state_backend::tfstates::service::{self, StateBody};
 use plumbline_core::state_backend::tfstates::{QuarantinedStateView, StateDiff, StateVersionView};
 use serde::{Deserialize, Serialize};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::downloads::{DownloadLink, DownloadQuery};
 use crate::body::{PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_state_versions))
-        .routes(routes!(get_state_version))
-        .routes(routes!(download_state_version))
-        .routes(routes!(diff_state_versions))
-        .routes(routes!(roll_back_state))
-        .routes(routes!(list_quarantined_states))
-        .routes(routes!(promote_quarantined_state))
-        .routes(routes!(discard_quarantined_state))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        list_state_versions,
+        get_state_version,
+        download_state_version,
+        diff_state_versions,
+        roll_back_state,
+        list_quarantined_states,
+        promote_quarantined_state,
+        discard_quarantined_state
+    ]
 }
 
 /// List a workspace's state versions, newest first. Quarantined states are not included.

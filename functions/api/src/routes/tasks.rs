@@ -8,18 +8,17 @@ use plumbline_core::formats::ids::TaskId;
 use plumbline_core::platform::page::{Page, PageRequest};
 use plumbline_core::platform::tasks::{TaskFilter, TaskKind, TaskStatus, TaskView, operators};
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use crate::body::{Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, OnceByPath};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new().routes(routes!(list_tasks)).routes(routes!(get_task)).routes(routes!(replay_task))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![list_tasks, get_task, replay_task]
 }
 
 /// Which tasks.

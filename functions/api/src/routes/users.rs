@@ -10,25 +10,29 @@ use plumbline_core::identity::users::names::{self, UserName};
 use plumbline_core::identity::users::{self, Invite, NewUser, Password, UserChange, UserFilter, UserView};
 use plumbline_core::platform::page::{Page, PageRequest};
 use serde::Deserialize;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_users, create_user))
-        .routes(routes!(list_user_names))
-        .routes(routes!(get_user, update_user, delete_user))
-        .routes(routes!(disable_user))
-        .routes(routes!(enable_user))
-        .routes(routes!(set_user_password))
-        .routes(routes!(invite_user, revoke_invite))
-        .routes(routes!(revoke_user_sessions))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        list_users,
+        create_user,
+        list_user_names,
+        get_user,
+        update_user,
+        delete_user,
+        disable_user,
+        enable_user,
+        set_user_password,
+        invite_user,
+        revoke_invite,
+        revoke_user_sessions
+    ]
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]

@@ -11,29 +11,32 @@ use plumbline_core::targets::variables::{
     Attachment, NewVariable, NewVariableSet, Owner, Variable, VariableChange, VariableSet, VariableSetChange,
     service, sets,
 };
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::variables::{answer, create_for};
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_variable_sets, create_variable_set))
-        .routes(routes!(get_variable_set, update_variable_set, delete_variable_set))
-        .routes(routes!(list_variable_set_variables, create_variable_set_variable))
-        .routes(routes!(
-            get_variable_set_variable,
-            update_variable_set_variable,
-            delete_variable_set_variable
-        ))
-        .routes(routes!(list_variable_set_workspaces))
-        .routes(routes!(attach_variable_set, detach_variable_set))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        list_variable_sets,
+        create_variable_set,
+        get_variable_set,
+        update_variable_set,
+        delete_variable_set,
+        list_variable_set_variables,
+        create_variable_set_variable,
+        get_variable_set_variable,
+        update_variable_set_variable,
+        delete_variable_set_variable,
+        list_variable_set_workspaces,
+        attach_variable_set,
+        detach_variable_set
+    ]
 }
 
 /// List variable sets, newest first.

@@ -11,24 +11,30 @@ use plumbline_core::platform::page::Page;
 use plumbline_core::targets::variables::{
     EffectiveVariables, NewVariable, Owner, Variable, VariableChange, effective, service,
 };
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_variables, create_variable))
-        .routes(routes!(get_variable, update_variable, delete_variable))
-        .routes(routes!(list_workspace_variables, create_workspace_variable))
-        .routes(routes!(list_effective_variables))
-        .routes(routes!(get_workspace_variable, update_workspace_variable, delete_workspace_variable))
-        .routes(routes!(list_run_variables))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        list_variables,
+        create_variable,
+        get_variable,
+        update_variable,
+        delete_variable,
+        list_workspace_variables,
+        create_workspace_variable,
+        list_effective_variables,
+        get_workspace_variable,
+        update_workspace_variable,
+        delete_workspace_variable,
+        list_run_variables
+    ]
 }
 
 /// Makes a variable of an owner; `place` is where it will be.

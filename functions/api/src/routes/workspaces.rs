@@ -18,28 +18,31 @@ use plumbline_core::targets::workspaces::{
     WorkspaceOrder, WorkspaceSearch, deletion,
 };
 use serde::{Deserialize, Serialize};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use crate::body::{Body, Path, Query, invalid_field};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::idempotency::{Created, Once, OnceByPath};
 use crate::problem::Problem;
 
 /// This feature's routes.
-pub(super) fn routes() -> OpenApiRouter<Deps> {
-    OpenApiRouter::new()
-        .routes(routes!(list_workspaces, create_workspace))
-        .routes(routes!(discover_workspaces))
-        .routes(routes!(get_workspace_facets))
-        .routes(routes!(import_workspaces))
-        .routes(routes!(get_workspace, update_workspace, delete_workspace))
-        .routes(routes!(list_workspace_branches))
-        .routes(routes!(unblock_workspace))
-        .routes(routes!(lock_workspace))
-        .routes(routes!(unlock_workspace))
+pub(super) fn routes() -> Vec<Endpoint> {
+    endpoints![
+        list_workspaces,
+        create_workspace,
+        discover_workspaces,
+        get_workspace_facets,
+        import_workspaces,
+        get_workspace,
+        update_workspace,
+        delete_workspace,
+        list_workspace_branches,
+        unblock_workspace,
+        lock_workspace,
+        unlock_workspace
+    ]
 }
 
 /// Which workspaces.

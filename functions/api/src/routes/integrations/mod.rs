@@ -13,11 +13,10 @@ use plumbline_core::platform::config::{self, HistoryEntry, Integration};
 use plumbline_core::platform::page::Page;
 use serde::Deserialize;
 use serde_json::{Map, Value};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::body::{Body, PageQuery, Query};
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::etag::{self, IfMatch};
 use crate::problem::Problem;
 use schema::{described_change, described_view};
@@ -102,14 +101,14 @@ macro_rules! integrations {
                 Ok(Json(found.await?))
             }
 
-            pub(super) fn routes() -> OpenApiRouter<Deps> {
-                OpenApiRouter::new().routes(routes!(get, update, delete)).routes(routes!(history))
+            pub(super) fn routes() -> Vec<Endpoint> {
+                endpoints![get, update, delete, history]
             }
         })*
 
         /// The routes of every integration.
-        pub(super) fn routes() -> OpenApiRouter<Deps> {
-            tests::routes()$(.merge($module::routes()))*
+        pub(super) fn routes() -> Vec<Endpoint> {
+            [tests::routes(), $($module::routes()),*].concat()
         }
     };
 }

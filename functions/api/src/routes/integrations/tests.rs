@@ -6,10 +6,9 @@ use plumbline_core::Deps;
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::config::{self, Integration};
 use plumbline_core::platform::tasks::TaskKind;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::caller::Caller;
+use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Once, OnceByPath};
 use crate::problem::Problem;
 use crate::routes::workspaces::TaskAccepted;
@@ -31,8 +30,8 @@ macro_rules! tests {
             }
         )*
 
-        pub(super) fn routes() -> OpenApiRouter<Deps> {
-            OpenApiRouter::new()$(.routes(routes!($name)))*
+        pub(super) fn routes() -> Vec<Endpoint> {
+            endpoints![$($name),*]
         }
     };
 }
