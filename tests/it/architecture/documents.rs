@@ -240,6 +240,8 @@ fn every_setting_is_documented() {
         "PLUMBLINE_TASK_ID",
         "PLUMBLINE_TICKET",
         "PLUMBLINE_WORK_DIR",
+        // Only a unit test of the formats crate reads it.
+        "PLUMBLINE_WRITE_GOLDENS",
     ];
     let page = std::fs::read_to_string(root().join("docs/reference/configuration.md")).expect("the page");
     let read = settings(&["functions", "core/crates", "executor-task/src"]);

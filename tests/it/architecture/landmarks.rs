@@ -21,12 +21,13 @@ fn folders(path: &str) -> BTreeSet<String> {
 #[test]
 fn every_feature_is_one_folder_with_a_line_in_the_map_and_says_what_it_is() {
     let map = read("ARCHITECTURE.md");
-    for domain in folders("core/src") {
+    let domains = folders("core/src").into_iter().map(|domain| (format!("core/src/{domain}"), domain));
+    for (folder, domain) in domains.chain([("core/crates/formats/src".into(), "formats".into())]) {
         let row = map.lines().find(|line| line.starts_with('|') && line.contains(&format!("`{domain}`")));
         let row = row.unwrap_or_else(|| panic!("ARCHITECTURE.md has no row for `{domain}`"));
-        for feature in folders(&format!("core/src/{domain}")) {
+        for feature in folders(&folder) {
             assert!(row.contains(&feature), "the row of `{domain}` does not name {feature}");
-            let path = format!("core/src/{domain}/{feature}/mod.rs");
+            let path = format!("{folder}/{feature}/mod.rs");
             assert!(read(&path).starts_with("//! "), "{path} has no module documentation");
         }
     }

@@ -5,6 +5,11 @@ use std::path::{Path, PathBuf};
 
 use super::{root, sources};
 
+const FORMATS: &str = "core/crates/formats/src";
+/// The files of the formats crate that may do I/O. All but the first are behind a Cargo feature.
+const IMPURE_FORMATS: [&str; 4] =
+    ["configurations/files.rs", "caller_identity.rs", "git_access/app_tokens.rs", "git_access/ssh.rs"];
+
 /// The code of a file, without its unit tests and comments.
 fn code(path: &Path) -> String {
     let text = std::fs::read_to_string(path).expect("a source file");
@@ -20,6 +25,11 @@ fn files(folder: &str) -> Vec<PathBuf> {
     found
 }
 
+/// The sources of core and of the formats crate, which core re-exports.
+fn core_files() -> Vec<PathBuf> {
+    [files("core/src"), files(FORMATS)].concat()
+}
+
 /// `file: word` for each forbidden word that a file has.
 fn offences(files: &[PathBuf], forbidden: &[&str]) -> Vec<String> {
     let mut found = Vec::new();
@@ -33,16 +43,16 @@ fn offences(files: &[PathBuf], forbidden: &[&str]) -> Vec<String> {
 
 fn is_pure(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default();
-    let is_format = path.starts_with(root().join("core/src/formats"))
+    let is_format = path.starts_with(root().join(FORMATS))
         && name != "tests.rs"
         && !path.parent().is_some_and(|folder| folder.ends_with("tests"))
-        && !path.ends_with("configurations/files.rs");
+        && !IMPURE_FORMATS.iter().any(|impure| path.ends_with(impure));
     is_format || ["model.rs", "lifecycle.rs", "rules.rs"].iter().any(|pure| name == *pure)
 }
 
 #[test]
 fn pure_files_know_no_clock_no_database_and_no_io() {
-    let pure: Vec<PathBuf> = files("core/src").into_iter().filter(|path| is_pure(path)).collect();
+    let pure: Vec<PathBuf> = core_files().into_iter().filter(|path| is_pure(path)).collect();
     assert!(pure.len() > 15, "pure files are found: {}", pure.len());
     let forbidden = [
         "async fn",
@@ -63,6 +73,17 @@ fn pure_files_know_no_clock_no_database_and_no_io() {
     assert_eq!(offences(&pure, &forbidden), Vec::<String>::new());
 }
 
+/// Otherwise every change in core would rebuild the executor.
+#[test]
+fn the_executor_and_its_libraries_do_not_depend_on_core() {
+    let libraries = ["formats", "http", "listers", "policy", "state-proxy", "sts", "telemetry"];
+    let libraries = libraries.map(|name| format!("core/crates/{name}"));
+    for folder in libraries.iter().map(String::as_str).chain(["executor-task"]) {
+        let manifest = std::fs::read_to_string(root().join(folder).join("Cargo.toml")).expect("a manifest");
+        assert!(!manifest.contains("plumbline-core"), "{folder} depends on plumbline-core");
+    }
+}
+
 #[test]
 fn edges_know_no_sql() {
     let mut edges = files("cli/src");
@@ -81,6 +102,7 @@ fn cloud_sdks_stay_in_their_adapters() {
     // Everything but the adapters; the wiring names them, and still sees no SDK.
     for folder in [
         "core/src",
+        FORMATS,
         "functions",
         "executor-task/src",
         "core/crates/state-proxy/src",
@@ -117,7 +139,7 @@ fn sql_is_never_put_together_from_text() {
 
 #[test]
 fn nothing_hangs_on_a_connection() {
-    let mut all = files("core/src");
+    let mut all = core_files();
     all.extend(files("functions"));
     // Locks, listeners, settings and temporary tables of a session break behind a transaction pooler.
     let forbidden = ["pg_advisory_lock(", "pg_try_advisory_lock(", "LISTEN ", "CREATE TEMP", "SET SESSION"];
@@ -166,7 +188,7 @@ fn no_file_is_a_place_for_everything() {
 fn no_two_schemas_of_the_api_have_one_name() {
     let mut seen = std::collections::BTreeMap::new();
     let mut twice = Vec::new();
-    for path in [files("core/src"), files("functions/api/src")].concat() {
+    for path in [core_files(), files("functions/api/src")].concat() {
         let code = code(&path);
         for (at, _) in code.match_indices("ToSchema") {
             let head =

@@ -40,7 +40,8 @@ fn every_sealed_field_in_the_sources_is_in_the_registry() {
     // One that is called `sealed` and nothing else is a word of its own everywhere: the schema is looked at for those.
     let known: BTreeSet<&str> = columns.filter(|column| *column != "sealed").collect();
     let mut found = BTreeSet::new();
-    for (_, text) in crate::architecture::shipped_sources("core/src") {
+    let folders = ["core/src", "core/crates/formats/src"];
+    for (_, text) in folders.into_iter().flat_map(crate::architecture::shipped_sources) {
         let words = text.split(|c: char| !(c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_'));
         let sealed = words.filter(|word| word.ends_with("_sealed") || word.ends_with("_encrypted"));
         found.extend(sealed.filter(|word| !NO_VALUES.contains(word)).map(str::to_owned));
