@@ -32,7 +32,7 @@ fn a_domain_imports_only_lower_domains() {
 fn the_workspace_does_not_use_the_compatibility_paths() {
     let old = imports()
         .into_iter()
-        .filter(|(file, path)| rank(path).is_none() && !file.starts_with("tests/it/compatibility/"));
+        .filter(|(file, path)| rank(path).is_none() && !file.starts_with("tests/released-api/"));
     assert_eq!(describe(old), Vec::<String>::new());
 }
 

@@ -6,7 +6,6 @@ mod api;
 mod cli;
 mod data;
 mod names;
-mod rust_paths;
 mod surface;
 
 use std::path::{Path, PathBuf};
