@@ -17,9 +17,7 @@ pub struct Session {
 
 /// A client without one.
 pub fn client() -> reqwest::Client {
-    // Several crates bring rustls; the first caller chooses for the process.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    reqwest::Client::builder().timeout(Duration::from_secs(60)).build().expect("a client")
+    plumbline_http::builder().timeout(Duration::from_secs(60)).build().expect("a client")
 }
 
 impl Session {
