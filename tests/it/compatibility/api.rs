@@ -8,9 +8,10 @@ use super::surface::{Surface, stdout};
 
 #[test]
 fn the_api_keeps_every_released_operation_and_field() {
-    let released = released();
-    assert!(released.contains("POST /api/v1/runs") && released.contains("response Workspace.name"));
-    released.assert_kept_by(&surface(&current()));
+    let current = surface(&serde_json::to_value(plumbline_api::openapi::document()).unwrap());
+    current.assert_keeps_releases("api.txt", &["POST /api/v1/runs", "response Workspace.name"], |binaries| {
+        surface(&serde_json::from_str(&stdout(&binaries.join("plumbline-emulator"), &["openapi"])).unwrap())
+    });
 }
 
 #[test]
@@ -35,7 +36,7 @@ fn breaking_changes_are_reported_and_additions_are_not() {
         object(&["a", "b", "new"], json!({ "a": text, "b": { "enum": ["x"] }, "new": text })),
         object(&["c"], json!({ "c": { "type": ["string", "null"] }, "d": text, "f": number })),
     );
-    before.assert_kept_by(&compatible);
+    assert_eq!(before.breaking_changes(&compatible), Vec::<String>::new());
     assert_eq!(
         before.breaking_changes(&breaking),
         [
@@ -50,14 +51,18 @@ fn breaking_changes_are_reported_and_additions_are_not() {
     );
 }
 
-fn released() -> Surface {
-    Surface::released("api.txt", |binaries| {
-        surface(&serde_json::from_str(&stdout(&binaries.join("plumbline-emulator"), &["openapi"])).unwrap())
-    })
-}
-
-fn current() -> Value {
-    serde_json::to_value(plumbline_api::openapi::document()).unwrap()
+#[test]
+fn a_referenced_response_equals_an_inline_one() {
+    let busy = json!({
+        "headers": { "Retry-After": {} },
+        "content": { "application/problem+json": { "schema": { "type": "object" } } },
+    });
+    let document = |response: &Value| {
+        let paths = json!({ "/a": { "get": { "responses": { "429": response } } } });
+        surface(&json!({ "paths": paths, "components": { "responses": { "Busy": busy } } }))
+    };
+    let referenced = document(&json!({ "$ref": "#/components/responses/Busy" }));
+    assert_eq!(document(&busy).breaking_changes(&referenced), Vec::<String>::new());
 }
 
 fn surface(document: &Value) -> Surface {
@@ -95,6 +100,7 @@ impl<'a> Reader<'a> {
         }
         self.content(&format!("{subject} body"), &operation["requestBody"], Side::Request);
         for (status, response) in entries(&operation["responses"]) {
+            let response = self.resolve(response).map_or(response, |(_, target)| target);
             self.surface.add(subject, status);
             for (header, _) in entries(&response["headers"]) {
                 self.surface.add(subject, format!("{status}:{header}"));
@@ -177,10 +183,11 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The name and definition of a referenced schema.
-    fn resolve(&self, schema: &'a Value) -> Option<(&'a str, &'a Value)> {
-        let name = schema["$ref"].as_str()?.rsplit('/').next()?;
-        Some((name, &self.document["components"]["schemas"][name]))
+    /// The name and definition of a referenced schema or response.
+    fn resolve(&self, item: &'a Value) -> Option<(&'a str, &'a Value)> {
+        let pointer = item["$ref"].as_str()?.strip_prefix('#')?;
+        let target = self.document.pointer(pointer).unwrap_or_else(|| panic!("{pointer} is not defined"));
+        Some((pointer.rsplit('/').next()?, target))
     }
 }
 

@@ -11,21 +11,22 @@ use crate::emulator::program::programs;
 
 #[test]
 fn plumb_keeps_every_released_command_and_flag() {
-    let released = Surface::released("plumb.txt", |binaries| from_help(binaries, "plumb"));
-    assert!(released.contains("plumb run apply --secret-var"));
     let mut command = plumbline_cli::args::Args::command();
     command.build();
     let mut current = Surface::default();
     read_command(&mut current, "plumb", &command);
-    released.assert_kept_by(&current);
+    let read = |binaries: &Path| from_help(binaries, "plumb");
+    current.assert_keeps_releases("plumb.txt", &["plumb run apply --secret-var"], read);
 }
 
 #[test]
 fn the_emulator_keeps_every_released_command_and_flag() {
     let read = |binaries: &Path| from_help(binaries, "plumbline-emulator");
-    let released = Surface::released("plumbline-emulator.txt", read);
-    assert!(released.contains("plumbline-emulator up --port"));
-    released.assert_kept_by(&read(&programs()));
+    read(&programs()).assert_keeps_releases(
+        "plumbline-emulator.txt",
+        &["plumbline-emulator up --port"],
+        read,
+    );
 }
 
 /// A flag, or a positional argument named by its position: `#1`.
@@ -94,11 +95,12 @@ fn from_help(binaries: &Path, program: &str) -> Surface {
             let syntax: Vec<&str> = entry.split("  ").next().unwrap().split([' ', ',']).collect();
             let aliases = [annotation(&entry, "alias"), annotation(&entry, "aliases")].concat();
             let long = syntax.iter().find(|word| word.starts_with("--")).copied();
-            let global = heading == "Everywhere";
+            let global = matches!(heading, "Everywhere" | "Global options") && long != Some("--version");
             if syntax[0] == "help" || long == Some("--help") || (global && path != program) {
                 continue;
             }
-            if heading == "Commands" {
+            // The top-level help of 0.2.0 has a heading for each group of commands.
+            if heading == "Commands" || (path == program && !entry.starts_with(['-', '<', '['])) {
                 let subcommand = format!("{path} {}", syntax[0]);
                 surface.facts(&subcommand).extend(aliases.iter().map(|alias| format!("alias={alias}")));
                 pending.push(subcommand);
@@ -130,9 +132,9 @@ fn help_entries(help: &str) -> Vec<(&str, String)> {
         let text = line.trim_start();
         match (line.len() - text.len(), heading) {
             (0, _) => {
-                heading = text
-                    .strip_suffix(':')
-                    .filter(|name| !name.contains([' ', '.']) && !name.starts_with("Example"))
+                heading = text.strip_suffix(':').filter(|name| {
+                    name.split(' ').count() <= 3 && !name.contains('.') && !name.starts_with("Example")
+                })
             }
             (1..=6, Some(heading)) => entries.push((heading, text.to_owned())),
             (_, Some(_)) => entries.last_mut().unwrap().1.extend(["  ", text]),

@@ -1,4 +1,4 @@
-//! The current emulator migrates and opens a database and object store that the release wrote.
+//! The current emulator migrates and opens a database and object store that a release wrote.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -20,11 +20,37 @@ use crate::emulator::session::client;
 const POSTGRES_PASSWORD: &str = "fake-postgres-password";
 const DAY: Duration = Duration::from_hours(24);
 
-/// One emulator serves all checks. The recorded responses come first, because the other checks write.
 #[tokio::test(flavor = "multi_thread")]
-async fn data_written_by_the_release_opens_after_migration() {
+async fn data_written_by_release_0_1_0_opens_after_migration() {
+    check("0.1.0", &[]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn data_written_by_release_0_2_0_opens_after_migration() {
+    let new_lists = [
+        "repositories",
+        "deliveries",
+        "pull-requests",
+        "forge-identities",
+        "changelog",
+        "/baseline",
+        "inventory/assets",
+        "inventory/scans",
+        "inventory/ignore-rules",
+    ];
+    check("0.2.0", &new_lists).await;
+}
+
+/// One emulator serves all checks. The recorded responses come first, because the other checks write. They must include
+/// a list with items for each path suffix in `lists`.
+async fn check(release: &'static str, lists: &[&str]) {
     let directory = scratch();
-    let estate = Estate::open(&directory.path().join("home")).await;
+    let estate = Estate::open(release, &directory.path().join("home")).await;
+    for suffix in lists {
+        let mut found =
+            estate.responses().iter().filter(|response| text(&response["path"]).ends_with(suffix));
+        assert!(found.any(|response| response["json"]["items"][0].is_object()), "no items in {suffix}");
+    }
 
     estate.responses_are_unchanged().await;
     estate.encrypted_values_decrypt().await;
@@ -36,21 +62,23 @@ async fn data_written_by_the_release_opens_after_migration() {
 }
 
 struct Estate {
+    release: &'static str,
     emulator: Emulator,
     expected: Value,
     http: reqwest::Client,
 }
 
 impl Estate {
-    async fn open(home: &Path) -> Self {
-        let expected: Value = serde_json::from_str(&read_fixture("expected.json")).unwrap();
+    async fn open(release: &'static str, home: &Path) -> Self {
+        let expected: Value = serde_json::from_str(&read_fixture(release, "expected.json")).unwrap();
         // No task may run: the data names servers that existed only when it was generated.
         let mut options = Options::scratch(home, programs());
         options.wakes = Wakes::Never;
         options.sweep_interval = DAY;
         options.limits.release_scan_period = DAY;
-        restore_database(&options, &expected["saved_at"]).await;
-        let copy = std::process::Command::new("cp").arg("-R").arg(fixture("objects")).arg(home).status();
+        restore_database(release, &options, &expected["saved_at"]).await;
+        let copy =
+            std::process::Command::new("cp").arg("-R").arg(fixture(release, "objects")).arg(home).status();
         assert!(copy.unwrap().success());
         for (name, content) in expected["object_metadata"].as_object().unwrap() {
             std::fs::write(home.join("objects").join(name), text(content)).unwrap();
@@ -60,7 +88,7 @@ impl Estate {
         let http = client();
         let emulator = Emulator::start(options).await.unwrap();
         assert_eq!(emulator.new_password, None, "the released admin user is found");
-        Self { emulator, expected, http }
+        Self { release, emulator, expected, http }
     }
 
     /// Includes state files, logs, plans and the instance's credentials, all read with the released access token.
@@ -78,7 +106,7 @@ impl Estate {
                 compare(path, digest, &json!(actual), &mut differences);
             } else {
                 let mut documents = [recorded["json"].clone(), serde_json::from_slice(&body).unwrap()];
-                // Unlike the release, the reconciler deletes the plan file of a finished run. Only an apply reads it.
+                // Unlike 0.1.0, the reconciler deletes the plan file of a finished run. Only an apply reads it.
                 let run = path.strip_suffix("/artifacts");
                 if run.is_some_and(|run| self.recorded(run)["status"] == "applied") {
                     for list in &mut documents {
@@ -89,7 +117,7 @@ impl Estate {
             }
         }
         assert!(self.responses().len() > 100);
-        assert!(differences.is_empty(), "changed since the release:\n{}", differences.join("\n"));
+        assert!(differences.is_empty(), "changed since {}:\n{}", self.release, differences.join("\n"));
     }
 
     async fn encrypted_values_decrypt(&self) {
@@ -131,7 +159,7 @@ impl Estate {
         }
         let request = self.request(Method::GET, "workspaces", "default");
         let workspaces = send(request.bearer_auth(text(&self.expected["api_key"]))).await;
-        assert_eq!(workspaces["items"][0]["name"], "web");
+        assert_eq!(workspaces["items"][0]["name"], text(&self.recorded("workspaces")["items"][0]["name"]));
     }
 
     async fn waiting_run_can_be_approved(&self) {
@@ -152,7 +180,7 @@ impl Estate {
             let ran = plumb.run_with(arguments, stdin).await;
             assert_eq!(ran.code, 0, "{ran:?}");
         };
-        let (old, new) = (fixture("audit-export.jsonl"), plumb.config().join("export.jsonl"));
+        let (old, new) = (fixture(self.release, "audit-export.jsonl"), plumb.config().join("export.jsonl"));
         let (old, new) = (old.to_str().unwrap(), new.to_str().unwrap());
         let password = text(&self.expected["passwords"]["admin@localhost"]);
         succeeds(&["login", "--email", "admin@localhost", "--password-stdin"], password).await;
@@ -195,7 +223,7 @@ impl Estate {
 
 /// Restores the dump into the emulator's directory and sets the database clock back to the time of the dump, so that
 /// no token, plan or instance has expired.
-async fn restore_database(options: &Options, saved_at: &Value) {
+async fn restore_database(release: &str, options: &Options, saved_at: &Value) {
     let settings = Settings {
         directory: options.directory.join("postgres"),
         cache: options.cache.join("postgres"),
@@ -211,7 +239,7 @@ async fn restore_database(options: &Options, saved_at: &Value) {
         "CREATE OR REPLACE FUNCTION plumbline_now() RETURNS timestamptz LANGUAGE sql VOLATILE PARALLEL SAFE
          AS $$ SELECT clock_timestamp() - interval '{age_seconds} seconds' $$"
     );
-    let dump = read_fixture("database.sql");
+    let dump = read_fixture(release, "database.sql");
     for (database, sql) in
         [("postgres", "CREATE DATABASE plumbline"), ("plumbline", &dump), ("plumbline", &clock)]
     {

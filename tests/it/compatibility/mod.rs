@@ -1,6 +1,6 @@
-//! Compatibility with release 0.1.0: its API, commands and settings still exist, and its data still opens.
+//! Compatibility with each release: its API, commands and settings still exist, and its data still opens.
 //!
-//! The tests read only `tests/fixtures/release-0.1.0`, whose README says how it was generated.
+//! The tests read only the release's directory in `tests/fixtures`, whose README says how it was generated.
 
 mod api;
 mod cli;
@@ -10,10 +10,13 @@ mod surface;
 
 use std::path::{Path, PathBuf};
 
-fn fixture(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures/release-0.1.0").join(name)
+const RELEASES: [&str; 2] = ["0.1.0", "0.2.0"];
+
+fn fixture(release: &str, name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("fixtures/release-{release}")).join(name)
 }
 
-fn read_fixture(name: &str) -> String {
-    std::fs::read_to_string(fixture(name)).unwrap_or_else(|error| panic!("cannot read {name}: {error}"))
+fn read_fixture(release: &str, name: &str) -> String {
+    let text = std::fs::read_to_string(fixture(release, name));
+    text.unwrap_or_else(|error| panic!("cannot read {name} of release {release}: {error}"))
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use plumbline_core::formats::protocol::VERSION;
 use plumbline_core::platform::limits::Limits;
 
-use super::read_fixture;
+use super::{RELEASES, read_fixture};
 use crate::architecture::shipped_sources;
 
 const SOURCES: [&str; 6] =
@@ -32,8 +32,10 @@ fn every_released_setting_problem_slug_and_executor_route_still_exists() {
     // The server accepts its own version of the executor protocol and the previous one.
     current.extend([VERSION - 1, VERSION].map(|version| format!("protocol {version}")));
 
-    let released = read_fixture("names.txt");
-    assert!(released.lines().count() > 200);
-    let missing: Vec<&str> = released.lines().filter(|name| !current.contains(*name)).collect();
-    assert!(missing.is_empty(), "removed since the release: {missing:#?}");
+    for release in RELEASES {
+        let released = read_fixture(release, "names.txt");
+        assert!(released.lines().count() > 200);
+        let missing: Vec<&str> = released.lines().filter(|name| !current.contains(*name)).collect();
+        assert!(missing.is_empty(), "removed since {release}: {missing:#?}");
+    }
 }

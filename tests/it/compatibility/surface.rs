@@ -7,22 +7,35 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::Command;
 
-use super::{fixture, read_fixture};
+use super::{RELEASES, fixture, read_fixture};
 
 #[derive(Default)]
 pub struct Surface(BTreeMap<String, BTreeSet<String>>);
 
 impl Surface {
-    /// Reads a snapshot. If `PLUMBLINE_SNAPSHOT_FROM` names a directory of released binaries, rewrites it first.
-    pub fn released(name: &str, generate: impl FnOnce(&Path) -> Self) -> Self {
-        if let Some(binaries) = std::env::var_os("PLUMBLINE_SNAPSHOT_FROM") {
+    /// Compares this surface with the snapshot `name` of every release. Each snapshot must have the `samples`.
+    pub fn assert_keeps_releases(&self, name: &str, samples: &[&str], generate: impl Fn(&Path) -> Self) {
+        for release in RELEASES {
+            let released = Self::released(release, name, &generate);
+            assert!(samples.iter().all(|subject| released.contains(subject)), "{name} of {release}");
+            let changes = released.breaking_changes(self);
+            assert!(changes.is_empty(), "breaking changes since {release}:\n{}", changes.join("\n"));
+        }
+    }
+
+    /// Reads a snapshot. If `PLUMBLINE_SNAPSHOT_RELEASE` names the release, first rewrites it from the binaries in the
+    /// directory `PLUMBLINE_SNAPSHOT_FROM`.
+    fn released(release: &str, name: &str, generate: impl Fn(&Path) -> Self) -> Self {
+        if std::env::var("PLUMBLINE_SNAPSHOT_RELEASE").is_ok_and(|named| named == release) {
+            let binaries =
+                std::env::var_os("PLUMBLINE_SNAPSHOT_FROM").expect("PLUMBLINE_SNAPSHOT_FROM is set");
             let lines = generate(Path::new(&binaries)).0.into_iter().map(|(subject, facts)| {
                 facts.iter().fold(subject + " :", |line, fact| line + " " + fact) + "\n"
             });
-            std::fs::write(fixture(name), lines.collect::<String>()).unwrap();
+            std::fs::write(fixture(release, name), lines.collect::<String>()).unwrap();
         }
         let mut surface = Self::default();
-        for line in read_fixture(name).lines() {
+        for line in read_fixture(release, name).lines() {
             let (subject, facts) = line.split_once(" :").unwrap();
             surface.facts(subject).extend(facts.split_whitespace().map(str::to_owned));
         }
@@ -57,11 +70,6 @@ impl Surface {
             changes.extend(gained.map(|fact| format!("{subject}: now {fact}")));
         }
         changes
-    }
-
-    pub fn assert_kept_by(&self, current: &Self) {
-        let changes = self.breaking_changes(current);
-        assert!(changes.is_empty(), "breaking changes since the release:\n{}", changes.join("\n"));
     }
 }
 
