@@ -20,10 +20,6 @@ pub fn bin(name: &str) -> PathBuf {
     let test = std::env::current_exe().expect("a test knows its own path");
     let profile = test.parent().and_then(|deps| deps.parent()).expect("tests lie in target/<profile>/deps");
     let program = profile.join(name);
-    assert!(
-        program.is_file(),
-        "{} does not exist: build it with `cargo build --bins`",
-        program.display()
-    );
+    assert!(program.is_file(), "{} does not exist: build it with `cargo build --bins`", program.display());
     program
 }

@@ -125,9 +125,7 @@ impl<'a> Shell<'a> {
             .current_dir(directory)
             .env("HOME", self.home)
             .env("CHECKPOINT_DISABLE", "1");
-        command
-            .env("PLUMB", plumbline_tests::bin("plumb"))
-            .env("PLUMB_SERVER", &self.server.facts.url);
+        command.env("PLUMB", plumbline_tests::bin("plumb")).env("PLUMB_SERVER", &self.server.facts.url);
         command.env("PLUMB_CONFIG_DIR", self.home.join("plumb")).env("REPOSITORY", &self.repository);
         let began = Instant::now();
         let output = command.output().await.context("sh cannot be run")?;
