@@ -3,6 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
+use super::targets::has_tests;
 use super::{root, sources};
 
 const FORMATS: &str = "core/crates/formats/src";
@@ -210,8 +211,7 @@ fn no_two_schemas_of_the_api_have_one_name() {
 
 #[test]
 fn the_api_library_has_no_unit_test_that_would_never_run() {
-    let has_tests = |path: &PathBuf| std::fs::read_to_string(path).unwrap().contains("test]");
-    let found: Vec<PathBuf> = files("functions/api/src").into_iter().filter(has_tests).collect();
+    let found: Vec<PathBuf> = files("functions/api/src").into_iter().filter(|path| has_tests(path)).collect();
     assert_eq!(found, [root().join("functions/api/src/stages.rs")], "see functions/api/Cargo.toml");
     assert!(code(&root().join("functions/console/src/main.rs")).contains("api/src/stages.rs"));
 }

@@ -10,11 +10,11 @@ use super::{root, sources};
 /// The console's binary includes this file too, and runs its tests.
 const TESTED_ELSEWHERE: &str = "functions/api/src/stages.rs";
 
-fn has_tests(file: &Path) -> bool {
+pub(super) fn has_tests(file: &Path) -> bool {
     let text = std::fs::read_to_string(file).unwrap();
     let is_test =
         |line: &str| ["#[test]", "#[tokio::test"].iter().any(|start| line.trim().starts_with(start));
-    text.lines().any(is_test) && !file.ends_with(TESTED_ELSEWHERE)
+    text.lines().any(is_test)
 }
 
 #[test]
@@ -35,7 +35,7 @@ fn a_target_that_is_not_tested_has_no_tests() {
         if has_modules && target["kind"][0] != "custom-build" {
             sources(main.parent().unwrap(), &mut files);
         }
-        files.retain(|file| has_tests(file));
+        files.retain(|file| has_tests(file) && !file.ends_with(TESTED_ELSEWHERE));
         assert!(
             files.is_empty(),
             "{} has `test = false`, so the tests in {files:?} never run",
