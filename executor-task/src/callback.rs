@@ -7,6 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use chrono::Utc;
+use plumbline_formats::notices::Notices;
 use plumbline_formats::protocol::{
     Assignment, HeartbeatAnswer, LogAnswer, StepReport, TradeRequest, VERSION,
 };
@@ -206,6 +207,15 @@ impl Callback {
     /// Reports where a step stands.
     pub(crate) async fn report(&self, position: i16, report: &StepReport) -> Result<(), StepError> {
         self.tell(Method::PUT, &format!("steps/{position}"), report).await
+    }
+
+    /// Reports the notices of a step. A server up to 0.2.0 has no such route, and reads the step's summary instead.
+    pub(crate) async fn report_notices(&self, position: i16, notices: &Notices) -> Result<(), StepError> {
+        let path = format!("steps/{position}/notices");
+        match self.send(|| self.request(Method::PUT, &path).json(notices).timeout(CALL_TIMEOUT)).await? {
+            Err(refusal) if refusal.status != StatusCode::NOT_FOUND => Err(refusal.into_error(&path)),
+            _ => Ok(()),
+        }
     }
 
     /// Sends a piece of log and returns where the next one begins.

@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use plumbline_formats::notices::{Notice, Notices, STEP_WARNING};
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
@@ -28,6 +29,8 @@ const TAIL_BYTES_MAX: u64 = 1 << 20;
 const NOTE_BYTES: u64 = 256;
 /// Room for warnings in a step's summary, as JSON. The log has all of them.
 const WARNINGS_BYTES_MAX: usize = 2 << 10;
+/// The note in the log itself is far from its end, where readers start.
+const LOG_CUT: &str = "the log exceeded its size limit; its middle was left out";
 
 /// Where a step writes. Cheap to clone.
 #[derive(Clone)]
@@ -58,6 +61,7 @@ struct Text {
     left_out: u64,
     is_finished: bool,
     warnings: Vec<String>,
+    notices: Notices,
 }
 
 impl StepLog {
@@ -107,6 +111,7 @@ impl Log {
             left_out: 0,
             is_finished: false,
             warnings: Vec::new(),
+            notices: Notices::default(),
         };
         Ok(Self {
             shared: Arc::new(Shared {
@@ -133,10 +138,26 @@ impl Log {
         self.write(format!("{line}\n").as_bytes());
     }
 
-    /// Appends a warning, which is also reported in the step's summary.
+    /// Adds a notice to the run, redacted like the log. It writes no log line: use it for what a tool has printed.
+    pub(crate) fn notice(&self, notice: Notice) {
+        let notice = notice.map_text(|text| self.redact(text));
+        self.text().notices.push(notice);
+    }
+
+    /// A [`Self::warning`] without a specific code.
     pub(crate) fn warn(&self, warning: &str) {
+        self.warning(Notice::warning(STEP_WARNING, warning));
+    }
+
+    /// Adds a notice of Plumbline's own, and writes its summary and remedy to the log and the step's summary.
+    pub(crate) fn warning(&self, notice: Notice) {
+        let warning = match &notice.remedy {
+            Some(remedy) => format!("{}. {remedy}", notice.summary),
+            None => notice.summary.clone(),
+        };
+        self.notice(notice);
         self.line(&format!("Warning: {warning}"));
-        let warning = self.shared.secrets.redact_text(warning).unwrap_or_else(|| warning.to_owned());
+        let warning = self.redact(warning);
         let warnings = &mut self.text().warnings;
         warnings.push(warning);
         if serde_json::json!(warnings).to_string().len() > WARNINGS_BYTES_MAX {
@@ -147,10 +168,21 @@ impl Log {
     /// The warnings for the step's summary.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let text = self.text();
-        // The note in the log itself is far from its end, where readers start.
-        let cut = (text.left_out > 0)
-            .then(|| "the log exceeded its size limit; its middle was left out".to_owned());
-        text.warnings.iter().cloned().chain(cut).collect()
+        text.warnings.iter().cloned().chain((text.left_out > 0).then(|| LOG_CUT.to_owned())).collect()
+    }
+
+    /// The step's notices so far.
+    pub(crate) fn notices(&self) -> Notices {
+        let text = self.text();
+        let mut notices = text.notices.clone();
+        if text.left_out > 0 {
+            notices.push(Notice::warning("log_truncated", LOG_CUT));
+        }
+        notices
+    }
+
+    fn redact(&self, text: String) -> String {
+        self.shared.secrets.redact_text(&text).unwrap_or(text)
     }
 
     fn close(&self) {

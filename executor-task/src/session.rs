@@ -278,7 +278,11 @@ impl Session {
         if !warnings.is_empty() {
             done.summary.get_or_insert_default()["warnings"] = warnings.into();
         }
+        let notices = log.notices();
         step_log.finish().await?;
+        if !notices.is_empty() {
+            self.callback.report_notices(position, &notices).await?;
+        }
         self.callback.report(position, &done).await?;
         result
     }

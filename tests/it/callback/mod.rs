@@ -45,7 +45,7 @@ const fn json_with(optional: &'static [&'static str], anything: &'static [&'stat
     Takes::Json { optional, anything }
 }
 
-const ROUTES: [Route; 23] = [
+const ROUTES: [Route; 24] = [
     route("POST", "/trade", json_with(&["identity"], &[])),
     route("POST", "/heartbeat", Takes::Nothing),
     route("POST", "/identity-token", json_with(&[], &[])),
@@ -56,6 +56,7 @@ const ROUTES: [Route; 23] = [
         json_with(&["summary", "commit", "tool", "tool_version"], &["summary"]),
     ),
     route("PUT", "/steps/{position}/log", Takes::Bytes),
+    route("PUT", "/steps/{position}/notices", json_with(&[], &[])),
     route("POST", "/artifacts", json_with(&[], &[])),
     route("GET", "/artifacts/{kind}", Takes::Nothing),
     route("POST", "/artifacts/{kind}/commit", Takes::Nothing),
@@ -104,6 +105,7 @@ impl Route {
             "/chart-logins" => json!({ "repositories": ["https://charts.example.com"] }),
             "/steps/{position}" => json!({ "status": "running", "summary": {}, "commit": "c0".repeat(20),
                                            "tool": "terraform", "tool_version": "1.11.4" }),
+            "/steps/{position}/notices" => json!({ "notices": [], "notices_omitted": 0 }),
             "/artifacts" => json!({ "kind": "plan_file", "size_bytes": 1, "sha256": digest }),
             "/scan-result" => json!({ "input_sha256": digest, "findings": [] }),
             "/plan/blocked" => json!({ "gates": [], "gates_sha256": digest}),

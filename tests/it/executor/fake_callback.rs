@@ -12,6 +12,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::{any, get, post, put};
 use axum::{Json, Router};
 use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::notices::Notices;
 use plumbline_core::formats::protocol::*;
 use serde_json::{Value, json};
 
@@ -24,6 +25,8 @@ pub(crate) struct Told {
     pub(crate) identity: Option<IdentityProof>,
     /// Reports in order.
     pub(crate) steps: Vec<(i16, StepReport)>,
+    /// The notices of all steps.
+    pub(crate) notices: Notices,
     /// Logs by position.
     pub(crate) logs: BTreeMap<i16, Vec<u8>>,
     /// Committed artifacts by kind.
@@ -92,6 +95,7 @@ impl FakeCallback {
             .route("/chart-logins", post(chart_logins))
             .route("/steps/{position}", put(step))
             .route("/steps/{position}/log", put(log))
+            .route("/steps/{position}/notices", put(notices))
             .route("/artifacts", post(begin))
             .route("/artifacts/{kind}", get(artifact))
             .route("/artifacts/{kind}/commit", post(commit))
@@ -213,6 +217,11 @@ async fn step(
     Json(report): Json<StepReport>,
 ) -> StatusCode {
     fake.told().steps.push((position, report));
+    StatusCode::NO_CONTENT
+}
+
+async fn notices(State(fake): State<FakeCallback>, Json(notices): Json<Notices>) -> StatusCode {
+    fake.told().notices.merge(notices);
     StatusCode::NO_CONTENT
 }
 

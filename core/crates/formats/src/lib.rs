@@ -32,6 +32,8 @@ pub mod yaml;
 #[doc(hidden)]
 pub mod git_access;
 #[doc(hidden)]
+pub mod notices;
+#[doc(hidden)]
 pub mod states;
 #[doc(hidden)]
 pub mod variables;

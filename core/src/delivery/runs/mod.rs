@@ -33,6 +33,9 @@ pub use model::{
 pub use pipeline::steps_of;
 pub use rules::{ApprovalFacts, approval_digest, has_changes};
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub use service::notices;
+#[cfg(feature = "store")]
 pub use service::{
     approvals, artifacts, baselines, chart_logins, comments, costs, downloads, gates, locks, logs, plans,
     reports, retention, scan_results, scheduled, steps, sweeps, touched, variables, views,

@@ -198,7 +198,7 @@ async fn pin_state(tx: &Tx<'_>, run: &StoredRun) -> Result<Option<PinnedState>, 
 const RESET_STEPS: &str = "
     UPDATE run_steps
     SET status = 'pending', attempt = $3, summary = NULL, log_bytes = 0, log_truncated = false, log_blob_id = NULL,
-        started_at = NULL, completed_at = NULL
+        notices = NULL, started_at = NULL, completed_at = NULL
     WHERE run_id = $1 AND phase = $2";
 
 async fn reset_steps(query: &impl Query, run: RunId, phase: StepPhase, attempt: i32) -> Result<(), RunError> {

@@ -80,6 +80,7 @@ migrations! {
     1105 "stateful_instances";
     1106 "instance_health";
     1107 "helm_applies";
+    1108 "run_notices";
 }
 
 const CREATE_TABLE: &str = "

@@ -52,6 +52,7 @@ fn table() -> Vec<Route> {
         post_at("/chart-logins", chart_logins::find),
         put_at("/steps/{position}", steps::report),
         put_at("/steps/{position}/log", steps::append_log),
+        put_at("/steps/{position}/notices", steps::report_notices),
         post_at("/artifacts", artifacts::begin),
         get_at("/artifacts/{kind}", artifacts::read),
         post_at("/artifacts/{kind}/commit", artifacts::commit),

@@ -6,7 +6,8 @@ use axum::http::StatusCode;
 use plumbline_api::body::{Body, Path, Query, Raw};
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::delivery::runs::{logs, steps};
+use plumbline_core::delivery::runs::{logs, notices, steps};
+use plumbline_core::formats::notices::Notices;
 use plumbline_core::formats::protocol::{LogAnswer, StepReport};
 use serde::Deserialize;
 
@@ -26,6 +27,16 @@ pub(crate) async fn report(
     Body(report): Body<StepReport>,
 ) -> Result<StatusCode, Problem> {
     steps::report(&deps, &caller, position, &report).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(crate) async fn report_notices(
+    State(deps): State<Deps>,
+    Attempt(caller): Attempt,
+    Path(position): Path<i16>,
+    Body(reported): Body<Notices>,
+) -> Result<StatusCode, Problem> {
+    notices::report(&deps, &caller, position, reported).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

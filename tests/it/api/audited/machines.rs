@@ -263,6 +263,9 @@ async fn plan(stage: &AuditFixture, unit: &Unit, method: &str, below: &str) -> R
         "plan/complete" => (below.to_owned(), stage.finished_plan(&executor).await),
         "steps/{position}" => ("steps/1".into(), json!({ "status": "running" })),
         "steps/{position}/log" => ("steps/1/log?offset=0".into(), json!("a line")),
+        "steps/{position}/notices" => {
+            ("steps/1/notices".into(), json!({ "notices": [], "notices_omitted": 0 }))
+        }
         "scan-result" => (below.to_owned(), json!({ "input_sha256": "ab".repeat(32), "findings": [] })),
         "artifacts" => (below.to_owned(), announced),
         "artifacts/{kind}/commit" => {

@@ -407,6 +407,7 @@ rows! {
     "POST /executor/v1/identity-token"                                 system IdentityTokenIssue;
     "PUT /executor/v1/steps/{position}"                                nothing PROGRESS;
     "PUT /executor/v1/steps/{position}/log"                            nothing PROGRESS;
+    "PUT /executor/v1/steps/{position}/notices"                        nothing PROGRESS;
     "POST /executor/v1/artifacts"                                      nothing LATER;
     "GET /executor/v1/artifacts/{kind}"                                nothing OF_THE_RUN;
     "POST /executor/v1/artifacts/{kind}/commit"                        nothing PROGRESS;

@@ -19,6 +19,8 @@ pub mod gates;
 mod helm_applies;
 pub mod locks;
 pub mod logs;
+#[doc(hidden)]
+pub mod notices;
 pub(crate) mod ordered;
 pub mod plans;
 mod reading;

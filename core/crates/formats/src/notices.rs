@@ -1,0 +1,290 @@
+//! Notices: the errors and warnings of a run, as one short list.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::text::is_displayable;
+
+/// The stack's state is stored elsewhere, so the plan would create existing resources again.
+pub const UNADOPTED_STATE: &str = "unadopted_state";
+/// The workspace's variables are no longer those of the plan.
+pub const VARIABLES_CHANGED: &str = "variables_changed";
+/// A warning of a step that has no more specific code.
+pub const STEP_WARNING: &str = "step_warning";
+
+/// Codes that put the plan itself in doubt.
+const DOUBTS: &[&str] = &[UNADOPTED_STATE, "outdated_upstream_outputs", VARIABLES_CHANGED, "outdated_base"];
+
+/// Entries with the same severity, code and summary. Further ones are counted in the last of them.
+const LOCATIONS_MAX: usize = 5;
+/// Entries with the same severity and code, so that one source cannot crowd out the others.
+const PER_CODE_MAX: usize = 10;
+/// Errors in a list, and warnings. Notices that doubt the plan do not count.
+const PER_SEVERITY_MAX: usize = 20;
+
+const CODE_BYTES_MAX: usize = 64;
+const SUMMARY_BYTES_MAX: usize = 600;
+const LOCATION_BYTES_MAX: usize = 300;
+const DETAIL_BYTES_MAX: usize = 4_000;
+
+crate::words! {
+    /// Severity of a notice.
+    NoticeSeverity {
+        /// Something failed.
+        Error => "error",
+        /// The run continued, but needs attention.
+        Warning => "warning",
+    }
+}
+
+/// An error or a warning of a run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Notice {
+    /// The kind of notice, such as `unadopted_state`. Later releases can add codes.
+    pub code: String,
+    /// Severity.
+    pub severity: NoticeSeverity,
+    /// One line that says what is wrong.
+    pub summary: String,
+    /// The full message, redacted like a log. Null for callers who cannot read logs.
+    pub detail: Option<String>,
+    /// The resource or object that it concerns.
+    pub address: Option<String>,
+    /// The file that it concerns.
+    pub file: Option<String>,
+    /// The line in `file`, starting at 1.
+    pub line: Option<u32>,
+    /// What to do about it.
+    pub remedy: Option<String>,
+    /// How many repeats this entry stands for, itself included.
+    pub count: u32,
+}
+
+impl Notice {
+    /// An error.
+    pub fn error(code: impl Into<String>, summary: impl Into<String>) -> Self {
+        Self { severity: NoticeSeverity::Error, ..Self::warning(code, summary) }
+    }
+
+    /// A warning.
+    pub fn warning(code: impl Into<String>, summary: impl Into<String>) -> Self {
+        Self {
+            code: code.into(),
+            severity: NoticeSeverity::Warning,
+            summary: summary.into(),
+            detail: None,
+            address: None,
+            file: None,
+            line: None,
+            remedy: None,
+            count: 1,
+        }
+    }
+
+    /// Sets the full message, which only callers who can read logs see.
+    pub fn detail(self, detail: impl Into<String>) -> Self {
+        Self { detail: Some(detail.into()), ..self }
+    }
+
+    /// Sets the resource or object.
+    pub fn address(self, address: impl Into<String>) -> Self {
+        Self { address: Some(address.into()), ..self }
+    }
+
+    /// Sets what to do about it.
+    pub fn remedy(self, remedy: impl Into<String>) -> Self {
+        Self { remedy: Some(remedy.into()), ..self }
+    }
+
+    /// Sets the file and the line: a number, or `None` for the whole file.
+    pub fn at(self, file: impl Into<String>, line: impl Into<Option<u32>>) -> Self {
+        Self { file: Some(file.into()), line: line.into(), ..self }
+    }
+
+    /// Whether the plan itself is in doubt, so that only a user may approve it.
+    pub fn doubts_plan(&self) -> bool {
+        DOUBTS.contains(&self.code.as_str())
+    }
+
+    /// Whether it is an error.
+    pub fn is_error(&self) -> bool {
+        self.severity == NoticeSeverity::Error
+    }
+
+    /// File, line and address, such as `main.tf:3, aws_vpc.main`.
+    pub fn location(&self) -> Option<String> {
+        let file = self.file.as_ref().map(|file| match self.line {
+            Some(line) => format!("{file}:{line}"),
+            None => file.clone(),
+        });
+        let parts: Vec<String> = file.into_iter().chain(self.address.clone()).collect();
+        (!parts.is_empty()).then(|| parts.join(", "))
+    }
+
+    /// The summary and the location, on one line.
+    pub fn headline(&self) -> String {
+        match self.location() {
+            Some(location) => format!("{} ({location})", self.summary),
+            None => self.summary.clone(),
+        }
+    }
+
+    /// Replaces every text but the code, for redaction.
+    pub fn map_text(self, map: impl Fn(String) -> String) -> Self {
+        Self {
+            summary: map(self.summary),
+            detail: self.detail.map(&map),
+            address: self.address.map(&map),
+            file: self.file.map(&map),
+            remedy: self.remedy.map(&map),
+            ..self
+        }
+    }
+
+    /// Within the size limits and without control characters. Only the detail keeps its line breaks.
+    fn bounded(self) -> Self {
+        let line = |text: &str, max| bounded(&Vec::from_iter(text.split_whitespace()).join(" "), max);
+        let optional =
+            |text: Option<String>, max| text.map(|text| line(&text, max)).filter(|text| !text.is_empty());
+        Self {
+            code: line(&self.code, CODE_BYTES_MAX),
+            summary: line(&self.summary, SUMMARY_BYTES_MAX),
+            detail: self.detail.map(|text| bounded(&text, DETAIL_BYTES_MAX)).filter(|text| !text.is_empty()),
+            address: optional(self.address, LOCATION_BYTES_MAX),
+            file: optional(self.file, LOCATION_BYTES_MAX),
+            remedy: optional(self.remedy, SUMMARY_BYTES_MAX),
+            count: self.count.max(1),
+            ..self
+        }
+    }
+
+    /// Errors come first, then the warnings that doubt the plan.
+    fn rank(&self) -> (NoticeSeverity, bool) {
+        (self.severity, !self.doubts_plan())
+    }
+
+    /// Instances of one block repeat its notice with other addresses and details.
+    fn has_origin_of(&self, other: &Self) -> bool {
+        match (&self.file, self.line) {
+            (Some(_), Some(_)) if !self.is_error() => (&self.file, self.line) == (&other.file, other.line),
+            _ => self.location() == other.location() && self.detail == other.detail,
+        }
+    }
+}
+
+fn bounded(text: &str, bytes_max: usize) -> String {
+    let mut text: String = text.trim_end().chars().filter(|character| is_displayable(*character)).collect();
+    if text.len() > bytes_max {
+        text.truncate(text.floor_char_boundary(bytes_max - '…'.len_utf8()));
+        text.push('…');
+    }
+    text
+}
+
+/// A short list of notices: errors first, repeats grouped. Also the body of `PUT steps/{position}/notices`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Notices {
+    /// Errors, then warnings that put the plan in doubt, then other warnings.
+    pub notices: Vec<Notice>,
+    /// How many further notices were left out. The logs have those of the tools.
+    pub notices_omitted: u32,
+}
+
+impl Notices {
+    /// Adds a notice, counts it as a repeat, or counts it as omitted.
+    pub fn push(&mut self, notice: Notice) {
+        let notice = notice.bounded();
+        let has_code = |other: &Notice| other.severity == notice.severity && other.code == notice.code;
+        let alike: Vec<usize> = (0..self.notices.len())
+            .filter(|at| has_code(&self.notices[*at]) && self.notices[*at].summary == notice.summary)
+            .collect();
+        let of_rank = self.notices.iter().filter(|other| other.rank() == notice.rank()).count();
+        let has_room = alike.len() < LOCATIONS_MAX
+            && self.notices.iter().filter(|other| has_code(other)).count() < PER_CODE_MAX
+            && (of_rank < PER_SEVERITY_MAX || notice.doubts_plan());
+        let repeated = alike.iter().find(|at| notice.has_origin_of(&self.notices[**at]));
+        match repeated.or(alike.last().filter(|_| !has_room)) {
+            Some(&at) => self.notices[at].count = self.notices[at].count.saturating_add(notice.count),
+            None if has_room => {
+                let at = self.notices.partition_point(|other| other.rank() <= notice.rank());
+                self.notices.insert(at, notice);
+            }
+            None => self.notices_omitted = self.notices_omitted.saturating_add(notice.count),
+        }
+    }
+
+    /// Adds another list, with the number that it omitted.
+    pub fn merge(&mut self, other: Self) {
+        self.notices_omitted = self.notices_omitted.saturating_add(other.notices_omitted);
+        other.notices.into_iter().for_each(|notice| self.push(notice));
+    }
+
+    /// Whether there is nothing to report.
+    pub fn is_empty(&self) -> bool {
+        self.notices.is_empty() && self.notices_omitted == 0
+    }
+
+    /// The list for a reader who cannot read logs.
+    pub fn without_details(mut self) -> Self {
+        self.notices.iter_mut().for_each(|notice| notice.detail = None);
+        self
+    }
+}
+
+impl FromIterator<Notice> for Notices {
+    fn from_iter<I: IntoIterator<Item = Notice>>(notices: I) -> Self {
+        let mut list = Self::default();
+        notices.into_iter().for_each(|notice| list.push(notice));
+        list
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn total(list: &Notices) -> u32 {
+        list.notices.iter().map(|notice| notice.count).sum::<u32>() + list.notices_omitted
+    }
+
+    #[test]
+    fn repeats_of_a_warning_are_grouped_by_location() {
+        let deprecated = |line| Notice::warning("tool", "Deprecated").at("main.tf", line);
+        let instances: Notices = (0..10_000).map(|at| deprecated(3).address(format!("a.b[{at}]"))).collect();
+        assert_eq!(instances.notices, [Notice { count: 10_000, ..deprecated(3).address("a.b[0]") }]);
+
+        let blocks: Notices = (1..=10_000).map(deprecated).collect();
+        assert_eq!((blocks.notices.len(), blocks.notices_omitted), (LOCATIONS_MAX, 0));
+        assert_eq!(total(&blocks), 10_000);
+    }
+
+    #[test]
+    fn errors_on_one_line_keep_their_details() {
+        let missing = |name| Notice::error("tool", "Missing required argument").at("main.tf", 1).detail(name);
+        assert_eq!(Notices::from_iter(["ami", "type", "ami"].map(missing)).notices.len(), 2);
+    }
+
+    #[test]
+    fn warnings_crowd_out_neither_errors_nor_doubts_and_the_rest_is_counted() {
+        let noise =
+            (0..10_000).map(|at| Notice::warning(format!("code_{}", at % 7), format!("Warning {at}")));
+        let late = [Notice::warning(UNADOPTED_STATE, "No state"), Notice::error("tool", "Failed")];
+        let list: Notices = noise.chain(late.clone()).collect();
+        assert_eq!([&list.notices[1], &list.notices[0]], [&late[0], &late[1]]);
+        assert_eq!((list.notices.len(), total(&list)), (PER_SEVERITY_MAX + 2, 10_002));
+
+        let mut merged = Notices::default();
+        merged.merge(list.clone());
+        assert_eq!(merged, list);
+    }
+
+    #[test]
+    fn texts_are_cut_visibly_and_lose_control_characters() {
+        let notice = Notice::error("tool", "two\nlines\0\u{202e}").detail("é\n".repeat(9_000)).remedy(" ");
+        let notice = Notices::from_iter([notice]).notices.remove(0);
+        assert_eq!((notice.summary.as_str(), notice.remedy), ("two lines", None));
+        let detail = notice.detail.unwrap();
+        assert!(detail.len() <= DETAIL_BYTES_MAX && detail.starts_with("é\né") && detail.ends_with('…'));
+    }
+}
