@@ -176,6 +176,10 @@ GRANT SELECT ON aws_accounts, azure_subscriptions, gcp_projects, clusters TO plu
 -- How gates are to be asked.
 GRANT SELECT ON unit_config, gate_waivers, gate_baseline_entries TO plumbline_callback;
 GRANT SELECT, INSERT, UPDATE, DELETE ON scan_results TO plumbline_callback;
+-- The redaction set: earlier secret values, and who shares outputs. The reconciler expires and re-encrypts the values.
+GRANT SELECT, INSERT, UPDATE (unseen_since), DELETE ON deployed_secrets TO plumbline_callback;
+GRANT SELECT ON state_consumers TO plumbline_callback;
+GRANT SELECT, UPDATE (value_sealed), DELETE ON deployed_secrets TO plumbline_reconciler;
 -- It signs tokens, and makes the keys that sign.
 GRANT SELECT, INSERT ON issuer_keys TO plumbline_callback;
 

@@ -81,6 +81,7 @@ migrations! {
     1106 "instance_health";
     1107 "helm_applies";
     1108 "run_notices";
+    1109 "deployed_secrets";
 }
 
 const CREATE_TABLE: &str = "

@@ -107,4 +107,6 @@ sealed_columns! {
       bound to "tasks" "payload" }
     { Instances "instances" "secrets_sealed", id "id", row "id", value "secrets_sealed",
       set "secrets_sealed = fresh.new", bound to "instances" "secrets_sealed" }
+    { Variables "deployed_secrets" "value_sealed", id "id", row "id", value "value_sealed",
+      set "value_sealed = fresh.new", bound to "deployed_secrets" "value_sealed" }
 }
