@@ -359,5 +359,7 @@ GRANT SELECT (scope_id, generation), INSERT, DELETE ON inventory_pages TO plumbl
 GRANT SELECT, DELETE ON inventory_pages TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT, UPDATE ON inventories TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT ON inventory_ignore_rules TO plumbline_worker, plumbline_reconciler;
+-- Whether an apply destroyed an asset that has left its state.
+GRANT SELECT ON touched_resources TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT, INSERT, UPDATE, DELETE ON cloud_assets, released_assets TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT, INSERT, DELETE ON inventory_counts TO plumbline_worker, plumbline_reconciler;
