@@ -169,6 +169,8 @@ GRANT INSERT, UPDATE, DELETE ON tasks, log_chunks TO plumbline_callback;
 GRANT INSERT, UPDATE ON queue_units, touched_resources, artifacts, blobs, tfstates, quarantined_states, state_uploads
     TO plumbline_callback;
 GRANT INSERT ON finished_tasks, state_versions TO plumbline_callback;
+GRANT SELECT, INSERT, UPDATE ON apply_progress TO plumbline_callback;
+GRANT SELECT ON apply_progress TO plumbline_api;
 GRANT UPDATE ON launch_budget, executors, tickets, runs, run_steps, workspaces TO plumbline_callback;
 GRANT UPDATE (last_used_at) ON git_credentials TO plumbline_callback;
 -- What a bundle hands out; written by people alone.
