@@ -82,6 +82,7 @@ migrations! {
     1107 "helm_applies";
     1108 "run_notices";
     1109 "deployed_secrets";
+    1110 "drift_verdicts";
     1111 "apply_progress";
     1112 "destroyed_assets";
 }
