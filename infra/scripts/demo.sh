@@ -186,7 +186,8 @@ started=$SECONDS
 step "Start Plumbline with the example repository and catalog"
 # The reconciler runs every second and retries are immediate, so that no step waits for a timer.
 PLUMBLINE_INSTALL_TOOLS=on PLUMBLINE_LIMIT_BACKOFF_BASE=0 "$BIN/plumbline-emulator" up --examples --dir "$home" --cache "$CACHE" \
-  --port 0 --store-port 0 --pg-port 0 --fsync off --sweep-seconds 1 >"$scratch/ready" 2>"$scratch/emulator.log" &
+  --port 0 --store-port 0 --pg-port 0 --fsync off --sweep-seconds 1 --drift-seconds 86400 \
+  >"$scratch/ready" 2>"$scratch/emulator.log" &
 pids+=($!)
 shown=0
 until [ -s "$scratch/ready" ]; do

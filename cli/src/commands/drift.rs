@@ -1,13 +1,15 @@
 //! Drift reports, and drift checks of one workspace or of all.
 
+mod responses;
 mod view;
 
 use std::collections::HashSet;
 use std::ops::ControlFlow;
 
 use clap::{Args, Subcommand};
-use plumbline_core::delivery::drift::{DriftReport, DriftSummary, FleetDriftScan, WorkspaceDrift};
+use plumbline_core::delivery::drift::FleetDriftScan;
 
+use self::responses::{Report, Row, Scan, Summary};
 use super::export::{self, ListFormat, PAGE_ITEMS};
 use super::runs::{self, Follow, Logs};
 use super::{watch, workspaces};
@@ -15,6 +17,9 @@ use crate::api::routes;
 use crate::api::views::Run;
 use crate::app::App;
 use crate::outcome::Outcome;
+
+/// How many unchecked workspaces a scan names.
+const NOTES_MAX: usize = 20;
 
 /// `plumb drift …`
 #[derive(Debug, Subcommand)]
@@ -31,14 +36,14 @@ pub enum DriftCommand {
     },
     /// Check one workspace or all workspaces for drift, and show the result.
     #[command(after_help = "Ctrl-C stops waiting but does not cancel the checks.
-Exit codes: 0 the checks completed, with or without drift; 1 a check failed.
+Exit codes: 0 every workspace was checked, with or without drift; 1 a check failed or a workspace was skipped.
 
 Examples:
   plumb drift scan web-prod --json | jq .has_drift
   plumb drift scan --no-wait
   plumb integration set drift interval_hours=24     # check every workspace daily")]
     Scan {
-        /// Workspace name or ID (default: all workspaces that can be checked).
+        /// Workspace name or ID (default: all workspaces).
         workspace: Option<String>,
         /// Exit without waiting for the result.
         #[arg(long)]
@@ -52,6 +57,9 @@ pub struct ListArgs {
     /// Filter by the result of the latest successful check.
     #[arg(long, value_parser = ["clean", "drifted", "unknown"])]
     status: Option<String>,
+    /// Filter by the verdict, which also considers the age of the result and changes to its inputs.
+    #[arg(long, value_parser = ["confirmed", "problem", "not_checked"])]
+    outcome: Option<String>,
     #[command(flatten)]
     format: ListFormat,
 }
@@ -59,8 +67,9 @@ pub struct ListArgs {
 /// Runs a `plumb drift` command.
 pub async fn run(app: &App, command: DriftCommand) -> anyhow::Result<Outcome> {
     match command {
-        DriftCommand::List(ListArgs { status, format }) => {
+        DriftCommand::List(ListArgs { status, outcome, format }) => {
             let call = app.client.call(routes::GET_DRIFT_SUMMARY, []).query("drift_status", status);
+            let call = call.query("outcome", outcome);
             if format.csv {
                 return export::csv(app, call, view::COLUMNS).await;
             }
@@ -93,37 +102,48 @@ async fn scan(app: &App, workspace: &str, no_wait: bool) -> anyhow::Result<Outco
     let document = app.client.call(routes::GET_DRIFT_REPORT, [&id]).send().await?;
     app.show(&document, view::report)?;
     // The result of a complete plan is discarded if an apply overlapped it.
-    let report: DriftReport = document.read()?;
-    let is_recorded = report.workspace.run_id.is_some_and(|recorded| recorded.to_string() == run.id);
-    Ok(Outcome::of(is_planned && (is_recorded || view::is_current(&report.workspace))))
+    let row = document.read::<Report>()?.row;
+    let is_recorded = row.drift.run_id.is_some_and(|recorded| recorded.to_string() == run.id);
+    let has_result =
+        if is_recorded { row.drift.stale_reason.is_none() } else { row.was_checked(run.created_at) };
+    Ok(Outcome::of(is_planned && has_result))
 }
 
 async fn scan_fleet(app: &App, no_wait: bool) -> anyhow::Result<Outcome> {
     let started = app.client.call(routes::SCAN_FLEET_DRIFT, []).send().await?;
-    let FleetDriftScan { requested, skipped, workspace_ids } = started.read()?;
+    let Scan { counts, requested_at, skipped_workspaces } = started.read()?;
+    let FleetDriftScan { requested, skipped, workspace_ids } = counts;
     let text = format!("Drift checks: {requested} requested, {skipped} skipped.");
+    // A check that is already running counts if it has a result.
+    let (running, left_out): (Vec<_>, Vec<_>) =
+        skipped_workspaces.into_iter().partition(|one| one.code == "already_running");
+    let mut problems = Vec::from_iter(
+        left_out.iter().map(|one| format!("{} was skipped: {}.", one.workspace_name, one.reason)),
+    );
+    if skipped > 0 && requested_at.is_none() {
+        problems
+            .push("Skipped workspaces are busy, orphaned, never applied or held by a pull request.".into());
+    }
     if no_wait {
+        note_some(app, &problems);
         return app.report(&started, &text);
     }
     app.screen.note(&text);
-    if skipped > 0 {
-        app.screen.note("Skipped workspaces are busy, orphaned, never applied or held by a pull request.");
-    }
     let summary = app.client.call(routes::GET_DRIFT_SUMMARY, []);
     let pages = summary.clone().query("limit", Some(PAGE_ITEMS));
     let checked: HashSet<_> = if let Some(ids) = workspace_ids {
-        ids.into_iter().collect()
+        ids.into_iter().chain(running.iter().map(|one| one.workspace_id)).collect()
     } else {
         // An older server returns no IDs, so a check that has already ended is missed.
-        let all = pages.clone().all::<WorkspaceDrift>().await?;
-        all.iter().filter(|one| one.is_checking).map(|one| one.workspace_id).collect()
+        let all = pages.clone().all::<Row>().await?;
+        all.iter().filter(|one| one.drift.is_checking).map(|one| one.drift.workspace_id).collect()
     };
-    let is_pending = |one: &WorkspaceDrift| one.is_checking && checked.contains(&one.workspace_id);
+    let is_pending = |one: &Row| one.drift.is_checking && checked.contains(&one.drift.workspace_id);
     let finished = watch::until(app, "plumb drift list", async || {
-        let pending = pages.clone().find::<WorkspaceDrift>(is_pending).await?;
+        let pending = pages.clone().find::<Row>(is_pending).await?;
         // Requested second, so that it has every result once no check is pending.
         let document = summary.clone().send().await?;
-        let checking = document.read::<DriftSummary>()?.workspaces_checking;
+        let checking = document.read::<Summary>()?.workspaces_checking;
         Ok(match pending {
             None => ControlFlow::Break(document),
             Some(_) => {
@@ -133,11 +153,23 @@ async fn scan_fleet(app: &App, no_wait: bool) -> anyhow::Result<Outcome> {
     });
     let Some(document) = finished.await? else { return Ok(Outcome::Interrupted) };
     app.show(&document, view::summary)?;
-    let mut failed = pages.all::<WorkspaceDrift>().await?;
-    failed.retain(|one| checked.contains(&one.workspace_id) && !view::is_current(one));
-    for workspace in &failed {
-        let reason = workspace.stale_reason.as_deref().unwrap_or("no reason was recorded");
-        app.screen.note(&format!("The check of {} has no result: {reason}", workspace.workspace_name));
+    let mut failed = pages.all::<Row>().await?;
+    failed.retain(|one| checked.contains(&one.drift.workspace_id) && !one.was_checked(requested_at));
+    let failure = |one: &Row| {
+        let reason = one.note().unwrap_or("no reason was recorded");
+        format!("The check of {} has no result. {reason}", one.drift.workspace_name)
+    };
+    problems.splice(..0, failed.iter().map(failure));
+    note_some(app, &problems);
+    Ok(Outcome::of(problems.is_empty()))
+}
+
+fn note_some(app: &App, notes: &[String]) {
+    for note in notes.iter().take(NOTES_MAX) {
+        app.screen.note(note);
     }
-    Ok(Outcome::of(failed.is_empty()))
+    if notes.len() > NOTES_MAX {
+        let more = notes.len() - NOTES_MAX;
+        app.screen.note(&format!("{more} more were not checked: plumb drift list --outcome not_checked"));
+    }
 }

@@ -133,6 +133,9 @@ pub struct ListArgs {
     /// Filter by tag.
     #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
     tag: Option<(String, String)>,
+    /// Filter by health status.
+    #[arg(long, value_parser = ["ok", "attention", "not_checked"])]
+    health: Option<String>,
     #[command(flatten)]
     page: PageArgs,
 }
@@ -299,7 +302,7 @@ pub async fn run(app: &App, command: WorkspaceCommand) -> anyhow::Result<Outcome
 async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
     let call = app.client.call(routes::LIST_WORKSPACES, []).query("q", args.search);
     let call = call.query("environment", args.environment).query("region", args.region);
-    let call = call.query("aws_account_id", args.aws_account_id);
+    let call = call.query("aws_account_id", args.aws_account_id).query("health", args.health);
     let call = call.query("tag", args.tag.map(|(key, value)| format!("{key}:{value}")));
     let page = call.page(&args.page).send().await?;
     app.show(&page, view::table)

@@ -58,6 +58,7 @@ mod users;
 mod variables;
 mod wakes;
 mod webhooks;
+mod workspace_health;
 mod workspace_locks;
 mod workspace_search;
 mod workspaces;

@@ -84,7 +84,7 @@ fn sessions_and_workspaces() -> Vec<Row> {
             "workspace list --search w --limit 7",
             "GET /workspaces?q=w&limit=7",
             Get("GET /workspaces"),
-            "ID NAME ENVIRONMENT REGION DIRECTORY STATUS UPDATED\nW web prod eu-west-1 stacks/web idle -",
+            "ID NAME ENVIRONMENT REGION DIRECTORY STATUS HEALTH UPDATED\nW web prod eu-west-1 stacks/web idle - -",
         ),
         ("workspace show W", "GET /workspaces/W", Get("GET /workspaces/W"), WEB),
         (

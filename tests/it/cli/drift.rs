@@ -107,16 +107,16 @@ async fn a_helm_report_counts_tolerated_differences_and_gives_the_reason_for_eac
 }
 
 #[tokio::test]
-async fn a_fleet_scan_without_workspace_ids_waits_and_fails_only_for_checks_in_progress() {
+async fn a_fleet_scan_without_workspace_ids_waits_for_checks_in_progress_and_fails_after_a_skip() {
     let mut checking = workspace("web", "unknown", None);
     checking["is_checking"] = json!(true);
     let mut skipped = workspace("new", "unknown", Some("never applied"));
     skipped["workspace_id"] = json!(RUN);
-    for (stale_reason, code) in [(None, 0), (Some("the check failed"), 1)] {
+    for (stale_reason, skips, code) in [(None, 0, 0), (Some("the check failed"), 0, 1), (None, 1, 1)] {
         let server = FakeServer::start().await;
         let busy = fleet(&[checking.clone(), skipped.clone()]);
         let done = fleet(&[workspace("web", "drifted", stale_reason), skipped.clone()]);
-        server.on("POST", "/drift/scan", [Reply::status(202, &json!({ "requested": 1, "skipped": 1 }))]);
+        server.on("POST", "/drift/scan", [Reply::status(202, &json!({ "requested": 1, "skipped": skips }))]);
         server.on("GET", "/drift/summary", [&busy, &busy, &done].map(Reply::json));
 
         let scanned = Plumb::signed_in(&server).await.run(&["drift", "scan", "--json"]).await;
@@ -135,7 +135,7 @@ async fn a_fleet_scan_waits_for_exactly_the_requested_workspaces_even_if_a_check
     let [busy, clean, failed] =
         [checking, workspace("web", "clean", None), workspace("web", "clean", Some("the check failed"))]
             .map(|web| fleet(&[web, unrelated.clone()]));
-    let started = json!({ "requested": 1, "skipped": 1, "workspace_ids": [WORKSPACE] });
+    let started = json!({ "requested": 1, "skipped": 0, "workspace_ids": [WORKSPACE] });
     for (first, last, code) in [(&failed, &failed, 1), (&busy, &failed, 1), (&busy, &clean, 0)] {
         let server = FakeServer::start().await;
         server.on("POST", "/drift/scan", [Reply::status(202, &started)]);
@@ -144,6 +144,32 @@ async fn a_fleet_scan_waits_for_exactly_the_requested_workspaces_even_if_a_check
         let scanned = Plumb::signed_in(&server).await.run(&["drift", "scan", "--json"]).await;
 
         assert_eq!((scanned.code, &scanned.json()), (code, last), "{scanned:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_fleet_scan_fails_unless_every_workspace_has_a_check_from_after_the_request() {
+    let skipped = |code: &str| json!([{ "workspace_id": WORKSPACE, "workspace_name": "web", "code": code, "reason": "its state is locked" }]);
+    let (before, after) = ("2020-01-31T11:00:00Z", "2020-01-31T13:00:00Z");
+    for (ids, skips, by, at, code, note) in [
+        (json!([WORKSPACE]), json!([]), "check", after, 0, ""),
+        (json!([WORKSPACE]), json!([]), "check", before, 1, "The check of web has no result"),
+        (json!([WORKSPACE]), json!([]), "apply", after, 1, "The check of web has no result"),
+        (json!([]), skipped("already_running"), "check", after, 0, ""),
+        (json!([]), skipped("state_locked"), "check", before, 1, "web was skipped: its state is locked"),
+    ] {
+        let mut web = workspace("web", "clean", None);
+        web["verdict"] = json!({ "outcome": "confirmed", "code": "no_drift", "summary": "", "examined": { "by": by, "at": at } });
+        let count = |list: &Value| list.as_array().unwrap().len();
+        let started = json!({ "requested": count(&ids), "skipped": count(&skips), "workspace_ids": ids,
+            "skipped_workspaces": skips, "requested_at": "2020-01-31T12:00:00Z" });
+        let server = FakeServer::start().await;
+        server.on("POST", "/drift/scan", [Reply::status(202, &started)]);
+        server.on("GET", "/drift/summary", [Reply::json(&fleet(&[web]))]);
+
+        let scanned = Plumb::signed_in(&server).await.run(&["drift", "scan"]).await;
+
+        assert!(scanned.code == code && scanned.stderr.contains(note), "{started}: {scanned:?}");
     }
 }
 
@@ -213,7 +239,14 @@ async fn the_drift_and_inventory_commands_work_against_the_real_server() {
     let filters =
         format!("--status ghost --provider aws --account 1 --region r --type t -w {workspace} --tag k=v");
     for (line, code, expected) in [
+        ("drift list --outcome not_checked", 0, "Matched at the last apply"),
+        ("drift list", 0, "untracked unknown"),
+        ("workspace list --health ok", 0, " ok "),
         ("drift scan", 0, "1 drifted"),
+        ("workspace list", 0, "attention: drifted"),
+        (&format!("workspace show {workspace}"), 0, "1 mismatch. (plumb run show"),
+        ("integration set drift interval_hours=0", 0, "interval_hours  0"),
+        ("drift list", 0, "Scheduled drift checks are off"),
         (&format!("drift show {workspace}"), 0, "mismatch  terraform_data.web"),
         ("drift list --status drifted --csv", 0, r#""drifted","0","0","1""#),
         (&format!("drift scan {workspace} --json"), 0, r#""has_drift":true"#),

@@ -53,6 +53,8 @@ async fn check(release: &'static str, lists: &[&str]) {
     }
 
     estate.responses_are_unchanged().await;
+    let drift = send(estate.as_admin(Method::GET, "integrations/drift")).await;
+    assert_eq!(drift["interval_hours"], 0, "an upgrade does not turn drift checks on");
     estate.encrypted_values_decrypt().await;
     estate.passwords_and_api_key_work().await;
     estate.waiting_run_can_be_approved().await;

@@ -96,6 +96,7 @@ async fn workspace_in_moto(moto_url: &str, mirror: &Path) -> Estate {
          --access-key-id {ACCESS_KEY_ID} --secret-stdin --plan-role {role}/plan --apply-role {role}/apply"
     );
     estate.terminal.ok(&register).await;
+    estate.plumb("integration set drift interval_hours=0", 0).await;
     estate.create("shop", &format!("--aws-account-id {ACCOUNT} --region {REGION}")).await;
     estate
 }

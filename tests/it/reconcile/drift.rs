@@ -2,6 +2,7 @@
 
 mod fleet;
 mod reports;
+mod verdicts;
 
 use http::StatusCode;
 use plumbline_core::platform::limits::Limits;

@@ -2,44 +2,52 @@
 
 use std::collections::BTreeMap;
 
-use chrono::Utc;
-use plumbline_core::delivery::drift::{DriftCounts, DriftFinding, DriftReport, DriftSummary, WorkspaceDrift};
+use chrono::{DateTime, Utc};
+use plumbline_core::delivery::drift::{DriftBasis, DriftCounts, DriftFinding, DriftOutcome, WorkspaceDrift};
 use plumbline_core::formats::plans::DriftType;
 use plumbline_core::targets::workspaces::DriftStatus;
 
+use super::responses::{Report, Row, Summary};
 use crate::commands::export::{Column, optional, time};
 use crate::output::{Screen, Table, Tone, ago, facts};
 
-pub(super) const COLUMNS: &[Column<WorkspaceDrift>] = &[
-    ("workspace_id", |one| one.workspace_id.to_string()),
-    ("workspace_name", |one| one.workspace_name.clone()),
-    ("environment", |one| one.environment.clone()),
-    ("region", |one| one.region.clone()),
-    ("status", |one| label(one).0.to_owned()),
-    ("modified", |one| optional(counts(one).map(|counts| counts.modified))),
-    ("deleted", |one| optional(counts(one).map(|counts| counts.deleted))),
-    ("mismatch", |one| optional(counts(one).map(|counts| counts.mismatch))),
-    ("untracked", |one| one.counts.untracked.to_string()),
-    ("checked_at", |one| time(one.checked_at)),
-    ("run_id", |one| optional(one.run_id)),
-    ("stale_reason", |one| optional(one.stale_reason.as_ref())),
+pub(super) const COLUMNS: &[Column<Row>] = &[
+    ("workspace_id", |one| one.drift.workspace_id.to_string()),
+    ("workspace_name", |one| one.drift.workspace_name.clone()),
+    ("environment", |one| one.drift.environment.clone()),
+    ("region", |one| one.drift.region.clone()),
+    ("status", |one| stored_label(&one.drift).0.to_owned()),
+    ("modified", |one| optional(counts(&one.drift).map(|counts| counts.modified))),
+    ("deleted", |one| optional(counts(&one.drift).map(|counts| counts.deleted))),
+    ("mismatch", |one| optional(counts(&one.drift).map(|counts| counts.mismatch))),
+    ("untracked", |one| one.drift.counts.untracked.to_string()),
+    ("checked_at", |one| time(one.drift.checked_at)),
+    ("run_id", |one| optional(one.drift.run_id)),
+    ("stale_reason", |one| optional(one.drift.stale_reason.as_ref())),
+    ("verdict", |one| optional(one.verdict.as_ref().map(|verdict| verdict.outcome))),
+    ("verdict_code", |one| optional(one.verdict.as_ref().map(|verdict| &verdict.code))),
+    ("verdict_summary", |one| optional(one.verdict.as_ref().map(|verdict| &verdict.summary))),
+    ("is_untracked_known", |one| optional(one.is_untracked_known)),
 ];
 
-/// Whether the workspace has a result that is not stale.
-pub(super) fn is_current(workspace: &WorkspaceDrift) -> bool {
-    workspace.drift_status != DriftStatus::Unknown && workspace.stale_reason.is_none()
-}
-
-pub(super) fn summary(screen: &Screen, summary: DriftSummary) -> anyhow::Result<()> {
-    let workspaces = format!(
-        "{} total, {} drifted, {} unknown, {} stale, {} being checked",
-        summary.workspaces_total,
-        summary.workspaces_drifted,
-        summary.workspaces_unknown,
-        summary.workspaces_stale,
-        summary.workspaces_checking
-    );
-    screen.print(&facts(&[("workspaces", Some(workspaces)), ("resources", Some(totals(summary.totals)))]))?;
+pub(super) fn summary(screen: &Screen, summary: Summary) -> anyhow::Result<()> {
+    let verdict = summary.verdict.as_ref();
+    let statuses = match verdict {
+        Some(all) => {
+            format!("{} drifted, {} clean, {} not checked", all.problem, all.confirmed, all.not_checked)
+        }
+        None => format!(
+            "{} drifted, {} unknown, {} stale",
+            summary.workspaces_drifted, summary.workspaces_unknown, summary.workspaces_stale
+        ),
+    };
+    let (total, checking) = (summary.workspaces_total, summary.workspaces_checking);
+    screen.print(&facts(&[
+        ("verdict", verdict.map(|all| all.summary.clone())),
+        ("workspaces", Some(format!("{total} total, {statuses}, {checking} being checked"))),
+        ("resources", Some(totals(summary.totals, summary.is_untracked_known))),
+        ("schedule", verdict.and_then(|all| all.schedule_notice.clone())),
+    ]))?;
     screen.print("")?;
     let headers = [
         "WORKSPACE",
@@ -53,31 +61,38 @@ pub(super) fn summary(screen: &Screen, summary: DriftSummary) -> anyhow::Result<
         "NOTE",
     ];
     let (mut table, now) = (Table::new(&headers).shrinking("NOTE"), Utc::now());
-    for workspace in &summary.by_workspace {
+    for row in &summary.by_workspace {
+        let workspace = &row.drift;
         let count = |number: i64| counts(workspace).map_or_else(|| "-".into(), |_| number.to_string());
+        let is_known = row.is_untracked_known != Some(false);
         table.row([
             workspace.workspace_name.clone(),
             workspace.environment.clone(),
-            status(screen, workspace),
+            status(screen, row),
             count(workspace.counts.modified),
             count(workspace.counts.deleted),
             count(workspace.counts.mismatch),
-            workspace.counts.untracked.to_string(),
-            ago(workspace.checked_at, now),
-            optional(workspace.stale_reason.as_ref()),
+            if is_known { workspace.counts.untracked.to_string() } else { "-".into() },
+            ago(checked_at(row), now),
+            optional(row.note()),
         ]);
     }
-    let cursor = summary.next_cursor.map(|cursor| cursor.to_string());
-    table.print(screen, "No matching workspaces.", cursor.as_deref())?;
-    if summary.workspaces_unknown + summary.workspaces_stale > 0 && summary.workspaces_checking == 0 {
-        screen.note("Unknown and stale workspaces may have drift. Check those that have been applied: plumb drift scan");
+    table.print(screen, "No matching workspaces.", summary.next_cursor.as_deref())?;
+    let has_unchecked =
+        verdict.map_or(summary.workspaces_unknown + summary.workspaces_stale > 0, |all| all.not_checked > 0);
+    if has_unchecked && checking == 0 {
+        screen.note("Workspaces without a current check may have drift. Check them: plumb drift scan");
     }
     Ok(())
 }
 
-pub(super) fn report(screen: &Screen, report: DriftReport) -> anyhow::Result<()> {
-    let DriftReport { workspace, resources, is_truncated, .. } = report;
+pub(super) fn report(screen: &Screen, report: Report) -> anyhow::Result<()> {
+    let Report { row, resources, is_truncated } = report;
+    let workspace = &row.drift;
+    // A verdict has the reason and the age.
+    let stored = |text: Option<String>| text.filter(|_| row.verdict.is_none());
     let checked = workspace.checked_at.map_or_else(|| "never".into(), |at| ago(Some(at), Utc::now()));
+    let examined = row.verdict.as_ref().and_then(|verdict| verdict.examined.as_ref());
     let (tolerated, drifted): (Vec<_>, Vec<_>) =
         resources.into_iter().partition(|finding| finding.drift_type == DriftType::Tolerated);
     // Tolerated differences have no stored count.
@@ -87,11 +102,16 @@ pub(super) fn report(screen: &Screen, report: DriftReport) -> anyhow::Result<()>
     };
     screen.print(&facts(&[
         ("workspace", Some(workspace.workspace_name.clone())),
-        ("status", Some(status(screen, &workspace))),
-        ("stale reason", workspace.stale_reason.clone()),
-        ("checked", Some(checked)),
+        ("status", Some(status(screen, &row))),
+        ("verdict", row.verdict.as_ref().map(|verdict| verdict.summary.clone())),
+        ("stale reason", stored(workspace.stale_reason.clone())),
+        ("checked", stored(Some(checked))),
+        ("commit", examined.and_then(|examined| examined.commit_sha.clone())),
         ("run", workspace.run_id.map(|id| id.to_string())),
-        ("resources", counts(&workspace).map(|counts| format!("{}{more}", totals(counts)))),
+        (
+            "resources",
+            counts(workspace).map(|counts| format!("{}{more}", totals(counts, row.is_untracked_known))),
+        ),
     ]))?;
     findings(screen, "Drift:", drifted)?;
     let mut by_reason: BTreeMap<&str, Vec<DriftFinding>> = BTreeMap::new();
@@ -104,7 +124,7 @@ pub(super) fn report(screen: &Screen, report: DriftReport) -> anyhow::Result<()>
     if is_truncated {
         screen.print("\nOnly some resources are listed. The counts are exact.")?;
     }
-    let steps = next_steps(&workspace);
+    let steps = next_steps(&row);
     if steps.is_empty() { Ok(()) } else { screen.print(&format!("\n{steps}")) }
 }
 
@@ -138,9 +158,12 @@ fn findings(screen: &Screen, heading: &str, findings: Vec<DriftFinding>) -> anyh
 }
 
 /// The commands use the workspace's ID, because its name may be ambiguous.
-fn next_steps(workspace: &WorkspaceDrift) -> String {
+fn next_steps(row: &Row) -> String {
+    let workspace = &row.drift;
     let (id, is_drifted) = (workspace.workspace_id, workspace.drift_status == DriftStatus::Drifted);
-    let needs_check = !is_current(workspace) && !workspace.is_checking;
+    let is_unchecked =
+        row.verdict.as_ref().is_some_and(|verdict| verdict.outcome == DriftOutcome::NotChecked);
+    let needs_check = (is_unchecked || !row.was_checked(None)) && !workspace.is_checking;
     let has_untracked = workspace.counts.untracked > 0;
     facts(&[
         (
@@ -159,11 +182,23 @@ fn counts(workspace: &WorkspaceDrift) -> Option<DriftCounts> {
     (workspace.drift_status != DriftStatus::Unknown).then_some(workspace.counts)
 }
 
-fn totals(DriftCounts { modified, deleted, mismatch, untracked }: DriftCounts) -> String {
-    format!("{modified} modified, {deleted} deleted, {mismatch} mismatch, {untracked} untracked")
+/// An apply is not a check.
+fn checked_at(row: &Row) -> Option<DateTime<Utc>> {
+    let examined = row.verdict.as_ref().and_then(|verdict| verdict.examined.as_ref());
+    row.drift.checked_at.filter(|_| examined.is_none_or(|examined| examined.by == DriftBasis::Check))
 }
 
-fn label(workspace: &WorkspaceDrift) -> (&'static str, Tone) {
+fn totals(counts: DriftCounts, is_untracked_known: Option<bool>) -> String {
+    let DriftCounts { modified, deleted, mismatch, untracked } = counts;
+    let untracked = match is_untracked_known {
+        Some(false) => "untracked unknown (no inventory scan)".to_owned(),
+        _ => format!("{untracked} untracked"),
+    };
+    format!("{modified} modified, {deleted} deleted, {mismatch} mismatch, {untracked}")
+}
+
+/// The label of the stored result, whatever its age.
+fn stored_label(workspace: &WorkspaceDrift) -> (&'static str, Tone) {
     match (workspace.drift_status, workspace.stale_reason.is_some()) {
         (DriftStatus::Clean, false) => ("clean", Tone::Good),
         (DriftStatus::Clean, true) => ("stale", Tone::Attention),
@@ -173,7 +208,10 @@ fn label(workspace: &WorkspaceDrift) -> (&'static str, Tone) {
     }
 }
 
-fn status(screen: &Screen, workspace: &WorkspaceDrift) -> String {
-    let (word, tone) = label(workspace);
-    format!("{}{}", screen.paint(tone, word), if workspace.is_checking { ", checking" } else { "" })
+fn status(screen: &Screen, row: &Row) -> String {
+    let (word, tone) = match &row.verdict {
+        Some(verdict) if verdict.outcome == DriftOutcome::NotChecked => ("not checked", Tone::Attention),
+        _ => stored_label(&row.drift),
+    };
+    format!("{}{}", screen.paint(tone, word), if row.drift.is_checking { ", checking" } else { "" })
 }

@@ -1,6 +1,8 @@
 //! How workspaces look.
 
 use chrono::{DateTime, Utc};
+use plumbline_core::delivery::drift::DriftVerdict;
+use serde::Deserialize;
 use serde_json::Value;
 
 use crate::api::views::Workspace;
@@ -9,11 +11,61 @@ use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table, Tone, ago, facts};
 
-pub(super) fn table(screen: &Screen, page: Page<Workspace>) -> anyhow::Result<()> {
-    let mut table = Table::new(&["ID", "NAME", "ENVIRONMENT", "REGION", "DIRECTORY", "STATUS", "UPDATED"])
-        .shrinking("DIRECTORY");
+/// A workspace with its verdicts, which servers up to 0.2.0 do not send.
+#[derive(Deserialize)]
+pub(super) struct Assessed {
+    #[serde(flatten)]
+    workspace: Workspace,
+    health: Option<Health>,
+    drift_verdict: Option<DriftVerdict>,
+}
+
+#[derive(Deserialize)]
+struct Health {
+    status: String,
+    reasons: Vec<Reason>,
+}
+
+#[derive(Deserialize)]
+struct Reason {
+    code: String,
+    summary: String,
+    run_id: Option<String>,
+}
+
+impl Health {
+    fn status(&self, screen: &Screen) -> String {
+        let tone = match self.status.as_str() {
+            "ok" => Tone::Good,
+            "attention" => Tone::Bad,
+            _ => Tone::Attention,
+        };
+        screen.paint(tone, &self.status.replace('_', " "))
+    }
+
+    /// The status and the codes of its reasons.
+    fn cell(&self, screen: &Screen) -> String {
+        let codes = Vec::from_iter(self.reasons.iter().map(|reason| reason.code.replace('_', " ")));
+        let separator = if codes.is_empty() { "" } else { ": " };
+        format!("{}{separator}{}", self.status(screen), codes.join(", "))
+    }
+
+    /// The status, and a line for each reason.
+    fn lines(&self, screen: &Screen) -> String {
+        let line = |reason: &Reason| match &reason.run_id {
+            Some(run) => format!("{} (plumb run show {run})", reason.summary),
+            None => reason.summary.clone(),
+        };
+        Vec::from_iter([self.status(screen)].into_iter().chain(self.reasons.iter().map(line))).join("\n")
+    }
+}
+
+pub(super) fn table(screen: &Screen, page: Page<Assessed>) -> anyhow::Result<()> {
+    let mut table =
+        Table::new(&["ID", "NAME", "ENVIRONMENT", "REGION", "DIRECTORY", "STATUS", "HEALTH", "UPDATED"])
+            .shrinking("DIRECTORY");
     let now = Utc::now();
-    for workspace in page.items {
+    for Assessed { workspace, health, .. } in page.items {
         let status = if workspace.blocked.is_some() {
             screen.status("blocked")
         } else if workspace.locked.is_some() {
@@ -31,6 +83,7 @@ pub(super) fn table(screen: &Screen, page: Page<Workspace>) -> anyhow::Result<()
             workspace.region,
             workspace.tf_working_dir,
             status,
+            health.map_or_else(|| "-".into(), |health| health.cell(screen)),
             updated,
         ]);
     }
@@ -41,6 +94,7 @@ pub(super) fn table(screen: &Screen, page: Page<Workspace>) -> anyhow::Result<()
     )
 }
 
+/// For a server that sends no verdict.
 fn drift(workspace: &Workspace, status: &str, now: DateTime<Utc>) -> String {
     let seen = workspace.drift_checked_at.map(|at| format!(" ({})", ago(Some(at), now)));
     let doubt = if workspace.is_drift_stale { "; may be out of date" } else { "" };
@@ -55,7 +109,7 @@ pub(super) async fn show(app: &App, document: &Document) -> anyhow::Result<Outco
     {
         cluster = Some(cluster_name(app, &id).await.unwrap_or(id));
     }
-    app.show(document, |screen, workspace: Workspace| screen.print(&describe(app, &workspace, cluster)))
+    app.show(document, |screen, assessed: Assessed| screen.print(&describe(app, assessed, cluster)))
 }
 
 /// `None` if the cluster cannot be read, as with a workspace-scoped key.
@@ -65,7 +119,8 @@ async fn cluster_name(app: &App, id: &str) -> Option<String> {
     cluster["name"].as_str().map(str::to_owned)
 }
 
-fn describe(app: &App, workspace: &Workspace, cluster: Option<String>) -> String {
+fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
+    let Assessed { workspace, health, drift_verdict } = assessed;
     let is_helm = workspace.kind == "helm";
     let terraform_only = |value: Option<String>| value.filter(|_| !is_helm);
     let screen = &app.screen;
@@ -84,6 +139,7 @@ fn describe(app: &App, workspace: &Workspace, cluster: Option<String>) -> String
         let text = format!("by {}: {} ({})", locked.who, locked.reason, ago(locked.at, now));
         screen.paint(Tone::Attention, &text)
     });
+    let stored_drift = || workspace.drift_status.as_ref().map(|status| drift(&workspace, status, now));
     facts(&[
         ("workspace", Some(workspace.name.clone())),
         ("id", Some(workspace.id.clone())),
@@ -100,7 +156,8 @@ fn describe(app: &App, workspace: &Workspace, cluster: Option<String>) -> String
         ("tags", (!tags.is_empty()).then(|| tags.join(", "))),
         ("state writes", terraform_only(workspace.state_writes.clone())),
         ("state backend", terraform_only(workspace.state_backend.clone())),
-        ("drift", workspace.drift_status.as_ref().map(|status| drift(workspace, status, now))),
+        ("health", health.map(|health| health.lines(screen))),
+        ("drift", drift_verdict.map(|verdict| verdict.summary).or_else(stored_drift)),
         ("active run", workspace.active_run_id.clone()),
         ("blocked", blocked),
         ("locked", locked),

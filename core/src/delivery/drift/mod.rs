@@ -2,10 +2,16 @@
 //!
 //! Invariants: a report has addresses and attribute paths, never values. Only a complete plan of the tracked branch
 //! replaces it; a check that fails or overlaps a change keeps it and marks it stale. A report changes only under its
-//! workspace's row lock, together with the workspace's `drift_status`.
+//! workspace's row lock, together with the workspace's `drift_status`. Only `verdicts` decides whether a report is
+//! still current.
 
 mod model;
+mod verdicts;
+mod views;
 
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod assessments;
 #[cfg(feature = "store")]
 pub mod checks;
 #[cfg(feature = "store")]
@@ -18,4 +24,11 @@ mod store;
 pub use model::{
     CountedDrift, DriftCounts, DriftFilter, DriftFinding, DriftFleetCounts, DriftReport, DriftSummary,
     FleetDriftScan, WorkspaceDrift,
+};
+#[cfg(feature = "store")]
+pub(crate) use verdicts::MATCHED_AT_LAST_APPLY;
+#[doc(hidden)]
+pub use views::{
+    AssessedDrift, AssessedReport, AssessedSummary, DriftAssessment, DriftBasis, DriftExamined, DriftOutcome,
+    DriftVerdict, FleetDriftVerdict, RequestedScan, SkippedWorkspace,
 };

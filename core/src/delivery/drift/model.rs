@@ -1,4 +1,4 @@
-//! Drift reports as the API shows them.
+//! Drift reports as plain data. The API shows them with their verdicts; see `views`.
 
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
@@ -44,6 +44,7 @@ pub struct DriftCounts {
 
 /// The drift status of one workspace.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = WorkspaceDriftRecord)]
 pub struct WorkspaceDrift {
     /// Workspace ID.
     pub workspace_id: WorkspaceId,
@@ -53,7 +54,7 @@ pub struct WorkspaceDrift {
     pub environment: String,
     /// Its region.
     pub region: String,
-    /// Result of the latest successful check.
+    /// Result of the latest successful check or full apply, whatever its age.
     pub drift_status: DriftStatus,
     /// What that check found.
     pub counts: DriftCounts,
@@ -69,6 +70,7 @@ pub struct WorkspaceDrift {
 
 /// The latest drift report of a workspace.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = DriftReportRecord)]
 pub struct DriftReport {
     /// Status and counts.
     #[serde(flatten)]
@@ -103,6 +105,7 @@ pub struct DriftFinding {
 
 /// Drift across workspaces.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = DriftSummaryRecord)]
 pub struct DriftSummary {
     /// Sums over all workspaces. Each untracked asset is counted once.
     pub totals: DriftCounts,
@@ -125,10 +128,11 @@ pub struct DriftSummary {
 
 /// The result of requesting a fleet-wide drift check.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = FleetDriftScanRecord)]
 pub struct FleetDriftScan {
     /// Workspaces that will be checked.
     pub requested: i64,
-    /// Workspaces that cannot be checked now: busy, orphaned, never applied or held by a pull request.
+    /// Workspaces for which no check starts now.
     pub skipped: i64,
     /// IDs of the workspaces that will be checked. Older servers omit this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]

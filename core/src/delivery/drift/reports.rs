@@ -9,6 +9,7 @@ use super::store::reports as store;
 use crate::delivery::notifications::{self, DriftFacts};
 use crate::delivery::runs::Run;
 use crate::formats::ids::IdSource;
+use crate::formats::notices::Notice;
 use crate::formats::plans::{DriftType, PlanDrift};
 use crate::platform::db::{DbError, Tx};
 use crate::state_backend::inventory::classification;
@@ -78,6 +79,12 @@ pub(crate) async fn mark_stale(tx: &Tx<'_>, workspace: &Workspace, why: Stale) -
     store::set_stale(tx, workspace, why.reason()).await?;
     workspaces::drift::doubt(tx, workspace.id).await?;
     Ok(was_stale)
+}
+
+/// Like [`mark_stale`], for a run whose plan a notice puts in doubt. Viewers can read the summaries of notices.
+pub(crate) async fn mark_doubted(tx: &Tx<'_>, workspace: &Workspace, notice: &Notice) -> Result<(), DbError> {
+    store::set_stale(tx, workspace, &notice.summary).await?;
+    workspaces::drift::doubt(tx, workspace.id).await
 }
 
 /// The report that is about to be replaced.

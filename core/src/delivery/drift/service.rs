@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use serde_json::json;
+use uuid::Uuid;
 
-use super::{DriftFleetCounts, DriftReport, DriftSummary, FleetDriftScan, store};
+use super::{DriftFleetCounts, DriftReport, DriftSummary, FleetDriftScan, RequestedScan, store};
 use crate::Deps;
 use crate::delivery::runs::{self, NewRun, Run, RunError};
 use crate::formats::ids::WorkspaceId;
@@ -23,10 +24,21 @@ pub async fn summary(
     page: PageRequest,
 ) -> Result<DriftSummary, RunError> {
     ctx.require(Permission::Read)?;
-    let (conn, unit) = (deps.db.conn().await?, ctx.scope.unit());
+    summary_of(&deps.db.conn().await?, ctx, filter, ctx.workspaces_param(), page).await
+}
+
+/// [`summary`] whose page has `only` some of the workspaces that the caller can access.
+pub(super) async fn summary_of(
+    query: &impl Query,
+    ctx: &Ctx,
+    filter: super::DriftFilter,
+    only: Option<Vec<Uuid>>,
+    page: PageRequest,
+) -> Result<DriftSummary, RunError> {
+    let unit = ctx.scope.unit();
     // Totals first: once they show that no check is in progress, the page has every result.
-    let mut summary = store::fleet::totals(&conn, unit, ctx.workspaces_param()).await?;
-    let rows = store::fleet::list(&conn, unit, ctx.workspaces_param(), filter, page).await?;
+    let mut summary = store::fleet::totals(query, unit, ctx.workspaces_param()).await?;
+    let rows = store::fleet::list(query, unit, only, filter, page).await?;
     let page = Page::from_rows(rows, page.limit, |row| row.workspace_id.0);
     (summary.by_workspace, summary.next_cursor) = (page.items, page.next_cursor);
     // Workspace-scoped keys cannot read the inventory.
@@ -62,13 +74,21 @@ pub async fn check(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Resu
 /// Requests a background check of every workspace that can be checked now, regardless of intervals and schedules.
 #[plumbline_macros::boxed]
 pub async fn request_checks(deps: &Deps, ctx: &Ctx) -> Result<FleetDriftScan, RunError> {
+    Ok(request_scan(deps, ctx).await?.scan)
+}
+
+/// [`request_checks`], with the workspaces that it skips.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn request_scan(deps: &Deps, ctx: &Ctx) -> Result<RequestedScan, RunError> {
     ctx.require(Permission::PlanRuns)?;
     let unit = ctx.unit()?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
     // A dispatch writes reports while it holds the audit head, which this transaction locks last.
     background::lock(&tx, unit).await?;
-    let scan = store::fleet::request(&tx, unit).await?;
+    let requested = store::fleet::request(&tx, unit).await?;
+    let scan = &requested.scan;
     if scan.requested > 0 {
         background::request_dispatch(&tx, deps.ids, unit).await?;
     }
@@ -78,7 +98,7 @@ pub async fn request_checks(deps: &Deps, ctx: &Ctx) -> Result<FleetDriftScan, Ru
     tx.commit().await?;
     drop(conn);
     deps.waker.wake(Duration::ZERO).await;
-    Ok(scan)
+    Ok(requested)
 }
 
 /// Workspaces by drift status in all active business units, for metrics.

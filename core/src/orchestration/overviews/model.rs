@@ -3,14 +3,15 @@
 use chrono::{DateTime, Utc};
 use serde::Serialize;
 
+use crate::delivery::drift::DriftVerdict;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::ids::RunId;
 use crate::formats::protocol::RunCommand;
+use crate::formats::text::words;
 use crate::targets::workspaces::Workspace;
 
 /// A workspace with its latest run and the size of its state.
 #[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
-#[schema(as = Workspace)]
 pub struct WorkspaceView {
     /// The workspace.
     #[serde(flatten)]
@@ -19,6 +20,81 @@ pub struct WorkspaceView {
     pub last_run: Option<LastRun>,
     /// Number of resources in the current state. Null if there is no state or it has not been counted.
     pub resource_count: Option<i64>,
+}
+
+/// A workspace with its latest run, the size of its state and its health.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = Workspace)]
+pub struct AssessedWorkspace {
+    /// The workspace.
+    #[serde(flatten)]
+    pub view: WorkspaceView,
+    /// Its health.
+    #[serde(flatten)]
+    pub assessment: Assessment,
+}
+
+/// The verdicts of a workspace.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = WorkspaceAssessment)]
+pub struct Assessment {
+    /// Whether the workspace needs attention.
+    pub health: Health,
+    /// What is known about its drift now. Unlike `drift_status`, it considers the age of the result and changes to its
+    /// inputs.
+    pub drift_verdict: DriftVerdict,
+}
+
+words! {
+    /// Whether a workspace needs attention.
+    HealthStatus {
+        /// No problem is known, and a recent drift check or full apply found the infrastructure matching the code.
+        Ok => "ok",
+        /// At least one problem is known.
+        Attention => "attention",
+        /// No problem is known, but there is no current result.
+        NotChecked => "not_checked",
+    }
+}
+
+/// Whether a workspace needs attention, and why.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = WorkspaceHealth)]
+pub struct Health {
+    /// The status.
+    pub status: HealthStatus,
+    /// The summary of the first reason, or else of the drift verdict.
+    pub summary: String,
+    /// The problems, most urgent first. Empty unless the status is `attention`.
+    pub reasons: Vec<HealthReason>,
+}
+
+/// A problem of a workspace.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct HealthReason {
+    /// `blocked`, `apply_failed`, `unadopted_state`, `directory_missing`, `drifted` or `run_failed`. Later releases can add
+    /// codes.
+    pub code: &'static str,
+    /// The problem as text.
+    pub summary: String,
+    /// The run that shows the problem.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub run_id: Option<RunId>,
+}
+
+/// The health of a set of workspaces.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct FleetHealth {
+    /// `attention` if any workspace needs attention; `ok` only if every workspace is `ok`.
+    pub status: HealthStatus,
+    /// The status as text.
+    pub summary: String,
+    /// Workspaces with the status `ok`.
+    pub ok: usize,
+    /// Workspaces with the status `attention`.
+    pub attention: usize,
+    /// Workspaces with the status `not_checked`.
+    pub not_checked: usize,
 }
 
 /// The most recent run of a workspace.

@@ -63,7 +63,11 @@ pub async fn get(deps: &Deps, ctx: &Ctx) -> Result<UnitOverview, WorkspaceError>
     })
 }
 
-async fn newest(deps: &Deps, ctx: &Ctx, search: WorkspaceSearch) -> Result<Vec<Workspace>, WorkspaceError> {
+pub(super) async fn newest(
+    deps: &Deps,
+    ctx: &Ctx,
+    search: WorkspaceSearch,
+) -> Result<Vec<Workspace>, WorkspaceError> {
     let page = PageRequest { limit: ITEMS_MAX, cursor: None };
     Ok(workspaces::search::list(deps, ctx, search, page).await?.items)
 }

@@ -2,9 +2,10 @@
 
 use uuid::Uuid;
 
+use super::rules::{Evidence, Failure};
 use super::{HaltedRollout, LastRun, OverviewCounts, Sample, WorkspaceView};
 use crate::delivery::runs::{EndReason, RunStatus};
-use crate::formats::ids::{BusinessUnitId, RunId};
+use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::db::{DbError, Query, Row, word};
 use crate::targets::workspaces::Workspace;
@@ -55,6 +56,29 @@ fn last_run(row: &Row) -> Result<Option<LastRun>, DbError> {
         created_at: row.get("created_at"),
         has_changes: row.get("has_changes"),
     }))
+}
+
+/// Omits workspaces that no longer exist.
+pub(super) async fn health_evidence(
+    query: &impl Query,
+    ids: &[WorkspaceId],
+) -> Result<Vec<(WorkspaceId, Evidence)>, DbError> {
+    let rows = query.query(include_str!("sql/health.sql"), &[&ids.to_vec()]).await?;
+    Ok(rows.iter().map(|row| (row.get("id"), evidence(row))).collect())
+}
+
+fn evidence(row: &Row) -> Evidence {
+    let failure = |id: &str, error: &str| {
+        row.get::<_, Option<RunId>>(id).map(|run_id| Failure { run_id, error: row.get(error) })
+    };
+    let blocked_reason: Option<String> = row.get("blocked_reason");
+    Evidence {
+        blocked: blocked_reason.map(|reason| (reason, row.get("blocked_run_id"))),
+        failed_apply: failure("failed_apply_id", "failed_apply_error"),
+        unadopted_in: row.get::<_, Option<RunId>>("latest_id").filter(|_| row.get("is_unadopted")),
+        is_directory_missing: row.get("is_directory_missing"),
+        failed_latest: failure("latest_id", "latest_error").filter(|_| row.get("has_latest_failed")),
+    }
 }
 
 pub(super) async fn totals(query: &impl Query, reach: &Reach, runs_max: i64) -> Result<Totals, DbError> {

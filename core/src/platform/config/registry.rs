@@ -120,8 +120,9 @@ settings! {
     /// Directory that contains the policies in the policy repository.
     OPA_REPO_DIR: Unit "opa.repo_dir", Kind::Text(TextShape::Directory), Fallback::Text(".");
 
-    /// Hours between scheduled drift checks of each workspace; 0 turns them off. Each check uses an executor.
-    DRIFT_INTERVAL_HOURS: Unit "drift.interval_hours", Kind::Integer { min: 0, max: 30 * 24 }, Fallback::Integer(0);
+    /// Hours between scheduled drift checks of each workspace; 0 turns them off. Each check uses an executor. In an
+    /// installation that was created by release 0.2.0 or earlier, the default is 0.
+    DRIFT_INTERVAL_HOURS: Unit "drift.interval_hours", Kind::Integer { min: 0, max: 30 * 24 }, Fallback::Integer(24);
     /// Minutes between inventory scans of each cloud account; 0 turns them off. Accounts without stored credentials are
     /// scanned at most daily.
     INVENTORY_INTERVAL_MINUTES: Unit "inventory.interval_minutes", Kind::Integer { min: 0, max: 7 * 24 * 60 },

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Map, Value as Json, json};
 
-use super::model::{Change, Given, Level, Nearby, Setting};
+use super::model::{Change, Given, Level, Nearby, Setting, Value};
 pub use super::retention::{run_retention, state_retention};
 use super::store::{self, Owner, Rows, Write};
 use super::views::{self, FieldView, HistoryEntry, IntegrationView, SecretView, SettingView};
@@ -230,11 +230,11 @@ async fn apply(deps: &Deps, ctx: &Ctx, edit: &Edit, changes: Vec<Change>) -> Res
                 store::write(tx, edit.owner, ctx.actor.user_id(), &write).await?;
                 told.push(tell(&write));
             }
-            let written = store::find(tx, edit.owner, &keys).await?;
+            let written = load(tx, edit.owner, &keys).await?;
             if !told.is_empty() {
                 record(tx, ctx, edit, told).await?;
             }
-            Ok(Values::new(edit.owner, written))
+            Ok(written)
         })
         .await
 }
@@ -293,7 +293,16 @@ async fn find(
     if let Some(other) = settings.iter().find(|setting| setting.level != level) {
         return Err(DbError::Row(format!("{} has no value at this level", other.name)));
     }
-    Ok(Values::new(owner, store::find(query, owner, &names(settings)).await?))
+    load(query, owner, &names(settings)).await
+}
+
+async fn load(query: &impl Query, owner: Owner, keys: &[&str]) -> Result<Values, DbError> {
+    let values = Values::new(owner, store::find(query, owner, keys).await?);
+    let drift = &registry::DRIFT_INTERVAL_HOURS;
+    if keys.contains(&drift.name) {
+        return Ok(values.with_default(drift, Value::Integer(store::default_drift_interval(query).await?)));
+    }
+    Ok(values)
 }
 
 async fn history(

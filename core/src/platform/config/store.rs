@@ -70,6 +70,13 @@ pub(super) async fn find(query: &impl Query, owner: Owner, keys: &[&str]) -> Res
     }))
 }
 
+const DEFAULT_DRIFT_INTERVAL: &str = "SELECT default_drift_interval_hours::bigint FROM installation";
+
+/// The default of `drift.interval_hours`, which depends on the release that created the installation.
+pub(super) async fn default_drift_interval(query: &impl Query) -> Result<i64, DbError> {
+    Ok(query.query_one(DEFAULT_DRIFT_INTERVAL, &[]).await?.get(0))
+}
+
 const SHOWN: &str =
     "SELECT key, value FROM unit_config WHERE business_unit_id = $1 AND key = ANY ($2) AND is_set";
 

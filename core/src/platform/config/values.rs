@@ -17,11 +17,24 @@ use crate::platform::secrets::{Domain, Keyring, Place, SealError, SecretText};
 pub struct Values {
     owner: Owner,
     rows: Rows,
+    /// A setting whose default in this installation replaces that of the registry.
+    own_default: Option<(&'static str, Value)>,
 }
 
 impl Values {
     pub(super) fn new(owner: Owner, rows: Rows) -> Self {
-        Self { owner, rows }
+        Self { owner, rows, own_default: None }
+    }
+
+    pub(super) fn with_default(self, setting: &Setting, value: Value) -> Self {
+        Self { own_default: Some((setting.name, value)), ..self }
+    }
+
+    fn default_of(&self, setting: &Setting, limits: &Limits) -> Option<Value> {
+        match &self.own_default {
+            Some((name, value)) if *name == setting.name => Some(value.clone()),
+            _ => setting.default_value(limits),
+        }
     }
 
     pub(super) fn rows(&self) -> &Rows {
@@ -31,7 +44,7 @@ impl Values {
     /// What holds for a setting that is no secret; `None` if nothing does.
     pub fn get(&self, setting: &Setting, limits: &Limits) -> Option<Value> {
         let set = self.rows.get(setting.name).and_then(|row| row.value.as_ref());
-        let Some(set) = set else { return setting.default_value(limits) };
+        let Some(set) = set else { return self.default_of(setting, limits) };
         let value = rules::stored(setting, set);
         if value.is_none() {
             // An older version of the program allowed it.
@@ -40,7 +53,7 @@ impl Values {
                 "a stored setting is no longer valid; using its default"
             );
         }
-        value.or_else(|| setting.default_value(limits))
+        value.or_else(|| self.default_of(setting, limits))
     }
 
     /// Whether a value is stored for a setting that is not a secret.

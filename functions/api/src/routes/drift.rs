@@ -6,7 +6,8 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::delivery::drift::{
-    CountedDrift, DriftFilter, DriftReport, DriftSummary, FleetDriftScan, service,
+    AssessedReport, AssessedSummary, CountedDrift, DriftFilter, DriftOutcome, RequestedScan, assessments,
+    service,
 };
 use plumbline_core::delivery::runs::{RunView, views};
 use plumbline_core::formats::ids::WorkspaceId;
@@ -34,6 +35,9 @@ struct DriftSummaryQuery {
     /// List only workspaces with this status. The totals always cover all workspaces.
     #[param(inline)]
     drift_status: Option<DriftStatus>,
+    /// List only workspaces whose verdict has this outcome.
+    #[param(inline)]
+    outcome: Option<DriftOutcome>,
     /// List only workspaces whose status may be outdated, or only the others.
     stale: Option<bool>,
     /// List only workspaces with this kind of drift.
@@ -47,36 +51,36 @@ struct DriftSummaryQuery {
 
 /// Get the drift summary. Returns totals and one page of workspaces, newest first.
 #[utoipa::path(get, path = "/drift/summary", tag = "drift", params(DriftSummaryQuery),
-    responses((status = 200, body = DriftSummary)))]
+    responses((status = 200, body = AssessedSummary)))]
 async fn get_drift_summary(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<DriftSummaryQuery>,
-) -> Result<Json<DriftSummary>, Problem> {
+) -> Result<Json<AssessedSummary>, Problem> {
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
     let filter = DriftFilter { status: query.drift_status, stale: query.stale, drift_type: query.drift_type };
-    Ok(Json(service::summary(&deps, &ctx, filter, page).await?))
+    Ok(Json(assessments::summary(&deps, &ctx, filter, query.outcome, page).await?))
 }
 
 /// Check all workspaces for drift in the background. Poll `GET /drift/summary` until none of `workspace_ids` has `is_checking`.
 #[utoipa::path(post, path = "/drift/scan", tag = "drift",
-    responses((status = 202, body = FleetDriftScan, description = "The checks were requested.")))]
+    responses((status = 202, body = RequestedScan, description = "The checks were requested.")))]
 async fn start_fleet_drift_scan(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-) -> Result<(StatusCode, Json<FleetDriftScan>), Problem> {
-    Ok((StatusCode::ACCEPTED, Json(service::request_checks(&deps, &ctx).await?)))
+) -> Result<(StatusCode, Json<RequestedScan>), Problem> {
+    Ok((StatusCode::ACCEPTED, Json(service::request_scan(&deps, &ctx).await?)))
 }
 
 /// Get a workspace's latest drift report. It lists addresses and attribute paths, without values.
 #[utoipa::path(get, path = "/drift/{id}", tag = "drift", params(("id" = Uuid, Path, description = "Workspace ID.")),
-    responses((status = 200, body = DriftReport)))]
+    responses((status = 200, body = AssessedReport)))]
 async fn get_drift_report(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
-) -> Result<Json<DriftReport>, Problem> {
-    Ok(Json(service::get(&deps, &ctx, id).await?))
+) -> Result<Json<AssessedReport>, Problem> {
+    Ok(Json(assessments::report(&deps, &ctx, id).await?))
 }
 
 /// Check one workspace for drift. Its report is updated when the run ends.

@@ -6,6 +6,8 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
 use plumbline_core::Deps;
+use plumbline_core::delivery::drift::DriftOutcome;
+use plumbline_core::orchestration::overviews::{Assessment, HealthStatus, health};
 use plumbline_core::orchestration::scrapes::{Scans, service};
 use plumbline_core::platform::metrics::{QueueDepth, TaskCounts};
 use plumbline_core::provisioning::catalog::RolloutState;
@@ -42,6 +44,7 @@ async fn scrape(State(deps): State<Deps>, headers: HeaderMap) -> Result<impl Int
     add_depths(&mut registry, metrics.depths);
     add_fleet(&mut registry, metrics.fleet);
     add_scans(&mut registry, &metrics.scans);
+    add_verdicts(&mut registry, &health::of_installation(&deps).await?);
     if let Some(seconds) = metrics.sweep_age_seconds {
         add::<Gauge>(&mut registry, "sweep_age_seconds", "Seconds since the last lease sweep").set(seconds);
     }
@@ -109,6 +112,27 @@ fn add_fleet(registry: &mut Registry, fleet: Fleet) {
         ("unseen_clusters", "Clusters whose releases could not be listed", fleet.unseen_clusters.len()),
     ] {
         add::<Gauge>(registry, name, help).set(i64::try_from(count).unwrap_or(i64::MAX));
+    }
+}
+
+fn add_verdicts(registry: &mut Registry, all: &[Assessment]) {
+    let drift = add::<Labelled<Gauge>>(
+        registry,
+        "drift_verdicts",
+        "Workspaces by the outcome of their drift verdict",
+    );
+    for outcome in [DriftOutcome::Confirmed, DriftOutcome::Problem, DriftOutcome::NotChecked] {
+        let count = all.iter().filter(|one| one.drift_verdict.outcome == outcome).count();
+        drift
+            .get_or_create(&vec![("outcome", outcome.to_string())])
+            .set(i64::try_from(count).unwrap_or(i64::MAX));
+    }
+    let health = add::<Labelled<Gauge>>(registry, "workspace_health", "Workspaces by health status");
+    for status in [HealthStatus::Ok, HealthStatus::Attention, HealthStatus::NotChecked] {
+        let count = all.iter().filter(|one| one.health.status == status).count();
+        health
+            .get_or_create(&vec![("status", status.to_string())])
+            .set(i64::try_from(count).unwrap_or(i64::MAX));
     }
 }
 

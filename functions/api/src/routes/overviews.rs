@@ -4,7 +4,9 @@ use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::{Run, RunView};
-use plumbline_core::orchestration::overviews::{self, HaltedRollout, OverviewCounts, Sample, WorkspaceView};
+use plumbline_core::orchestration::overviews::{
+    self, AssessedWorkspace, FleetHealth, HaltedRollout, OverviewCounts, Sample, WorkspaceView, health,
+};
 use plumbline_core::platform::access::Ctx;
 use serde::Serialize;
 
@@ -24,6 +26,10 @@ struct Overview {
     /// How much is set up.
     #[serde(flatten)]
     counts: OverviewCounts,
+    /// The health of all workspaces.
+    health: FleetHealth,
+    /// Workspaces whose health status is `attention`.
+    attention: Sample<AssessedWorkspace>,
     /// Runs that await approval.
     awaiting_approval: Sample<RunView>,
     /// Failed runs that are the latest in their workspace.
@@ -31,9 +37,9 @@ struct Overview {
     /// Runs that are queued, planning or applying.
     active: Sample<RunView>,
     /// Blocked workspaces.
-    blocked: Sample<WorkspaceView>,
+    blocked: Sample<AssessedWorkspace>,
     /// Drifted workspaces.
-    drifted: Sample<WorkspaceView>,
+    drifted: Sample<AssessedWorkspace>,
     /// Up to 10 catalog services whose rollout has halted.
     halted_rollouts: Vec<HaltedRollout>,
 }
@@ -42,17 +48,28 @@ struct Overview {
 #[utoipa::path(get, path = "/overview", tag = "workspaces", responses((status = 200, body = Overview)))]
 async fn get_overview(State(deps): State<Deps>, Caller(ctx): Caller) -> Result<Json<Overview>, Problem> {
     let found = overviews::service::get(&deps, &ctx).await?;
+    let (health, attention) = health::overview(&deps, &ctx).await?;
     Ok(Json(Overview {
         counts: found.counts,
+        health,
+        attention,
         awaiting_approval: with_views(&deps, &ctx, found.awaiting_approval).await?,
         failed: with_views(&deps, &ctx, found.failed).await?,
         active: with_views(&deps, &ctx, found.active).await?,
-        blocked: found.blocked,
-        drifted: found.drifted,
+        blocked: with_health(&deps, found.blocked).await?,
+        drifted: with_health(&deps, found.drifted).await?,
         halted_rollouts: found.halted_rollouts,
     }))
 }
 
 async fn with_views(deps: &Deps, ctx: &Ctx, runs: Sample<Run>) -> Result<Sample<RunView>, Problem> {
     Ok(Sample { total: runs.total, items: views(deps, ctx, runs.items).await? })
+}
+
+async fn with_health(
+    deps: &Deps,
+    views: Sample<WorkspaceView>,
+) -> Result<Sample<AssessedWorkspace>, Problem> {
+    let conn = deps.db.conn().await?;
+    Ok(Sample { total: views.total, items: health::add(&conn, views.items).await? })
 }

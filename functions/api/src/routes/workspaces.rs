@@ -9,7 +9,9 @@ use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
 use plumbline_core::delivery::{runs, workspace_locks};
 use plumbline_core::formats::ids::{TaskId, WorkspaceId};
-use plumbline_core::orchestration::overviews::{self, WorkspaceView};
+use plumbline_core::orchestration::overviews::{
+    self, AssessedWorkspace, HealthStatus, WorkspaceView, health,
+};
 use plumbline_core::platform::page::{Page, PageRequest};
 use plumbline_core::targets::discovery::{self, DiscoverRequest, ImportRequest};
 use plumbline_core::targets::workspaces::facets::{self, WorkspaceFacets};
@@ -62,6 +64,9 @@ struct ListWorkspaces {
     tag: Option<String>,
     /// Filter by drift status.
     drift: Option<DriftStatus>,
+    /// Filter by health status.
+    #[param(inline)]
+    health: Option<HealthStatus>,
     /// Filter by the type of code.
     kind: Option<WorkspaceKind>,
     /// List only blocked workspaces, or only unblocked ones.
@@ -81,12 +86,12 @@ struct ListWorkspaces {
 
 /// List workspaces, newest first or by name.
 #[utoipa::path(get, path = "/workspaces", tag = "workspaces", params(ListWorkspaces),
-    responses((status = 200, body = Page<WorkspaceView>)))]
+    responses((status = 200, body = Page<AssessedWorkspace>)))]
 async fn list_workspaces(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListWorkspaces>,
-) -> Result<Json<Page<WorkspaceView>>, Problem> {
+) -> Result<Json<Page<AssessedWorkspace>>, Problem> {
     let filter = WorkspaceFilter {
         environment: query.environment,
         region: query.region,
@@ -96,7 +101,7 @@ async fn list_workspaces(
     };
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
     let ids = query.ids.map(|list| list.split(',').map(|id| Uuid::parse_str(id).map(WorkspaceId)).collect());
-    let search = WorkspaceSearch {
+    let mut search = WorkspaceSearch {
         filter,
         drift: query.drift,
         kind: query.kind,
@@ -105,8 +110,15 @@ async fn list_workspaces(
         ids: ids.transpose().map_err(|_| invalid_field("ids", "must be UUIDs separated by commas"))?,
         order: query.order.unwrap_or_default(),
     };
+    if let Some(status) = query.health {
+        let mut matching = health::find(&deps, &ctx, status).await?;
+        matching.retain(|id| search.ids.as_ref().is_none_or(|ids| ids.contains(id)));
+        search.ids = Some(matching);
+    }
     let Page { items, next_cursor } = workspaces::search::list(&deps, &ctx, search, page).await?;
-    Ok(Json(Page { items: overviews::service::views(&deps, items).await?, next_cursor }))
+    let views = overviews::service::views(&deps, items).await?;
+    let conn = deps.db.conn().await?;
+    Ok(Json(Page { items: health::add(&conn, views).await?, next_cursor }))
 }
 
 /// Count workspaces by environment, tag and location.
@@ -123,7 +135,7 @@ async fn get_workspace_facets(
 #[utoipa::path(post, path = "/workspaces", tag = "workspaces", request_body = NewWorkspace,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses(
-        (status = 201, body = WorkspaceView),
+        (status = 201, body = AssessedWorkspace),
         (status = 409, description = "A workspace with the same account, region, environment, repository and directory exists."),
     ))]
 async fn create_workspace(
@@ -134,16 +146,17 @@ async fn create_workspace(
     once.answer(&deps, &ctx, async |tx, new| {
         let made = workspaces::service::create(tx, &deps, &ctx, new).await?;
         let location = format!("/api/v1/workspaces/{}", made.id);
-        Ok(Created::at(location, WorkspaceView { workspace: made, last_run: None, resource_count: None }))
+        let view = WorkspaceView { workspace: made, last_run: None, resource_count: None };
+        Ok(Created::at(location, health::add_one(tx, view).await?))
     })
     .await
 }
 
 /// Get a workspace. The `ETag` header contains its version, which changes with its settings but not with its runs,
-/// locks or drift status.
+/// locks, drift status or health.
 #[utoipa::path(get, path = "/workspaces/{id}", tag = "workspaces",
     params(("id" = Uuid, Path), ("If-None-Match" = Option<String>, Header)),
-    responses((status = 200, body = WorkspaceView)))]
+    responses((status = 200, body = AssessedWorkspace)))]
 async fn get_workspace(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
@@ -158,7 +171,7 @@ async fn get_workspace(
 #[utoipa::path(put, path = "/workspaces/{id}", tag = "workspaces", request_body = WorkspaceChange,
     params(("id" = Uuid, Path), ("If-Match" = String, Header)),
     responses(
-        (status = 200, body = WorkspaceView),
+        (status = 200, body = AssessedWorkspace),
         (status = 409, description = "The change would duplicate another workspace, or a run is in progress."),
     ))]
 async fn update_workspace(
@@ -269,7 +282,7 @@ struct Unblock {
 #[utoipa::path(post, path = "/workspaces/{id}/unblock", tag = "workspaces", request_body = Unblock,
     params(("id" = Uuid, Path)),
     responses(
-        (status = 200, body = WorkspaceView),
+        (status = 200, body = AssessedWorkspace),
         (status = 409, description = "The workspace is not blocked, or a quarantined state must be promoted or discarded first."),
     ))]
 async fn unblock_workspace(
@@ -302,7 +315,7 @@ struct Lock {
 /// runs continue. Other users cannot acquire the state lock with Terraform.
 #[utoipa::path(post, path = "/workspaces/{id}/lock", tag = "workspaces", request_body = Lock, params(("id" = Uuid, Path)),
     responses(
-        (status = 200, body = WorkspaceView, description = "The workspace, also if the caller already held the lock."),
+        (status = 200, body = AssessedWorkspace, description = "The workspace, also if the caller already held the lock."),
         (status = 409, description = "Another user holds the lock."),
     ))]
 async fn lock_workspace(
@@ -319,7 +332,7 @@ async fn lock_workspace(
 /// Unlock a workspace. Allowed for the lock holder and admins.
 #[utoipa::path(post, path = "/workspaces/{id}/unlock", tag = "workspaces", params(("id" = Uuid, Path)),
     responses(
-        (status = 200, body = WorkspaceView),
+        (status = 200, body = AssessedWorkspace),
         (status = 409, description = "The workspace is not locked, or another user holds the lock."),
     ))]
 async fn unlock_workspace(
@@ -335,7 +348,8 @@ async fn unlock_workspace(
 
 async fn answer(deps: &Deps, headers: &HeaderMap, workspace: Workspace) -> Result<Response, Problem> {
     let view = overviews::service::view(deps, workspace).await?;
-    let response = etag::respond(headers, &view, Some(view.workspace.version))?;
+    let (version, conn) = (view.workspace.version, deps.db.conn().await?);
+    let response = etag::respond(headers, &health::add_one(&conn, view).await?, Some(version))?;
     // The version covers only the settings: a browser that revalidated with it would keep an outdated `last_run`.
     Ok(([(header::CACHE_CONTROL, "no-store")], response).into_response())
 }

@@ -88,6 +88,8 @@ impl Estate {
             new["default_region"] = "us-east-1".into();
             estate.ok("POST", "aws-accounts", new).await;
         }
+        // These tests run no executors, and write drift reports themselves.
+        estate.ok("PUT", "integrations/drift", json!({ "interval_hours": 0 })).await;
         estate.place(estate.backend.workspace, "net").await;
         estate
     }

@@ -16,7 +16,7 @@ use crate::plane::TestPlane;
 use crate::world::WorkspaceFixture;
 
 /// Workspaces with a state, beside `net`, which has none. `world.workspace` is the last one.
-async fn fleet(unit_executors_max: i32, names: &[&str]) -> WorkspaceFixture {
+pub(super) async fn fleet(unit_executors_max: i32, names: &[&str]) -> WorkspaceFixture {
     let limits = Limits { bcrypt_cost: 4, unit_executors_max, ..Limits::default() };
     let mut world = WorkspaceFixture::on(TestPlane::start_with(limits, 8).await).await;
     for name in names {
@@ -32,20 +32,24 @@ async fn fleet(unit_executors_max: i32, names: &[&str]) -> WorkspaceFixture {
 
 /// The longest interval, so that no test crosses the end of one.
 async fn enable(world: &WorkspaceFixture) {
-    let (path, body) = ("/api/v1/integrations/drift", json!({ "interval_hours": 720 }));
+    set_interval(world, 720).await;
+}
+
+pub(super) async fn set_interval(world: &WorkspaceFixture, hours: u32) {
+    let (path, body) = ("/api/v1/integrations/drift", json!({ "interval_hours": hours }));
     let set = world.plane.call_with("PUT", path, world.token.as_str(), body, &[("if-match", "*")]).await;
     assert_eq!(set.0, StatusCode::OK, "{}", set.2);
 }
 
 /// Returns whether work was queued.
-async fn tick(world: &WorkspaceFixture) -> bool {
+pub(super) async fn tick(world: &WorkspaceFixture) -> bool {
     let tick = scan_dispatch::enqueue_due(&world.plane.as_function(Function::Drift)).await.unwrap();
     assert_eq!(tick.failed_units, 0);
     tick.queued_units > 0
 }
 
 /// Runs the queued dispatches and drops other short tasks. Returns the workspaces with a check in progress.
-async fn dispatch(world: &WorkspaceFixture) -> Vec<String> {
+pub(super) async fn dispatch(world: &WorkspaceFixture) -> Vec<String> {
     let deps = world.plane.as_function(Function::Worker);
     let claim = async || tasks::service::claim(&deps.db, TaskClass::Short, "test", 1, &deps.limits).await;
     while let Some(task) = claim().await.unwrap().pop() {
@@ -61,13 +65,13 @@ async fn dispatch(world: &WorkspaceFixture) -> Vec<String> {
     conn.query(sql, &[]).await.unwrap().iter().map(|row| row.get(0)).collect()
 }
 
-async fn scan(world: &WorkspaceFixture) -> Value {
+pub(super) async fn scan(world: &WorkspaceFixture) -> Value {
     let (status, _, scan) = world.plane.call("POST", "/api/v1/drift/scan", world.token.as_str(), None).await;
     assert_eq!(status, StatusCode::ACCEPTED, "{scan}");
     scan
 }
 
-async fn summary(world: &WorkspaceFixture) -> Value {
+pub(super) async fn summary(world: &WorkspaceFixture) -> Value {
     let (status, summary) = world.get("drift/summary").await;
     assert_eq!(status, StatusCode::OK, "{summary}");
     summary
@@ -76,7 +80,8 @@ async fn summary(world: &WorkspaceFixture) -> Value {
 #[tokio::test]
 async fn checks_use_a_quarter_of_the_slots_follow_user_runs_and_start_once_per_interval() {
     let world = fleet(8, &["w1", "w2", "w3", "w4", "w5"]).await;
-    assert!(!tick(&world).await, "the interval is off by default");
+    set_interval(&world, 0).await;
+    assert!(!tick(&world).await, "the interval is off");
     enable(&world).await;
     tokio::join!(tick(&world), tick(&world));
     assert_eq!(world.live_tasks("scan_dispatch").await, 1);
@@ -148,7 +153,15 @@ async fn workspaces_that_cannot_be_checked_are_skipped_and_a_refusal_holds_up_no
     let sql = "SELECT id::text FROM workspaces w WHERE name IN ('refused', 'fine', 'cron') ORDER BY w.id";
     let rows = world.plane.db().conn().await.unwrap().query(sql, &[]).await.unwrap();
     let ids: Vec<String> = rows.iter().map(|row| row.get(0)).collect();
-    assert_eq!(scan(&world).await, json!({ "requested": 3, "skipped": 8, "workspace_ids": ids }));
+    let started = scan(&world).await;
+    assert_eq!(
+        json!([started["requested"], started["skipped"], started["workspace_ids"]]),
+        json!([3, 8, ids])
+    );
+    let skipped = started["skipped_workspaces"].as_array().unwrap().iter();
+    let codes: Vec<&str> = skipped.map(|one| one["code"].as_str().unwrap()).collect();
+    let expected = "not_applied blocked directory_missing held not_applied state_locked not_applied busy";
+    assert_eq!(codes.join(" "), expected);
     assert_eq!(summary(&world).await["workspaces_checking"], 3);
     execute(&world, "UPDATE business_units SET archived_at = plumbline_now()").await;
     assert!(dispatch(&world).await.is_empty());
@@ -162,6 +175,7 @@ async fn workspaces_that_cannot_be_checked_are_skipped_and_a_refusal_holds_up_no
 #[tokio::test]
 async fn an_overdue_or_failing_check_is_stale_and_repeated_failures_notify_once() {
     let world = fleet(4, &["app"]).await;
+    set_interval(&world, 0).await;
     subscribe(&world, "failed").await;
     let path = format!("drift/{}", world.workspace);
     let started = world.plane.call("POST", &format!("/api/v1/{path}/scan"), world.token.as_str(), None).await;

@@ -30,7 +30,7 @@ fn drifted(changes: &[(&str, &str)]) -> String {
     json!({ "format_version": "1.2", "resource_drift": drift, "resource_changes": planned }).to_string()
 }
 
-async fn report(world: &WorkspaceFixture) -> Value {
+pub(super) async fn report(world: &WorkspaceFixture) -> Value {
     let (status, report) = world.get(&format!("drift/{}", world.workspace)).await;
     assert_eq!(status, StatusCode::OK, "{report}");
     report
@@ -43,14 +43,14 @@ async fn notified(world: &WorkspaceFixture) -> Vec<Value> {
     conn.query(sql, &[]).await.unwrap().iter().map(|row| row.get(0)).collect()
 }
 
-async fn start(world: &WorkspaceFixture, mut run: Value) -> String {
+pub(super) async fn start(world: &WorkspaceFixture, mut run: Value) -> String {
     run["workspace_id"] = json!(world.workspace);
     let (status, run) = world.post("runs", run).await;
     assert_eq!(status, StatusCode::CREATED, "{run}");
     run["id"].as_str().unwrap().to_owned()
 }
 
-async fn apply(world: &WorkspaceFixture, run: &str) {
+pub(super) async fn apply(world: &WorkspaceFixture, run: &str) {
     assert_eq!(world.post(&format!("approvals/{run}/approve"), json!({})).await.0, StatusCode::OK);
     let executor = FakeExecutor::start(&world.plane).await;
     assert_eq!(executor.begin_apply().await.0, StatusCode::NO_CONTENT);

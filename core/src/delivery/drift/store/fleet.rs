@@ -1,9 +1,12 @@
 //! Statements over the workspaces of a business unit. `only` limits them to some workspaces.
 
+use chrono::{DateTime, Utc};
 use uuid::Uuid;
 
+use crate::delivery::drift::verdicts::Obstacle;
 use crate::delivery::drift::{
-    CountedDrift, DriftCounts, DriftFilter, DriftFleetCounts, DriftSummary, FleetDriftScan, WorkspaceDrift,
+    CountedDrift, DriftCounts, DriftFilter, DriftFleetCounts, DriftSummary, FleetDriftScan, RequestedScan,
+    SkippedWorkspace, WorkspaceDrift,
 };
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, Tx, word};
@@ -14,7 +17,7 @@ const ALL: Option<Vec<Uuid>> = None;
 
 macro_rules! fleet {
     ($($rest:expr),+) => {
-        concat!(include_str!("../sql/fleet.sql"), $($rest),+)
+        concat!(include_str!("../sql/facts.sql"), include_str!("../sql/fleet.sql"), $($rest),+)
     };
 }
 
@@ -146,28 +149,45 @@ pub(crate) async fn count_by_status(query: &impl Query) -> Result<DriftFleetCoun
     })
 }
 
-// The lock keeps a workspace from being deleted before its row is inserted.
+// KEY SHARE keeps a workspace from being deleted before its row is inserted. A skipped workspace gets a request too, which
+// marks its verdict and starts a check once the obstacle is gone. The run that holds it may have locked the audit head and
+// be about to write its report, so it is locked like any writer does, without waiting.
 const REQUEST: &str = fleet!(
-    ", requested AS (
-         INSERT INTO drift_reports AS r (business_unit_id, workspace_id, requested_at)
-         SELECT w.business_unit_id, w.id, plumbline_now() FROM workspaces w JOIN fleet f ON f.id = w.id
-         WHERE f.can_start ORDER BY w.id FOR KEY SHARE OF w
-         ON CONFLICT (workspace_id) DO UPDATE SET requested_at = coalesce(r.requested_at, excluded.requested_at)
-         RETURNING r.workspace_id)
-     SELECT (SELECT count(*) FROM requested) AS requested, count(*) AS total,
-            ARRAY(SELECT workspace_id FROM requested ORDER BY workspace_id) AS workspace_ids
-     FROM fleet WHERE is_listed"
+    ", ready AS (
+         SELECT w.id FROM workspaces w JOIN fleet f ON f.id = w.id WHERE f.can_start ORDER BY w.id FOR KEY SHARE OF w
+     ), deferred AS (
+         SELECT w.id FROM workspaces w JOIN fleet f ON f.id = w.id
+         WHERE NOT f.is_under_way AND f.obstacle NOT IN ('archived', 'instance', 'not_applied')
+         FOR NO KEY UPDATE OF w SKIP LOCKED
+     ), requested AS (
+         INSERT INTO drift_reports (business_unit_id, workspace_id, requested_at)
+         SELECT $1, id, $3 FROM (TABLE ready UNION ALL TABLE deferred) AS wanted ORDER BY id
+         ON CONFLICT (workspace_id) DO UPDATE SET requested_at = excluded.requested_at)
+     SELECT id, name, CASE WHEN is_under_way THEN 'already_running' ELSE obstacle END AS obstacle
+     FROM fleet WHERE is_listed ORDER BY id"
 );
 
-/// Requests a check of every workspace that can start one now.
-pub(crate) async fn request(tx: &Tx<'_>, unit: BusinessUnitId) -> Result<FleetDriftScan, DbError> {
-    let row = tx.query_one(REQUEST, &[&unit, &ALL]).await?;
-    let requested: i64 = row.get("requested");
-    Ok(FleetDriftScan {
-        requested,
-        skipped: row.get::<_, i64>("total") - requested,
-        workspace_ids: Some(row.get("workspace_ids")),
-    })
+/// Requests a check of every workspace.
+pub(crate) async fn request(tx: &Tx<'_>, unit: BusinessUnitId) -> Result<RequestedScan, DbError> {
+    let requested_at: DateTime<Utc> = tx.query_one("SELECT plumbline_now()", &[]).await?.get(0);
+    let (mut ids, mut skipped_workspaces) = (Vec::new(), Vec::new());
+    for row in tx.query(REQUEST, &[&unit, &ALL, &requested_at]).await? {
+        if row.get::<_, Option<&str>>("obstacle").is_none() {
+            ids.push(row.get("id"));
+            continue;
+        }
+        let Obstacle { code, reason } = word(&row, "obstacle", Obstacle::parse)?;
+        skipped_workspaces.push(SkippedWorkspace {
+            workspace_id: row.get("id"),
+            workspace_name: row.get("name"),
+            code: code.to_owned(),
+            reason: reason.to_owned(),
+        });
+    }
+    let [requested, skipped] =
+        [ids.len(), skipped_workspaces.len()].map(|count| i64::try_from(count).unwrap_or(i64::MAX));
+    let scan = FleetDriftScan { requested, skipped, workspace_ids: Some(ids) };
+    Ok(RequestedScan { scan, requested_at, skipped_workspaces })
 }
 
 const HAS_DUE: &str = fleet!("SELECT EXISTS (SELECT 1 FROM fleet WHERE can_start AND is_due)");

@@ -1,4 +1,5 @@
 //! SQL of drift reports.
 
+pub(super) mod evidence;
 pub(super) mod fleet;
 pub(super) mod reports;

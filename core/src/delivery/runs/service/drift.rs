@@ -1,10 +1,11 @@
 //! What the end of a run means for its workspace's drift report. The caller has locked workspace and run.
 
-use super::{approvals, reports, scheduled, variables};
+use super::{approvals, notices, reports, scheduled, variables};
 use crate::delivery::drift::reports::{self as drift_reports, Stale};
 use crate::delivery::runs::store::StoredRun;
 use crate::delivery::runs::{Run, RunError, RunStatus, rules};
 use crate::formats::ids::IdSource;
+use crate::formats::notices::Notice;
 use crate::formats::protocol::{PlanDone, RunCommand};
 use crate::platform::access::Scope;
 use crate::platform::db::{Query, Tx};
@@ -27,7 +28,16 @@ pub(super) async fn conclude(
             Some(found) => Ok(found),
         };
         match found {
-            Ok(found) => drift_reports::record(tx, ids, &workspace, &run.run, &found).await?,
+            Ok(found) => {
+                let doubt = doubt_in(tx, &run.run).await?;
+                // A plan that is in doubt can find drift, but cannot rule it out.
+                if doubt.is_none() || found.has_drift() {
+                    drift_reports::record(tx, ids, &workspace, &run.run, &found).await?;
+                }
+                if let Some(notice) = doubt {
+                    drift_reports::mark_doubted(tx, &workspace, &notice).await?;
+                }
+            }
             Err(why) => drift_reports::mark_stale(tx, &workspace, why).await.map(drop)?,
         }
     }
@@ -55,7 +65,10 @@ pub(super) async fn ended(
             && is_full_apply(run, &workspace)
             && plans_tracked_code(tx, run, &workspace).await?
         {
-            drift_reports::clear(tx, &workspace, run).await?;
+            match doubt_in(tx, run).await? {
+                None => drift_reports::clear(tx, &workspace, run).await?,
+                Some(notice) => drift_reports::mark_doubted(tx, &workspace, &notice).await?,
+            }
         } else if stored.apply_begun_at.is_some() && workspace.drift_checked_at.is_some() {
             drift_reports::mark_stale(tx, &workspace, Stale::Applied).await?;
         }
@@ -72,6 +85,11 @@ async fn plans_tracked_code(query: &impl Query, run: &Run, workspace: &Workspace
         && !matches!(run.trigger_source.as_str(), "promotion" | "repetition")
         && !run.options.refresh_only
         && variables::sealed_variables(query, run.id).await?.is_none())
+}
+
+/// The first notice that puts the run's plan in doubt.
+async fn doubt_in(query: &impl Query, run: &Run) -> Result<Option<Notice>, RunError> {
+    Ok(notices::of(query, run.id).await?.into_iter().find(Notice::doubts_plan))
 }
 
 /// Whether the run refreshed every resource, and planned to remove all differences.

@@ -1,0 +1,67 @@
+//! The drift responses of the API. Servers up to 0.2.0 send no verdicts, so those fields are optional.
+
+use chrono::{DateTime, Utc};
+use plumbline_core::delivery::drift::{
+    DriftBasis, DriftCounts, DriftFinding, DriftVerdict, FleetDriftScan, FleetDriftVerdict, SkippedWorkspace,
+    WorkspaceDrift,
+};
+use plumbline_core::targets::workspaces::DriftStatus;
+use serde::Deserialize;
+
+/// The drift status of one workspace.
+#[derive(Deserialize)]
+pub(super) struct Row {
+    #[serde(flatten)]
+    pub(super) drift: WorkspaceDrift,
+    pub(super) verdict: Option<DriftVerdict>,
+    pub(super) is_untracked_known: Option<bool>,
+}
+
+impl Row {
+    /// Whether a check has had a usable result since a time. An older server only reveals whether there is a result.
+    pub(super) fn was_checked(&self, since: Option<DateTime<Utc>>) -> bool {
+        let is_new = self.verdict.as_ref().zip(since).is_none_or(|(verdict, since)| {
+            verdict.examined.as_ref().is_some_and(|last| last.by == DriftBasis::Check && last.at >= since)
+        });
+        is_new && self.drift.drift_status != DriftStatus::Unknown && self.drift.stale_reason.is_none()
+    }
+
+    /// The verdict as text.
+    pub(super) fn note(&self) -> Option<&str> {
+        self.verdict.as_ref().map(|verdict| verdict.summary.as_str()).or(self.drift.stale_reason.as_deref())
+    }
+}
+
+/// The report of one workspace.
+#[derive(Deserialize)]
+pub(super) struct Report {
+    #[serde(flatten)]
+    pub(super) row: Row,
+    pub(super) resources: Vec<DriftFinding>,
+    pub(super) is_truncated: bool,
+}
+
+/// Totals, and one page of workspaces.
+#[derive(Deserialize)]
+pub(super) struct Summary {
+    pub(super) verdict: Option<FleetDriftVerdict>,
+    pub(super) totals: DriftCounts,
+    pub(super) is_untracked_known: Option<bool>,
+    pub(super) workspaces_total: i64,
+    pub(super) workspaces_drifted: i64,
+    pub(super) workspaces_unknown: i64,
+    pub(super) workspaces_stale: i64,
+    pub(super) workspaces_checking: i64,
+    pub(super) by_workspace: Vec<Row>,
+    pub(super) next_cursor: Option<String>,
+}
+
+/// The response to a fleet-wide scan.
+#[derive(Deserialize)]
+pub(super) struct Scan {
+    #[serde(flatten)]
+    pub(super) counts: FleetDriftScan,
+    pub(super) requested_at: Option<DateTime<Utc>>,
+    #[serde(default)]
+    pub(super) skipped_workspaces: Vec<SkippedWorkspace>,
+}

@@ -1,0 +1,98 @@
+//! Use cases that read drift reports together with their verdicts.
+
+use std::collections::{HashMap, HashSet};
+
+use super::store::evidence as store;
+use super::verdicts::{Evidence, evaluate, evaluate_fleet};
+use super::{
+    AssessedDrift, AssessedReport, AssessedSummary, DriftAssessment, DriftFilter, DriftOutcome, DriftVerdict,
+    WorkspaceDrift, service,
+};
+use crate::Deps;
+use crate::delivery::runs::RunError;
+use crate::formats::ids::WorkspaceId;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::db::{DbError, Query};
+use crate::platform::page::PageRequest;
+
+/// [`service::summary`] with verdicts. `outcome` filters the page, like `filter`.
+#[plumbline_macros::boxed]
+pub async fn summary(
+    deps: &Deps,
+    ctx: &Ctx,
+    filter: DriftFilter,
+    outcome: Option<DriftOutcome>,
+    page: PageRequest,
+) -> Result<AssessedSummary, RunError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let ids = reached(&conn, ctx).await?;
+    let mut only = ctx.workspaces_param();
+    if let Some(wanted) = outcome {
+        let all = verdicts(&conn, &ids).await?.into_iter();
+        only = Some(all.filter(|(_, verdict)| verdict.outcome == wanted).map(|(id, _)| id.0).collect());
+    }
+    let found = service::summary_of(&conn, ctx, filter, only, page).await?;
+    // After the page, so that a row whose check has ended has the verdict of that check.
+    let all = store::of(&conn, &ids).await?;
+    let scanned = scanned(&conn, ctx, &ids).await?;
+    let by_id: HashMap<WorkspaceId, &Evidence> = all.iter().map(|one| (one.workspace_id, one)).collect();
+    let assess = |workspace: WorkspaceDrift| {
+        let assessment = assessment(&workspace, by_id.get(&workspace.workspace_id)?, &scanned);
+        Some(AssessedDrift { workspace, assessment })
+    };
+    Ok(AssessedSummary {
+        verdict: evaluate_fleet(&all),
+        totals: found.totals,
+        is_untracked_known: found.totals.untracked > 0 || !scanned.is_empty(),
+        workspaces_total: found.workspaces_total,
+        workspaces_drifted: found.workspaces_drifted,
+        workspaces_unknown: found.workspaces_unknown,
+        workspaces_stale: found.workspaces_stale,
+        workspaces_checking: found.workspaces_checking,
+        by_workspace: found.by_workspace.into_iter().filter_map(assess).collect(),
+        next_cursor: found.next_cursor,
+    })
+}
+
+/// [`service::get`] with the verdict.
+#[plumbline_macros::boxed]
+pub async fn report(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<AssessedReport, RunError> {
+    let report = service::get(deps, ctx, id).await?;
+    let conn = deps.db.conn().await?;
+    let evidence = store::of(&conn, &[id]).await?.pop().ok_or(RunError::NotFound("workspace"))?;
+    let assessment = assessment(&report.workspace, &evidence, &scanned(&conn, ctx, &[id]).await?);
+    Ok(AssessedReport { report, assessment })
+}
+
+/// The verdicts of those workspaces that exist.
+pub(crate) async fn verdicts(
+    query: &impl Query,
+    ids: &[WorkspaceId],
+) -> Result<HashMap<WorkspaceId, DriftVerdict>, DbError> {
+    Ok(store::of(query, ids).await?.iter().map(|one| (one.workspace_id, evaluate(one))).collect())
+}
+
+/// The listed workspaces that the caller can access, newest first.
+pub(crate) async fn reached(query: &impl Query, ctx: &Ctx) -> Result<Vec<WorkspaceId>, DbError> {
+    store::listed(query, ctx.scope.unit(), ctx.workspaces_param(), true).await
+}
+
+/// The listed workspaces of all active business units.
+pub(crate) async fn active(query: &impl Query) -> Result<Vec<WorkspaceId>, DbError> {
+    store::listed(query, None, None, false).await
+}
+
+async fn scanned(
+    query: &impl Query,
+    ctx: &Ctx,
+    ids: &[WorkspaceId],
+) -> Result<HashSet<WorkspaceId>, DbError> {
+    // Workspace-scoped keys cannot read the inventory.
+    if ctx.workspaces().is_some() { Ok(HashSet::new()) } else { store::scanned(query, ids).await }
+}
+
+fn assessment(row: &WorkspaceDrift, evidence: &Evidence, scanned: &HashSet<WorkspaceId>) -> DriftAssessment {
+    let is_untracked_known = row.counts.untracked > 0 || scanned.contains(&row.workspace_id);
+    DriftAssessment { verdict: evaluate(evidence), is_untracked_known }
+}

@@ -1,0 +1,42 @@
+-- The drift status of workspaces: $1 business unit or NULL, $2 workspace IDs or NULL. Statements continue after this CTE.
+WITH facts AS (
+    SELECT w.id, w.business_unit_id, w.name, w.environment, w.region, w.aws_account_id, w.azure_subscription_id,
+           w.gcp_project_id, w.drift_status, w.drift_checked_at,
+           r.run_id, r.attempted_at, r.requested_at,
+           coalesce(r.modified, 0) AS modified, coalesce(r.deleted, 0) AS deleted, coalesce(r.mismatch, 0) AS mismatch,
+           coalesce(r.is_truncated, false) AS is_truncated,
+           -- Drift that was found before reports existed.
+           w.drift_status = 'drifted' AND r.run_id IS NULL AS lacks_report,
+           CASE WHEN r.stale_reason IS NOT NULL THEN r.stale_reason
+                WHEN w.is_drift_stale THEN 'the workspace was edited, applied or checked without success since'
+                END AS stored_reason,
+           -- The catalog manages the workspaces of its instances.
+           w.instance_id IS NULL AS is_listed,
+           u.archived_at IS NULL AS is_unit_active,
+           3600 * CASE WHEN jsonb_typeof(c.value) = 'number' THEN c.value::bigint
+                       ELSE (SELECT default_drift_interval_hours FROM installation) END AS interval_seconds,
+           EXISTS (SELECT 1 FROM schedules s
+                   WHERE s.workspace_id = w.id AND s.command = 'drift' AND s.next_due_at IS NOT NULL) AS has_schedule,
+           EXISTS (SELECT 1 FROM runs x
+                   WHERE x.business_unit_id = w.business_unit_id AND x.status IN ('pending', 'running', 'planning')
+                     AND x.workspace_id = w.id AND x.command = 'drift' AND x.branch = w.repo_ref) AS is_under_way,
+           -- Why no background check can start: a word of `Obstacle`.
+           CASE WHEN u.archived_at IS NOT NULL THEN 'archived'
+                WHEN w.instance_id IS NOT NULL THEN 'instance'
+                WHEN w.blocked_at IS NOT NULL THEN 'blocked'
+                WHEN w.path_status = 'orphaned' THEN 'directory_missing'
+                WHEN CASE WHEN w.kind = 'helm'
+                    THEN (SELECT x.command FROM runs x WHERE x.workspace_id = w.id AND x.status = 'applied'
+                          ORDER BY x.id DESC LIMIT 1) IS DISTINCT FROM 'apply'
+                    -- The resources of an encrypted state cannot be counted.
+                    ELSE t.head_version_id IS NULL OR t.head_resource_count IS NOT DISTINCT FROM 0 END THEN 'not_applied'
+                WHEN w.held_by_pull_request_id IS NOT NULL THEN 'held'
+                WHEN w.active_run_id IS NOT NULL THEN 'busy'
+                WHEN t.lock_id IS NOT NULL THEN 'state_locked' END AS obstacle
+    FROM workspaces w
+    JOIN business_units u ON u.id = w.business_unit_id
+    LEFT JOIN drift_reports r ON r.workspace_id = w.id
+    LEFT JOIN tfstates t ON t.workspace_id = w.id AND t.business_unit_id = w.business_unit_id
+    LEFT JOIN unit_config c ON c.business_unit_id = w.business_unit_id AND c.key = 'drift.interval_hours'
+    WHERE ($1::uuid IS NULL OR w.business_unit_id = $1) AND ($2::uuid[] IS NULL OR w.id = ANY ($2))
+)

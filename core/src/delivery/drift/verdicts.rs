@@ -1,0 +1,195 @@
+//! The drift verdict of a workspace, and of many. Pure: the time is part of the evidence.
+
+use chrono::{DateTime, TimeDelta, Utc};
+
+use super::{DriftBasis, DriftExamined, DriftOutcome, DriftVerdict, FleetDriftVerdict};
+use crate::formats::ids::WorkspaceId;
+use crate::targets::workspaces::DriftStatus;
+
+/// The code of a recent full apply whose inputs have not changed since.
+pub(crate) const MATCHED_AT_LAST_APPLY: &str = "matched_at_last_apply";
+
+/// Without scheduled checks, a result ages as if they ran daily.
+const PERIOD_DEFAULT: TimeDelta = TimeDelta::days(1);
+/// The longest interval. A rarer schedule does not keep a result recent for longer.
+const PERIOD_MAX: TimeDelta = TimeDelta::days(30);
+const QUEUE_ALLOWANCE: TimeDelta = TimeDelta::hours(1);
+
+/// Why a background check of a workspace cannot start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Obstacle {
+    pub(super) code: &'static str,
+    pub(super) reason: &'static str,
+}
+
+impl Obstacle {
+    pub(super) fn parse(word: &str) -> Option<Self> {
+        let all = [
+            ("archived", "its business unit is archived"),
+            ("instance", "the catalog manages it"),
+            ("blocked", "it is blocked"),
+            ("directory_missing", "its directory is missing"),
+            ("not_applied", "it has no applied resources"),
+            ("held", "a pull request holds it"),
+            ("busy", "another run is active"),
+            ("state_locked", "its state is locked"),
+            ("already_running", "a check is already running"),
+        ];
+        all.into_iter().find(|(code, _)| *code == word).map(|(code, reason)| Self { code, reason })
+    }
+}
+
+/// What shows that a result no longer describes its workspace.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum ChangedInput {
+    State,
+    Code,
+    Variables,
+    Plan,
+}
+
+impl ChangedInput {
+    pub(super) fn parse(word: &str) -> Option<Self> {
+        match word {
+            "state" => Some(Self::State),
+            "code" => Some(Self::Code),
+            "variables" => Some(Self::Variables),
+            "plan" => Some(Self::Plan),
+            _ => None,
+        }
+    }
+}
+
+/// Everything that a workspace's verdict depends on.
+#[derive(Clone, Debug)]
+pub(super) struct Evidence {
+    pub(super) workspace_id: WorkspaceId,
+    pub(super) now: DateTime<Utc>,
+    pub(super) status: DriftStatus,
+    /// What was found, as a count and its label.
+    pub(super) found: Vec<(i64, &'static str)>,
+    pub(super) examined: Option<DriftExamined>,
+    /// What a later check, apply or edit recorded against the result.
+    pub(super) stale_reason: Option<String>,
+    pub(super) obstacle: Option<Obstacle>,
+    /// A later fleet-wide scan could not check the workspace.
+    pub(super) is_skipped: bool,
+    /// A later background check ended without a result.
+    pub(super) is_unfinished: bool,
+    /// Time between scheduled checks; `None` if they are off.
+    pub(super) period: Option<TimeDelta>,
+    pub(super) changed_input: Option<ChangedInput>,
+}
+
+/// The verdict of one workspace.
+pub(super) fn evaluate(evidence: &Evidence) -> DriftVerdict {
+    let verdict = |outcome, code: &str, summary: String| DriftVerdict {
+        outcome,
+        code: code.to_owned(),
+        summary,
+        examined: evidence.examined.clone(),
+    };
+    let doubt = doubt(evidence);
+    let last = evidence.examined.as_ref().map(|examined| (examined.by, age(evidence.now - examined.at)));
+    if evidence.status == DriftStatus::Drifted {
+        let found = evidence.found.iter().filter(|(count, _)| *count > 0);
+        let found = Vec::from_iter(found.map(|(count, label)| format!("{count} {label}"))).join(", ");
+        let found = if found.is_empty() { found } else { format!(": {found}") };
+        let when = last.map(|(_, age)| format!(" {age}")).unwrap_or_default();
+        let doubt = doubt.map(|(_, why)| format!(" The result may be outdated: {why}.")).unwrap_or_default();
+        return verdict(DriftOutcome::Problem, "drifted", format!("Drift found{when}{found}.{doubt}"));
+    }
+    let (code, summary) = match (last.filter(|_| evidence.status == DriftStatus::Clean), doubt) {
+        (Some((DriftBasis::Check, age)), None) => {
+            return verdict(
+                DriftOutcome::Confirmed,
+                "no_drift",
+                format!("No drift in the last check, {age}."),
+            );
+        }
+        (Some((DriftBasis::Apply, age)), None) => {
+            (MATCHED_AT_LAST_APPLY, format!("Matched at the last apply, {age}."))
+        }
+        (Some((_, age)), Some((code, why))) => (code, format!("Not checked: {why}. It last matched {age}.")),
+        (None, Some((code, why))) => (code, format!("Not checked: {why}.")),
+        (None, None) => match evidence.obstacle {
+            Some(obstacle) => ("never_checked", format!("Never checked for drift: {}.", obstacle.reason)),
+            None => ("never_checked", "Never checked for drift.".to_owned()),
+        },
+    };
+    verdict(DriftOutcome::NotChecked, code, summary)
+}
+
+/// The verdict of a set of workspaces.
+pub(super) fn evaluate_fleet(all: &[Evidence]) -> FleetDriftVerdict {
+    let outcomes = Vec::from_iter(all.iter().map(|evidence| evaluate(evidence).outcome));
+    let count = |wanted| outcomes.iter().filter(|outcome| **outcome == wanted).count();
+    let (confirmed, problem) = (count(DriftOutcome::Confirmed), count(DriftOutcome::Problem));
+    let not_checked = count(DriftOutcome::NotChecked);
+    let total = if all.len() == 1 { "1 workspace".to_owned() } else { format!("{} workspaces", all.len()) };
+    let (outcome, summary) = match (problem, not_checked) {
+        _ if all.is_empty() => (DriftOutcome::NotChecked, "There are no workspaces to check.".to_owned()),
+        (0, 0) => (DriftOutcome::Confirmed, format!("No drift in {total}.")),
+        (0, _) => (DriftOutcome::NotChecked, format!("No current drift check for {not_checked} of {total}.")),
+        (_, 0) => (DriftOutcome::Problem, format!("Drift in {problem} of {total}.")),
+        _ => (
+            DriftOutcome::Problem,
+            format!("Drift in {problem} of {total}, and no current check for {not_checked} more."),
+        ),
+    };
+    let unscheduled = all.iter().filter(|evidence| evidence.period.is_none()).count();
+    let schedule_notice = (unscheduled > 0).then(|| {
+        format!(
+            "Scheduled drift checks are off for {unscheduled} of {total}. To check daily, run \
+             `plumb integration set drift interval_hours=24`."
+        )
+    });
+    FleetDriftVerdict { outcome, summary, confirmed, problem, not_checked, unscheduled, schedule_notice }
+}
+
+/// Why the latest result is not current, as a code and a clause.
+fn doubt(evidence: &Evidence) -> Option<(&'static str, String)> {
+    if let Some(reason) = &evidence.stale_reason {
+        return Some(("stale", reason.trim_end_matches('.').to_owned()));
+    }
+    if let Some(obstacle) = evidence.obstacle.filter(|_| evidence.is_skipped) {
+        return Some((
+            "skipped",
+            format!("the latest drift scan skipped the workspace, and {}", obstacle.reason),
+        ));
+    }
+    if evidence.is_unfinished {
+        return Some(("stale", "the latest drift check ended without a result".to_owned()));
+    }
+    if let Some(changed) = evidence.changed_input {
+        let why = match changed {
+            ChangedInput::State => "the state has changed",
+            ChangedInput::Code => "the branch has new commits",
+            ChangedInput::Variables => "the variables have changed",
+            ChangedInput::Plan => "a later plan has changes",
+        };
+        return Some(("inputs_changed", why.to_owned()));
+    }
+    // One missed check is tolerated.
+    let age_max = evidence.period.unwrap_or(PERIOD_DEFAULT).min(PERIOD_MAX) * 2 + QUEUE_ALLOWANCE;
+    if evidence.now - evidence.examined.as_ref()?.at <= age_max {
+        return None;
+    }
+    let why = match (evidence.period, evidence.obstacle) {
+        (None, _) => "scheduled drift checks are off".to_owned(),
+        (Some(_), Some(obstacle)) => {
+            format!("scheduled checks skip the workspace because {}", obstacle.reason)
+        }
+        (Some(_), None) => "the scheduled drift check is overdue".to_owned(),
+    };
+    Some(("too_old", why))
+}
+
+fn age(elapsed: TimeDelta) -> String {
+    match elapsed.num_minutes() {
+        ..=1 => "moments ago".to_owned(),
+        minutes @ 2..120 => format!("{minutes} minutes ago"),
+        120..2_880 => format!("{} hours ago", elapsed.num_hours()),
+        _ => format!("{} days ago", elapsed.num_days()),
+    }
+}

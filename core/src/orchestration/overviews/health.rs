@@ -1,0 +1,84 @@
+//! Use cases that read workspace health.
+
+use std::collections::HashMap;
+
+use super::{
+    AssessedWorkspace, Assessment, FleetHealth, HealthStatus, Sample, WorkspaceView, rules, service, store,
+};
+use crate::Deps;
+use crate::delivery::drift::assessments as drift;
+use crate::formats::ids::WorkspaceId;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::db::{DbError, Query};
+use crate::targets::workspaces::{WorkspaceError, WorkspaceSearch};
+
+/// Adds their health to workspaces that the caller has already been allowed to read. Omits those that were deleted since.
+pub async fn add(query: &impl Query, views: Vec<WorkspaceView>) -> Result<Vec<AssessedWorkspace>, DbError> {
+    let ids = Vec::from_iter(views.iter().map(|view| view.workspace.id));
+    Ok(join(views, &mut assess(query, &ids).await?))
+}
+
+/// Like [`add`], for one workspace.
+pub async fn add_one(query: &impl Query, view: WorkspaceView) -> Result<AssessedWorkspace, WorkspaceError> {
+    add(query, vec![view]).await?.pop().ok_or(WorkspaceError::NotFound)
+}
+
+/// The workspaces with this health status that the caller can access.
+#[plumbline_macros::boxed]
+pub async fn find(deps: &Deps, ctx: &Ctx, status: HealthStatus) -> Result<Vec<WorkspaceId>, WorkspaceError> {
+    Ok(with_status(&reached(deps, ctx).await?, status))
+}
+
+/// The health of all workspaces that the caller can access, and the newest of those that need attention.
+#[plumbline_macros::boxed]
+pub async fn overview(
+    deps: &Deps,
+    ctx: &Ctx,
+) -> Result<(FleetHealth, Sample<AssessedWorkspace>), WorkspaceError> {
+    let mut all = reached(deps, ctx).await?;
+    let fleet = rules::evaluate_fleet(&Vec::from_iter(all.values().map(|one| one.health.status)));
+    let ids = with_status(&all, HealthStatus::Attention);
+    let total = i64::try_from(ids.len()).unwrap_or(i64::MAX);
+    let newest = service::newest(deps, ctx, WorkspaceSearch { ids: Some(ids), ..Default::default() }).await?;
+    Ok((fleet, Sample { total, items: join(service::views(deps, newest).await?, &mut all) }))
+}
+
+/// The assessments of the workspaces of all active business units, for metrics.
+#[plumbline_macros::boxed]
+pub async fn of_installation(deps: &Deps) -> Result<Vec<Assessment>, DbError> {
+    let conn = deps.db.conn().await?;
+    let ids = drift::active(&conn).await?;
+    Ok(assess(&conn, &ids).await?.into_values().collect())
+}
+
+async fn reached(deps: &Deps, ctx: &Ctx) -> Result<HashMap<WorkspaceId, Assessment>, WorkspaceError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let ids = drift::reached(&conn, ctx).await?;
+    Ok(assess(&conn, &ids).await?)
+}
+
+async fn assess(
+    query: &impl Query,
+    ids: &[WorkspaceId],
+) -> Result<HashMap<WorkspaceId, Assessment>, DbError> {
+    if ids.is_empty() {
+        return Ok(HashMap::new());
+    }
+    let mut verdicts = drift::verdicts(query, ids).await?;
+    let assess = |(id, evidence): (WorkspaceId, rules::Evidence)| {
+        let drift_verdict = verdicts.remove(&id)?;
+        Some((id, Assessment { health: rules::evaluate(&evidence, &drift_verdict), drift_verdict }))
+    };
+    Ok(store::health_evidence(query, ids).await?.into_iter().filter_map(assess).collect())
+}
+
+fn with_status(all: &HashMap<WorkspaceId, Assessment>, status: HealthStatus) -> Vec<WorkspaceId> {
+    all.iter().filter(|(_, one)| one.health.status == status).map(|(id, _)| *id).collect()
+}
+
+fn join(views: Vec<WorkspaceView>, all: &mut HashMap<WorkspaceId, Assessment>) -> Vec<AssessedWorkspace> {
+    let join =
+        |view: WorkspaceView| Some(AssessedWorkspace { assessment: all.remove(&view.workspace.id)?, view });
+    views.into_iter().filter_map(join).collect()
+}

@@ -1,0 +1,101 @@
+//! The health of a workspace, and of a business unit's workspaces.
+
+use super::{FleetHealth, Health, HealthReason, HealthStatus};
+use crate::delivery::drift::{DriftOutcome, DriftVerdict, MATCHED_AT_LAST_APPLY};
+use crate::formats::ids::RunId;
+use crate::formats::text::truncate;
+
+/// How much of a run's error a reason quotes.
+const ERROR_CHARS_MAX: usize = 300;
+
+/// A run that failed.
+#[derive(Clone, Debug)]
+pub(super) struct Failure {
+    pub(super) run_id: RunId,
+    pub(super) error: Option<String>,
+}
+
+/// What a workspace's health depends on, beside its drift verdict.
+#[derive(Clone, Debug)]
+pub(super) struct Evidence {
+    /// The reason for a block, and the run that caused it.
+    pub(super) blocked: Option<(String, Option<RunId>)>,
+    /// An apply that began and failed, and that no later run has resolved.
+    pub(super) failed_apply: Option<Failure>,
+    /// The run that found the state in another backend, while Plumbline still has none.
+    pub(super) unadopted_in: Option<RunId>,
+    pub(super) is_directory_missing: bool,
+    /// The latest run of the workspace's branch, if it failed.
+    pub(super) failed_latest: Option<Failure>,
+}
+
+/// The health of one workspace.
+pub(super) fn evaluate(evidence: &Evidence, drift: &DriftVerdict) -> Health {
+    let mut reasons = Vec::new();
+    let mut add = |code, summary: String, run_id| reasons.push(HealthReason { code, summary, run_id });
+    if let Some((reason, run_id)) = &evidence.blocked {
+        add("blocked", quoting("The workspace is blocked", Some(reason)), *run_id);
+    }
+    if let Some(Failure { run_id, error }) = &evidence.failed_apply {
+        add(
+            "apply_failed",
+            quoting("An apply failed and may be incomplete", error.as_deref()),
+            Some(*run_id),
+        );
+    }
+    if let Some(run_id) = evidence.unadopted_in {
+        let summary = "The state has not been adopted, so an apply would create existing resources again.";
+        add("unadopted_state", summary.to_owned(), Some(run_id));
+    }
+    if evidence.is_directory_missing {
+        add("directory_missing", "The working directory is missing from the branch.".to_owned(), None);
+    }
+    if drift.outcome == DriftOutcome::Problem {
+        add("drifted", drift.summary.clone(), drift.examined.as_ref().and_then(|examined| examined.run_id));
+    }
+    let explained = [evidence.failed_apply.as_ref().map(|failure| failure.run_id), evidence.unadopted_in];
+    if let Some(Failure { run_id, error }) = &evidence.failed_latest
+        && !explained.contains(&Some(*run_id))
+    {
+        add("run_failed", quoting("The latest run failed", error.as_deref()), Some(*run_id));
+    }
+    let has_matched = drift.outcome == DriftOutcome::Confirmed || drift.code == MATCHED_AT_LAST_APPLY;
+    let (status, summary) = match reasons.first() {
+        Some(first) => (HealthStatus::Attention, &first.summary),
+        None if has_matched => (HealthStatus::Ok, &drift.summary),
+        None => (HealthStatus::NotChecked, &drift.summary),
+    };
+    Health { status, summary: summary.clone(), reasons }
+}
+
+/// The health of a set of workspaces.
+pub(super) fn evaluate_fleet(statuses: &[HealthStatus]) -> FleetHealth {
+    let count = |wanted| statuses.iter().filter(|status| **status == wanted).count();
+    let (attention, not_checked) = (count(HealthStatus::Attention), count(HealthStatus::NotChecked));
+    let of_all = |count: usize, singular: &str, plural: &str| {
+        let noun = if statuses.len() == 1 { "workspace" } else { "workspaces" };
+        format!("{count} of {} {noun} {}", statuses.len(), if count == 1 { singular } else { plural })
+    };
+    let (status, summary) = if attention > 0 {
+        (HealthStatus::Attention, format!("{} attention.", of_all(attention, "needs", "need")))
+    } else if not_checked > 0 {
+        let some = of_all(not_checked, "has", "have");
+        (HealthStatus::NotChecked, format!("No problem is known, but {some} no current drift check."))
+    } else if statuses.is_empty() {
+        (HealthStatus::NotChecked, "There are no workspaces.".to_owned())
+    } else {
+        (HealthStatus::Ok, "No workspace needs attention.".to_owned())
+    };
+    FleetHealth { status, summary, ok: count(HealthStatus::Ok), attention, not_checked }
+}
+
+/// A statement, followed by the first line of its cause.
+fn quoting(statement: &str, cause: Option<&str>) -> String {
+    match cause.and_then(|cause| cause.trim().lines().next()) {
+        Some(line) if line.chars().count() > ERROR_CHARS_MAX => {
+            format!("{statement}: {}…", truncate(line, ERROR_CHARS_MAX))
+        }
+        Some(line) => format!("{statement}: {line}"),
+        None => format!("{statement}."),
+    }
+}

@@ -1,0 +1,36 @@
+-- The evidence for the health of workspaces $1. The subquery hides the array's length, so that one cached plan of index
+-- lookups serves one workspace and ten thousand.
+SELECT w.id, w.blocked_reason, w.blocked_run_id, w.path_status = 'orphaned' AS is_directory_missing,
+       failed.id AS failed_apply_id, failed.error AS failed_apply_error,
+       latest.id AS latest_id, latest.error AS latest_error,
+       coalesce(latest.status = 'failed', false) AS has_latest_failed,
+       CASE WHEN latest.id IS NULL OR w.kind = 'helm'
+                 OR (SELECT t.head_version_id FROM tfstates t WHERE t.workspace_id = w.id) IS NOT NULL THEN false
+            -- Executors up to 0.2.0 report no notices, only a warning in the step's summary.
+            ELSE (SELECT bool_or(s.notices @> '{"notices": [{"code": "unadopted_state"}]}'
+                                 OR s.summary ->> 'warnings' LIKE '%Plumbline has no state for this workspace%')
+                  FROM run_steps s WHERE s.run_id = latest.id) IS TRUE END AS is_unadopted
+FROM unnest((SELECT $1::uuid[])) AS wanted (id)
+JOIN workspaces w ON w.id = wanted.id
+-- The latest run of the workspace's branch that has a result.
+LEFT JOIN LATERAL (
+    SELECT id, status, error FROM runs
+    WHERE workspace_id = w.id AND branch = w.repo_ref AND pull_request_id IS NULL
+      AND (planned_at IS NOT NULL OR (status = 'failed' AND status_reason IS DISTINCT FROM 'cancelled'))
+    ORDER BY id DESC LIMIT 1) latest ON true
+-- The latest failed apply, unless a later run that covers every resource has resolved it.
+LEFT JOIN LATERAL (
+    SELECT f.id, f.error
+    FROM (SELECT * FROM runs WHERE workspace_id = w.id AND status = 'failed' AND apply_begun_at IS NOT NULL
+          ORDER BY id DESC LIMIT 1) f
+    WHERE (SELECT x.id FROM runs x
+           WHERE x.workspace_id = w.id AND x.id > f.id AND x.started_at >= f.completed_at
+             AND NOT x.options ?| '{targets,refresh_only}'
+             AND CASE WHEN x.status = 'applied' AND x.apply_begun_at IS NOT NULL
+                 -- An apply of another branch or a pull request resolves only its own failure.
+                 THEN (x.branch = w.repo_ref AND x.pull_request_id IS NULL)
+                      OR (x.branch, x.pull_request_id) IS NOT DISTINCT FROM (f.branch, f.pull_request_id)
+                 ELSE NOT x.has_changes AND x.branch = w.repo_ref AND x.pull_request_id IS NULL
+                      AND x.command <> 'destroy' AND NOT x.options @> '{"refresh": false}'
+                      AND NOT coalesce(x.pinned_variables @> '[{"source": {"scope": "run"}}]', false) END
+           ORDER BY x.id DESC LIMIT 1) IS NULL) failed ON true
