@@ -97,6 +97,7 @@ async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Res
     let reference = session.plan()?;
     let occupied = checkout_path::occupy(session, log).await?;
     let directory = if let Some(sha256) = reference.working_directory_sha256 {
+        Box::pin(git::check_base(session, log)).await?;
         archive::restore(session, sha256, log).await?;
         git::working_dir(&session.layout.repo, &session.bundle.source.working_dir)?
     } else {

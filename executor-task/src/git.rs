@@ -1,6 +1,7 @@
 //! Clones one commit with the real git, without trusting the repository: limited protocols, no configuration but
 //! ours, no hooks, no prompt, credentials through a private file only.
 
+mod base;
 mod lfs;
 mod merge;
 mod submodules;
@@ -13,6 +14,7 @@ use plumbline_formats::git_access::ssh;
 use plumbline_formats::protocol::{Merge, Source};
 use plumbline_formats::repositories::{commit_subject, is_commit_id};
 
+pub(crate) use self::base::check_base;
 use crate::askpass;
 use crate::child::{Ended, Output, Program};
 use crate::error::StepError;
@@ -48,6 +50,7 @@ enum Checkout<'a> {
 /// Clones the workspace's repository into `layout.repo` and returns the commit. For a pull request that is its pinned
 /// head, while `HEAD` is the merge commit.
 pub(crate) async fn clone(session: &Session, log: &Log) -> Result<String, StepError> {
+    Box::pin(check_base(session, log)).await?;
     let (source, into) = (&session.bundle.source, &session.layout.repo);
     let checkout = session.bundle.merge.as_ref().map_or(Checkout::Branch, Checkout::Merge);
     clone_into(session, log, source, &session.git_access, into, checkout, 0).await
@@ -91,11 +94,30 @@ async fn clone_into(
     checkout: Checkout<'_>,
     depth: usize,
 ) -> Result<String, StepError> {
+    let fetch = async |git: &Git<'_>| git.fetch(source).await;
+    let commit = with_remote(session, log, source, access, into, checkout, fetch).await?;
+    // Last, because each submodule writes its own credential files.
+    let remote = remote(source, session.settings.local_repos_root.as_deref())?;
+    let git = Git { session, log, remote: &remote, into, checkout, answers: None, key: None };
+    git.check_out_submodules(source, depth).await?;
+    Ok(commit)
+}
+
+/// Does `work` while the credential files for the source exist.
+async fn with_remote<T>(
+    session: &Session,
+    log: &Log,
+    source: &Source,
+    access: &GitAccess,
+    into: &Path,
+    checkout: Checkout<'_>,
+    work: impl AsyncFnOnce(&Git<'_>) -> Result<T, StepError>,
+) -> Result<T, StepError> {
     let remote = remote(source, session.settings.local_repos_root.as_deref())?;
     access.check()?;
     let (answers, key) = (write_answers(session, access, &remote)?, write_key(session, access, &remote)?);
     let git = Git { session, log, remote: &remote, into, checkout, answers, key };
-    let result = git.fetch(source).await;
+    let result = work(&git).await;
     let removed = || StepError::machine("failed to remove the Git credential file");
     if let Some(answers) = &git.answers {
         std::fs::remove_file(answers).map_err(removed())?;
@@ -103,10 +125,7 @@ async fn clone_into(
     if let Some(key) = &git.key {
         key.remove().map_err(removed())?;
     }
-    let commit = result?;
-    // Last, because each submodule writes its own credential files.
-    Git { answers: None, key: None, ..git }.check_out_submodules(source, depth).await?;
-    Ok(commit)
+    result
 }
 
 /// The working directory, which lies in the clone even when symlinks are followed.

@@ -163,9 +163,13 @@ impl<'a> Api<'a> {
 
     /// The resources and CRDs of these manifests that exist, each in the API version of the first manifest that has it.
     pub(super) async fn live(&self, manifests: &[&Manifest]) -> Result<Vec<Value>, ApiError> {
-        let objects = manifests.iter().rev().flat_map(|manifest| manifest.objects());
-        let objects = objects.filter(|object| matches!(object.part, Part::Resource | Part::Definition));
-        let wanted: BTreeMap<&ObjectKey, &Object> = objects.map(|object| (&object.key, object)).collect();
+        self.existing(&installed(manifests)).await
+    }
+
+    /// Those of the objects that exist. If several have one key, the first decides the API version.
+    pub(super) async fn existing(&self, objects: &[&Object]) -> Result<Vec<Value>, ApiError> {
+        let wanted: BTreeMap<&ObjectKey, &Object> =
+            objects.iter().rev().map(|object| (&object.key, *object)).collect();
         let reads = wanted.into_values().map(|object| self.get(Target::of(object), &object.key.name));
         let found: Vec<Option<Value>> = stream::iter(reads).buffered(REQUESTS_MAX).try_collect().await?;
         Ok(found.into_iter().flatten().collect())
@@ -269,6 +273,12 @@ impl<'a> Api<'a> {
         let end = &chars[chars.len() - MESSAGE_END_CHARS_MAX..];
         chars[..MESSAGE_END_CHARS_MAX].iter().chain(&[' ', '…', ' ']).chain(end).collect()
     }
+}
+
+/// The resources and CRDs of these manifests.
+pub(super) fn installed<'a>(manifests: &[&'a Manifest]) -> Vec<&'a Object> {
+    let objects = manifests.iter().flat_map(|&manifest| manifest.objects());
+    objects.filter(|object| matches!(object.part, Part::Resource | Part::Definition)).collect()
 }
 
 fn found(result: Result<Value, ApiError>) -> Result<Option<Value>, ApiError> {

@@ -97,7 +97,9 @@ async fn apply(
     }
     // The chart is rendered again, and `lookup` or the cluster's capabilities can give another result by now.
     let compared = client
-        .with_api(log, async |api| Ok(compare(client, api, release, &history, package, log).await?))
+        .with_api(log, async |api| {
+            Ok(compare(client, api, release, &history, package, reviewed.patience, log).await?)
+        })
         .await?;
     let unplanned =
         reviewed.expectation.iter().flat_map(|expected| expected.unplanned_deletions(&compared.plan));

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use plumbline_formats::protocol::RunCommand;
 use plumbline_formats::releases::{
-    Action, ClaimDeletion, Evidence, Fact, History, LiveRelease, Manifest, Object, ObjectKey, ReleaseName,
-    ReleasePlan, WantedRelease, claims_of,
+    Action, ClaimDeletion, Evidence, Fact, History, HookObjects, LiveRelease, Manifest, Object, ObjectKey,
+    Patience, ReleaseName, ReleasePlan, WantedRelease, claims_of,
 };
 use serde_json::{Value, json};
 
-use super::api::{Api, ApiError, Target};
+use super::api::{Api, ApiError, Target, installed};
 use super::archive::Contents;
 use super::client::Client;
 use super::dry_run::DryRunner;
@@ -104,9 +104,10 @@ pub(super) async fn compare(
     release: &ReleaseName,
     history: &History,
     package: &Package<'_>,
+    patience: Patience,
     log: &Log,
 ) -> Result<Compared, CompareError> {
-    Box::pin(compare_render(&Renderer { client, api, release, history, package, log }, false)).await
+    Box::pin(compare_render(&Renderer { client, api, release, history, package, patience, log }, false)).await
 }
 
 /// [`compare`], optionally with a second render that finds generated values.
@@ -139,8 +140,9 @@ pub(super) async fn compare_manifests(
     interrupted: Manifest,
 ) -> Result<Compared, CompareError> {
     let mut evidence = Evidence { interrupted, ..Evidence::default() };
+    let rolls_back = rendered.as_ref().is_some_and(|rendered| rendered.rolls_back);
     let (contents, mut rendered) = match rendered {
-        Some(Rendered { contents, manifest, second }) => {
+        Some(Rendered { contents, manifest, second, .. }) => {
             evidence.second_render = second;
             evidence.has_same_inputs = history.base_description() == Some(contents.description().as_str());
             (contents, Some(manifest))
@@ -152,10 +154,11 @@ pub(super) async fn compare_manifests(
         client.mask_secrets_of(manifest);
         set_scopes(api, manifest).await?;
     }
-    let manifests: Vec<&Manifest> = rendered.iter().chain([&last[0], &evidence.interrupted]).collect();
-    let mut live = api.live(&manifests).await?;
+    let mut objects = installed(&Vec::from_iter(rendered.iter().chain([&last[0], &evidence.interrupted])));
+    objects.extend(HookObjects::of(rendered.as_ref(), &last[1], history).to_read(rolls_back));
+    let mut live = api.existing(&objects).await?;
     client.mask_secrets_of(&Manifest::of_secrets(&live, &release.namespace));
-    evidence.claims = claims(api, &manifests).await?;
+    evidence.claims = claims(api, objects).await?;
     let (mut lacks_namespace, mut custom_resources, mut rejected) = Default::default();
     if let Some(next) = &rendered {
         let (is_install, applies_server_side) =
@@ -195,8 +198,7 @@ async fn set_scopes(api: &Api<'_>, manifest: &mut Manifest) -> Result<(), ApiErr
 }
 
 /// The claims in the namespaces of the StatefulSets that have claim templates.
-async fn claims(api: &Api<'_>, manifests: &[&Manifest]) -> Result<Vec<Value>, ApiError> {
-    let mut sets: Vec<&Object> = manifests.iter().flat_map(|manifest| manifest.resources()).collect();
+async fn claims(api: &Api<'_>, mut sets: Vec<&Object>) -> Result<Vec<Value>, ApiError> {
     sets.retain(|set| set.has_claim_templates());
     let can_delete = sets.iter().any(|set| ClaimDeletion::of(&set.body).is_possible());
     let mut claims = Vec::new();

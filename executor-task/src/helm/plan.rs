@@ -114,7 +114,8 @@ async fn compare(
     let (release, history) = managed_release(client, &settings.release, log).await?;
     let compared = client
         .with_api(log, async |api| {
-            let renderer = Renderer { client, api, release, history: &history, package, log };
+            let patience = settings.patience;
+            let renderer = Renderer { client, api, release, history: &history, package, patience, log };
             Ok(compare_render(&renderer, true).await?)
         })
         .await?;

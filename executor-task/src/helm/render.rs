@@ -6,7 +6,9 @@
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _};
-use plumbline_formats::releases::{Capabilities, History, Manifest, NOT_INSTALLED, Object, ReleaseName};
+use plumbline_formats::releases::{
+    Capabilities, History, Manifest, NOT_INSTALLED, Object, Patience, ReleaseName,
+};
 use serde_json::Value;
 
 use super::api::{Api, ApiError, REQUESTS_MAX, Target, prefix};
@@ -26,6 +28,8 @@ pub(super) struct Rendered {
     pub(super) manifest: Manifest,
     /// Another render, if one was asked for and may differ.
     pub(super) second: Option<Manifest>,
+    /// Whether Helm would undo a failed operation, which runs further hooks.
+    pub(super) rolls_back: bool,
 }
 
 /// One release of one package.
@@ -35,6 +39,7 @@ pub(super) struct Renderer<'a> {
     pub(super) release: &'a ReleaseName,
     pub(super) history: &'a History,
     pub(super) package: &'a Package<'a>,
+    pub(super) patience: Patience,
     pub(super) log: &'a Log,
 }
 
@@ -85,7 +90,7 @@ impl Renderer<'_> {
         if is_json {
             manifest.add_definitions(&offline);
         }
-        Ok(Some(Rendered { contents, manifest, second }))
+        Ok(Some(Rendered { contents, manifest, second, rolls_back: self.patience.wait }))
     }
 
     /// The arguments of the render, and whether it prints JSON.

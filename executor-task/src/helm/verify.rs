@@ -19,7 +19,9 @@ pub(super) async fn differences(
     log: &Log,
 ) -> Result<Vec<String>, StepError> {
     let mut found = Vec::new();
-    for change in before.plan.changes.iter().filter(|change| change.action == Action::Delete) {
+    let deleted = before.plan.changes.iter().filter(|change| change.action == Action::Delete);
+    // A hook may create its object again, or delete it only after a failure.
+    for change in deleted.filter(|change| !before.plan.is_by_hook(change)) {
         // A StatefulSet's claims have no template, and are deleted by the garbage collector later.
         let (Some(body), Some(_)) = (&change.before, &change.template) else { continue };
         let (key, api_version) = (&change.key, body["apiVersion"].as_str().unwrap_or_default());
@@ -43,7 +45,7 @@ pub(super) async fn differences(
     found.extend(expected.render_differences(&installed, &release.namespace));
     let compare = async || {
         let contents = Contents { name: latest.chart.clone(), ..Contents::default() };
-        let rendered = Rendered { contents, manifest: installed.clone(), second: None };
+        let rendered = Rendered { contents, manifest: installed.clone(), second: None, rolls_back: false };
         let last = [installed.clone(), Manifest::default()];
         Box::pin(compare_manifests(client, api, release, &history, Some(rendered), last, Manifest::default()))
             .await

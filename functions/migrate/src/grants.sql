@@ -322,7 +322,7 @@ GRANT UPDATE (is_acknowledged) ON pull_request_commands TO plumbline_outbound;
 GRANT UPDATE (paused_until) ON git_credentials TO plumbline_outbound;
 -- callback queues the reports of the runs it advances, and withholds API credentials from executors.
 GRANT SELECT ON pull_request_workspaces TO plumbline_callback;
-GRANT SELECT (id, status) ON pull_requests TO plumbline_callback;
+GRANT SELECT (id, status, number) ON pull_requests TO plumbline_callback;
 GRANT SELECT (business_unit_id, api_credential_id) ON repositories TO plumbline_callback;
 
 -- The changelog. Pull request syncs and backfills only add entries.

@@ -1,7 +1,9 @@
 //! Pull request plans: the merge into the base, and the effect that lets an approval carry over.
 
 use plumbline_core::formats::inputs::InputSpec;
-use plumbline_core::formats::protocol::{Effect, EffectSettings, FailureKind, Merge, RunCommand};
+use plumbline_core::formats::protocol::{
+    Effect, EffectSettings, FailureKind, Merge, OUTDATED_BASE, RunCommand,
+};
 use uuid::Uuid;
 
 use super::variables::variable;
@@ -98,6 +100,36 @@ resource "terraform_data" "head" { input = [var.password, path.cwd] }
         "variables",
     ];
     assert_eq!(differences(&reviewed, &effect_of(&world.run().await)), expected);
+}
+
+#[tokio::test]
+async fn a_pull_request_is_neither_planned_for_an_apply_nor_applied_on_a_base_with_outdated_inputs() {
+    let resource = |name: &str| format!(r#"resource "terraform_data" "{name}" {{}}"#);
+    let mut world = ExecutorFixture::with(&[("app/main.tf", ""), ("app/old.tf", ""), ("shared/main.tf", "")]);
+    world.ask_for_effect();
+    world.bundle.source.working_dir = "app".into();
+    world.bundle.effect.as_mut().unwrap().inputs.working_dir = "app".into();
+    world.open_pull_request(&[("app/b.tf", r#"module "shared" { source = "../shared" }"#)], &[]);
+    world.bundle.command = RunCommand::Apply;
+    let unrelated = world.commit(&[("README.md", "Not an input")]);
+    let planned = world.run().await;
+    assert!(planned.fake.told().plan_done.is_some(), "{}", planned.fake.all_logs());
+
+    // Only the pull request makes the module an input.
+    for path in ["app/a.tf", "shared/a.tf"] {
+        world.commit(&[(path, &resource("a"))]);
+        let refused = world.apply(&planned).await;
+        let error = refused.fake.told().failed.take().expect("the apply failed").error;
+        assert!(error.contains(OUTDATED_BASE), "{path}: {error}");
+        git(&world.repo(), &["reset", "--quiet", "--hard", &unrelated]);
+    }
+    git(&world.repo(), &["rm", "--quiet", "app/old.tf"]);
+    world.commit(&[]);
+    assert!(permanent_error(&world).await.contains(OUTDATED_BASE));
+
+    git(&world.repo(), &["reset", "--quiet", "--hard", &unrelated]);
+    let applied = world.apply(&planned).await;
+    assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
 }
 
 #[tokio::test]

@@ -18,7 +18,7 @@ impl Flow {
         number
     }
 
-    async fn holder(&self, name: &str) -> Value {
+    pub(super) async fn holder(&self, name: &str) -> Value {
         self.get(&format!("{}/git", self.workspace(name))).await["held_by_pull_request_id"].clone()
     }
 }

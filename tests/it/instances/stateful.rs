@@ -171,6 +171,36 @@ async fn with_access_to_one_namespace_an_upgrade_that_would_lose_data_is_refused
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn no_hook_deletes_a_retained_claim_in_a_resize_a_fleet_upgrade_or_a_removal() {
+    let delete_hook = "
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: archive, annotations: {helm.sh/hook: 'pre-install,post-delete'}}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}}
+";
+    for helm in helms() {
+        let live = start(&helm, "hook-claim", delete_hook).await;
+        let catalog = live.charts.case_catalog("hook-claim", "");
+        live.world.apply(&catalog).await;
+        let (id, namespace) = ready(&live).await;
+        let uids = || kubectl(&namespace, "get pvc archive uploads -o jsonpath={.items[*].metadata.uid}");
+        let (before, cause) = (uids(), format!("would delete PersistentVolumeClaim {namespace}/uploads"));
+
+        live.world.call("PATCH", &format!("instances/{id}"), json!({ "size": "large" })).await;
+        live.settle().await;
+        assert!(error(&live, &id).await.contains(&cause), "{}", live.events().await);
+
+        live.world.apply(&catalog.replace("level: trace", "level: info")).await;
+        live.settle().await;
+        assert_eq!(live.world.rollout().await["state"], "halted", "{}", live.events().await);
+        assert_eq!(kubectl(&namespace, "get configmap settings -o jsonpath={.data.level}"), "trace");
+
+        assert_eq!(delete(&live, &id).await, ["archive 2Gi", "uploads 1Gi"]);
+        assert_eq!(uids(), before);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn every_kind_of_claim_is_retained_and_is_refused_to_the_next_order_in_a_shared_namespace() {
     for helm in helms() {
         let live = start(&helm, "fixed-names", MORE_CLAIMS).await;

@@ -226,6 +226,11 @@ impl Session<'_, '_> {
         for (row, run) in &plans {
             let approval = Approval { seen: run.approval_digest, ..Approval::default() };
             let is_plan = run.status == RunStatus::Planned;
+            if applies && is_plan && self.has_missed_a_push(row.workspace_id) {
+                refusals
+                    .push(format!("{}: the target branch has just changed; comment `plumb plan`", row.name));
+                continue;
+            }
             match approvals::approve_in(self.tx, self.deps, ctx, run.id, &approval).await {
                 Ok(()) => {}
                 // The author may apply what others have approved.
@@ -256,6 +261,17 @@ impl Session<'_, '_> {
         let count = refusals.len();
         refusals.truncate(REFUSALS_MAX);
         refuse(format!("{count} of {} plans were not approved. {}.", plans.len(), refusals.join(". ")))
+    }
+
+    /// Whether a repository sync has found other inputs since this sync read the base. It could not supersede a run that did
+    /// not exist yet.
+    fn has_missed_a_push(&self, id: WorkspaceId) -> bool {
+        let workspace = self.workspaces.iter().find(|one| one.id == id);
+        let Some((workspace, changes)) = workspace.zip(self.seen.changes.as_ref()) else { return false };
+        let impact = changes.impacts.iter().find(|(affected, _)| *affected == id);
+        let at_base = impact.and_then(|(_, impact)| impact.base_fingerprint).map(|digest| digest.0.to_vec());
+        workspace.tip != changes.synced_sha
+            && workspace.fingerprint.as_ref().is_some_and(|now| *now != at_base.unwrap_or_default())
     }
 
     fn check_ready(&self, has_nothing: bool) -> Result<(), Stop> {

@@ -168,6 +168,8 @@ pub(crate) struct ReportRow {
     pub(crate) workspace: PullRequestWorkspace,
     pub(crate) plan: Option<Run>,
     pub(crate) apply: Option<Run>,
+    /// The number of another pull request that holds the workspace, while this one is open.
+    pub(crate) held_by: Option<i64>,
     /// The remaining fields describe the apply run if there is one, and otherwise the plan.
     pub(crate) approvals: usize,
     /// Names of unmet approval rules, each with what is missing.

@@ -53,6 +53,9 @@ pub(super) struct Posted {
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Changes {
     pub(super) base_sha: String,
+    /// The commit of the base branch that repository syncs had handled before Git was read.
+    #[serde(default)]
+    pub(super) synced_sha: Option<String>,
     pub(super) impacts: Vec<(WorkspaceId, Impact)>,
 }
 
@@ -163,5 +166,6 @@ async fn compare(access: Access<'_>, pull: &ForgePullRequest) -> Result<Changes,
         GitError::Refused(why) | GitError::HostKey(why) => ForgeError::Refused(why),
     })?;
     let impacts = workspaces.iter().zip(compared.impacts).filter_map(|(one, impact)| Some((one.id, impact?)));
-    Ok(Changes { base_sha: compared.base_sha, impacts: impacts.collect() })
+    let synced_sha = workspaces.first().and_then(|one| one.tip.clone());
+    Ok(Changes { base_sha: compared.base_sha, synced_sha, impacts: impacts.collect() })
 }

@@ -6,6 +6,7 @@ use super::{PullRequest, rules, store};
 use crate::Deps;
 use crate::delivery::runs::pipeline::names;
 use crate::delivery::runs::{self, Run, RunError, approvals, plans};
+use crate::formats::forges::PullRequestStatus;
 use crate::formats::ids::RunId;
 use crate::platform::access::Scope;
 use crate::platform::business_units;
@@ -36,6 +37,9 @@ pub(super) async fn gather(
     let ids = run_ids(&affected);
     let runs = runs::service::find_all(&conn, ids.clone()).await?;
     let costs = conn.query(COSTS, &[&ids, &names::COST]).await?;
+    let open = affected.iter().filter(|_| pull.status == PullRequestStatus::Open);
+    let holders =
+        runs::bases::other_holders(&conn, open.map(|one| one.workspace_id).collect(), pull.id).await?;
     let takes_votes = rules::takes_votes(pull.status, stored.is_landed);
     let code = rules::code(&affected, &runs, takes_votes);
     let find = |id: Option<RunId>| runs.iter().find(|run| Some(run.id) == id).cloned();
@@ -46,6 +50,7 @@ pub(super) async fn gather(
         let mut row = ReportRow {
             plan: find(workspace.plan_run_id),
             apply: find(workspace.apply_run_id),
+            held_by: holders.iter().find(|(id, _)| *id == workspace.workspace_id).map(|(_, number)| *number),
             approvals: 0,
             missing_approvals: Vec::new(),
             cost: costs.iter().find(|cost| cost.get::<_, Option<RunId>>(0) == shown).map(|cost| cost.get(1)),

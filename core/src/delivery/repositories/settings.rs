@@ -8,6 +8,7 @@ use super::tracked::{self, Tracked};
 use super::{RepositoryError, WorkspaceGit, WorkspaceGitChange, dependencies, requests};
 use crate::Deps;
 use crate::delivery::runs;
+use crate::delivery::runs::batches::Batch;
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::formats::inputs::check_trigger_paths;
@@ -66,12 +67,19 @@ pub async fn update(
     new.apply_mode = apply_mode.unwrap_or(new.apply_mode);
     new.spec.trigger_paths = trigger_paths.unwrap_or(new.spec.trigger_paths);
     tracked::set_settings(&tx, &new).await?;
-    new.held_by = new.held_by.filter(|_| new.is_opted_in);
+    let mut batch = Batch::new(deps.ids, unit);
+    if new.held_by.take_if(|_| !new.is_opted_in).is_some() {
+        // No later push will supersede the run that waited for the hold, and its commit lacks the pull request.
+        let why = "the workspace was opted out while a pull request held it";
+        batch.supersede(&tx, Vec::from_iter(new.push_run_id), why).await?;
+        batch.include(id);
+    }
     runs::service::start_waiting(&tx, deps, id).await?;
     if let Some(repository) = new.repository_id.filter(|_| new.is_opted_in || new.fingerprint.is_some()) {
         requests::sync(&tx, deps.ids, unit, repository).await?;
     }
     let shown = view(&tx, unit, new).await?;
+    batch.finish(&tx).await?;
     let details = json!({
         "webhook_enabled": shown.webhook_enabled, "apply_mode": shown.apply_mode, "trigger_paths": shown.trigger_paths,
         "depends_on": shown.depends_on,

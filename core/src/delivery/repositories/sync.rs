@@ -12,6 +12,7 @@ use super::tracked::{self, Tracked};
 use super::{DeliveryVerdict, RepositoryError, store};
 use crate::Deps;
 use crate::delivery::pull_requests::landing;
+use crate::delivery::runs::bases;
 use crate::delivery::runs::batches::{Batch, PUSH};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::RepositoryId;
@@ -91,6 +92,8 @@ async fn follow(
                 && after.fingerprint != before.fingerprint
         })
     });
+    bases::supersede_outdated(tx, batch, changed.clone().map(|one| (one.id, one.tip.clone())).collect())
+        .await?;
     let (removed, changed): (Vec<_>, Vec<_>) =
         changed.partition(|one| one.path_status != PathStatus::Ok.as_str());
     push_runs::withdraw(tx, batch, &removed).await?;

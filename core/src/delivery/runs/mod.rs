@@ -41,5 +41,5 @@ pub use service::{
     reports, retention, scan_results, scheduled, steps, sweeps, touched, variables, views,
 };
 #[cfg(feature = "store")]
-pub(crate) use service::{batches, carry_over, followers, ordered};
+pub(crate) use service::{bases, batches, carry_over, followers, ordered};
 pub use view::{CostChange, RunAction, RunActions, RunPullRequest, RunView};

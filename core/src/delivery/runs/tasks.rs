@@ -122,8 +122,9 @@ pub async fn begin_attempt(
     };
     let (variables, environment_variables) = variables::for_attempt(tx, deps, &run).await?;
     let effect = match phase {
-        RunPhase::Plan => effects::settings(tx, deps, &run, &workspace).await?,
-        RunPhase::Apply => None,
+        RunPhase::Apply if run.run.base_sha.is_none() => None,
+        // The apply of a pull request compares the inputs of its base with those of the branch.
+        RunPhase::Plan | RunPhase::Apply => effects::settings(tx, deps, &run, &workspace).await?,
     };
     let release = match workspace.kind {
         WorkspaceKind::Helm => workspaces::releases::find(tx, workspace.id).await?,
@@ -206,14 +207,14 @@ async fn reset_steps(query: &impl Query, run: RunId, phase: StepPhase, attempt: 
     Ok(())
 }
 
-/// An apply that restores its working directory needs none.
+/// An apply that restores its working directory needs none, unless it checks the base of a pull request.
 async fn find_git_credentials(
     tx: &Tx<'_>,
     deps: &Deps,
     workspace: &Workspace,
     run: &StoredRun,
 ) -> Result<Vec<Opened>, RunError> {
-    if run.working_directory_sha256.is_some() {
+    if run.working_directory_sha256.is_some() && run.run.base_sha.is_none() {
         return Ok(Vec::new());
     }
     let unit = run.run.business_unit_id;

@@ -7,7 +7,7 @@ use chrono::DateTime;
 use plumbline_formats::catalog::VolumePolicy;
 use plumbline_formats::protocol::Operation;
 use plumbline_formats::releases::{
-    ClaimDeletion, History, Manifest, Object, Part, claims_of, expected_claims, release_of,
+    ClaimDeletion, History, Manifest, Object, ObjectKey, Part, claims_of, expected_claims, release_of,
 };
 use serde_json::{Value, json};
 
@@ -180,6 +180,11 @@ pub(super) fn denied(attempt: Attempt<'_>, verb: &str, purpose: &str) -> String 
 
 pub(super) fn is_claim(object: &Object) -> bool {
     object.key.group.is_empty() && object.key.kind == KIND
+}
+
+/// Whether deleting the object deletes volumes.
+pub(super) fn holds_volumes(key: &ObjectKey) -> bool {
+    key.group.is_empty() && [KIND, "PersistentVolume", "Namespace"].contains(&key.kind.as_str())
 }
 
 fn creates(source: &Object, claim: &Value) -> bool {

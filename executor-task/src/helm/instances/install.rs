@@ -6,10 +6,12 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use plumbline_formats::protocol::{InstanceDone, Operation, OutputKey};
-use plumbline_formats::releases::{Action, Fact, History, Manifest, Patience, unready, wants_pods};
+use plumbline_formats::releases::{
+    Action, Fact, History, Manifest, Patience, ReleasePlan, unready, wants_pods,
+};
 use plumbline_formats::shapes::Shape;
 
-use super::claims::Claims;
+use super::claims::{Claims, holds_volumes};
 use super::stuck_pods::StuckPods;
 use super::{Attempt, health, namespaces};
 use crate::error::StepError;
@@ -26,7 +28,8 @@ const RECOVERY_SECONDS_MAX: u64 = 120;
 pub(super) async fn preview(attempt: Attempt<'_>, package: &Package<'_>) -> Result<InstanceDone, StepError> {
     let Attempt { client, api, order, log } = attempt;
     let history = client.history(log, &order.release).await?;
-    let compared = Box::pin(compare(client, api, &order.release, &history, package, log)).await?;
+    let compared =
+        Box::pin(compare(client, api, &order.release, &history, package, attempt.patience(), log)).await?;
     Ok(unmade(shape(attempt, &compared)))
 }
 
@@ -34,7 +37,8 @@ pub(super) async fn preview(attempt: Attempt<'_>, package: &Package<'_>) -> Resu
 pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<InstanceDone, StepError> {
     let Attempt { client, api, order, log } = attempt;
     let history = recovered_history(attempt).await?;
-    let compared = match Box::pin(compare(client, api, &order.release, &history, package, log)).await {
+    let compared = compare(client, api, &order.release, &history, package, attempt.patience(), log);
+    let compared = match Box::pin(compared).await {
         Ok(compared) => compared,
         Err(CompareError::Refused(why)) => return Ok(refused(why)),
         Err(CompareError::Failed(error)) => return Err(error),
@@ -45,7 +49,7 @@ pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<I
             return Ok(unmade(shape));
         }
     }
-    if let Some(why) = data_loss(&compared) {
+    if let Some(why) = data_loss(attempt, &compared.plan) {
         return Ok(refused(why));
     }
     let claims = Claims::of(attempt, compared.rendered.as_slice());
@@ -70,12 +74,24 @@ pub(super) async fn run(attempt: Attempt<'_>, package: &Package<'_>) -> Result<I
 
 /// No person approves the upgrade of an instance, so it must neither delete a claim nor leave one behind: a renamed
 /// StatefulSet would start on empty volumes and look healthy.
-fn data_loss(compared: &Compared) -> Option<String> {
-    let mut deleted = compared.plan.changes.iter().filter(|change| change.action == Action::Delete);
-    if let Some(claim) = deleted.find(|change| change.key.kind == "PersistentVolumeClaim") {
-        return Some(format!("the upgrade would delete {} and its data", claim.key));
+fn data_loss(attempt: Attempt<'_>, plan: &ReleasePlan) -> Option<String> {
+    for change in plan.changes.iter().filter(|change| change.action == Action::Delete) {
+        let key = &change.key;
+        if plan.is_by_hook(change) {
+            // The claim of a failed first installation must not prevent the next attempt.
+            let is_unused =
+                !attempt.order.was_installed && change.before.as_ref().is_some_and(|live| attempt.owns(live));
+            if holds_volumes(key) && !is_unused {
+                return Some(format!(
+                    "a hook of the chart would delete {key} and its data; \
+                     ask a catalog admin to change the hook's events or deletion policy"
+                ));
+            }
+        } else if key.kind == "PersistentVolumeClaim" {
+            return Some(format!("the upgrade would delete {key} and its data"));
+        }
     }
-    let claim = compared.plan.facts.iter().find_map(Fact::as_kept_claim)?;
+    let claim = plan.facts.iter().find_map(Fact::as_kept_claim)?;
     Some(format!(
         "the upgrade would delete the StatefulSet that uses {claim}; \
          ask a catalog admin to keep the StatefulSet and its name"

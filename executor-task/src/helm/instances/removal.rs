@@ -26,10 +26,11 @@ pub(super) async fn run(attempt: Attempt<'_>) -> Result<Vec<VolumeReport>, StepE
     let is_retaining = order.volumes == VolumePolicy::Retain;
     if is_retaining {
         retention::detach(attempt, &[before.own.as_slice(), before.others.as_slice()].concat()).await?;
+        let hooks = retention::destructive_hooks(attempt, &manifests[1], &history).await?;
         if let Some(latest) = history.latest()
-            && manifests[0].resources().any(claims::is_claim)
+            && (manifests[0].resources().any(claims::is_claim) || !hooks.is_empty())
         {
-            retention::keep_claim_objects(attempt, latest.revision).await?;
+            retention::keep_claim_objects(attempt, latest.revision, &hooks).await?;
         }
     }
 

@@ -32,6 +32,7 @@ pub use graph::{EdgeKind, GraphEdge, GraphNode, PlanGraph};
 pub use redaction::MASK;
 pub use redaction::{Known, Scrub, SensitiveValues};
 pub(crate) use redaction::{MASK_CHANGED, is_secret_name};
+pub(crate) use risk::is_stateful;
 pub use risk::{PlanRisk, RiskClass};
 pub use summary::{PlanSummary, summarise};
 pub use views::{ReadPlan, read_plan};
@@ -40,3 +41,7 @@ pub use views::{ReadPlan, read_plan};
 pub(crate) const REASON_GENERATED: &str = "generated_on_every_render";
 /// The same for an object whose manifest changes although its chart and values do not.
 pub(crate) const REASON_RENDERED_DIFFERENTLY: &str = "rendered_differently";
+/// The same for an object that a Helm hook creates, replaces or deletes.
+pub(crate) const REASON_HOOK: &str = "helm_hook";
+/// The same if the object holds data.
+pub(crate) const REASON_HOOK_DELETES_DATA: &str = "helm_hook_deletes_data";

@@ -120,6 +120,7 @@ impl Entries {
             _ => risk::classify(&Facts {
                 resource_type: resource_type.as_deref().unwrap_or_default(),
                 action,
+                reason: resource["action_reason"].as_str(),
                 is_adopted,
                 change,
                 changed: &found.changed,

@@ -20,6 +20,8 @@ pub use bundle::{
     Bundle, GitCredential, LeaseTerms, PinnedState, PlanReference, RunCommand, RunPhase, Source, StepSpec,
     TerraformSettings, Tool, TradeRequest, Variable,
 };
+#[doc(hidden)]
+pub use changes::OUTDATED_BASE;
 pub use changes::{Effect, EffectSettings, Merge};
 pub use chart_logins::{ChartLogin, ChartLogins, ChartLoginsRequest};
 pub use credentials::{AwsCredentials, AwsKeys, AwsRole, ClusterAccess, EksAccess};

@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 use super::changes::attribute_changes;
 use super::generated::is_generated;
 use super::model::{Action, Fact, ObjectChange, RENDERED_DIFFERENTLY, ReleasePlan};
-use crate::plans::{REASON_GENERATED, REASON_RENDERED_DIFFERENTLY};
+use crate::plans::{REASON_GENERATED, REASON_HOOK, REASON_HOOK_DELETES_DATA, REASON_RENDERED_DIFFERENTLY};
 
 /// The version of Terraform's format that this is.
 const FORMAT_VERSION: &str = "1.2";
@@ -20,7 +20,7 @@ impl ReleasePlan {
             "format_version": FORMAT_VERSION,
             "complete": true,
             "errored": false,
-            "resource_changes": self.changes.iter().map(|change| resource(change, &self.facts)).collect::<Vec<_>>(),
+            "resource_changes": self.changes.iter().map(|change| resource(change, self)).collect::<Vec<_>>(),
             "resource_drift": self.changes.iter().filter_map(drift).collect::<Vec<_>>(),
             "output_changes": outputs,
             "release": self.release,
@@ -29,7 +29,7 @@ impl ReleasePlan {
     }
 }
 
-fn resource(change: &ObjectChange, facts: &[Fact]) -> Value {
+fn resource(change: &ObjectChange, plan: &ReleasePlan) -> Value {
     let is_same = change.before == change.after;
     let action = match change.action {
         Action::Create => "create",
@@ -43,7 +43,13 @@ fn resource(change: &ObjectChange, facts: &[Fact]) -> Value {
     if change.action == Action::Adopt {
         entry["change"]["importing"] = json!({ "id": change.key.to_string() });
     }
-    if facts.contains(&Fact::warning(&change.key, RENDERED_DIFFERENTLY)) {
+    if change.is_replacement() {
+        entry["change"]["actions"] = json!(["delete", "create"]);
+    }
+    if plan.is_by_hook(change) {
+        let loses_data = plan.data_warning(&change.key).is_some();
+        entry["action_reason"] = if loses_data { REASON_HOOK_DELETES_DATA } else { REASON_HOOK }.into();
+    } else if plan.facts.contains(&Fact::warning(&change.key, RENDERED_DIFFERENTLY)) {
         entry["action_reason"] = REASON_RENDERED_DIFFERENTLY.into();
     } else if change.action == Action::Update {
         let changes = attribute_changes(change.before.as_ref(), change.after.as_ref());

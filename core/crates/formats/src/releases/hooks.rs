@@ -7,6 +7,17 @@ use super::manifest::Manifest;
 use super::model::{Fact, Operation};
 use super::objects::{Object, Part};
 
+impl Operation {
+    /// The hook events of the operation, in order.
+    pub(super) fn events(self) -> [&'static str; 2] {
+        match self {
+            Self::Install => ["pre-install", "post-install"],
+            Self::Upgrade => ["pre-upgrade", "post-upgrade"],
+            Self::Uninstall => ["pre-delete", "post-delete"],
+        }
+    }
+}
+
 /// One fact per hook: when it runs, followed by one line for each field that is new or changed since `last`.
 ///
 /// `show` gives the body of a hook as the plan may show it, given its earlier version.
@@ -16,11 +27,7 @@ pub(super) fn facts(
     operation: Operation,
     show: impl Fn(&Object, Option<&Object>) -> Value,
 ) -> Vec<Fact> {
-    let moments = match operation {
-        Operation::Install => ["pre-install", "post-install"],
-        Operation::Upgrade => ["pre-upgrade", "post-upgrade"],
-        Operation::Uninstall => ["pre-delete", "post-delete"],
-    };
+    let moments = operation.events();
     let mut found = Vec::new();
     for object in wanted.objects() {
         let Part::Hook { events } = &object.part else { continue };

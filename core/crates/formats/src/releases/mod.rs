@@ -14,6 +14,7 @@ mod expectation;
 mod generated;
 mod health;
 mod history;
+mod hook_objects;
 mod hooks;
 mod lists;
 mod manifest;
@@ -35,6 +36,8 @@ pub use commands::{Capabilities, Helm, HelmUnsupported, UpgradeOptions};
 pub use expectation::Expectation;
 pub use health::{down, is_observed, release_of, unready, wants_pods};
 pub use history::{History, HistoryUnreadable, Revision, RevisionStatus};
+#[doc(hidden)]
+pub use hook_objects::HookObjects;
 pub use manifest::{Manifest, ManifestError};
 pub use model::{
     Action, Conflicts, DryRun, Evidence, Fact, LiveRelease, ObjectChange, Operation, ReleasePlan,

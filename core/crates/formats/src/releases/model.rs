@@ -74,7 +74,7 @@ pub enum Action {
     Create,
     /// It is changed.
     Update,
-    /// It is removed.
+    /// It is removed. If the change has an `after`, a hook creates it again.
     Delete,
     /// It goes from the release and stays in the cluster.
     Forget,

@@ -9,6 +9,7 @@ use super::changes::attribute_changes;
 use super::claims::{self, claims_of};
 use super::estimate::estimate;
 use super::generated::{Generated, is_generated};
+use super::hook_objects::{HookEffect, HookObjects};
 use super::hooks;
 use super::manifest::Manifest;
 use super::model::{
@@ -153,7 +154,8 @@ impl<'a> Planner<'a> {
             facts.extend(self.rendered_differently(wanted.manifest, &changes));
         }
         let objects = wanted.manifest.objects().iter().map(|object| self.rendered(object, None)).collect();
-        Ok(self.finish(ReleasePlan { release: self.release.clone(), operation, facts, changes, objects }))
+        let plan = ReleasePlan { release: self.release.clone(), operation, facts, changes, objects };
+        Ok(self.finish(plan, Some(wanted.manifest)))
     }
 
     fn uninstall(&self) -> ReleasePlan {
@@ -166,17 +168,16 @@ impl<'a> Planner<'a> {
         // Helm deletes in about the opposite order.
         let resources = self.there.manifest.resources().rev();
         let changes = resources.filter_map(|object| self.removal(object, operation)).collect();
-        self.finish(ReleasePlan {
-            release: self.release.clone(),
-            operation,
-            facts,
-            changes,
-            objects: Vec::new(),
-        })
+        let plan =
+            ReleasePlan { release: self.release.clone(), operation, facts, changes, objects: Vec::new() };
+        self.finish(plan, None)
     }
 
-    /// Adds the claims of StatefulSets, and the facts that only the cluster could tell.
-    fn finish(&self, mut plan: ReleasePlan) -> ReleasePlan {
+    /// Adds the objects of hooks, the claims of StatefulSets, and the facts that only the cluster could tell.
+    fn finish(&self, mut plan: ReleasePlan, wanted: Option<&Manifest>) -> ReleasePlan {
+        for effect in HookObjects::of(wanted, self.there.hooks, self.there.history).effects(&self.live) {
+            self.add_hook_effect(&mut plan, effect);
+        }
         let mut deleted = Vec::new();
         for change in
             plan.changes.iter().filter(|change| matches!(change.action, Action::Update | Action::Delete))
@@ -188,10 +189,13 @@ impl<'a> Planner<'a> {
                 let Some(object) = Object::new(claim.clone(), None, &self.release.namespace) else {
                     continue;
                 };
-                if claims::is_deleted(before, change.after.as_ref(), claim) {
+                let after = change.after.as_ref().filter(|_| change.action == Action::Update);
+                if claims::is_deleted(before, after, claim) {
+                    let warning = plan.data_warning(&change.key);
+                    plan.facts.extend(warning.map(|text| Fact::warning(&object.key, text)));
                     let before = Some(comparable(&object.key, claim.clone()));
                     deleted.push(ObjectChange { before, ..plain(&object, Action::Delete) });
-                } else if change.action == Action::Delete {
+                } else if change.after.is_none() {
                     plan.facts.push(Fact::kept_claim(&object.key));
                 }
             }
@@ -199,6 +203,31 @@ impl<'a> Planner<'a> {
         plan.changes.extend(deleted);
         plan.facts.extend(self.evidence.facts.iter().cloned());
         plan
+    }
+
+    fn add_hook_effect(&self, plan: &mut ReleasePlan, HookEffect { hook, remains, warning }: HookEffect<'_>) {
+        let key = &hook.key;
+        plan.facts.extend(warning);
+        let live = self.live.get(key).filter(|live| live["metadata"]["deletionTimestamp"].is_null());
+        let after = remains.then(|| match live {
+            None => self.rendered(hook, None),
+            // Without the server's defaults, every field that it has filled in would look removed.
+            Some(live) => {
+                let last = self.there.hooks.objects().iter().find(|last| last.key == *key).map(settled);
+                let after = estimate(&last.unwrap_or_default(), &settled(hook), live);
+                self.generated.mark(hook, (self.show)(key, &after, Some(live)))
+            }
+        });
+        match plan.changes.iter_mut().find(|change| change.key == *key) {
+            // The same object is, or was, also a resource of the release.
+            Some(change) if live.is_none() || change.action == Action::Delete => {}
+            Some(change) => (change.action, change.after) = (Action::Delete, change.after.take().or(after)),
+            None => {
+                let action = if live.is_some() { Action::Delete } else { Action::Create };
+                let before = live.map(|live| (self.show)(key, live, None));
+                plan.changes.push(ObjectChange { before, after, ..plain(hook, action) });
+            }
+        }
     }
 
     /// `None` if the object belongs to somebody else.

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use serde_json::Value;
 
 use super::changes::{AttributeChange, attribute_changes};
-use super::model::{Action, Fact, Operation, ReleasePlan};
+use super::model::{Action, Fact, ObjectChange, Operation, ReleasePlan};
 use crate::plans::Scrub;
 
 /// Lines that one field may take on each side.
@@ -35,7 +35,7 @@ impl ReleasePlan {
         writeln!(out, "Release {} {operation}", self.release)?;
         self.facts.iter().try_for_each(|fact| write_fact(out, fact))?;
         for change in self.changes.iter().filter(|change| change.action != Action::Keep) {
-            let (sign, word) = words(change.action);
+            let (sign, word) = self.hook_words(change).unwrap_or_else(|| words(change.action));
             writeln!(out, "\n  {sign} {} {word}", change.key)?;
             if change.after.is_some() {
                 write_changes(out, change.before.as_ref(), change.after.as_ref(), scrub)?;
@@ -50,13 +50,28 @@ impl ReleasePlan {
             }
         }
         let count = |action: Action| self.changes.iter().filter(|change| change.action == action).count();
-        write!(out, "\nPlan: {} to create, ", count(Action::Create))?;
+        let replaced = self.changes.iter().filter(|change| change.is_replacement()).count();
+        write!(out, "\nPlan: {} to create, ", count(Action::Create) + replaced)?;
         write!(out, "{} to change, {} to delete", count(Action::Update), count(Action::Delete))?;
         let others = [(Action::Adopt, "to adopt"), (Action::Forget, "to orphan")];
         for (action, word) in others.into_iter().filter(|(action, _)| count(*action) > 0) {
             write!(out, ", {} {word}", count(action))?;
         }
         writeln!(out, ".")
+    }
+
+    fn hook_words(&self, change: &ObjectChange) -> Option<(char, &'static str)> {
+        if change.action != Action::Delete || !self.is_by_hook(change) {
+            return None;
+        }
+        let word = if self.is_deleted_on_failure(&change.key) {
+            "will be deleted by a hook if the operation fails"
+        } else if change.is_replacement() {
+            "will be deleted and created again by a hook"
+        } else {
+            "will be deleted by a hook"
+        };
+        Some(('-', word))
     }
 }
 

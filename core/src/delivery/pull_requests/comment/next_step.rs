@@ -34,8 +34,9 @@ fn while_open(report: &Report, entries: &[Entry<'_>]) -> String {
         && changed.iter().all(|entry| {
             entry.stage == Stage::Planned && entry.row.approvals > 0 && entry.row.missing_approvals.is_empty()
         });
-    let applies_first =
-        !pull.is_fork && changed.iter().any(|entry| entry.row.workspace.apply_mode == ApplyMode::BeforeMerge);
+    let applies_first = !pull.is_fork
+        && changed.iter().any(|entry| entry.row.workspace.apply_mode == ApplyMode::BeforeMerge)
+        && changed.iter().all(|entry| entry.row.held_by.is_none());
     let is_running = entries.iter().any(|entry| entry.stage.is_in_progress());
     let is_ready = steps.is_empty() && !is_running;
 
@@ -71,6 +72,9 @@ fn plan_step(report: &Report, entries: &[Entry<'_>]) -> Option<String> {
         entries.iter().any(|entry| matches!(entry.stage, Stage::NotPlanned | Stage::Superseded));
     if entries.iter().any(|entry| entry.stage.is_unsuccessful()) {
         Some(format!("Push a fix, or comment {plan} to try again."))
+    } else if let Some(number) = entries.iter().find_map(|entry| entry.row.held_by).filter(|_| !is_unplanned)
+    {
+        Some(format!("Wait until pull request {number} is merged or closed, then comment {plan}."))
     } else if is_unplanned && pull.is_fork {
         Some(format!(
             "If forks are allowed, an operator can review this commit and comment {plan} to plan it."

@@ -4,6 +4,7 @@ use super::entries::{Entry, Stage};
 use super::markdown::{code, counted, prose};
 use crate::delivery::pull_requests::model::Detail;
 use crate::delivery::runs::{CarryOver, EndReason, Run};
+use crate::formats::protocol::OUTDATED_BASE;
 
 const REASON_CHARS_MAX: usize = 300;
 const ITEM_CHARS_MAX: usize = 120;
@@ -16,6 +17,17 @@ pub(super) fn render(detail: Detail, entry: &Entry<'_>) -> String {
     let mut notes = Vec::new();
     if entry.stage.is_unsuccessful() {
         notes.extend(failure(detail, run));
+    }
+    if let Some(number) = entry.row.held_by {
+        notes.push(format!(
+            "has a plan that would undo pull request {number}, which was applied but is not merged and holds the workspace"
+        ));
+    }
+    if entry.stage == Stage::Superseded && run.error.as_deref() == Some(OUTDATED_BASE) {
+        notes.push(
+            "was not applied: its inputs have changed on the target branch, and the apply would undo that"
+                .into(),
+        );
     }
     if let Some(waiting) = run.waiting.as_ref().filter(|_| detail != Detail::Counts) {
         notes.push(format!("is waiting: {}", prose(&waiting.reason, REASON_CHARS_MAX)));

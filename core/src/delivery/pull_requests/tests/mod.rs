@@ -66,6 +66,7 @@ fn row(name: &str, plan: Option<Run>) -> ReportRow {
         workspace,
         plan,
         apply: None,
+        held_by: None,
         approvals: 0,
         missing_approvals: Vec::new(),
         cost: None,

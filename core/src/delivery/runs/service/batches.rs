@@ -62,7 +62,7 @@ pub(crate) struct Batch {
     plans: Vec<RunId>,
     reports: BTreeSet<PullRequestId>,
     created: usize,
-    has_pushes: bool,
+    reports_open: bool,
     entries: Vec<Entry>,
 }
 
@@ -77,7 +77,7 @@ impl Batch {
             changed,
             plans,
             created: 0,
-            has_pushes: false,
+            reports_open: false,
             entries,
         }
     }
@@ -104,15 +104,36 @@ impl Batch {
         runs: Vec<RunId>,
         why: &str,
     ) -> Result<(), DbError> {
+        self.supersede_in(tx, runs, RunStatus::Cancelled, why).await
+    }
+
+    /// [`Self::supersede`], and fails the approved runs whose apply has not begun.
+    pub(super) async fn supersede_unless_begun(
+        &mut self,
+        tx: &Tx<'_>,
+        runs: Vec<RunId>,
+        why: &str,
+    ) -> Result<(), DbError> {
+        self.supersede(tx, runs.clone(), why).await?;
+        self.supersede_in(tx, runs, RunStatus::Failed, why).await
+    }
+
+    async fn supersede_in(
+        &mut self,
+        tx: &Tx<'_>,
+        runs: Vec<RunId>,
+        to: RunStatus,
+        why: &str,
+    ) -> Result<(), DbError> {
         if runs.is_empty() {
             return Ok(());
         }
-        let ended = git::supersede(tx, runs, why).await?;
+        let ended = git::supersede(tx, runs, to, why).await?;
         let subjects: Vec<_> = ended.iter().map(|(id, ..)| id.0).collect();
         let held = tasks::service::cancel_subjects(tx, &subjects).await?;
         finish_cancelled(tx, held).await.map_err(RunError::into_db)?;
         for (id, workspace, from) in ended {
-            let details = json!({"from": from, "to": RunStatus::Cancelled, "reason": EndReason::Superseded, "error": why});
+            let details = json!({"from": from, "to": to, "reason": EndReason::Superseded, "error": why});
             self.note(id, workspace, &Actor::System, Action::RunCancel, details);
         }
         Ok(())
@@ -134,7 +155,7 @@ impl Batch {
             row["mutates"] = json!(run.command.mutates());
             rows.push(row);
             self.plans.extend((!run.command.mutates()).then_some(run.id));
-            self.has_pushes |= run.merge.is_none();
+            self.reports_open |= run.merge.is_none();
             let details = json!({
                 "command": run.command, "branch": run.branch, "commit": run.commit_sha, "source": run.source,
                 "pull_request_id": run.merge.as_ref().map(|merge| merge.pull_request_id), "allow_destroy": run.allow_destroy,
@@ -158,8 +179,10 @@ impl Batch {
         Ok(())
     }
 
-    /// Makes [`Self::finish`] start the next waiting run of a workspace.
+    /// Makes [`Self::finish`] start the next waiting run of a workspace whose hold has ended, and update the comments of
+    /// its open pull requests.
     pub(crate) fn include(&mut self, workspace: WorkspaceId) {
+        self.reports_open = true;
         self.workspaces.insert(workspace);
     }
 
@@ -179,7 +202,7 @@ impl Batch {
             let task = |id: &RunId| NewTask::new(kind, self.unit, *id, format!("{}:{id}", kind.as_str()));
             tasks::service::enqueue_all(tx, self.ids, &Vec::from_iter(plans.iter().map(task))).await?;
             self.reports
-                .extend(git::pull_requests_showing(tx, workspaces, self.changed, self.has_pushes).await?);
+                .extend(git::pull_requests_showing(tx, workspaces, self.changed, self.reports_open).await?);
         }
         followers::enqueue_reports(tx, self.ids, self.unit, &Vec::from_iter(self.reports)).await?;
         audit::service::record_all(tx, self.entries).await

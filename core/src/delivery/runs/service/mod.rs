@@ -4,6 +4,7 @@ mod actions;
 pub mod approvals;
 pub mod artifacts;
 pub mod baselines;
+pub(crate) mod bases;
 pub(crate) mod batches;
 pub(crate) mod carry_over;
 pub mod chart_logins;

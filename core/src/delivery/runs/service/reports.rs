@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::approvals::{approve_as, check_not_stale};
 use super::ending::{self, Ending};
-use super::{artifacts, drift, followers, gates, helm_applies, ordered};
+use super::{artifacts, bases, drift, followers, gates, helm_applies, ordered};
 use crate::Deps;
 use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::store::{self, StoredRun};
@@ -75,6 +75,7 @@ pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) ->
     check_plan(&tx, caller, &run, done).await?;
     // Also of a plan that a gate keeps out: people want to see what it was.
     keep_plan(&tx, &run, done).await?;
+    bases::warn_of_hold(&tx, &run.run).await?;
     if let Some(refused) = gates::keep(&tx, caller, &run, &done.gates, done.gates_sha256).await? {
         gates::close(&tx, deps, caller, &run, &refused).await?;
         tx.commit().await?;
@@ -403,6 +404,9 @@ async fn end_failed(
     failed: &AttemptFailed,
     error: &str,
 ) -> Result<(), RunError> {
+    if bases::is_outdated(run, error) {
+        return bases::end_outdated(tx, deps.ids, run).await;
+    }
     let reason = match failed.kind {
         FailureKind::Cancelled if run.run.cancel_requested => EndReason::Cancelled,
         FailureKind::Permanent | FailureKind::Transient | FailureKind::Cancelled => EndReason::Error,

@@ -31,10 +31,11 @@ pub(crate) async fn insert_all(
 
 const SUPERSEDE: &str = "
     WITH old AS MATERIALIZED (
-        SELECT id, workspace_id, status FROM runs WHERE id = ANY ($1) AND completed_at IS NULL AND status = ANY ($3)
+        SELECT id, workspace_id, status FROM runs
+        WHERE id = ANY ($1) AND completed_at IS NULL AND apply_begun_at IS NULL AND status = ANY ($3)
         ORDER BY id FOR NO KEY UPDATE
     ), ended AS (
-        UPDATE runs r SET status = 'cancelled', status_reason = 'superseded', error = $2, waiting = false,
+        UPDATE runs r SET status = $4, status_reason = 'superseded', error = $2, waiting = false,
             cancel_requested_at = plumbline_now(), completed_at = plumbline_now()
         FROM old WHERE r.id = old.id
     ), freed AS (
@@ -45,16 +46,33 @@ const SKIP_STEPS: &str = "
     UPDATE run_steps SET status = 'skipped', completed_at = plumbline_now()
     WHERE run_id = ANY ($1) AND status IN ('pending', 'running')";
 
-/// Cancels those of the runs that are unfinished and not approved. Returns each with its previous status.
+/// Ends those of the runs that can end in `to` and have not begun to apply. Returns each with its previous status.
 pub(crate) async fn supersede(
     query: &impl Query,
     runs: Vec<RunId>,
+    to: RunStatus,
     why: &str,
 ) -> Result<Vec<(RunId, WorkspaceId, String)>, DbError> {
-    let rows = query.query(SUPERSEDE, &[&runs, &why, &RunStatus::Cancelled.sources()]).await?;
+    let rows = query.query(SUPERSEDE, &[&runs, &why, &to.sources(), &to.as_str()]).await?;
     // A second statement, so that it sees steps that were reported while the first waited for a run's lock.
     query.execute(SKIP_STEPS, &[&Vec::from_iter(rows.iter().map(|row| row.get::<_, RunId>(0)))]).await?;
     Ok(rows.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
+}
+
+const APPLIES_ON_OTHER_BASES: &str = "
+    SELECT r.id, r.workspace_id FROM unnest($1::uuid[], $2::text[]) AS tip (workspace_id, commit_sha)
+    JOIN workspaces w ON w.id = tip.workspace_id
+    JOIN runs r ON r.id = ANY (w.active_run_id || ARRAY(SELECT id FROM runs WHERE workspace_id = w.id AND waiting))
+    WHERE r.base_sha IS NOT NULL AND r.base_sha IS DISTINCT FROM tip.commit_sha";
+
+/// The active and waiting runs of pull requests whose base is not the commit given for their workspace.
+pub(crate) async fn applies_on_other_bases(
+    query: &impl Query,
+    tips: Vec<(WorkspaceId, Option<String>)>,
+) -> Result<Vec<(RunId, WorkspaceId)>, DbError> {
+    let (workspaces, commits): (Vec<_>, Vec<_>) = tips.into_iter().unzip();
+    let rows = query.query(APPLIES_ON_OTHER_BASES, &[&workspaces, &commits]).await?;
+    Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())
 }
 
 const PENDING: &str = "SELECT id FROM runs WHERE id = ANY ($1) AND status = 'pending' ORDER BY id";
@@ -129,6 +147,39 @@ pub(crate) async fn hold_workspace(
     pull_request: PullRequestId,
 ) -> Result<(), DbError> {
     query.execute(HOLD_WORKSPACE, &[&workspace, &pull_request]).await.map(drop)
+}
+
+const RELEASE_UNUSED_HOLDS: &str = "
+    UPDATE workspaces w SET held_by_pull_request_id = NULL
+    WHERE w.id = ANY ($1) AND w.held_by_pull_request_id IS NOT NULL AND NOT EXISTS (
+        SELECT 1 FROM runs r WHERE r.workspace_id = w.id AND r.pull_request_id = w.held_by_pull_request_id
+          AND r.id IS DISTINCT FROM $2 AND (r.apply_begun_at IS NOT NULL OR r.status IN ('applying', 'applied')))";
+
+/// Ends the holds of pull requests that have applied nothing and have no approved run other than `ending`.
+pub(crate) async fn release_unused_holds(
+    query: &impl Query,
+    workspaces: Vec<WorkspaceId>,
+    ending: Option<RunId>,
+) -> Result<(), DbError> {
+    query.execute(RELEASE_UNUSED_HOLDS, &[&workspaces, &ending]).await.map(drop)
+}
+
+const OTHER_HOLDERS: &str = "
+    SELECT w.id, p.number FROM workspaces w JOIN pull_requests p ON p.id = w.held_by_pull_request_id
+    WHERE w.id = ANY ($1) AND p.id <> $2";
+
+/// The workspaces that another pull request holds, each with that pull request's number.
+pub(crate) async fn other_holders(
+    query: &impl Query,
+    workspaces: Vec<WorkspaceId>,
+    own: PullRequestId,
+) -> Result<Vec<(WorkspaceId, i64)>, DbError> {
+    Ok(query
+        .query(OTHER_HOLDERS, &[&workspaces, &own])
+        .await?
+        .iter()
+        .map(|row| (row.get(0), row.get(1)))
+        .collect())
 }
 
 const IS_HELD: &str = "SELECT 1 FROM workspaces WHERE id = $1 AND held_by_pull_request_id IS NOT NULL";

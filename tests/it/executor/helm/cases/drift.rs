@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::executor::helm::world::{HelmFixture, Plan, helms};
 
-async fn check_drift(shop: &mut HelmFixture) -> (Plan, PlanDrift) {
+pub(super) async fn check_drift(shop: &mut HelmFixture) -> (Plan, PlanDrift) {
     shop.world.bundle.command = RunCommand::Drift;
     let checked = shop.plan().await;
     let drift = checked.fake.told().plan_done.clone().and_then(|done| done.drift);

@@ -5,6 +5,7 @@ mod applies;
 mod changes;
 mod definitions;
 mod drift;
+mod hooks;
 mod releases;
 mod secrets;
 

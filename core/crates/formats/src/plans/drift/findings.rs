@@ -12,7 +12,8 @@ use super::list;
 use super::model::{DriftType, PlanDrift, ResourceDrift};
 use super::paths::{self, Difference, Path, Paths, differences, differences_from};
 use crate::plans::{
-    PlanAction, PlanUnreadable, REASON_GENERATED, REASON_RENDERED_DIFFERENTLY, Scrub, decode,
+    PlanAction, PlanUnreadable, REASON_GENERATED, REASON_HOOK, REASON_HOOK_DELETES_DATA,
+    REASON_RENDERED_DIFFERENTLY, Scrub, decode,
 };
 
 /// Outside changes that are considered as causes of planned changes.
@@ -245,7 +246,10 @@ fn add_planned_changes<'a>(
         let action = action_of(change);
         let is_adopted = !(change["importing"].is_null() && resource["previous_address"].is_null());
         let is_unchanged = matches!(action, PlanAction::NoOp | PlanAction::Read) && !is_adopted;
-        if is_unchanged || found.get(address).is_some_and(is_counted) {
+        // Every upgrade runs a chart's hooks again, whatever is in the cluster.
+        let is_hook =
+            matches!(resource["action_reason"].as_str(), Some(REASON_HOOK | REASON_HOOK_DELETES_DATA));
+        if is_unchanged || is_hook || found.get(address).is_some_and(is_counted) {
             continue;
         }
         let origins = if is_adopted { None } else { origins(resource, &planned_differences(change), causes) };

@@ -12,7 +12,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::PlanAction;
+pub(crate) use self::stateful::is_stateful;
+use super::{PlanAction, REASON_HOOK_DELETES_DATA};
 use crate::text::words;
 
 words! {
@@ -87,6 +88,8 @@ pub(super) fn unknown() -> Vec<RiskClass> {
 pub(super) struct Facts<'a> {
     pub(super) resource_type: &'a str,
     pub(super) action: PlanAction,
+    /// Its `action_reason`.
+    pub(super) reason: Option<&'a str>,
     /// Whether it is imported or gets another address.
     pub(super) is_adopted: bool,
     /// Terraform's `change` object, redacted.
@@ -109,7 +112,7 @@ pub(super) fn classify(facts: &Facts<'_>) -> Vec<RiskClass> {
     };
     let mut classes = BTreeSet::from([base]);
     if matches!(facts.action, PlanAction::Delete | PlanAction::Replace)
-        && stateful::is_stateful(facts.resource_type)
+        && (is_stateful(facts.resource_type) || facts.reason == Some(REASON_HOOK_DELETES_DATA))
     {
         classes.insert(RiskClass::StatefulDestroy);
     }

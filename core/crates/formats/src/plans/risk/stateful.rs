@@ -187,7 +187,7 @@ const STATEFUL: &[&str] = &[
 ];
 
 /// Whether destroying a resource of this type loses what it holds.
-pub(super) fn is_stateful(resource_type: &str) -> bool {
+pub(crate) fn is_stateful(resource_type: &str) -> bool {
     let name = match resource_type.rsplit_once("_v") {
         Some((name, version))
             if name.starts_with("kubernetes_") && version.chars().all(|c| c.is_ascii_digit()) =>

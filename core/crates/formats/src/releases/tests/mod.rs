@@ -1,6 +1,7 @@
 //! Unit tests of the pure half of releases.
 
 mod histories;
+mod hooks;
 mod manifests;
 mod plans;
 mod secrets;
