@@ -206,8 +206,6 @@ async fn assemble(
     let objects = home.private_directory("objects")?;
     object_store::serve(&objects, &access, sockets.store, &tracker, stop.clone())?;
     let waker = InProcessWaker::default();
-    let aws_inventory =
-        options.aws_inventory_endpoint.as_deref().map(|url| url.trim_end_matches('/').to_owned());
     let deps = Deps {
         db: Db::new(&Connect { url: cluster.url(DATABASE), pool_size: POOL_SIZE, mode: PgMode::Direct })?,
         blobs: functions::blobs(&access),
@@ -227,7 +225,7 @@ async fn assemble(
         audit_signer: None,
         overrides: Arc::new(plumbline_runtime::overrides(&Environment::of_process())?),
         issuer_signers: Arc::new([]),
-        endpoints: Arc::new(Endpoints { aws_inventory, ..Endpoints::default() }),
+        endpoints: Arc::new(endpoints(options)?),
         sts_endpoint: options.sts_endpoint.as_deref().map(Into::into),
         function_role: None,
     };
@@ -261,6 +259,14 @@ async fn assemble(
         password_file: home.path("admin-password"),
     };
     Ok((facts, new_password, deps, Running { stop_timers, stop, tracker, launcher, hosted, kubernetes }))
+}
+
+/// The endpoints in this process's environment. Executors always call back at the emulator's own URL.
+fn endpoints(options: &Options) -> anyhow::Result<Endpoints> {
+    let aws_inventory =
+        options.aws_inventory_endpoint.as_deref().map(|url| url.trim_end_matches('/').to_owned());
+    let configured = plumbline_runtime::endpoints(&Environment::of_process())?;
+    Ok(Endpoints { aws_inventory, callback: None, ..configured })
 }
 
 fn in_process(

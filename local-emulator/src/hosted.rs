@@ -163,7 +163,10 @@ fn shared_variables(
         ("PLUMBLINE_LIMIT_INSTANCE_TTL_MIN", options.limits.instance_ttl_min.as_secs().to_string()),
         ("PLUMBLINE_LOG", std::env::var("PLUMBLINE_LOG").unwrap_or_else(|_| "info".into())),
     ];
-    let mut variables = executor_environment(options);
+    let mut variables = own_variables("PLUMBLINE_");
+    // The object store is always the emulator's own.
+    variables.retain(|(name, _)| name.ends_with("_ENDPOINT") && name != "PLUMBLINE_BLOBS_ENDPOINT");
+    variables.extend(executor_environment(options));
     variables.extend(plumbline_runtime::overriding(&Environment::of_process()));
     variables.extend(own_variables("PLUMBLINE_LIMIT_"));
     variables.extend(own.map(|(name, value)| (name.to_owned(), value)));

@@ -155,7 +155,8 @@ async fn wire(environment: &Environment, keys: Keyring) -> anyhow::Result<Deps> 
 }
 
 /// The services that connection tests, inventory scans and executors call.
-fn endpoints(environment: &Environment) -> Result<Endpoints, SettingError> {
+#[doc(hidden)]
+pub fn endpoints(environment: &Environment) -> Result<Endpoints, SettingError> {
     let usual = Endpoints::default();
     let of = |name: &str, usual: String| match environment.find(name) {
         Some(address) => address.trim_end_matches('/').to_owned(),

@@ -19,6 +19,8 @@ mod signers;
 mod stores;
 
 pub use account_stores::{AccountStores, StoreEndpoints};
+#[doc(hidden)]
+pub use environment::endpoints;
 pub use environment::{
     Environment, SettingError, database_from, deps_from, deps_from_environment, deps_of, private_networks,
 };

@@ -4,6 +4,7 @@ mod adoption;
 mod change;
 mod charts;
 mod console;
+mod endpoints;
 mod estates;
 mod examples;
 mod first_steps;
