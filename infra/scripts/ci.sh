@@ -43,14 +43,11 @@ check() {
   printf '%5d s  %-8s %s\n' "$((SECONDS - from))" "$word" "$name" >>"$table"
 }
 
-# One TLS stack: the command must fail, because nothing may depend on these crates.
+# One TLS stack: nothing may depend on these crates.
 no_second_tls_stack() {
-  local crate
-  for crate in aws-lc-sys openssl-sys; do
-    if cargo tree --locked --workspace --target all -i "$crate" 2>/dev/null; then
-      return 1
-    fi
-  done
+  local crates
+  crates=$(cargo tree --locked --workspace --target all --prefix none) &&
+    ! grep -E '^(aws-lc-sys|openssl-sys) v' <<<"$crates"
 }
 
 format() {

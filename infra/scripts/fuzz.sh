@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Runs Schemathesis against a new emulator: no 5xx and no undocumented response.
+# Fails if the requests did not get past authentication. Needs permission to create a network namespace.
 # Usage: fuzz.sh unknown-ids | known-ids [SCHEMATHESIS_OPTION...]. With known-ids, paths name objects that exist.
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
@@ -9,13 +10,27 @@ schemathesis=$(tool schemathesis)
 use_postgres
 use_tool conftest
 
+# The server connects to the hosts in generated URLs and accounts, so everything runs in a namespace with only loopback.
+if [ -z "${PLUMBLINE_FUZZ_ISOLATED:-}" ]; then
+  isolate=(unshare --net)
+  [ "$(id -u)" -eq 0 ] || isolate+=(--map-current-user --keep-caps)
+  "${isolate[@]}" true || die "cannot create a network namespace; run as root or allow user namespaces"
+  PLUMBLINE_FUZZ_ISOLATED=1 exec "${isolate[@]}" "$SCRIPT" "$@"
+fi
+# `ip link set lo up` without iproute2: SIOCSIFFLAGS with IFF_UP.
+python3 -c 'import fcntl, socket, struct; fcntl.ioctl(socket.socket(), 0x8914, struct.pack("16sH22x", b"lo", 1))'
+
 scratch=$(mktemp -d "${TMPDIR:-/tmp}/plumbline-fuzz-XXXXXX")
 chmod 711 "$scratch"
 home=$scratch/plumbline
 # Counted and never refused: a 429 would hide what the route does with the request.
 export PLUMBLINE_LIMIT_REQUESTS_PER_SECOND=100000
-# Connection tests of generated AWS accounts must not call AWS.
-export PLUMBLINE_STS_ENDPOINT=http://127.0.0.1:9
+# Connection tests and scans of generated accounts fail at once.
+for service in STS AWS_INVENTORY AZURE AZURE_LOGIN GOOGLE_OAUTH GOOGLE_STS GOOGLE_IAM_CREDENTIALS GOOGLE_ASSETS \
+  SLACK INFRACOST STATE_S3 STATE_AZURE STATE_GCS; do
+  export "PLUMBLINE_${service}_ENDPOINT=http://127.0.0.1:9"
+done
+export AWS_EC2_METADATA_DISABLED=true
 "$BIN/plumbline-emulator" up --dir "$home" --cache "$CACHE" --port 0 --store-port 0 --pg-port 0 --fsync off \
   --drift-seconds 86400 >"$scratch/out" 2>"$scratch/log" &
 emulator=$!
@@ -42,20 +57,32 @@ cat >"$scratch/schemathesis.toml" <<'TOML'
 Authorization = "Bearer ${PLUMBLINE_FUZZ_TOKEN}"
 X-Business-Unit = "default"
 TOML
+cat >"$scratch/hooks.py" <<'PYTHON'
+import schemathesis
+
+@schemathesis.hook
+def after_call(context, case, response):
+    with open("responses", "a") as responses:
+        print(case.operation.label, response.status_code, file=responses)
+PYTHON
 
 # Each of these ends the session that the other requests need: the tool tries ids that it was answered before.
 skipped=()
-for path in auth/logout auth/logout-all auth/jwt-secrets 'sessions/{id}' 'users/{id}/sessions' 'users/{id}/password'; do
+for path in admin/after-restore auth/logout auth/logout-all auth/jwt-secrets 'sessions/{id}' 'users/{id}/sessions' \
+  'users/{id}/password'; do
   skipped+=(--exclude-path "/api/v1/$path")
 done
-# A scan would call the real clouds with the generated accounts. For the same reason, the drift function never runs here.
-skipped+=(--exclude-path /api/v1/inventory/scans)
 hostile() {
+  local status=0
   # One worker: Python's parser, which the tool uses, is not safe in several threads.
-  (cd "$scratch" && "$schemathesis" --config-file "$1" run "$ROOT/docs/openapi.json" --url "$url" "${skipped[@]}" \
-    --phases examples,coverage,fuzzing \
+  (cd "$scratch" && SCHEMATHESIS_HOOKS=$scratch/hooks.py "$schemathesis" --config-file "$1" \
+    run "$ROOT/docs/openapi.json" --url "$url" "${skipped[@]}" --phases examples,coverage,fuzzing \
     --checks not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance \
-    --max-examples "${EXAMPLES:-15}" --workers 1 --no-color "${options[@]}")
+    --max-examples "${EXAMPLES:-15}" --workers 1 --no-color "${options[@]}") || status=$?
+  python3 infra/scripts/fuzz_reach.py "$scratch/responses" || status=1
+  printf 'Authorization: Bearer %s' "$PLUMBLINE_FUZZ_TOKEN" | curl -fsS -o /dev/null -H @- "$url/api/v1/admin/status" ||
+    die "an operation ended the admin's session, so later requests were not tested; exclude that operation"
+  return "$status"
 }
 
 if [ "$1" = unknown-ids ]; then

@@ -21,6 +21,7 @@ soak() {
     "$test" --nocapture 2>&1 | tee "$log" || status=$?
   [ "$status" -eq 0 ] ||
     die "$what: a seed failed; reproduce it with: make soak WHAT=$what MINUTES=$again SEED=$(sed -n 's/^seed //p' "$log" | tail -n 1)"
+  ! grep -q '^running 0 tests' "$log" || die "$what: no test matches $test"
   say "$what: $(grep -c '^seed ' "$log" || true) seeds passed"
 }
 

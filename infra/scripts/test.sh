@@ -70,6 +70,7 @@ reports=("$directory/rust.xml")
 mv "$ROOT/target/nextest/default/junit.xml" "${reports[0]}" 2>/dev/null ||
   die "no test ran; TEST selects integration tests, and UNIT selects unit tests"
 
+notes=()
 for suite in "${suites[@]}"; do
   report=$directory/$suite.xml
   reports+=("$report")
@@ -77,10 +78,9 @@ for suite in "${suites[@]}"; do
     console-unit) infra/scripts/ui.sh test --reporter=default --reporter=junit --outputFile.junit="$report" ;;
     console-browser) PLUMBLINE_BIN=$BIN PLAYWRIGHT_JUNIT_OUTPUT_FILE=$report infra/scripts/ui.sh e2e --reporter=list,junit ;;
     fuzz-*) infra/scripts/fuzz.sh "${suite#fuzz-}" --report junit --report-junit-path "$report" ;;
-  esac || status=1
+  esac || notes+=(--failed "$suite")
 done
 
-notes=()
-[ "$tier" != fast ] || notes=(--note "Not run: 'make test-e2e' has the other feature tests and the browser tests; 'make test-all' adds the extended suite.")
+[ "$tier" != fast ] || notes+=(--note "Not run: 'make test-e2e' has the other feature tests and the browser tests; 'make test-all' adds the extended suite.")
 python3 infra/scripts/test_report.py "${reports[@]}" "${notes[@]}" ${CI:+--allowed-skips .config/allowed-skips.txt} || status=1
 exit "$status"

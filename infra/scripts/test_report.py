@@ -27,11 +27,16 @@ def skip_reasons(case: ElementTree.Element) -> set[str]:
     return reasons or {"the test runner skipped it" for _ in case.findall("skipped")}
 
 
+def has_failed(case: ElementTree.Element) -> bool:
+    return any(part.tag in ("failure", "error") for part in case)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("report", type=Path, help="nextest's report")
     parser.add_argument("others", type=Path, nargs="*", help="reports that each count as one module")
     parser.add_argument("--allowed-skips", type=Path)
+    parser.add_argument("--failed", action="append", default=[], help="a suite whose command failed")
     parser.add_argument("--note", help="text to print before the totals")
     arguments = parser.parse_args()
     cases = list(ElementTree.parse(arguments.report).iter("testcase"))
@@ -40,6 +45,9 @@ def main() -> int:
         found = list(ElementTree.parse(other).iter("testcase")) if other.exists() else []
         if not found:
             print(f"error: no test of {other.stem} ran")
+            missing += 1
+        elif other.stem in arguments.failed and not any(map(has_failed, found)):
+            print(f"error: {other.stem} failed without a failed test")
             missing += 1
         for case in found:
             case.set("classname", other.stem)
@@ -62,7 +70,7 @@ def main() -> int:
         for reason in sorted(reasons):
             label = "error: unexpected skip" if reason in unexpected else "skipped"
             print(f"{label}: {case.get('name')}: {reason}")
-        if unexpected or any(part.tag in ("failure", "error") for part in case):
+        if unexpected or has_failed(case):
             failures.append(f"{module_of(case)}: {case.get('name')}")
         elif reasons:
             skipped += 1

@@ -51,3 +51,38 @@ fn sigterm_leaves_no_process_or_temporary_directory() {
     assert!(all_gone(&processes), "{processes:?}");
     assert!(!directories.iter().any(|path| Path::new(path).exists()), "{directories:?}");
 }
+
+/// Runs a Python script in a directory with these files. Returns whether it succeeded, and its output.
+fn python(script: &str, files: &[(&str, &str)], arguments: &[&str]) -> (bool, String) {
+    let directory = tempfile::tempdir().unwrap();
+    for (name, text) in files {
+        std::fs::write(directory.path().join(name), text).unwrap();
+    }
+    let mut python = Command::new("python3");
+    python.arg(root().join("infra/scripts").join(script)).args(arguments).current_dir(directory.path());
+    let output = python.output().unwrap();
+    (output.status.success(), String::from_utf8(output.stdout).unwrap())
+}
+
+#[test]
+fn fuzzing_fails_if_its_requests_were_refused_or_never_sent() {
+    let reach = |responses| python("fuzz_reach.py", &[("responses", responses)], &["responses"]);
+    assert!(reach("GET /a 200\nGET /b 401\nGET /b 422\n").0);
+    let (passed, output) = reach("GET /a 200\nGET /b 401\nGET /b 403\n");
+    assert!(!passed && output.contains("not reached: GET /b"), "{output}");
+    assert!(!reach("").0);
+}
+
+#[test]
+fn a_suite_that_did_not_run_or_failed_as_a_whole_counts_as_failed() {
+    let report = r#"<testsuite><testcase name="a"/></testsuite>"#;
+    let files = [("rust.xml", report), ("fuzz.xml", report)];
+    for (arguments, passes, totals) in [
+        (&["rust.xml", "fuzz.xml"][..], true, "2 passed, 0 failed"),
+        (&["rust.xml", "fuzz.xml", "--failed", "fuzz"][..], false, "2 passed, 1 failed"),
+        (&["rust.xml", "missing.xml"][..], false, "1 passed, 1 failed"),
+    ] {
+        let (passed, output) = python("test_report.py", &files, arguments);
+        assert!(passed == passes && output.contains(totals), "{output}");
+    }
+}
