@@ -6,6 +6,7 @@ use std::path::Path;
 
 use plumbline_formats::costs::{self, Catalogue, CostReport, infracost};
 use plumbline_formats::gates::{GateKind, GateMode, conclude};
+use plumbline_formats::notices::Notice;
 use plumbline_formats::protocol::ArtifactKind;
 use plumbline_formats::runs::step_names as names;
 use serde_json::{Value, json};
@@ -46,7 +47,11 @@ impl Gates<'_> {
                     Err(error @ (StepError::Cancelled | StepError::TimedOut(_) | StepError::Fenced(_))) => {
                         return Err(error);
                     }
-                    Err(error) => log.line(&format!("No cost estimate: {error}")),
+                    Err(error) => {
+                        log.line(&format!("No cost estimate: {error}"));
+                        let notice = Notice::warning("no_cost_estimate", "The cost could not be estimated");
+                        log.notice(notice.detail(error.to_string()));
+                    }
                 }
                 Ok(())
             })
@@ -111,6 +116,9 @@ async fn keep(session: &Session, report: &CostReport, log: &Log) -> Result<Value
         "Monthly cost: {} before, {} after, {} difference ({})",
         report.before, report.after, report.delta, report.currency
     ));
+    if report.unpriced > 0 {
+        log.line(&format!("Resources without a price, which these totals leave out: {}", report.unpriced));
+    }
     let path = session.layout.ours.join("costs.json");
     fs::write(&path, json!(report).to_string()).map_err(StepError::machine("failed to save the estimate"))?;
     upload(&session.callback, ArtifactKind::Costs, &path).await?;

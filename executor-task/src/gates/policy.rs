@@ -7,9 +7,10 @@ mod scrubber;
 use std::path::Path;
 
 use plumbline_formats::gates::{Finding, GateKind, Severity};
+use plumbline_formats::notices::Notice;
 use plumbline_formats::protocol::PolicyRepository;
 use plumbline_formats::runs::step_names as names;
-use plumbline_policy::{Engine, Limits, Policy, PolicyError, Request, bundled};
+use plumbline_policy::{Engine, Limits, Policy, PolicyError, Request, Unapplied, UnappliedEffect, bundled};
 use serde_json::json;
 
 use self::scrubber::Scrubber;
@@ -22,12 +23,17 @@ use crate::session::Session;
 /// The policy name in the rule IDs of the policy repository.
 const REPOSITORY: &str = "repository";
 
+const INPUT_REMEDY: &str =
+    "Policies get the output of `terraform show -json` as input: read input.resource_changes, for example";
+
 /// What the engine returned.
 #[derive(Default)]
 struct Outcome {
     findings: Vec<Finding>,
     errors: Vec<String>,
     warnings: Vec<String>,
+    /// They quote the policies, never the input.
+    notices: Vec<Notice>,
     rules: usize,
 }
 
@@ -48,6 +54,7 @@ impl Gates<'_> {
                 errors.push("the policies contain no rules to evaluate".into());
             }
             outcome.warnings.iter().for_each(|warning| log.line(&format!("Warning: {warning}")));
+            outcome.notices.into_iter().for_each(|notice| log.notice(notice));
             // The gate's reason has room for the first error only.
             errors.iter().for_each(|error| log.line(&format!("Error: {error}")));
             Ok(Found { findings: outcome.findings, errors })
@@ -116,12 +123,32 @@ fn run(engine: &Engine, request: &Request<'_>) -> Outcome {
         Some(policy) => format!("policy {policy}: {}", error.reason),
         None => error.reason,
     };
+    let blocking = report.unapplied.iter().filter(|one| one.effect == UnappliedEffect::Blocks);
+    let blocking = blocking.map(|one| format!("policy {}: {}", one.policy, one.reason));
     Outcome {
+        notices: notices(&report),
         findings: report.evaluation.findings.into_iter().map(finding).collect(),
-        errors: report.evaluation.errors.into_iter().map(describe).collect(),
+        errors: report.evaluation.errors.into_iter().map(describe).chain(blocking).collect(),
         warnings: report.warnings.iter().map(|one| format!("policy {}: {}", one.policy, one.text)).collect(),
         rules: report.evaluation.rules_evaluated,
     }
+}
+
+/// A notice for each package that got none of its input, and for each other policy that misses some.
+fn notices(report: &plumbline_policy::Report) -> Vec<Notice> {
+    let unapplied: Vec<&Unapplied> =
+        report.unapplied.iter().filter(|one| one.effect != UnappliedEffect::OtherKindOfRun).collect();
+    let whole = unapplied.iter().map(|Unapplied { policy, reason, .. }| {
+        Notice::warning("policy_not_applied", format!("Policy {policy} checked nothing: {reason}"))
+    });
+    let partly = report.warnings.chunk_by(|one, other| one.policy == other.policy).filter_map(|warnings| {
+        let policy = &warnings[0].policy;
+        let summary = format!("Policy {policy} reads input or data that no run supplies");
+        let texts: Vec<&str> = warnings.iter().map(|warning| warning.text.as_str()).collect();
+        let notice = Notice::warning("policy_partly_applied", summary).detail(texts.join("\n"));
+        unapplied.iter().all(|one| one.policy != *policy).then_some(notice)
+    });
+    whole.chain(partly).map(|notice| notice.remedy(INPUT_REMEDY)).collect()
 }
 
 fn finding(found: plumbline_policy::Finding) -> Finding {

@@ -12,7 +12,7 @@ use plumbline_core::formats::text::truncate;
 use plumbline_core::formats::text_files::normalize;
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_policy::{
-    Engine, EngineError, Finding, Limits, Policy, Report, Request, TestOutcome, TestResult,
+    Engine, EngineError, Finding, Limits, Policy, Report, Request, TestOutcome, TestResult, UnappliedEffect,
 };
 use serde_json::{Value, json};
 
@@ -71,14 +71,22 @@ fn test_result(report: &Report, input: &TestInput) -> Value {
     let errors = evaluation.errors.iter();
     let errors =
         errors.map(|error| json!({ "policy": error.policy, "reason": sensitive.scrub(&error.reason) }));
-    let warnings = report.warnings.iter().take(ENTRIES_MAX);
-    let warnings = warnings.map(|one| json!({ "policy": one.policy, "text": sensitive.scrub(&one.text) }));
+    let unapplied = |effect| report.unapplied.iter().filter(move |one| one.effect == effect);
+    let blocking = unapplied(UnappliedEffect::Blocks).take(ENTRIES_MAX);
+    let blocking =
+        blocking.map(|one| json!({ "policy": one.policy, "reason": sensitive.scrub(&one.reason) }));
+    let errors: Vec<Value> = errors.chain(blocking).collect();
+    let warnings = report.warnings.iter().map(|one| (&one.policy, &one.text));
+    let warnings = warnings
+        .chain(unapplied(UnappliedEffect::OtherKindOfRun).map(|one| (&one.policy, &one.reason)))
+        .take(ENTRIES_MAX)
+        .map(|(policy, text)| json!({ "policy": policy, "text": sensitive.scrub(text) }));
     json!({
-        "ok": evaluation.errors.is_empty() && !evaluation.findings.iter().any(blocks),
+        "ok": errors.is_empty() && !evaluation.findings.iter().any(blocks),
         "rules_evaluated": evaluation.rules_evaluated,
         "findings_total": evaluation.findings.len(),
         "findings": findings.collect::<Vec<_>>(),
-        "errors": errors.collect::<Vec<_>>(),
+        "errors": errors,
         "warnings": warnings.collect::<Vec<_>>(),
         "plan_redacted": input.is_redacted,
     })

@@ -137,3 +137,32 @@ async fn a_missing_engine_fails_an_enforced_gate_and_blames_no_policy() {
     let reason = result.reason.unwrap();
     assert!(reason.contains("conftest") && !reason.contains("regions"), "{reason}");
 }
+
+#[tokio::test]
+async fn a_policy_that_gets_none_of_its_input_is_a_notice_and_a_blocking_one_fails_the_gate() {
+    let (mut world, _tools) = planning(fake_tool::PLAN_JSON);
+    let typo = "package main\ndeny contains c.address if { some c in input.resource_changes; input.plan.x }";
+    for (rego, severity, verdict, codes) in [
+        (case!("wrapped-plan.rego"), Severity::Block, Verdict::Broken, &["policy_not_applied"][..]),
+        (case!("wrapped-plan.rego"), Severity::Warn, Verdict::Passed, &["policy_not_applied"][..]),
+        (typo, Severity::Block, Verdict::Passed, &["policy_partly_applied"][..]),
+        (case!("kind.rego"), Severity::Block, Verdict::Passed, &[][..]),
+    ] {
+        world.bundle.gates.policies.own = vec![PolicyText { severity, ..own(rego) }];
+        let (report, finished) = enforce(&mut world).await;
+        assert_eq!(report.result.verdict, verdict, "{rego}: {report:?}");
+        let notices = finished.fake.told().notices.notices.clone();
+        assert_eq!(Vec::from_iter(notices.iter().map(|notice| notice.code.as_str())), codes, "{notices:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_cost_estimate_that_fails_without_a_budget_is_a_notice() {
+    let (mut world, _tools) = planning(fake_tool::PLAN_JSON);
+    let missing = world.scratch("prices.json").display().to_string();
+    world.environment.push(("PLUMBLINE_PRICE_CATALOGUE".into(), missing));
+    let finished = world.run().await;
+    let told = finished.fake.told();
+    assert!(told.plan_done.is_some() && !told.artifacts.contains_key("costs"));
+    assert_eq!(told.notices.notices[0].code, "no_cost_estimate");
+}

@@ -241,8 +241,9 @@ pub(super) fn summary(run: &Run) -> String {
         return "No drift.".into();
     }
     if run.has_changes == Some(false) {
-        let subject = if run.is_helm() { "release" } else { "infrastructure" };
-        return format!("No changes. The {subject} matches the configuration.");
+        // A Terraform plan can be targeted or skip the refresh, so an empty one does not show that everything matches.
+        let matches = if run.is_helm() { " The release matches the configuration." } else { "" };
+        return format!("No changes.{matches}");
     }
     let [add, destroy, import, forget, outputs] = if run.is_helm() {
         let release = if plan.outputs == 1 { "release-level change" } else { "release-level changes" };

@@ -10,8 +10,8 @@ use crate::input::Input;
 use crate::process::INTERRUPTED;
 use crate::program::{Program, Unit};
 use crate::{
-    Checked, Limits, Policy, PolicyError, PolicyWarning, Report, Request, RuleName, TestResult, evaluation,
-    findings, inspection, samples, verification,
+    Checked, Limits, Policy, PolicyError, PolicyWarning, Report, Request, RuleName, TestResult,
+    applicability, evaluation, findings, inspection, samples, verification,
 };
 
 const WARNINGS_MAX: usize = 200;
@@ -171,6 +171,7 @@ impl Judged {
         if unit.rules.is_empty() {
             return;
         }
+        self.report.unapplied.extend(applicability::check(unit, input));
         let unknown_fields = inspection::warnings(&unit.modules(), |field| input.fields.contains(field));
         let undefined_data = unit.program.stored().into_iter().flat_map(inspection::undefined_data);
         for text in unknown_fields.into_iter().chain(undefined_data) {

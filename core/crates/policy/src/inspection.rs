@@ -3,7 +3,7 @@
 use crate::syntax::Module;
 
 /// What a plan has, as terraform writes it, and the facts of Plumbline. Rendered charts have `manifests` and `release`.
-const PLAN: [&str; 21] = [
+pub(crate) const PLAN: [&str; 21] = [
     "format_version",
     "terraform_version",
     "variables",
@@ -57,6 +57,22 @@ const CHANGE: [&str; 11] = [
 /// Top-level fields that identify a policy for one Kubernetes manifest.
 const MANIFEST: [&str; 4] = ["apiVersion", "kind", "metadata", "spec"];
 
+/// The other top-level fields of common Kubernetes objects.
+const MANIFEST_CONTENT: [&str; 12] = [
+    "automountServiceAccountToken",
+    "binaryData",
+    "data",
+    "imagePullSecrets",
+    "provisioner",
+    "roleRef",
+    "rules",
+    "status",
+    "stringData",
+    "subjects",
+    "type",
+    "webhooks",
+];
+
 /// What a package gets as `input` when the document has `manifests`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Expects {
@@ -88,7 +104,7 @@ pub(crate) fn expects(modules: &[&Module<'_>]) -> Expects {
 pub(crate) fn warnings(modules: &[&Module<'_>], has: impl Fn(&str) -> bool) -> Vec<String> {
     let paths = || modules.iter().flat_map(|module| &module.input_paths);
     // Manifests may have any field.
-    let is_for_manifests = paths().filter_map(|path| root(path)).any(|root| MANIFEST.contains(&root));
+    let is_for_manifests = paths().filter_map(|path| root(path)).any(is_manifest_field);
     paths()
         .filter(|path| {
             root(path).is_some_and(|root| PLAN.contains(&root) || !(is_for_manifests || has(root)))
@@ -111,12 +127,16 @@ pub(crate) fn undefined_data(module: &Module<'_>) -> impl Iterator<Item = String
     })
 }
 
-fn root(path: &[Option<String>]) -> Option<&str> {
+pub(crate) fn is_manifest_field(name: &str) -> bool {
+    MANIFEST.contains(&name) || MANIFEST_CONTENT.contains(&name)
+}
+
+pub(crate) fn root(path: &[Option<String>]) -> Option<&str> {
     path.first()?.as_deref()
 }
 
 /// The path up to the first part that no plan has.
-fn unknown_part(path: &[Option<String>]) -> Option<String> {
+pub(crate) fn unknown_part(path: &[Option<String>]) -> Option<String> {
     let known = |at: usize, names: &[&str]| match path.get(at) {
         Some(Some(name)) => names.contains(&name.as_str()),
         Some(None) | None => true,

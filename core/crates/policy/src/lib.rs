@@ -4,10 +4,12 @@
 //! or clock functions. All policies normally share one process, each under its own root in `data`. If that process fails,
 //! they are evaluated in smaller groups until the failure belongs to one package.
 //!
-//! Invariants: a policy that could not be evaluated is in `errors`, never silently without findings; no policy sees or
-//! changes another; the caller waits no longer than [`Limits::seconds`].
+//! Invariants: a policy that could not be evaluated is in `errors`, and one that did not get its input is reported
+//! as such: neither is silently without findings. No policy sees or changes another; the caller waits no longer than
+//! [`Limits::seconds`].
 
 mod annotations;
+mod applicability;
 mod bundled;
 mod calls;
 mod collector;
@@ -37,4 +39,6 @@ pub use model::{
     Checked, Evaluation, Finding, Policy, PolicyError, PolicyWarning, Report, Request, RuleName, Severity,
     SourceFile, TestOutcome, TestResult,
 };
+#[doc(hidden)]
+pub use model::{Unapplied, UnappliedEffect};
 pub use samples::plan_of;

@@ -99,6 +99,33 @@ pub struct Report {
     pub evaluation: Evaluation,
     /// Likely mistakes in the policies.
     pub warnings: Vec<PolicyWarning>,
+    /// Packages that were evaluated without any of the input that they read.
+    #[doc(hidden)]
+    pub unapplied: Vec<Unapplied>,
+}
+
+/// A package that did not get the input that it reads. That it has no findings means nothing.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unapplied {
+    /// The policy's name.
+    pub policy: String,
+    /// What the package reads instead. Comes from its source, never from the input.
+    pub reason: String,
+    /// What follows from it.
+    pub effect: UnappliedEffect,
+}
+
+/// What an [`Unapplied`] package means for the gate.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UnappliedEffect {
+    /// No run supplies its input, and it has a blocking rule: the gate must not pass.
+    Blocks,
+    /// No run supplies its input, and its rules only warn.
+    Warns,
+    /// It is for Terraform plans and the input is a Helm release, or the reverse.
+    OtherKindOfRun,
 }
 
 /// A likely mistake in a policy, such as a reference to a field that no plan has.

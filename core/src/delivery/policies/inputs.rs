@@ -54,6 +54,9 @@ pub(super) fn check(document: &Value) -> Result<(), String> {
     match document.get("manifests") {
         Some(Value::Array(_)) => Ok(()),
         Some(_) => Err("`manifests` must be a list of Kubernetes objects".into()),
+        None if document["errored"] == true => {
+            Err("planning ended with an error, so this plan lacks changes that policies would check".into())
+        }
         None => summarise(document.to_string().as_bytes()).map(drop).map_err(|error| error.to_string()),
     }
 }

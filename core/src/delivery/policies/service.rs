@@ -24,6 +24,14 @@ pub async fn for_run(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<Pol
     store::in_use(query, unit).await
 }
 
+/// The names of the enabled policies that runs leave out, because every version was refused.
+pub(crate) async fn without_valid_version(
+    query: &impl Query,
+    unit: BusinessUnitId,
+) -> Result<Vec<String>, DbError> {
+    store::without_valid_version(query, unit).await
+}
+
 /// Makes a policy in the caller's transaction, so that an idempotency key can commit with it.
 #[plumbline_macros::boxed]
 pub async fn create(

@@ -260,6 +260,20 @@ pub(super) async fn list_abandoned(
     Ok(rows.iter().map(|row| (row.get(0), row.get(1), row.get(2))).collect())
 }
 
+const WITHOUT_VALID_VERSION: &str = "
+    SELECT p.name FROM policies p
+    JOIN policy_versions newest ON newest.policy_id = p.id AND newest.version = p.version
+    WHERE p.business_unit_id = $1 AND p.deleted_at IS NULL AND newest.enabled AND p.version_in_use IS NULL
+      AND NOT EXISTS (SELECT 1 FROM policy_versions v WHERE v.policy_id = p.id AND v.check_status = 'waiting')
+    ORDER BY p.name";
+
+pub(super) async fn without_valid_version(
+    query: &impl Query,
+    unit: BusinessUnitId,
+) -> Result<Vec<String>, DbError> {
+    Ok(query.query(WITHOUT_VALID_VERSION, &[&unit]).await?.iter().map(|row| row.get(0)).collect())
+}
+
 /// The policies that runs evaluate. Severity and enabled status come from the latest version, whichever text is used.
 pub(super) async fn in_use(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<PolicyText>, DbError> {
     let rows = query.query(include_str!("sql/in_use.sql"), &[&unit]).await?;

@@ -2,6 +2,7 @@
 
 mod approvals;
 mod baselines;
+mod caveats;
 mod requests;
 mod scan_results;
 

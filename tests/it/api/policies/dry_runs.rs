@@ -87,6 +87,25 @@ async fn policies_read_the_real_values_of_a_submitted_plan_or_manifests() {
 }
 
 #[tokio::test]
+async fn a_test_fails_if_the_policy_or_the_plan_leaves_nothing_to_check() {
+    let world = WorkspaceFixture::new().await;
+    let mut plan = plan_case("policies/plan.json");
+    let with = |policy| json!({ "plan_json": plan, "rego": case(policy) });
+
+    let found = tested(&world, with("policies/wrapped-plan.rego")).await;
+    let reason = "package terraform.policies.scratch reads only input.plan, which no run supplies";
+    assert_eq!((&found["ok"], &found["errors"][0]["reason"]), (&json!(false), &json!(reason)), "{found}");
+
+    let found = tested(&world, with("policies/kind.rego")).await;
+    let warning = "package main reads Kubernetes manifests, but the input is a Terraform plan";
+    assert_eq!((&found["ok"], &found["warnings"][0]["text"]), (&json!(true), &json!(warning)), "{found}");
+
+    plan["errored"] = json!(true);
+    let (status, problem) = world.post("policies/test", json!({ "plan_json": plan, "rego": DENIES })).await;
+    assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{problem}");
+}
+
+#[tokio::test]
 async fn a_submitted_plan_is_encrypted_until_its_task_ends_and_masked_in_the_result() {
     let world = WorkspaceFixture::new().await;
     let change = json!({ "actions": ["create"], "after": { "password": "planted-password", "user": "database" },

@@ -1,5 +1,6 @@
 //! Policies evaluated by the real conftest.
 
+mod applicability;
 mod bundled;
 mod cases;
 mod confinement;

@@ -7,6 +7,7 @@ pub mod baselines;
 pub(crate) mod bases;
 pub(crate) mod batches;
 pub(crate) mod carry_over;
+mod caveats;
 pub mod chart_logins;
 mod checks;
 pub mod comments;

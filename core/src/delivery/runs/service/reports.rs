@@ -82,6 +82,7 @@ pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) ->
         deps.waker.wake(Duration::ZERO).await;
         return Ok(());
     }
+    super::caveats::add(&tx, &run.run, done).await?;
     let to = if run.run.command.mutates() { RunStatus::AwaitingApproval } else { RunStatus::Planned };
     let age = deps.limits.plan_age.as_secs_f64();
     if tx.execute(PLAN_DONE, &[&run.run.id, &to.as_str(), &age, &to.sources()]).await? == 0 {

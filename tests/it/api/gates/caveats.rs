@@ -1,0 +1,69 @@
+//! A plan's notices say what the plan and its gates did not examine.
+
+use http::StatusCode;
+use plumbline_core::delivery::gates::{GateKind, GateMode};
+use plumbline_core::delivery::runs::notices;
+use serde_json::json;
+
+use super::plan;
+use crate::executors::{ADDS_ONE, FakeExecutor};
+use crate::world::WorkspaceFixture;
+
+const EMPTY: &str = r#"{"format_version":"1.2","resource_changes":[]}"#;
+
+/// Each notice as `code: summary`.
+async fn notices_of(world: &WorkspaceFixture, run: &str) -> Vec<String> {
+    let conn = world.plane.db().conn().await.unwrap();
+    let found = notices::of(&conn, run.parse::<uuid::Uuid>().unwrap().into()).await.unwrap();
+    found.iter().map(|notice| format!("{}: {}", notice.code, notice.summary)).collect()
+}
+
+#[tokio::test]
+async fn an_empty_plan_says_what_it_did_not_compare_and_any_plan_what_its_counts_leave_out() {
+    let world = WorkspaceFixture::new().await;
+    let with = |field: &str| EMPTY.replace("[]", &format!("[],{field}"));
+    let targeted = json!({ "targets": ["terraform_data.a"] });
+    for (options, plan, expected) in [
+        (json!({}), EMPTY.to_owned(), None),
+        (targeted.clone(), ADDS_ONE.to_owned(), None),
+        (targeted.clone(), EMPTY.to_owned(), Some("partial_plan: Only the targeted")),
+        (targeted, with(r#""complete":false"#), Some("partial_plan: Only the targeted")),
+        (json!({ "refresh": false }), EMPTY.to_owned(), Some("partial_plan: This plan skipped the refresh")),
+        (json!({ "refresh_only": true }), EMPTY.to_owned(), Some("partial_plan: This refresh-only plan")),
+        (json!({}), with(DEFERRED), Some("partial_plan: The plan is incomplete")),
+        (json!({}), with(INVOKED), Some("uncounted_changes")),
+    ] {
+        let body = json!({ "workspace_id": world.workspace, "command": "plan", "options": options });
+        let (_, run) = world.post("runs", body).await;
+        assert_eq!(FakeExecutor::start(&world.plane).await.plan(&plan).await.0, StatusCode::NO_CONTENT);
+        let found = notices_of(&world, run["id"].as_str().unwrap()).await;
+        assert_eq!(found.len(), usize::from(expected.is_some()), "{options} {plan}: {found:?}");
+        assert!(expected.is_none_or(|start| found[0].starts_with(start)), "{found:?}");
+    }
+}
+
+const DEFERRED: &str = r#""deferred_changes":[{"reason":"provider_config_unknown",
+    "resource_change":{"address":"a.b","mode":"managed","change":{"actions":["create"]}}}]"#;
+const INVOKED: &str = r#""action_invocations":[{"address":"action.a.b","type":"a","name":"b"}]"#;
+
+#[tokio::test]
+async fn a_gate_that_did_not_complete_and_a_policy_without_a_valid_version_are_notices() {
+    let world = WorkspaceFixture::new().await;
+    let planned = async |looked| {
+        let run = world.trigger("plan").await;
+        plan(&FakeExecutor::start(&world.plane).await, GateKind::Policy, looked).await;
+        notices_of(&world, &run).await
+    };
+    world.set_gate(GateKind::Policy, GateMode::Warn).await;
+    assert_eq!(planned(Ok(Vec::new())).await, [""; 0]);
+    let incomplete = planned(Err("it was killed".to_owned())).await;
+    assert_eq!(incomplete, ["gate_incomplete: The policy gate did not complete its check"]);
+
+    let (status, saved) = world.post("policies", json!({ "name": "tags", "rego": "package main" })).await;
+    assert_eq!(status, StatusCode::CREATED, "{saved}");
+    world.run_sql("UPDATE policy_versions SET check_status = 'refused', check_reason = 'no rules'").await;
+    let left_out = planned(Ok(Vec::new())).await;
+    assert_eq!(left_out, ["policy_not_applied: Policy tags checked nothing: it has no valid version"]);
+    world.set_gate(GateKind::Policy, GateMode::Off).await;
+    assert_eq!(planned(Ok(Vec::new())).await, [""; 0]);
+}
