@@ -96,6 +96,7 @@ fn named_tests(document: &str) -> BTreeSet<String> {
         "reconcile",
         "secret_scan",
         "store",
+        "tf",
         "architecture",
     ];
     document
@@ -143,7 +144,7 @@ fn every_test_that_a_document_names_exists() {
     for file in files {
         known.push_str(&std::fs::read_to_string(file).expect("a source file"));
     }
-    for document in ["ARCHITECTURE.md", "tests/it/guarantees.md"] {
+    for document in ["ARCHITECTURE.md", "tests/it/guarantees.md", "tests/it/verdicts.md"] {
         let text = std::fs::read_to_string(root().join(document)).expect("a document");
         let named = named_tests(&text);
         assert!(named.len() > 5, "{document} names tests");

@@ -121,6 +121,9 @@ async fn verify(app: &App) -> anyhow::Result<Outcome> {
 fn show(screen: &Screen, verdict: AuditVerdict) -> anyhow::Result<()> {
     let size = format!("{} entries in {} chains", verdict.entries, verdict.chains);
     if verdict.ok {
+        if verdict.checkpoint.is_none() {
+            screen.note("No signed checkpoint exists yet, so only the hash chains were checked.");
+        }
         return screen.print(&format!("The audit log is intact: {size}."));
     }
     screen.print(&format!("The audit log was tampered with or corrupted: {size} checked."))?;

@@ -157,7 +157,8 @@ async fn apply(app: &App, file: &Path, yes: bool) -> anyhow::Result<Outcome> {
     if !yes {
         tell(app, &looked)?;
         if change.services.is_empty() || !confirm("Apply these changes?", "--yes").await? {
-            return app.say("Nothing was changed.");
+            app.say("Nothing was changed.")?;
+            return Ok(Outcome::of(change.services.is_empty()));
         }
     }
     // What was looked at is what is applied over.

@@ -16,7 +16,7 @@ use crate::api::{Document, Page, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
-use crate::output::{Screen, Table, ago, confirm, facts};
+use crate::output::{Screen, Table, ago, facts};
 
 /// Between two looks at an instance that somebody waits for.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -120,6 +120,7 @@ struct Instance {
     status: String,
     health: Option<String>,
     health_reason: Option<String>,
+    health_checked_at: Option<DateTime<Utc>>,
     error: Option<String>,
     release_name: String,
     namespace: Option<String>,
@@ -177,14 +178,9 @@ pub async fn run(app: &App, command: InstanceCommand) -> anyhow::Result<Outcome>
         }
         InstanceCommand::Resize { id, size } => change(app, id, json!({ "size": size })).await,
         InstanceCommand::Delete { id, yes, wait } => {
-            if !yes
-                && !confirm(
-                    &format!("Delete instance {id} and its credentials? Its data may be lost."),
-                    "--yes",
-                )
-                .await?
-            {
-                return app.say("Nothing was deleted.");
+            let question = format!("Delete instance {id} and its credentials? Its data may be lost.");
+            if app.declines_deletion(yes, &question).await? {
+                return Ok(Outcome::Failed);
             }
             let instance = app.client.call(routes::DELETE_INSTANCE, [&id.to_string()]).send().await?;
             if wait { until(app, instance, "deleted").await } else { show(app, &instance) }
@@ -319,11 +315,13 @@ fn describe(screen: &Screen, instance: Instance) -> anyhow::Result<()> {
     let outputs: Vec<&str> = instance.outputs.keys().map(String::as_str).collect();
     let behind = if instance.is_behind { ", upgrade available" } else { "" };
     let reason = instance.health_reason.map(|reason| format!(": {reason}")).unwrap_or_default();
+    let checked = instance.health_checked_at.map(|at| ago(Some(at), Utc::now()));
     screen.print(&facts(&[
         ("Instance", Some(instance.id)),
         ("Service", Some(format!("{}, {}", instance.service_type, instance.size))),
         ("Status", Some(screen.status(&instance.status))),
         ("Health", instance.health.map(|health| format!("{health}{reason}"))),
+        ("Health checked", checked),
         ("Error", instance.error),
         ("Endpoint", instance.endpoint),
         ("Outputs", (!outputs.is_empty()).then(|| outputs.join(", "))),

@@ -174,7 +174,10 @@ async fn test(app: &App, integration: Testable, no_wait: bool) -> anyhow::Result
                 vec!["Test passed: Slack accepted the message.".to_owned()]
             }
             Testable::Slack => {
-                vec![format!("Test passed: connected as {} in {}.", text("bot_name"), text("team_name"))]
+                let passed =
+                    format!("Test passed: connected as {} in {}.", text("bot_name"), text("team_name"));
+                let warning = found["detail"].as_str().map(|detail| format!("Warning: {detail}"));
+                [passed].into_iter().chain(warning).collect()
             }
             Testable::Infracost => vec!["Test passed: Infracost accepted the API key.".to_owned()],
             Testable::Teams | Testable::Smtp | Testable::Notification => {

@@ -32,7 +32,7 @@ pub async fn run(app: &App, args: &RekeyArgs) -> anyhow::Result<Outcome> {
     }
     let status = job.read::<Rekey>()?.status;
     app.show(&job, show)?;
-    Ok(if status == "failed" { Outcome::Failed } else { Outcome::Done })
+    Ok(Outcome::of(!matches!(status.as_str(), "failed" | "superseded")))
 }
 
 async fn get(app: &App) -> anyhow::Result<Document> {
@@ -84,6 +84,9 @@ fn show(screen: &Screen, job: Rekey) -> anyhow::Result<()> {
                 }
             }
         }
+        "superseded" => screen.print(
+            "The root key has changed since this job. Keep the previous keys and run `plumb admin rekey --follow`.",
+        )?,
         _ => {}
     }
     Ok(())

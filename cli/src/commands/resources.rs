@@ -51,6 +51,11 @@ pub(super) async fn search(app: &App, args: SearchArgs) -> anyhow::Result<Outcom
     let call = call.query("q", (!words.is_empty()).then_some(words)).query("type", args.kind);
     let call = call.query("provider", args.provider).query("workspace_id", workspace_id);
     let found = call.page(&args.page).send().await?;
+    if let Some(count @ 1..) = found.read::<Value>()?["unsearched_workspaces"].as_u64() {
+        app.screen.note(&format!(
+            "Workspaces that were not searched in full, because their state is not indexed yet or cannot be read: {count}."
+        ));
+    }
     let table = Table::new(&["WORKSPACE", "ADDRESS", "ID"]).shrinking("ID");
     app.table(&found, table, "No matching resources.", |resource: Resource| {
         let id = resource.arn.or(resource.resource_id).unwrap_or_default();

@@ -9,7 +9,7 @@ use axum::Router;
 use axum::http::header;
 use axum::routing::get;
 use plumbline_core::Deps;
-use plumbline_core::targets::discovery::{Discovered, ImportResult};
+use plumbline_core::targets::discovery::{Discovered, ImportOutcome, ImportResult};
 use utoipa::OpenApi as _;
 use utoipa::PartialSchema as _;
 use utoipa::ToSchema as _;
@@ -34,7 +34,7 @@ const HEADERS: [(&str, &str); 3] = [
 ];
 
 #[derive(utoipa::OpenApi)]
-#[openapi(components(schemas(Discovered, ImportResult)))]
+#[openapi(components(schemas(Discovered, ImportOutcome, ImportResult)))]
 struct TaskResults;
 
 /// The whole document.

@@ -30,14 +30,17 @@ pub(crate) async fn slack(deps: &Deps, task: &ClaimedTask) -> Result<Value, Fail
         Err(_) if channel.is_ok() => Ok((None, None)),
         Err(why) => Err(Failed(why)),
     };
-    let sent = match (&bot, channel) {
-        (Ok(_), Ok(delivery)) => channels::try_out(deps, &delivery).await.err(),
+    let (ok, detail) = match (&bot, channel) {
+        (Ok(_), Ok(delivery)) => {
+            let failure = channels::try_out(deps, &delivery).await.err();
+            (failure.is_none(), failure)
+        }
         // A bot without a channel is fine so far.
-        (Ok(_), Err(_)) => None,
-        (Err(Failed(why)), _) => Some(why.clone()),
+        (Ok(_), Err(why)) => (true, Some(format!("no test message was sent: {why}"))),
+        (Err(Failed(why)), _) => (false, Some(why.clone())),
     };
     let (team_name, bot_name) = bot.unwrap_or_default();
-    Ok(json!(SlackTest { ok: sent.is_none(), detail: sent, team_name, bot_name }))
+    Ok(json!(SlackTest { ok, detail, team_name, bot_name }))
 }
 
 async fn ask_slack(deps: &Deps, token: &SecretText) -> Result<SlackAnswer, Failed> {

@@ -71,6 +71,17 @@ async fn a_job_for_an_earlier_root_key_is_superseded() {
     assert_eq!(log["items"][0]["details"]["status"], "superseded", "{log}");
 }
 
+#[tokio::test]
+async fn a_finished_job_is_superseded_once_the_root_key_changes_again() {
+    let mut plane = TestPlane::start().await;
+    let admin = plane.admin_token().await;
+    plane.call("POST", PATH, &*admin, None).await;
+    finish(&plane).await;
+    assert_eq!(plane.call("GET", PATH, &*admin, None).await.2["status"], "done");
+    plane.deps.keys = both();
+    assert_eq!(plane.call("GET", PATH, &*admin, None).await.2["status"], "superseded");
+}
+
 async fn sign_in(plane: &TestPlane) -> (String, String) {
     let credentials = json!({ "email": ADMIN_EMAIL, "password": PASSWORD });
     let (status, _, pair) = plane.call("POST", "/api/v1/auth/token", None, credentials).await;

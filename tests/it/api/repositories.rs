@@ -230,6 +230,19 @@ async fn an_import_takes_everything_and_a_second_one_nothing() {
 }
 
 #[tokio::test]
+async fn an_entry_without_code_is_a_failure_and_one_that_was_imported_before_is_not() {
+    let plane = plane().await;
+    let admin = plane.user(Role::Admin).await;
+    let repository = Repository::with(&["dns/main.tf"]);
+    let server = GitServer::serve(&repository, None).await;
+    for (path, failed) in [("dns", 0), ("dns", 0), ("dsn", 1)] {
+        let request = json!({ "repo_url": server.url, "entries": [{ "path": path }] });
+        let imported = plane.short("/api/v1/workspaces/import", &admin, request).await;
+        assert_eq!(imported["failed"], failed, "{imported}");
+    }
+}
+
+#[tokio::test]
 async fn an_import_links_what_a_path_names_if_the_unit_has_registered_it() {
     let plane = plane().await;
     let admin = plane.user(Role::Admin).await;

@@ -97,7 +97,10 @@ async fn what_works_says_so_and_as_whom() {
     let desk = desk(&services).await;
     for (name, path) in set_up(&desk, &services).await {
         let found = desk.try_out(&path).await;
-        assert_eq!((&found["ok"], &found["detail"]), (&json!(true), &Value::Null), "{name}: {found}");
+        assert_eq!(found["ok"], true, "{name}: {found}");
+        // Slack has a bot but no channel.
+        let is_unsent = found["detail"].as_str().map(|detail| detail.starts_with("no test message was sent"));
+        assert_eq!(is_unsent, (name == "slack").then_some(true), "{name}: {found}");
         let (field, wanted) = match name {
             "azure" => ("subscription_name", "Payments (prod)"),
             "gcp" => ("client_email", "plumbline@payments-prod.iam.gserviceaccount.com"),

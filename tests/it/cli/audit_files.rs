@@ -211,6 +211,25 @@ async fn every_kind_of_tampering_with_a_file_is_found_and_named() {
 }
 
 #[tokio::test]
+async fn a_file_without_a_checkpoint_is_not_verified_and_later_entries_are_counted() {
+    let desk = Desk::new().await;
+    let signed = desk.export("log.jsonl").await;
+    let unsigned: Vec<String> = signed.iter().filter(|line| !is_a(line, "checkpoint")).cloned().collect();
+    for lines in [&unsigned[..], &signed[..1]] {
+        let ran = desk.verify_lines(lines).await;
+        assert_eq!((ran.code, &ran.json()["ok"]), (1, &Value::Bool(false)), "{ran:?}");
+    }
+
+    let before = desk.verify_lines(&signed).await.json()["unsigned_entries"].as_u64().unwrap();
+    let login = ["login", "--email", ADMIN_EMAIL, "--password-stdin"];
+    assert_eq!(desk.plumb.run_with(&login, PASSWORD).await.code, 0);
+    let later = desk.export("later.jsonl").await;
+    let ran = desk.verify_lines(&later).await;
+    let added = u64::try_from(later.len() - signed.len()).unwrap();
+    assert!(ran.code == 0 && added > 0 && ran.json()["unsigned_entries"] == before + added, "{ran:?}");
+}
+
+#[tokio::test]
 async fn what_is_no_export_is_refused_with_its_line() {
     let desk = Desk::new().await;
     let lines = desk.export("log.jsonl").await;

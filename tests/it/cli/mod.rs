@@ -27,4 +27,5 @@ pub mod server;
 mod sessions;
 mod users;
 mod variables;
+mod verdicts;
 mod workspaces;

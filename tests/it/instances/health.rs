@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use plumbline_core::platform::access::Role;
+use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::tasks::{self, TaskClass};
-use plumbline_core::provisioning::instances::observations::Observed;
+use plumbline_core::provisioning::instances::observations::{self, Observed};
 use plumbline_core::provisioning::instances::sweeps;
 use plumbline_outbound::TaskReference;
 use plumbline_runtime::Function;
@@ -84,6 +85,18 @@ async fn a_scan_marks_an_instance_down_and_recovered_once_and_yields_to_newer_re
     world.call("PATCH", &format!("instances/{id}"), json!({ "size": "large" })).await;
     world.observe(world.now().await, &down).await;
     assert_eq!(world.instance(&id).await["health"], "healthy", "pods restart during an upgrade");
+}
+
+#[tokio::test]
+async fn health_is_unknown_after_a_scan_that_could_not_read_the_cluster() {
+    let world = CatalogFixture::start().await;
+    let id = world.ready().await;
+    assert_eq!(world.instance(&id).await["health"], "healthy");
+    let conn = world.plane.db().conn().await.unwrap();
+    let cluster = conn.query_one("SELECT id FROM clusters", &[]).await.unwrap().get(0);
+    let outbound = world.plane.as_function(Function::Outbound);
+    observations::forget_health(&outbound, cluster, world.now().await).await.unwrap();
+    assert_eq!(world.instance(&id).await["health"], "unknown");
 }
 
 #[tokio::test]

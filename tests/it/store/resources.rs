@@ -295,6 +295,22 @@ async fn an_encrypted_state_is_opaque_and_empties_the_index() {
 }
 
 #[tokio::test]
+async fn a_search_counts_the_states_that_it_could_not_search() {
+    let backend = Backend::start().await;
+    let unsearched = async || backend.api("GET", "resources?q=none").await.1["unsearched_workspaces"].clone();
+    assert_eq!(unsearched().await, 0, "there is no state");
+    backend.write(None, &machines(1, "l", 2)).await;
+    assert_eq!(unsearched().await, 1, "it is not indexed yet");
+    bring_up_to_date(&backend).await;
+    assert_eq!(unsearched().await, 0);
+    let encrypted =
+        r#"{"serial":2,"lineage":"l","meta":{},"encrypted_data":"QUJD","encryption_version":"v0"}"#;
+    backend.write(None, encrypted).await;
+    bring_up_to_date(&backend).await;
+    assert_eq!(unsearched().await, 1, "it is encrypted");
+}
+
+#[tokio::test]
 async fn a_state_that_loses_all_its_resources_is_stored_flagged_and_restorable() {
     let backend = Backend::start().await;
     backend.write(None, &machines(1, "l", 3)).await;

@@ -6,7 +6,8 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use plumbline_core::formats::text_files::Encoding;
-use plumbline_core::platform::audit::{ExportWalk, PublicKey};
+use plumbline_core::platform::audit::{ExportWalk, PublicKey, Verification};
+use serde::Serialize;
 
 use crate::api::views::AuditVerdict;
 use crate::args::GlobalArgs;
@@ -17,6 +18,16 @@ use crate::output::Screen;
 
 /// Longest line that is read: an entry's details are a few kilobytes, a checkpoint names every chain.
 const LINE_BYTES_MAX: u64 = 64 << 20;
+
+const UNSIGNED: &str = "Not verified: the file has no signed checkpoint, so it could have been rewritten. \
+    The server signs one every minute; export the log again.";
+
+#[derive(Serialize)]
+struct FileVerdict {
+    #[serde(flatten)]
+    found: Verification,
+    unsigned_entries: i64,
+}
 
 /// Verifies a file. Asks no server, so it needs no session.
 pub fn verify_file(global: &GlobalArgs, file: &Path, keys: &[String]) -> anyhow::Result<Outcome> {
@@ -31,20 +42,25 @@ pub fn verify_file(global: &GlobalArgs, file: &Path, keys: &[String]) -> anyhow:
         let Some(line) = line else { break };
         walk.line(&line).with_context(named)?;
     }
-    let found = walk.finish().with_context(|| file.display().to_string())?;
+    let unsigned_entries = walk.unsigned_entries();
+    let mut found = walk.finish().with_context(|| file.display().to_string())?;
+    // Without a checkpoint the key has verified nothing, and anybody can compute a valid hash chain.
+    let is_unsigned = found.ok && found.checkpoint.is_none();
+    found.ok &= !is_unsigned;
+    let ok = found.ok;
+    let document = serde_json::to_string(&FileVerdict { found, unsigned_entries })?;
     let screen = Screen::new(global);
-    if found.checkpoint.is_none() {
-        screen.note(
-            "The file has no checkpoint, so entries removed from the end of a chain cannot be detected.",
-        );
-    }
-    let document = serde_json::to_string(&found)?;
-    let verdict: AuditVerdict = serde_json::from_str(&document)?;
-    let ok = verdict.ok;
     if screen.json {
         screen.print_exact(&[&document, "\n"].concat())?;
+    } else if is_unsigned {
+        screen.print(UNSIGNED)?;
     } else {
-        super::show(&screen, verdict)?;
+        super::show(&screen, serde_json::from_str::<AuditVerdict>(&document)?)?;
+        if ok && unsigned_entries > 0 {
+            screen.print(&format!(
+                "Entries after the checkpoint, which no signature covers: {unsigned_entries}."
+            ))?;
+        }
     }
     Ok(Outcome::of(ok))
 }

@@ -42,6 +42,7 @@ pub(super) async fn print(app: &App, ImportArgs { assets, filters }: ImportArgs)
     }
     let blocks =
         app.client.call(routes::GENERATE_IMPORT_BLOCKS, []).body(json!({ "ids": ids })).send().await?;
+    let has_blocks = !blocks.read::<ImportBlocks>()?.imports.is_empty();
     app.show(&blocks, |screen, blocks: ImportBlocks| {
         screen.print_file(&blocks.hcl)?;
         for skipped in &blocks.skipped {
@@ -53,7 +54,8 @@ pub(super) async fn print(app: &App, ImportArgs { assets, filters }: ImportArgs)
             blocks.skipped.len()
         ));
         Ok(())
-    })
+    })?;
+    Ok(Outcome::of(has_blocks || assets.is_empty()))
 }
 
 async fn matching(app: &App, mut filters: Filters) -> anyhow::Result<Vec<CloudAssetId>> {

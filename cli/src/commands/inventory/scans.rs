@@ -48,5 +48,8 @@ pub(super) async fn scan(app: &App, account: Option<&str>, no_wait: bool) -> any
         screen.print("")?;
         view::summary(screen, summary)
     })?;
+    if scopes.len() < requested.len() {
+        anyhow::bail!("an account was changed or removed during the scan; scan again");
+    }
     Ok(Outcome::of(scopes.iter().all(|scope| scope.scanned_at.is_some() && scope.stale_reason.is_none())))
 }

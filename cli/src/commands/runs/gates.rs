@@ -71,7 +71,16 @@ fn print_table(screen: &Screen, reports: &[GateReport]) -> anyhow::Result<()> {
             table.row([report.gate.clone(), severity, finding.rule, location, message]);
         }
     }
-    table.print(screen, "No findings.", None)?;
+    let (off, checked): (Vec<_>, Vec<_>) = reports.iter().partition(|report| report.verdict == "off");
+    table.print(
+        screen,
+        if checked.is_empty() { "No gate has checked this run." } else { "No findings." },
+        None,
+    )?;
+    if !off.is_empty() {
+        let names: Vec<&str> = off.iter().map(|report| report.gate.as_str()).collect();
+        screen.note(&format!("Gates that were off: {}.", names.join(", ")));
+    }
     let left_out: u64 = reports.iter().map(|report| report.findings_left_out).sum();
     if left_out > 0 {
         screen.note(&format!("{left_out} more findings are not shown."));

@@ -131,12 +131,13 @@ async fn finish(
         return tasks::show_started(app, &started);
     }
     let (document, task) = tasks::wait(app, &started, doing).await?;
+    let result = task.result.unwrap_or_default();
     if app.screen.json {
         app.screen.document(&document)?;
     } else {
-        print(&app.screen, &task.result.unwrap_or_default())?;
+        print(&app.screen, &result)?;
     }
-    Ok(Outcome::Done)
+    Ok(Outcome::of(result["failed"].as_u64().unwrap_or(0) == 0))
 }
 
 fn print_branches(screen: &Screen, result: &Value) -> anyhow::Result<()> {

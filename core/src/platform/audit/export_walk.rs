@@ -66,6 +66,8 @@ pub struct ExportWalk {
     stated: BTreeMap<ChainId, HeadView>,
     walk: Option<(ChainId, ChainWalk)>,
     seen: BTreeSet<ChainId>,
+    /// Entries up to the heads of a trusted checkpoint.
+    signed: i64,
     found: Verification,
 }
 
@@ -74,7 +76,7 @@ impl ExportWalk {
     pub fn new(trusted: Vec<PublicKey>) -> Self {
         let found = Verification { ok: true, chains: 0, entries: 0, broken: Vec::new(), checkpoint: None };
         let (heads, stated) = (BTreeMap::new(), BTreeMap::new());
-        Self { trusted, scope: None, heads, stated, walk: None, seen: BTreeSet::new(), found }
+        Self { trusted, scope: None, heads, stated, walk: None, seen: BTreeSet::new(), signed: 0, found }
     }
 
     /// Looks at the next line.
@@ -96,6 +98,12 @@ impl ExportWalk {
             (Some(_), ExportLine::Entry(entry)) => self.entry(&entry),
         }
         Ok(())
+    }
+
+    /// How many of the entries so far are newer than the checkpoint. Only their hash chain protects them.
+    #[doc(hidden)]
+    pub fn unsigned_entries(&self) -> i64 {
+        self.found.entries - self.signed
     }
 
     /// What the whole file came to.
@@ -167,6 +175,7 @@ impl ExportWalk {
         if let Err(fault) = walk.step(&link).and_then(|()| walk.read(&link).map(drop)) {
             self.report(chain_id, entry.sequence, fault);
         }
+        self.signed += i64::from(self.stated.contains_key(&chain_id));
         if self.stated.get(&chain_id).is_some_and(|head| head.sequence == entry.sequence) {
             let head = self.stated.remove(&chain_id).expect("it is there");
             if head.hash != entry.hash {

@@ -144,7 +144,7 @@ pub(super) fn describe(setting: &Setting) -> SettingView {
 pub struct SlackTest {
     /// Whether the test succeeded.
     pub ok: bool,
-    /// Reason for the failure.
+    /// Reason for the failure, or that no test message was sent.
     pub detail: Option<String>,
     /// Name of the bot's Slack workspace.
     pub team_name: Option<String>,

@@ -18,7 +18,7 @@ words! {
         Done => "done",
         /// Some values could not be decrypted and must be replaced or deleted. All others were re-encrypted.
         Failed => "failed",
-        /// The root key was rotated again before the job finished.
+        /// The root key was rotated again since the job started. Keep the previous keys and start a new job.
         Superseded => "superseded",
     } with parse
 }

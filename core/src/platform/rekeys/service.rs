@@ -33,10 +33,15 @@ pub async fn request(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx) -> Result<Rekey, Rekey
     latest(tx).await
 }
 
-/// The newest job, ended or not.
+/// The newest job, ended or not. A job that finished under an earlier root key says nothing about the current key, and is
+/// reported as superseded.
 pub async fn get(deps: &Deps, ctx: &Ctx) -> Result<Rekey, RekeyError> {
     ctx.require(Permission::AdministerPlatform)?;
-    latest(&deps.db.conn().await?).await
+    let mut job = latest(&deps.db.conn().await?).await?;
+    if job.status == RekeyStatus::Done && job.key_id != deps.keys.key_id() {
+        job.status = RekeyStatus::Superseded;
+    }
+    Ok(job)
 }
 
 /// Refuses to go on where a value is sealed under a root key that is not among these: whoever takes a root away too early

@@ -18,3 +18,11 @@ pub async fn search(
     let rows = store::search(&conn, ctx.scope.unit(), ctx.workspaces_param(), search, page).await?;
     Ok(Page::from_rows(rows, page.limit, |resource| resource.id.0))
 }
+
+/// How many workspaces in the scope of a search have a current state that is not, or not completely, in the index.
+#[doc(hidden)]
+pub async fn count_unsearched(deps: &Deps, ctx: &Ctx, search: &Search) -> Result<i64, ResourceError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    Ok(store::count_unsearched(&conn, ctx.scope.unit(), ctx.workspaces_param(), search).await?)
+}

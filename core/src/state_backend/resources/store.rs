@@ -41,6 +41,23 @@ pub(super) async fn search(
     rows.iter().map(read).collect()
 }
 
+const UNSEARCHED: &str = "
+    SELECT count(*) FROM workspaces w
+    JOIN tfstates t ON t.workspace_id = w.id
+    LEFT JOIN state_indexes i ON i.workspace_id = w.id
+    WHERE ($1::uuid IS NULL OR w.business_unit_id = $1) AND ($2::uuid[] IS NULL OR w.id = ANY ($2))
+      AND ($3::uuid IS NULL OR w.id = $3)
+      AND (t.head_version_id IS DISTINCT FROM i.version_id OR i.unreadable IS NOT NULL OR i.truncated)";
+
+pub(super) async fn count_unsearched(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+    workspaces: Option<Vec<uuid::Uuid>>,
+    search: &Search,
+) -> Result<i64, DbError> {
+    Ok(query.query_one(UNSEARCHED, &[&unit, &workspaces, &search.workspace_id]).await?.get(0))
+}
+
 fn read(row: &Row) -> Result<ResourceView, DbError> {
     let names: Value = row.get("names");
     let indexed_at: Option<DateTime<Utc>> = row.get("indexed_at");

@@ -37,6 +37,8 @@ pub(super) fn mark_imported(survey: &Survey<'_>, candidates: &mut [Candidate], e
     survey.rename(colliding, &taken);
 }
 
+pub(super) const NO_CODE: &str = "there is no Terraform code and no Helm chart in this directory";
+
 /// The workspaces that the entries ask for, completed with discovery's suggestions.
 pub(super) fn complete(
     survey: &Survey<'_>,
@@ -57,7 +59,7 @@ pub(super) fn complete(
         if entry.already_imported || suggested.is_empty() {
             let reason = match entry.already_imported {
                 true => "the entry is marked already_imported",
-                false => "there is no Terraform code and no Helm chart in this directory",
+                false => NO_CODE,
             };
             skipped.push(SkippedEntry { path, reason: reason.into() });
             continue;

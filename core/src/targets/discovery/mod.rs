@@ -22,6 +22,8 @@ mod tests;
 mod tree;
 mod var_files;
 
+#[doc(hidden)]
+pub use model::ImportOutcome;
 pub use model::{
     Candidate, DeclaredBackend, DiscoverRequest, Discovered, ImportEntry, ImportRequest, ImportResult,
     ImportedWorkspace, Oddity, SkippedEntry,

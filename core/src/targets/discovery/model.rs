@@ -178,6 +178,17 @@ pub struct ImportResult {
     pub skipped: Vec<SkippedEntry>,
 }
 
+/// Result of an import task, with the number of failures.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct ImportOutcome {
+    /// Created workspaces and skipped entries.
+    #[serde(flatten)]
+    pub result: ImportResult,
+    /// Number of skipped entries that should have become a workspace: their directory has no code, or a setting is invalid.
+    pub failed: usize,
+}
+
 /// A workspace created by an import.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[expect(missing_docs, reason = "the fields are those of a workspace")]

@@ -8,8 +8,8 @@ use super::rules::Survey;
 use super::service::{Payload, settings_for};
 use super::tree::Tree;
 use super::{
-    Candidate, Discovered, ImportResult, ImportedWorkspace, SkippedEntry, directories, entries,
-    repository_name,
+    Candidate, Discovered, ImportOutcome, ImportResult, ImportedWorkspace, SkippedEntry, directories,
+    entries, repository_name,
 };
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
@@ -39,6 +39,7 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
     let errors =
         found.errors.into_iter().map(|error| SkippedEntry { path: error.path, reason: error.reason });
     let mut result = ImportResult { created: Vec::new(), skipped: errors.chain(found.skipped).collect() };
+    let mut failed = result.skipped.iter().filter(|entry| entry.reason == entries::NO_CODE).count();
     let (mut valid, mut candidates, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
     for mut candidate in found.candidates {
         if candidate.kind == WorkspaceKind::Helm {
@@ -57,7 +58,10 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
                 }
                 "listed more than once".into()
             }
-            Err(wrong) => wrong.to_string(),
+            Err(wrong) => {
+                failed += 1;
+                wrong.to_string()
+            }
         };
         result.skipped.push(SkippedEntry { path: candidate.path, reason });
     }
@@ -92,7 +96,7 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
             result.skipped.push(SkippedEntry { path, reason });
         }
     }
-    Ok(json!(result))
+    Ok(json!(ImportOutcome { result, failed }))
 }
 
 /// The candidates of the repository, or the completed entries if the request has any.

@@ -6,7 +6,7 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::page::{Page, PageRequest};
 use plumbline_core::state_backend::resources::{ResourceError, ResourceView, Search, service};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use crate::body::Query;
@@ -40,18 +40,34 @@ struct SearchResources {
     cursor: Option<Uuid>,
 }
 
+/// Page of matching resources.
+#[derive(Serialize, utoipa::ToSchema)]
+struct FoundResources {
+    /// Items on this page.
+    items: Vec<ResourceView>,
+    /// Pass as `cursor` to get the next page; absent on the last page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next_cursor: Option<Uuid>,
+    /// Number of workspaces whose current state was not searched in full: it is not indexed yet, encrypted, unreadable or
+    /// too large.
+    unsearched_workspaces: i64,
+}
+
 /// Search resources across workspaces. Covers the latest state of each workspace visible to the caller, most recently
 /// indexed first. A state is indexed within a minute of being written, or sooner after an apply.
 #[utoipa::path(get, path = "/resources", tag = "state", params(SearchResources),
-    responses((status = 200, body = Page<ResourceView>),
+    responses((status = 200, body = FoundResources),
               (status = 422, body = Problem, description = "The search parameters are invalid.")))]
 async fn search_resources(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<SearchResources>,
-) -> Result<Json<Page<ResourceView>>, Problem> {
+) -> Result<Json<FoundResources>, Problem> {
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
     let search = Search::new(query.q.as_deref(), query.kind, query.provider, query.workspace_id)
         .map_err(ResourceError::from)?;
-    Ok(Json(service::search(&deps, &ctx, &search, page).await?))
+    // First, so that a state that is indexed between the two queries is counted rather than missed.
+    let unsearched_workspaces = service::count_unsearched(&deps, &ctx, &search).await?;
+    let Page { items, next_cursor } = service::search(&deps, &ctx, &search, page).await?;
+    Ok(Json(FoundResources { items, next_cursor, unsearched_workspaces }))
 }
