@@ -12,6 +12,7 @@ use crate::apply_log::ApplyLog;
 use crate::checkout_path::{self, Occupied};
 use crate::child::Output;
 use crate::configuration::Configuration;
+use crate::diagnostics::terraform::Diagnostics;
 use crate::error::StepError;
 use crate::hooks::{self, Point};
 use crate::logs::Log;
@@ -156,8 +157,12 @@ async fn apply(
     // A plan file must stay the last argument.
     args.push(&plan);
     let ended = {
-        let mut read = |bytes: &[u8]| reader.push(bytes, &mut show);
-        terraform.with_credentials(log, Output::Reader(&mut read), &args, proxy).await
+        let diagnostics = Diagnostics::new(session, log, "apply");
+        let mut read = |bytes: &[u8]| {
+            reader.push(bytes, &mut show);
+            reader.take_diagnostics().into_iter().for_each(|diagnostic| diagnostics.add(diagnostic));
+        };
+        terraform.with_diagnostics(&diagnostics, Output::Reader(&mut read), &args, proxy).await
     };
     reader.finish(&mut show);
     let summary;

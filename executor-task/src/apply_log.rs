@@ -7,7 +7,10 @@ use plumbline_formats::protocol::TouchedResource;
 use serde_json::Value;
 use tokio::sync::mpsc::UnboundedSender;
 
+use crate::diagnostics::terraform::Diagnostic;
 use crate::log_redaction::Secrets;
+use crate::progress::Tracker;
+use crate::touched::Event;
 
 /// A longer line is shown as it comes.
 const LINE_BYTES_MAX: usize = 1 << 20;
@@ -20,14 +23,16 @@ pub(crate) struct ApplyLog {
     line: Vec<u8>,
     is_too_long: bool,
     touched: BTreeMap<String, TouchedResource>,
-    news: Option<UnboundedSender<TouchedResource>>,
+    progress: Tracker,
+    diagnostics: Vec<Diagnostic>,
+    news: Option<UnboundedSender<Event>>,
     secrets: Option<Arc<Secrets>>,
     summary: Option<Value>,
 }
 
 impl ApplyLog {
     /// One that tells at once what it reads about resources.
-    pub(crate) fn telling(news: UnboundedSender<TouchedResource>, secrets: Arc<Secrets>) -> Self {
+    pub(crate) fn telling(news: UnboundedSender<Event>, secrets: Arc<Secrets>) -> Self {
         Self { news: Some(news), secrets: Some(secrets), ..Self::default() }
     }
 
@@ -46,6 +51,7 @@ impl ApplyLog {
             } else if self.line.len() > LINE_BYTES_MAX {
                 show(&std::mem::take(&mut self.line));
                 self.is_too_long = true;
+                self.progress.note_gap();
             }
         }
     }
@@ -58,8 +64,16 @@ impl ApplyLog {
         }
     }
 
-    /// Resources that were, or may have been, changed, by address; and Terraform's own counts.
-    pub(crate) fn into_facts(self) -> (Vec<TouchedResource>, Option<Value>) {
+    /// The diagnostics that were read since the last call.
+    pub(crate) fn take_diagnostics(&mut self) -> Vec<Diagnostic> {
+        std::mem::take(&mut self.diagnostics)
+    }
+
+    /// Reports the end of the output. Returns the resources that were, or may have been, changed, by address, and
+    /// Terraform's own counts.
+    pub(crate) fn into_facts(mut self) -> (Vec<TouchedResource>, Option<Value>) {
+        let result = std::mem::take(&mut self.progress).into_result();
+        self.send(Event::Ended(result));
         (self.touched.into_values().collect(), self.summary)
     }
 
@@ -67,6 +81,10 @@ impl ApplyLog {
         match serde_json::from_slice::<Value>(line) {
             Ok(message) if message.get("@message").is_some() => {
                 self.remember(&message);
+                let secrets = self.secrets.as_deref();
+                if let Some(resource) = self.progress.take(&message, &|text| shown(secrets, text)) {
+                    self.send(Event::Progress(resource));
+                }
                 show(render(&message).as_bytes());
             }
             // Not one of terraform's lines: a crash, a provider that prints.
@@ -74,17 +92,17 @@ impl ApplyLog {
         }
     }
 
-    /// A text that goes into rows and answers, without what no log may show.
-    fn shown(&self, text: &str) -> String {
-        match &self.secrets {
-            Some(secrets) => String::from_utf8_lossy(&secrets.redact(text.as_bytes())).into_owned(),
-            None => text.to_owned(),
+    fn send(&self, event: Event) {
+        if let Some(news) = &self.news {
+            // A closed channel means that nobody can be told.
+            news.send(event).ok();
         }
     }
 
     fn remember(&mut self, message: &Value) {
         let text = |pointer: &str| message.pointer(pointer).and_then(Value::as_str);
         match text("/type") {
+            Some("diagnostic") => self.diagnostics.push(Diagnostic::from_json(&message["diagnostic"])),
             Some("change_summary") => self.summary = message.get("changes").cloned(),
             Some(kind @ ("apply_start" | "apply_complete" | "apply_errored")) => {
                 let (Some(address), Some(action)) = (text("/hook/resource/addr"), text("/hook/action"))
@@ -97,17 +115,20 @@ impl ApplyLog {
                 }
                 let is_known = kind == "apply_complete" || action != "create";
                 let id = text("/hook/id_value").filter(|id| is_known && TouchedResource::can_tell(id));
-                let id = id.map(|id| self.shown(id));
-                let touched = TouchedResource { address: self.shown(address), action: action.to_owned(), id };
-                if let Some(news) = &self.news {
-                    // A closed channel means that nobody can be told.
-                    news.send(touched.clone()).ok();
-                }
+                let shown = |text: &str| shown(self.secrets.as_deref(), text);
+                let touched =
+                    TouchedResource { address: shown(address), action: action.to_owned(), id: id.map(shown) };
+                self.send(Event::Touched(touched.clone()));
                 self.touched.insert(address.to_owned(), touched);
             }
             _ => {}
         }
     }
+}
+
+/// A text that goes into rows and responses, redacted like the log.
+fn shown(secrets: Option<&Secrets>, text: &str) -> String {
+    secrets.and_then(|secrets| secrets.redact_text(text)).unwrap_or_else(|| text.to_owned())
 }
 
 fn render(message: &Value) -> String {

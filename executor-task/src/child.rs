@@ -5,8 +5,9 @@ use std::ffi::OsString;
 use std::fs::File;
 use std::io;
 use std::os::fd::OwnedFd;
+use std::os::unix::process::ExitStatusExt as _;
 use std::path::PathBuf;
-use std::process::Stdio;
+use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
@@ -112,6 +113,10 @@ pub(crate) struct Program {
 pub(crate) struct Ended {
     /// `None` if a signal ended it.
     pub(crate) code: Option<i32>,
+    /// The signal that ended it.
+    pub(crate) signal: Option<Signal>,
+    /// The summary and location of its first error, if the caller has found one in its output.
+    pub(crate) cause: Option<String>,
     /// Whether we asked it to stop.
     pub(crate) stop: Option<Stop>,
     /// Whether we killed it because it did not stop.
@@ -140,10 +145,30 @@ impl Ended {
         }
     }
 
-    /// The exit code as people say it.
+    /// How it failed, to follow the command's name.
     pub(crate) fn describe(&self) -> String {
-        self.code
-            .map_or_else(|| "was killed by a signal".into(), |code| format!("ended with exit code {code}"))
+        match (self.signal, &self.cause, self.code) {
+            _ if self.may_lack_memory() => {
+                "was killed by SIGKILL, most likely because the executor ran out of memory".into()
+            }
+            (Some(signal), ..) => format!("was killed by {signal}"),
+            (None, Some(cause), _) => format!("failed: {cause}"),
+            (None, None, Some(code)) => format!("ended with exit code {code}"),
+            (None, None, None) => "was killed by a signal".into(),
+        }
+    }
+
+    /// Whether it ended the way in which the kernel ends a process when memory runs out.
+    pub(crate) fn may_lack_memory(&self) -> bool {
+        self.signal == Some(Signal::SIGKILL) && !self.was_killed
+    }
+
+    /// [`Self::last_words`] without a line that was cut, in which part of a secret would not be recognized.
+    pub(crate) fn last_lines(&self) -> &str {
+        if self.last_words.len() < LAST_WORDS_BYTES_MAX {
+            return &self.last_words;
+        }
+        self.last_words.split_once('\n').map_or("", |(_, whole)| whole)
     }
 }
 
@@ -152,8 +177,19 @@ impl Program {
     pub(crate) async fn run(
         self,
         log: &Log,
+        output: Output<'_>,
+        stop: &StopSignal,
+    ) -> Result<Ended, StepError> {
+        self.run_observed(log, output, stop, &|_| {}).await
+    }
+
+    /// Runs it. `observe` also gets the output that goes to the log, before redaction.
+    pub(crate) async fn run_observed(
+        self,
+        log: &Log,
         mut output: Output<'_>,
         stop: &StopSignal,
+        observe: &(dyn Fn(&[u8]) + Sync),
     ) -> Result<Ended, StepError> {
         let start = StepError::machine("failed to start a child process");
         let isolation = self.isolation;
@@ -166,6 +202,7 @@ impl Program {
         let mut last_words = Vec::new();
         let mut tell = |bytes: &[u8]| {
             log.write(bytes);
+            observe(bytes);
             keep_end(&mut last_words, bytes);
         };
         let status = loop {
@@ -218,7 +255,9 @@ impl Program {
             ));
         }
         let last_words = String::from_utf8_lossy(&last_words).into_owned();
-        Ok(Ended { code: status.code(), stop: stopped, was_killed, leftovers, last_words })
+        let signal = signal_of(status);
+        let code = status.code().filter(|_| signal.is_none());
+        Ok(Ended { code, signal, cause: None, stop: stopped, was_killed, leftovers, last_words })
     }
 
     fn spawn(
@@ -247,6 +286,12 @@ impl Program {
         // The command holds our copies of the writing ends and goes at the end of this function.
         Ok((command.spawn()?, stdout, Some(stderr)))
     }
+}
+
+/// Like a shell, the keeper exits with 128 plus the signal that ended its program. Git exits with 129 for wrong usage.
+fn signal_of(status: ExitStatus) -> Option<Signal> {
+    let of_program = || status.code().filter(|code| *code > 129).map(|code| code - 128);
+    Signal::try_from(status.signal().or_else(of_program)?).ok()
 }
 
 fn keep_end(words: &mut Vec<u8>, bytes: &[u8]) {

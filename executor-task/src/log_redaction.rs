@@ -155,6 +155,8 @@ fn forms(value: &str) -> Vec<Vec<u8>> {
             }
         }
     }
+    // As in a diagnostic that was wrapped at whitespace and joined again.
+    forms.push(Vec::from_iter(value.split_whitespace()).join(" ").into_bytes());
     if value.contains('\n') {
         let lines = value.lines().map(str::trim).filter(|line| line.len() >= SECRET_LINE_BYTES_MIN);
         forms.extend(lines.map(|line| line.as_bytes().to_vec()));

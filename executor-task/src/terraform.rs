@@ -12,6 +12,7 @@ use serde_json::Value;
 use crate::backend;
 use crate::child::{Ended, Output, Program};
 use crate::configuration::{self, Configuration};
+use crate::diagnostics::terraform::Diagnostics;
 use crate::environment;
 use crate::error::StepError;
 use crate::files::read_left_by_child;
@@ -220,7 +221,6 @@ impl<'a> Terraform<'a> {
         if ended.code == Some(0) {
             return self.require_own_backend();
         }
-        // A registry that is away looks like a wrong module; the log says which.
         let mut error = format!("terraform init {}", ended.describe());
         if ended.last_words.contains("checksums") {
             let (tool, architecture) = (self.name(), tools::architecture());
@@ -272,8 +272,19 @@ impl<'a> Terraform<'a> {
         args: &[&str],
         proxy: &StateProxy,
     ) -> Result<Ended, StepError> {
+        self.with_diagnostics(&Diagnostics::new(self.session, log, args[0]), output, args, proxy).await
+    }
+
+    /// [`Self::with_credentials`] for a caller that adds the diagnostics of the standard output itself.
+    pub(crate) async fn with_diagnostics(
+        &self,
+        diagnostics: &Diagnostics<'_>,
+        output: Output<'_>,
+        args: &[&str],
+        proxy: &StateProxy,
+    ) -> Result<Ended, StepError> {
         let cloud = self.session.cloud.open(self.session).await?;
-        let given = Given::write(self.session, &self.tool.name, &self.directory, log)?;
+        let given = Given::write(self.session, &self.tool.name, &self.directory, diagnostics.log)?;
         let mut environment = given.environment.clone();
         environment.extend(self.session.credentials());
         environment.extend(cloud.environment());
@@ -288,7 +299,7 @@ impl<'a> Terraform<'a> {
         // After the command's name: a plan file must stay the last argument.
         let (name, rest) = args.split_at(1);
         let args = [name, &Vec::from_iter(files.iter().map(String::as_str)), rest].concat();
-        self.run(log, output, &args, environment).await
+        self.run_in(diagnostics, output, &args, environment::complete(self.session, environment), true).await
     }
 
     /// A call that reads the state and needs no credentials.
@@ -309,7 +320,8 @@ impl<'a> Terraform<'a> {
         let clean = self.session.clean()?;
         let mut environment = self.session.plain_environment();
         environment.extend(clean.environment());
-        let ended = self.run_in(log, Output::File(file), args, environment, false).await?;
+        let diagnostics = Diagnostics::new(self.session, log, args[0]);
+        let ended = self.run_in(&diagnostics, Output::File(file), args, environment, false).await?;
         ended.require_success(&format!("terraform {}", args[0]))
     }
 
@@ -320,12 +332,13 @@ impl<'a> Terraform<'a> {
         args: &[&str],
         more: Vec<(OsString, OsString)>,
     ) -> Result<Ended, StepError> {
-        self.run_in(log, output, args, environment::complete(self.session, more), true).await
+        let diagnostics = Diagnostics::new(self.session, log, args[0]);
+        self.run_in(&diagnostics, output, args, environment::complete(self.session, more), true).await
     }
 
     async fn run_in(
         &self,
-        log: &Log,
+        diagnostics: &Diagnostics<'_>,
         output: Output<'_>,
         args: &[&str],
         environment: Vec<(OsString, OsString)>,
@@ -339,7 +352,10 @@ impl<'a> Terraform<'a> {
             isolation: self.session.isolation,
             has_network,
         };
-        program.run(log, output, &self.session.stop).await
+        let observe = |bytes: &[u8]| diagnostics.read(bytes);
+        let mut ended = program.run_observed(diagnostics.log, output, &self.session.stop, &observe).await?;
+        diagnostics.conclude(&mut ended);
+        Ok(ended)
     }
 }
 

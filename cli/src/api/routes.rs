@@ -286,6 +286,7 @@ routes! {
     GET_APPROVALS: 1 = Get "/api/v1/runs/{id}/approvals";
     LIST_ARTIFACTS: 1 = Get "/api/v1/runs/{id}/artifacts";
     LIST_UNRECORDED: 1 = Get "/api/v1/runs/{id}/unrecorded-resources";
+    GET_RUN_PROGRESS: 1 = Get "/api/v1/runs/{id}/progress";
     DOWNLOAD_ARTIFACT: 2 = Get "/api/v1/runs/{id}/artifacts/{kind}";
     LIST_SCHEDULES: 0 = Get "/api/v1/schedules";
     GET_SCHEDULE: 1 = Get "/api/v1/schedules/{id}";

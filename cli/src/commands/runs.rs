@@ -6,6 +6,7 @@ mod follow;
 mod gates;
 mod logs;
 pub(super) mod plans;
+mod progress;
 mod releases;
 mod trigger;
 mod view;
@@ -257,6 +258,7 @@ async fn show(app: &App, id: &str, plan: bool) -> anyhow::Result<Outcome> {
         let text = if plan { plans::plan_text(app, &run).await? } else { plans::plan(app, &run).await? };
         app.screen.print(&text)?;
     }
+    progress::print(app, &run).await?;
     if let Some(warning) = view::apply_differences(&app.screen, &run) {
         app.screen.print(&format!("\n{warning}"))?;
     }

@@ -2,10 +2,12 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use plumbline_formats::protocol::ClusterAccess;
-use plumbline_formats::releases::{Helm, History, Manifest, ReleaseName, Revision, without_secret_data};
+use plumbline_formats::releases::{
+    Helm, History, Manifest, ReleaseName, ReleaseSettings, Revision, without_secret_data,
+};
 use serde::de::DeserializeOwned;
 use tracing::Instrument as _;
 
@@ -14,6 +16,7 @@ use super::repositories::Repositories;
 use super::secrets::Guarded;
 use crate::child::{Beginning, Ended, Kept, Output, Program};
 use crate::configuration::Configuration;
+use crate::diagnostics::{self, Directories};
 use crate::error::StepError;
 use crate::log_redaction::Secrets;
 use crate::logs::Log;
@@ -30,6 +33,9 @@ const UNSENT_LOG_BYTES_MAX: u64 = 64 << 10;
 /// How repositories say that they let nobody in, or not with this login.
 const NOT_LET_IN: [&str; 5] =
     ["401 Unauthorized", "403 Forbidden", "status code 401", "status code 403", "basic credential not found"];
+
+/// Calls after whose failure a run can continue.
+const TOLERATED: [&str; 2] = ["helm lint", "helm rollback"];
 
 /// What a call may reach.
 #[derive(Clone, Copy)]
@@ -54,6 +60,8 @@ pub(super) struct Client<'a> {
     masked_in_output: Secrets,
     /// For calls whose output users do not need.
     pub(super) unsent: Log,
+    /// Set when the chart is packaged, so that errors can name the repository's files.
+    pub(super) settings: OnceLock<ReleaseSettings>,
 }
 
 /// The output of a finished call. None of it is in the log yet.
@@ -93,7 +101,8 @@ impl<'a> Client<'a> {
         log.line(&format!("Using helm {}", helm.version));
         let path = session.layout.ours.join("unsent.log");
         let unsent = Log::kept(&path, UNSENT_LOG_BYTES_MAX, Arc::clone(&session.secrets))?;
-        Ok(Self { session, options, helm, kubectl, masked_in_output: Secrets::new([]), unsent })
+        let (masked_in_output, settings) = (Secrets::new([]), OnceLock::new());
+        Ok(Self { session, options, helm, kubectl, masked_in_output, unsent, settings })
     }
 
     /// The exact version of `helm`.
@@ -146,11 +155,8 @@ impl<'a> Client<'a> {
             let why = "denied access; add a Git credential of kind token for its host";
             return Err(StepError::Permanent(format!("a chart repository {why}")));
         }
-        check(
-            &name,
-            &ended,
-            &String::from_utf8_lossy(&self.session.secrets.redact(ended.last_words.as_bytes())),
-        )
+        let errors = self.masked_text(ended.last_lines());
+        self.check(log, &name, ended, &errors)
     }
 
     /// What `helm` answers.
@@ -228,7 +234,30 @@ impl<'a> Client<'a> {
         if kept.stdout.is_cut {
             return Err(StepError::Permanent(format!("the output of {name} exceeds 64 MiB")));
         }
-        check(&name, &ended, &errors).map(|()| kept.stdout.bytes)
+        self.check(log, &name, ended, &errors).map(|()| kept.stdout.bytes)
+    }
+
+    /// Reports the notices of a call. Only exit code 0 is success. `errors` must be masked already.
+    fn check(&self, log: &Log, name: &str, mut ended: Ended, errors: &str) -> Result<(), StepError> {
+        ended.check_stopped(ended.code == Some(0))?;
+        let directories = Directories::of(self.session);
+        let sources = diagnostics::helm::Sources { directories, settings: self.settings.get() };
+        if matches!(name, "helm upgrade" | "helm template") {
+            diagnostics::helm::warnings(&sources, errors).for_each(|notice| log.notice(notice));
+        }
+        if ended.code == Some(0) {
+            return Ok(());
+        }
+        let notice = diagnostics::helm::error(&sources, name, &mut ended, errors);
+        let mut message = format!("{name} {}", ended.describe());
+        if self.session.bundle.steps.is_empty() {
+            // The task of an instance has neither notices nor a log.
+            let words = notice.detail.iter().flat_map(|detail| detail.split_whitespace());
+            message.extend(words.enumerate().flat_map(|(at, word)| [if at == 0 { "; " } else { " " }, word]));
+        } else if !TOLERATED.contains(&name) {
+            log.notice(notice);
+        }
+        Err(StepError::Permanent(message))
     }
 
     async fn capture(
@@ -300,20 +329,6 @@ fn require_plugin(cluster: &ClusterAccess) -> Result<(), StepError> {
         }
         _ => Ok(()),
     }
-}
-
-/// Only 0 is success: `helm` has no code that says "nothing to do". `errors` must be masked already.
-fn check(name: &str, ended: &Ended, errors: &str) -> Result<(), StepError> {
-    ended.check_stopped(ended.code == Some(0))?;
-    if ended.code == Some(0) {
-        return Ok(());
-    }
-    let lines: Vec<&str> = errors.lines().collect();
-    let first = lines.iter().rposition(|line| line.starts_with("Error: ")).unwrap_or(lines.len());
-    // "1 error occurred:" has its cause on the next line.
-    let why: Vec<&str> =
-        lines[first..].iter().map(|line| line.trim()).take_while(|line| !line.is_empty()).collect();
-    Err(StepError::Permanent(format!("{name} {} {}", ended.describe(), why.join(" "))))
 }
 
 /// Reads what a program said in JSON.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use plumbline_formats::notices::Notice;
 use plumbline_formats::protocol::RunCommand;
 use plumbline_formats::releases::{
     Action, ClaimDeletion, Evidence, Fact, History, HookObjects, LiveRelease, Manifest, Object, ObjectKey,
@@ -126,7 +127,11 @@ pub(super) async fn compare_render(
         _ => Default::default(),
     };
     let [interrupted, _] = interrupted;
-    compare_manifests(client, api, release, history, rendered?, last?, interrupted).await
+    let compared = compare_manifests(client, api, release, history, rendered?, last?, interrupted).await;
+    if let Err(CompareError::Refused(why)) = &compared {
+        log.notice(Notice::error("helm_error", why));
+    }
+    compared
 }
 
 /// Compares a rendered chart with the last manifest and its hooks, and with the cluster.

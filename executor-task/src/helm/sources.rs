@@ -24,6 +24,7 @@ pub(super) async fn pack(
     package: &mut Package<'_>,
     log: &Log,
 ) -> Result<(), StepError> {
+    client.settings.get_or_init(|| settings.clone());
     let layout = &client.session.layout;
     let made = layout.made.to_string_lossy();
     match &settings.chart {

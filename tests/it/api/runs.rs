@@ -11,6 +11,7 @@ mod helm_applies;
 mod identity;
 mod lists;
 mod plans;
+mod progress;
 mod repeats;
 mod requests;
 mod touched;

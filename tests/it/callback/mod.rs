@@ -45,7 +45,7 @@ const fn json_with(optional: &'static [&'static str], anything: &'static [&'stat
     Takes::Json { optional, anything }
 }
 
-const ROUTES: [Route; 24] = [
+const ROUTES: [Route; 25] = [
     route("POST", "/trade", json_with(&["identity"], &[])),
     route("POST", "/heartbeat", Takes::Nothing),
     route("POST", "/identity-token", json_with(&[], &[])),
@@ -72,6 +72,7 @@ const ROUTES: [Route; 24] = [
     ),
     route("POST", "/apply/begin", json_with(&[], &[])),
     route("POST", "/apply/touched", json_with(&[], &[])),
+    route("POST", "/apply/progress", json_with(&["result"], &[])),
     route("POST", "/apply/complete", json_with(&["summary"], &["summary"])),
     route("POST", "/fail", json_with(&[], &[])),
     route("GET", "/state", Takes::State),
@@ -116,6 +117,7 @@ impl Route {
             "/apply/begin" => json!({ "plan_sha256": digest }),
             "/apply/complete" => json!({ "summary": {} }),
             "/apply/touched" => json!({ "resources": [{ "address": "a", "action": "create", "id": "i" }] }),
+            "/apply/progress" => json!({ "resources": [], "result": { "is_complete": true } }),
             "/fail" => json!({ "kind": "permanent", "error": "e", "is_state_whole": true }),
             "/state/uploads" => json!({ "lock_id": "l", "serial": 1, "lineage": "l", "size_bytes": 1,
                                         "md5": "ab".repeat(16), "sha256": digest, "terraform_version": "1.11.4" }),

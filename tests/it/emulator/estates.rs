@@ -2,6 +2,7 @@
 
 mod approved;
 mod checkouts;
+mod failures;
 mod inputs;
 
 use std::path::PathBuf;

@@ -232,7 +232,7 @@ async fn a_plan_that_was_swapped_behind_terraform_is_never_complete() {
         let told = planned.fake.told();
         let failed = told.failed.as_ref().expect("a report");
         assert_eq!(failed.kind, FailureKind::Permanent);
-        assert!(failed.error.contains("terraform show ended"), "{failed:?}");
+        assert!(failed.error.contains("terraform show failed: "), "{failed:?}");
         assert!(told.plan_done.is_none() && !told.artifacts.contains_key("plan_file"));
     }
     assert!(planned.fake.log_of("Terraform Plan").contains("finding: processes outlived the step"));

@@ -120,6 +120,7 @@ pub async fn applied(stage: &SecretScanFixture, forge: &Forge, links: Value) -> 
         "plan",
         "plan/changes",
         "plan/graph",
+        "progress",
         "variables",
         "artifacts",
         "artifacts/plan_text",

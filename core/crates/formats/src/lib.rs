@@ -34,6 +34,8 @@ pub mod git_access;
 #[doc(hidden)]
 pub mod notices;
 #[doc(hidden)]
+pub mod progress;
+#[doc(hidden)]
 pub mod states;
 #[doc(hidden)]
 pub mod variables;

@@ -7,6 +7,8 @@
 
 mod model;
 pub mod pipeline;
+#[doc(hidden)]
+pub mod progress;
 mod rules;
 mod view;
 

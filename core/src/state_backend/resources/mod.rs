@@ -19,7 +19,7 @@ pub mod tasks;
 
 #[cfg(feature = "store")]
 pub use error::ResourceError;
-pub use model::{BadSearch, ResourceView, Search};
+pub use model::{BadSearch, ListedResource, ResourceView, Search};
 
 /// Version of the data that is extracted from a state. The sweep rebuilds indexes of an older format.
 pub const INDEX_FORMAT: i32 = 2;

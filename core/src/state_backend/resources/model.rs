@@ -43,6 +43,18 @@ pub struct ResourceView {
     pub indexed_at: DateTime<Utc>,
 }
 
+/// A resource in the latest indexed state of a workspace, with its status.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct ListedResource {
+    /// The resource.
+    #[serde(flatten)]
+    pub resource: ResourceView,
+    /// Whether the instance is tainted, so that the next apply replaces it. Null if the state was indexed by release 0.2.0
+    /// or earlier.
+    pub tainted: Option<bool>,
+}
+
 /// What to look for.
 #[derive(Clone, Debug, Default)]
 pub struct Search {

@@ -325,6 +325,7 @@ pub const RULES: &[Rule] = &[
     get   ("/runs/{id}/plan/changes",                                 May(Read),                      Run),
     get   ("/runs/{id}/plan/graph",                                   May(Read),                      Run),
     get   ("/runs/{id}/plan/text",                                    May(ReadLogs),                  Run),
+    get   ("/runs/{id}/progress",                                     May(Read),                      Run),
     post  ("/runs/{id}/promote",                                      May(ApplyRuns),                 Run),
     post  ("/runs/{id}/release",                                      May(ApplyRuns),                 Run),
     post  ("/runs/{id}/repeat",                                       May(PlanRuns),                  Run),

@@ -6,6 +6,7 @@ use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::downloads;
 use plumbline_core::delivery::runs::plans::{self, ChangeFilter, ChangeSearch, PlanChanges, PlanView};
+use plumbline_core::delivery::runs::progress::{self, ChangeStatus, RunProgress};
 use plumbline_core::formats::ids::RunId;
 use plumbline_core::formats::plans::{ChangeKind, PlanAction, PlanGraph, RiskClass};
 use plumbline_core::formats::protocol::ArtifactKind;
@@ -19,7 +20,7 @@ use crate::problem::Problem;
 
 /// This feature's routes.
 pub(super) fn routes() -> Vec<Endpoint> {
-    endpoints![get_plan, list_plan_changes, get_plan_graph, download_plan_text]
+    endpoints![get_plan, list_plan_changes, get_plan_graph, download_plan_text, get_run_progress]
 }
 
 /// Get a run's plan summary. Includes change counts and the risk assessment.
@@ -66,6 +67,32 @@ async fn list_plan_changes(
     let filter = ChangeFilter { risk: query.risk, action: query.action, address: query.address };
     let search = ChangeSearch { filter, kind: query.kind, text: query.q };
     Ok(Json(plans::search(&deps, &ctx, id, &search, (query.cursor, query.limit)).await?))
+}
+
+/// Which changes of an apply.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct ListProgress {
+    /// Filter by status.
+    status: Option<ChangeStatus>,
+    /// Maximum number of changes per page, up to 500. Defaults to 100.
+    limit: Option<usize>,
+    /// The `next_cursor` value from the previous page.
+    cursor: Option<usize>,
+}
+
+/// Get the status of each planned resource change, during and after the apply. Includes the resulting outputs. IDs and
+/// error details are omitted unless the caller can read logs.
+#[utoipa::path(get, path = "/runs/{id}/progress", tag = "runs", params(("id" = Uuid, Path), ListProgress),
+    responses((status = 200, body = RunProgress)))]
+async fn get_run_progress(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path(id): Path<RunId>,
+    Query(query): Query<ListProgress>,
+) -> Result<Json<RunProgress>, Problem> {
+    Ok(Json(progress::service::get(&deps, &ctx, id, query.status, query.cursor, query.limit).await?))
 }
 
 /// Get a plan's resource dependency graph.

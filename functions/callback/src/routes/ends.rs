@@ -5,7 +5,8 @@ use axum::http::StatusCode;
 use plumbline_api::body::Body;
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
-use plumbline_core::delivery::runs::{gates, reports, touched};
+use plumbline_core::delivery::runs::{gates, progress, reports, touched};
+use plumbline_core::formats::progress::ProgressReport;
 use plumbline_core::formats::protocol::{
     ApplyBegun, ApplyDone, AttemptFailed, PlanBlocked, PlanDone, TouchedReport,
 };
@@ -45,6 +46,15 @@ pub(crate) async fn apply_touched(
     Body(report): Body<TouchedReport>,
 ) -> Result<StatusCode, Problem> {
     touched::report(&deps, &caller, &report).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(crate) async fn apply_progress(
+    State(deps): State<Deps>,
+    Attempt(caller): Attempt,
+    Body(report): Body<ProgressReport>,
+) -> Result<StatusCode, Problem> {
+    progress::service::report(&deps, &caller, &report).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

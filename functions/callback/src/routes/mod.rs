@@ -61,6 +61,7 @@ fn table() -> Vec<Route> {
         post_at("/plan/complete", ends::plan_complete),
         post_at("/apply/begin", ends::apply_begin),
         post_at("/apply/touched", ends::apply_touched),
+        post_at("/apply/progress", ends::apply_progress),
         post_at("/apply/complete", ends::apply_complete),
         post_at("/fail", ends::fail),
         post_at("/instance/identity-token", identity_tokens::issue_for_instance),

@@ -146,6 +146,7 @@ pub(super) async fn executor_request(stage: &AuditFixture, method: &str, path: &
     let executor = stage.applying(unit).await;
     match below {
         "apply/touched" => of(&executor, unit, method, below).with(json!({ "resources": [] })),
+        "apply/progress" => of(&executor, unit, method, below).with(json!({ "resources": [] })),
         "apply/complete" => of(&executor, unit, method, below).with(json!({ "summary": null })),
         "artifacts/{kind}" => of(&executor, unit, method, "artifacts/plan_file"),
         _ => its_state(stage, &executor, unit, method, below).await,

@@ -293,6 +293,7 @@ rows! {
     "GET /api/v1/runs/{id}/plan/changes"                               unit RunRead;
     "GET /api/v1/runs/{id}/plan/graph"                                 nothing RUNS;
     "GET /api/v1/runs/{id}/plan/text"                                  unit RunRead;
+    "GET /api/v1/runs/{id}/progress"                                   unit RunRead;
     "POST /api/v1/runs/{id}/promote"                                   unit RunTrigger;
     "POST /api/v1/runs/{id}/release"                                   unit RunRelease;
     "POST /api/v1/runs/{id}/repeat"                                    unit RunTrigger;
@@ -417,6 +418,7 @@ rows! {
     "POST /executor/v1/apply/begin"                                    system RunApplyBegin;
     "POST /executor/v1/apply/touched"                                  nothing PROGRESS;
     "POST /executor/v1/apply/complete"                                 system RunEnd;
+    "POST /executor/v1/apply/progress"                                 nothing PROGRESS;
     "POST /executor/v1/instance/identity-token"                        system IdentityTokenIssue;
     "POST /executor/v1/instance/heartbeat"                             nothing PROGRESS;
     "POST /executor/v1/instance/health"                                nothing PROGRESS;

@@ -16,6 +16,7 @@ async fn a_run_of_another_unit_does_not_exist() {
         (Method::GET, format!("runs/{id}/plan/changes")),
         (Method::GET, format!("runs/{id}/plan/graph")),
         (Method::GET, format!("runs/{id}/plan/text")),
+        (Method::GET, format!("runs/{id}/progress")),
         (Method::GET, format!("runs/{id}/artifacts")),
         (Method::GET, format!("runs/{id}/artifacts/plan_text")),
         (Method::POST, format!("runs/{id}/cancel")),

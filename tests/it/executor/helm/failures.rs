@@ -18,7 +18,7 @@ async fn a_deployment_that_never_gets_ready_goes_back_to_what_it_was() {
         let applied = shop.apply(&planned).await;
         let told = applied.fake.told();
         let failed = told.failed.as_ref().expect("a report");
-        assert!(failed.error.starts_with("helm upgrade ended with exit code 1 Error: "), "{}", failed.error);
+        assert!(failed.error.starts_with("helm upgrade failed: "), "{}", failed.error);
         assert!(failed.is_state_whole && !told.apply_done);
         assert_eq!(shop.image(), "web:v1");
         assert_eq!(shop.statuses(), ["superseded", "failed", "deployed"]);

@@ -25,7 +25,7 @@ pub mod logs;
 pub mod notices;
 pub(crate) mod ordered;
 pub mod plans;
-mod reading;
+pub(super) mod reading;
 pub mod reports;
 pub mod retention;
 mod revisions;

@@ -9,6 +9,7 @@ use serde_json::json;
 
 use super::{artifacts, reading};
 use crate::Deps;
+use crate::delivery::runs::progress::PlannedChange;
 use crate::delivery::runs::{Run, RunError, store};
 use crate::formats::ids::RunId;
 use crate::formats::plans::{
@@ -160,6 +161,24 @@ pub(crate) async fn first_changes(deps: &Deps, id: RunId) -> Result<(Vec<PlanCha
     let changes = page.read(&views.read(deps, &page.range).await?).map_err(unreadable)?;
     let left_out = views.count(None).saturating_sub(changes.len());
     Ok((changes, left_out))
+}
+
+/// A run with every entry of its plan, without their attributes.
+pub(in crate::delivery::runs) async fn all_changes(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RunId,
+) -> Result<(Run, Vec<PlannedChange>), RunError> {
+    let (run, views) = find(deps, ctx, id).await?;
+    let (mut changes, mut cursor) = (Vec::new(), Some(0));
+    while cursor.is_some() {
+        let part = views.index.page(None, cursor, SEARCHED);
+        for line in part.lines(&views.read(deps, &part.range).await?) {
+            changes.push(parse(line)?);
+        }
+        cursor = part.next_cursor;
+    }
+    Ok((run, changes))
 }
 
 /// What needs what.

@@ -14,7 +14,7 @@ use crate::platform::db::{DbError, Query};
 const NOTED_FOR: Duration = Duration::from_secs(3600);
 
 /// Records that the caller reads something of a run. `what` says what; how far into it is not told.
-pub(super) async fn record(query: &impl Query, run: &Run, ctx: &Ctx, what: Value) -> Result<(), DbError> {
+pub(crate) async fn record(query: &impl Query, run: &Run, ctx: &Ctx, what: Value) -> Result<(), DbError> {
     let entry = ending::entry(run, ctx.actor.clone(), Action::RunRead, what);
     audit::service::record_read(query, &entry, NOTED_FOR).await
 }

@@ -41,6 +41,8 @@ pub(in crate::state_backend::tfstates) struct IndexedResource {
     /// Further attributes that match it to cloud assets.
     #[serde(default, skip_serializing_if = "Identifiers::is_empty")]
     pub(in crate::state_backend::tfstates) identifiers: Identifiers,
+    /// Whether the next apply replaces it because its creation failed.
+    pub(in crate::state_backend::tfstates) tainted: bool,
     /// What is searched, in lower case.
     pub(in crate::state_backend::tfstates) haystack: String,
 }
@@ -77,6 +79,7 @@ struct Reading {
     truncated: bool,
     attributes: Vec<u8>,
     is_oversized: bool,
+    is_tainted: bool,
     sensitive: Sensitive,
 }
 
@@ -84,11 +87,12 @@ impl Visitor for Reading {
     type Kept = Identity;
 
     fn wants(&self, field: &str) -> bool {
-        matches!(field, "attributes" | "attributes_flat" | "sensitive_attributes")
+        matches!(field, "attributes" | "attributes_flat" | "sensitive_attributes" | "status")
     }
 
     fn field(&mut self, name: &str, value: &Copied<'_>) -> Result<(), Unreadable> {
         match (name, value) {
+            ("status", value) => self.is_tainted = matches!(value, Copied::Whole(br#""tainted""#)),
             ("sensitive_attributes", value) => self.sensitive = Sensitive::read(value),
             (_, Copied::Whole(json)) if json.starts_with(b"{") => {
                 self.attributes.clear();
@@ -104,7 +108,8 @@ impl Visitor for Reading {
         let sensitive = std::mem::take(&mut self.sensitive);
         let identity = Identity::read(&self.attributes, &sensitive);
         self.attributes.clear();
-        Identity { is_oversized: std::mem::take(&mut self.is_oversized), ..identity }
+        let is_tainted = std::mem::take(&mut self.is_tainted);
+        Identity { is_oversized: std::mem::take(&mut self.is_oversized), is_tainted, ..identity }
     }
 
     fn resource(
@@ -162,6 +167,7 @@ impl Reading {
             resource_id: id,
             arn: identity.arn,
             names: identity.names,
+            tainted: identity.is_tainted,
             identifiers: identifiers.unwrap_or_default(),
             address: address.replace('\0', ""),
         };

@@ -40,6 +40,7 @@ pub(super) struct Identity {
     pub(super) candidates: Vec<(String, String)>,
     /// Whether the attributes were too large to read.
     pub(super) is_oversized: bool,
+    pub(super) is_tainted: bool,
 }
 
 impl Sensitive {
@@ -126,7 +127,7 @@ impl Identity {
                 is_whole(value) && !sensitive.covers_field(name, field)
             }));
         }
-        Self { id, arn, names, candidates, is_oversized: false }
+        Self { id, arn, names, candidates, is_oversized: false, is_tainted: false }
     }
 }
 

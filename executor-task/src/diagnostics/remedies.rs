@@ -1,0 +1,80 @@
+//! What to do in Plumbline about a Terraform error whose own advice is missing or meant for a terminal.
+
+use plumbline_formats::notices::Notice;
+
+use super::terraform::{Diagnostic, Workspace};
+
+pub(super) const MORE_MEMORY: &str = "Give the executor more memory, or use less: lower the run's parallelism, or split \
+                                      the workspace.";
+
+const CREDENTIALS: &str = "Check the cloud account that is linked to the workspace, or link one. A provider can also \
+                           read credentials from secret environment variables (`plumb var set NAME --env --secret`).";
+const PROVIDER: &str = "Check the spelling of the resource type, and the provider's source and version in \
+                        required_providers. The executor must be able to reach its registry or mirror.";
+const SHARING: &str = "The source workspace does not share its outputs with this workspace. An admin can grant access \
+                       with `plumb workspace share-state`.";
+
+/// Words of an error, and its remedy.
+const REMEDIES: [(&str, &str); 11] = [
+    ("No valid credential sources", CREDENTIALS),
+    ("InvalidClientTokenId", CREDENTIALS),
+    ("UnrecognizedClientException", CREDENTIALS),
+    ("SignatureDoesNotMatch", CREDENTIALS),
+    ("ExpiredToken", CREDENTIALS),
+    ("AuthFailure", CREDENTIALS),
+    ("could not find default credentials", CREDENTIALS),
+    ("unable to build authorizer", CREDENTIALS),
+    ("Failed to query available provider packages", PROVIDER),
+    ("Failed to resolve provider packages", PROVIDER),
+    ("HTTP remote state endpoint invalid auth", SHARING),
+];
+/// How the tool reports that a provider's process is gone.
+const LOST_PROVIDER: &str = "Plugin did not respond";
+/// How a type error says that it needs more than a string.
+const COLLECTIONS: [&str; 5] = ["list", "set", "map", "object", "tuple"];
+
+pub(super) fn for_error(Diagnostic { summary, detail, .. }: &Diagnostic) -> Option<&'static str> {
+    let found = REMEDIES.iter().find(|(words, _)| summary.contains(words) || detail.contains(words));
+    found.map(|(_, remedy)| *remedy)
+}
+
+/// The remedy for a missing or wrong value. `None` if the value comes from a file of the repository.
+pub(super) fn for_variable(workspace: &Workspace<'_>, name: &str, diagnostic: &Diagnostic) -> Option<String> {
+    let id = &workspace.id;
+    if diagnostic.summary == "No value for required variable" {
+        return Some(format!("Set the variable: `plumb var set {name} VALUE --workspace {id}`."));
+    }
+    let variable = workspace.variables.iter().find(|variable| variable.key == name)?;
+    // As in `declared at main.tf:1,1-17: list of string required.`
+    let reason = diagnostic.detail.split_once(": ").filter(|(start, _)| start.contains("not suitable"));
+    let needs_collection = reason.is_some_and(|(_, reason)| {
+        reason.split(' ').take(2).any(|word| COLLECTIONS.contains(&word)) && reason.contains("required")
+    });
+    let advice = if needs_collection && !variable.is_hcl {
+        format!(
+            "The workspace variable {name} is set as a string. Mark it as HCL: `plumb var set {name} --hcl"
+        )
+    } else if variable.is_secret {
+        format!("Correct the workspace variable {name}: `plumb var set {name} --value-stdin")
+    } else {
+        format!("Correct the workspace variable {name}: `plumb var set {name} VALUE")
+    };
+    Some(format!(
+        "{advice} --workspace {id}`. If it is set elsewhere, `plumb var effective {id}` shows where."
+    ))
+}
+
+/// A provider that crashes leaves a stack trace. One that vanishes without it was killed.
+pub(super) fn explain_lost_provider(errors: &mut [Notice]) {
+    let mentions = |notice: &Notice, words: &str| {
+        notice.summary.contains(words) || notice.detail.as_ref().is_some_and(|detail| detail.contains(words))
+    };
+    if errors.iter().any(|error| mentions(error, "plugin crashed!") || mentions(error, "Stack trace from")) {
+        return;
+    }
+    for error in errors.iter_mut().filter(|error| mentions(error, LOST_PROVIDER)) {
+        "provider_killed".clone_into(&mut error.code);
+        error.summary += ": the provider was probably killed because the executor ran out of memory";
+        error.remedy = Some(MORE_MEMORY.to_owned());
+    }
+}
