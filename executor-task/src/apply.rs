@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use plumbline_formats::notices::Notice;
 use plumbline_formats::protocol::{ApplyBegun, ApplyDone, ArtifactKind, TouchedResource};
 use plumbline_formats::runs::step_names as names;
 use plumbline_state_proxy::{Backing, Child, Delivery, Live, StateProxy, Upstream};
@@ -102,9 +103,10 @@ async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Res
         archive::restore(session, sha256, log).await?;
         git::working_dir(&session.layout.repo, &session.bundle.source.working_dir)?
     } else {
-        log.warn(
+        log.warning(Notice::warning(
+            "missing_archive",
             "this plan has no archived working directory, so its commit and modules are downloaded again",
-        );
+        ));
         terraform::clone(session, log).await?.0
     };
     let configuration = terraform::load_configuration(session, &directory, log)?;

@@ -43,7 +43,9 @@ pub(crate) async fn save(
         let is_used = || modules.iter().any(|module| path.starts_with(module));
         match links::require_inside(&path, &metadata, root) {
             Err(error) if is_used() => return Err(error),
-            Err(error) => log.warn(&format!("this symlink will be missing during the apply: {error}")),
+            Err(error) => {
+                log.line(&format!("Warning: this symlink will be missing during the apply: {error}"))
+            }
             // The supervisor can read more than the child: a hard link must not pass such a file on.
             Ok(())
                 if metadata.is_file() && session.isolation.uid().is_some_and(|uid| uid != metadata.uid()) =>

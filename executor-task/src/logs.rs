@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use plumbline_formats::notices::{Notice, Notices, STEP_WARNING};
+use plumbline_formats::notices::{Notice, Notices};
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
@@ -142,11 +142,6 @@ impl Log {
     pub(crate) fn notice(&self, notice: Notice) {
         let notice = notice.map_text(|text| self.redact(text));
         self.text().notices.push(notice);
-    }
-
-    /// A [`Self::warning`] without a specific code.
-    pub(crate) fn warn(&self, warning: &str) {
-        self.warning(Notice::warning(STEP_WARNING, warning));
     }
 
     /// Adds a notice of Plumbline's own, and writes its summary and remedy to the log and the step's summary.

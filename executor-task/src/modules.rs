@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use plumbline_formats::configurations::{self, Module};
+use plumbline_formats::notices::Notice;
 use serde::Deserialize;
 
 use crate::error::StepError;
@@ -51,11 +52,13 @@ pub(crate) fn prepare(
         _ if uses_name.is_empty() => {}
         Some("default") => {}
         Some(name) => set_workspace_name(root, uses_name, name, log)?,
-        None => log.warn(&format!(
-            "the configuration uses terraform.workspace, which is \"default\" in this run. Set the name with `plumb \
-             workspace update {} --terraform-workspace NAME`",
-            session.bundle.workspace_id
-        )),
+        None => {
+            let summary = "the configuration uses terraform.workspace, which is \"default\" in this run";
+            let id = session.bundle.workspace_id;
+            let remedy =
+                format!("Set the name with `plumb workspace update {id} --terraform-workspace NAME`");
+            log.warning(Notice::warning("default_workspace_name", summary).remedy(remedy));
+        }
     }
     Ok(directories.into_iter().collect())
 }

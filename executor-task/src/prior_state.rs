@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use plumbline_formats::configurations::Module;
+use plumbline_formats::notices::{Notice, UNADOPTED_STATE};
 use plumbline_formats::protocol::RunCommand;
 
 use crate::error::StepError;
@@ -35,14 +36,17 @@ pub(crate) fn check(
     };
     let workspace = bundle.workspace_id;
     let problem = format!(
-        "{found}, and Plumbline has no state for this workspace, so existing resources would be created again. Import \
-         the state with `plumb workspace adopt {workspace}`{push}. For a new stack, run `plumb workspace adopt \
+        "{found}, and Plumbline has no state for this workspace, so existing resources would be created again"
+    );
+    let remedy = format!(
+        "Import the state with `plumb workspace adopt {workspace}`{push}. For a new stack, run `plumb workspace adopt \
          --start-empty {workspace}`"
     );
     if bundle.command != RunCommand::Plan {
-        return Err(StepError::Permanent(problem));
+        log.notice(Notice::error(UNADOPTED_STATE, &problem).remedy(&remedy));
+        return Err(StepError::Permanent(format!("{problem}. {remedy}")));
     }
-    log.warn(&problem);
+    log.warning(Notice::warning(UNADOPTED_STATE, problem).remedy(remedy));
     Ok(())
 }
 

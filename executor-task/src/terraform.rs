@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
+use plumbline_formats::notices::Notice;
 use plumbline_formats::protocol::ArtifactKind;
 use plumbline_formats::text_files;
 use plumbline_state_proxy::{Backing, Digests, StateProxy};
@@ -143,7 +144,7 @@ pub(crate) fn load_configuration(
         Some((name, found)) => {
             log.line(&format!("Using {name}"));
             for warning in &found.warnings {
-                log.warn(&format!("{name}: {warning}"));
+                log.warning(Notice::warning("ignored_setting", format!("{name}: {warning}")));
             }
             Ok(Some(found))
         }

@@ -12,6 +12,7 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use plumbline_formats::configurations::Module;
+use plumbline_formats::notices::Notice;
 use plumbline_formats::protocol::{Bundle, RunPhase, Variable};
 use plumbline_formats::variables::hcl;
 
@@ -119,14 +120,17 @@ fn declared(session: &Session, tool: &str, directory: &Path) -> Option<BTreeSet<
     module.unreadable.is_empty().then_some(module.variables)
 }
 
+/// Notice code of a variable that has no effect.
+const UNUSED: &str = "unused_variable";
+
 /// Warns of variables of the run or its workspace that have no effect.
 fn warn_of_unused(bundle: &Bundle, is_declared: impl Fn(&str) -> bool, log: &Log) {
     for Variable { key, .. } in
         bundle.variables.iter().filter(|one| one.warn_if_unused && !is_declared(&one.key))
     {
-        log.warn(&format!(
-            "the variable {key} has no effect: the root module does not declare it. Correct its name, declare it, \
-             or set it as an environment variable if a provider reads it"
+        let summary = format!("the variable {key} has no effect: the root module does not declare it");
+        log.warning(Notice::warning(UNUSED, summary).remedy(
+            "Correct its name, declare it, or set it as an environment variable if a provider reads it",
         ));
     }
     for (name, Variable { key, .. }) in environment::inputs(bundle).filter(|(_, one)| one.warn_if_unused) {
@@ -137,7 +141,10 @@ fn warn_of_unused(bundle: &Bundle, is_declared: impl Fn(&str) -> bool, log: &Log
         } else {
             continue;
         };
-        log.warn(&format!("the environment variable {key} has no effect: {reason}"));
+        log.warning(Notice::warning(
+            UNUSED,
+            format!("the environment variable {key} has no effect: {reason}"),
+        ));
     }
 }
 
@@ -146,10 +153,10 @@ pub(crate) fn warn_of_helm(bundle: &Bundle, log: &Log) {
     let all = bundle.variables.iter().chain(&bundle.environment_variables);
     let keys: Vec<&str> = all.filter(|one| one.warn_if_unused).map(|one| one.key.as_str()).collect();
     if !keys.is_empty() {
-        log.warn(&format!(
+        log.warning(Notice::warning(UNUSED, format!(
             "variables have no effect in a Helm workspace ({}): set chart values in the files that plumbline.yaml names",
             keys.join(", ")
-        ));
+        )));
     }
 }
 

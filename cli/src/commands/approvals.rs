@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::runs::{Follow, Logs, finish, plans};
+use super::runs::{Follow, Logs, Review, finish, plans};
 use crate::api::routes;
 use crate::api::views::{Run, WorkspaceGit};
 use crate::app::App;
@@ -54,13 +54,17 @@ pub struct RejectArgs {
 /// Shows the plan, asks, approves.
 pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
     let id = args.run.to_string();
-    let run: Run = app.client.call(routes::GET_RUN, [&id]).send().await?.read()?;
+    let document = app.client.call(routes::GET_RUN, [&id]).send().await?;
+    let run: Run = document.read()?;
     anyhow::ensure!(
         run.status == "awaiting_approval" || run.is_pull_request_plan(),
         "run {id} is {}, not awaiting approval; see plumb run show {id}",
         run.status
     );
-    let plan = plans::plan(app, &run).await?;
+    let mut plan = plans::plan(app, &run).await?;
+    if let Some(review) = document.read::<Review>()?.text(&app.screen) {
+        plan = format!("{plan}\n\n{review}");
+    }
     if app.screen.json {
         app.screen.note(&plan);
     } else {

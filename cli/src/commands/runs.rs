@@ -5,6 +5,7 @@ mod failed_gate;
 mod follow;
 mod gates;
 mod logs;
+mod notices;
 pub(super) mod plans;
 mod progress;
 mod releases;
@@ -26,6 +27,7 @@ use crate::outcome::Outcome;
 
 pub(super) use follow::until_settled;
 pub use follow::{Follow, Logs, finish};
+pub(super) use notices::Review;
 pub(super) use trigger::started;
 pub(super) use view::{ending, warn};
 
@@ -53,7 +55,7 @@ pub enum RunCommand {
     /// Check a workspace for drift (differences from its configuration). It does not wait for other runs.
     #[command(after_help = FOLLOWS)]
     Drift(trigger::TriggerArgs),
-    /// Show a run and its plan.
+    /// Show a run with its plan, errors and warnings.
     Show {
         /// Run ID.
         run: Uuid,
@@ -259,6 +261,9 @@ async fn show(app: &App, id: &str, plan: bool) -> anyhow::Result<Outcome> {
         app.screen.print(&text)?;
     }
     progress::print(app, &run).await?;
+    if let Some(review) = document.read::<Review>()?.text(&app.screen) {
+        app.screen.print(&format!("\n{review}"))?;
+    }
     if let Some(warning) = view::apply_differences(&app.screen, &run) {
         app.screen.print(&format!("\n{warning}"))?;
     }

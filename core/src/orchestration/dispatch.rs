@@ -34,7 +34,8 @@ pub async fn dead_lettered(
 ) -> Result<(), DbError> {
     match (task.kind.subject(), task.kind) {
         (Subject::Run, _) => {
-            runs::tasks::dead_lettered(tx, ids, task, error).await.map_err(RunError::into_db)
+            let error = runs::service::executor_stops::unreported(tx, task, error).await?;
+            runs::tasks::dead_lettered(tx, ids, task, &error).await.map_err(RunError::into_db)
         }
         (Subject::Instance, _) => instances::tasks::dead_lettered(tx, ids, task, error).await,
         (Subject::InventoryScope, _) => inventory::scans::dead_lettered(tx, ids, task, error).await,

@@ -32,8 +32,8 @@ impl Git<'_> {
             })
         })?;
         if let Some(pointers) = self.describe_pointers(&tracked) {
-            self.log.warn(&format!(
-                "{pointers}: excluded by .lfsconfig, so the run sees only the Git LFS pointer"
+            self.log.line(&format!(
+                "Warning: {pointers}: excluded by .lfsconfig, so the run sees only the Git LFS pointer"
             ));
         }
         // A second copy of each file would double the archive of the working directory.

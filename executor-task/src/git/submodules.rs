@@ -28,7 +28,9 @@ impl Git<'_> {
             });
             let setting = |name: &str| settings.get(format!("{}.{name}", section?).as_str()).copied();
             let Some(url) = setting("url").filter(|_| setting("update") != Some("none")) else {
-                self.log.warn(&format!("the submodule {path} is skipped: it has no url, or `update = none`"));
+                self.log.line(&format!(
+                    "Warning: the submodule {path} is skipped: it has no url, or `update = none`"
+                ));
                 continue;
             };
             let source = Source { branch: commit.into(), commit: Some(commit.into()), ..parent.clone() };

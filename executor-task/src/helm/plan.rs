@@ -1,6 +1,7 @@
 //! The plan phase: packs the chart, renders the package and compares it with the cluster.
 
 use plumbline_formats::gates::{GateKind, GateMode};
+use plumbline_formats::notices::Notice;
 use plumbline_formats::plans::EffectBuilder;
 use plumbline_formats::protocol::{PlanDone, RunCommand};
 use plumbline_formats::releases::{Expectation, Fact, History, ReleaseName, ReleaseSettings};
@@ -66,7 +67,9 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
             let args = client.options.lint(&settings.release, &package.values(), &chart);
             match client.guarded(&settings.release, Some(&package)).helm(log, args, Reach::Files).await {
                 // Lint has no cluster, and rejects charts that Helm installs. The dry run decides.
-                Err(StepError::Permanent(_)) => log.warn("helm lint reported errors; see the step's log"),
+                Err(StepError::Permanent(_)) => {
+                    log.warning(Notice::warning("helm_lint", "helm lint reported errors; see the step's log"))
+                }
                 other => other?,
             }
             Ok(())
@@ -120,7 +123,10 @@ async fn compare(
         })
         .await?;
     let (plan, rendered) = (&compared.plan, compared.rendered.as_ref());
-    plan.facts.iter().filter_map(Fact::as_warning).for_each(|warning| log.warn(&warning));
+    plan.facts
+        .iter()
+        .filter_map(Fact::as_warning)
+        .for_each(|warning| log.warning(Notice::warning("helm_object", warning)));
     let text = plan.scrubbed_text(&|text| session.secrets.redact_text(text));
     log.write(text.as_bytes());
 

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use plumbline_formats::configurations::VersionConstraint;
+use plumbline_formats::notices::Notice;
 use plumbline_formats::{protocol, text_files};
 use semver::Version;
 
@@ -39,7 +40,8 @@ impl Wish {
         let name = if self.name == "tofu" { ".opentofu-version" } else { ".terraform-version" };
         let Some((file, text)) = find_version_file(name, directory, root)? else {
             if self.name != "tofu" && find_version_file(".opentofu-version", directory, root)?.is_some() {
-                log.warn("the repository has .opentofu-version, but the run uses terraform; set `tool: tofu` in plumbline.yaml");
+                let summary = "the repository has .opentofu-version, but the run uses terraform; set `tool: tofu` in plumbline.yaml";
+                log.warning(Notice::warning("ignored_setting", summary));
             }
             return Ok(());
         };
@@ -53,9 +55,9 @@ impl Wish {
             Err(_) if VersionConstraint::parse(&text).is_some() => self.constraints.push(text),
             Err(_) if matches!(text.as_str(), "latest" | "latest-allowed" | "latest-stable") => {}
             Err(_) if text == "min-required" || text.starts_with("latest:") => {
-                log.warn(&format!(
+                log.warning(Notice::warning("ignored_setting", format!(
                     "{file}: {text} is not supported; using the newest version that required_version allows"
-                ));
+                )));
             }
             Err(_) => {
                 return Err(StepError::Permanent(format!("{file} must contain a version, such as 1.11.4")));

@@ -238,7 +238,8 @@ GRANT UPDATE (priority) ON finished_tasks TO plumbline_reconciler;
 -- Starting what is due: the times are its to move, the rest is people's. A run is measured before it is made, without what its
 -- variables say.
 GRANT INSERT ON runs, run_steps TO plumbline_reconciler;
-GRANT SELECT (key, category, value_bytes, is_secret, is_hcl, workspace_id, owner_id) ON variables TO plumbline_reconciler;
+GRANT SELECT (key, category, value_bytes, is_secret, is_hcl, workspace_id, owner_id, business_unit_id, updated_at)
+    ON variables TO plumbline_reconciler;
 GRANT SELECT ON variable_sets, variable_set_workspaces TO plumbline_reconciler;
 GRANT SELECT, UPDATE (next_due_at, last_due_at, last_refusal, last_run_id) ON schedules TO plumbline_reconciler;
 -- Sealing again under another root key. Each sealed column needs SELECT of it and of the row's id, and UPDATE of it; those of
@@ -282,7 +283,8 @@ GRANT INSERT ON workspaces, runs, run_steps TO plumbline_worker, plumbline_recon
 GRANT SELECT, INSERT, UPDATE (attempt, is_announced) ON ordered_runs TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT ON ordered_runs TO plumbline_api, plumbline_callback;
 GRANT SELECT ON approval_rules TO plumbline_worker, plumbline_reconciler;
-GRANT SELECT (id, key, category, value_bytes, is_secret, is_hcl, workspace_id, owner_id) ON variables TO plumbline_worker;
+GRANT SELECT (id, key, category, value_bytes, is_secret, is_hcl, workspace_id, owner_id, updated_at) ON variables
+    TO plumbline_worker;
 GRANT SELECT ON variable_sets, variable_set_workspaces TO plumbline_worker;
 -- Previews are asked for by people; what they show is written by whoever ends their tasks.
 GRANT SELECT, INSERT, DELETE ON previews, preview_targets TO plumbline_api;

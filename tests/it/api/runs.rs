@@ -10,6 +10,7 @@ mod empty_plans;
 mod helm_applies;
 mod identity;
 mod lists;
+mod notices;
 mod plans;
 mod progress;
 mod repeats;

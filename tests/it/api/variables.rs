@@ -1,6 +1,7 @@
 //! Variables of units, sets and workspaces: who may write them, what is refused, what is never shown.
 
 mod callers;
+mod changes;
 mod effective;
 mod environment;
 mod runs;

@@ -17,6 +17,7 @@ mod help;
 mod inventory;
 mod logins;
 mod maintenance;
+mod notices;
 mod policies;
 mod problems;
 mod pull_requests;

@@ -53,7 +53,7 @@ async fn connect_generates_a_missing_secret_once_and_never_prints_it() {
     let generated = updates[0].body["secret"].as_str().expect("a secret");
     assert!(generated.len() >= 32 && !format!("{first:?}").contains(generated));
     assert!(first.stdout.contains("/api/v1/webhooks/github/default"), "{first:?}");
-    for part in ["Warning: no plan role", "--poll-only", "Next: "] {
+    for part in ["Warning: no plan role", "--poll-only", "Next: ", "--show-diffs true"] {
         assert!(first.stderr.contains(part), "{part}: {first:?}");
     }
 }

@@ -27,6 +27,8 @@ pub(crate) struct Told {
     pub(crate) steps: Vec<(i16, StepReport)>,
     /// The notices of all steps.
     pub(crate) notices: Notices,
+    /// Whether to answer like a server up to 0.2.0, which has no route for notices.
+    pub(crate) rejects_notices: bool,
     /// Logs by position.
     pub(crate) logs: BTreeMap<i16, Vec<u8>>,
     /// Committed artifacts by kind.
@@ -221,6 +223,9 @@ async fn step(
 }
 
 async fn notices(State(fake): State<FakeCallback>, Json(notices): Json<Notices>) -> StatusCode {
+    if fake.told().rejects_notices {
+        return StatusCode::NOT_FOUND;
+    }
     fake.told().notices.merge(notices);
     StatusCode::NO_CONTENT
 }

@@ -21,6 +21,7 @@ mod hostile;
 mod identity;
 mod identity_tokens;
 mod launcher;
+mod notices;
 mod options;
 mod plan;
 mod policies;

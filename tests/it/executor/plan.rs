@@ -44,6 +44,7 @@ async fn a_plan_reports_its_steps_and_leaves_digests_of_what_it_uploaded() {
     assert_eq!(succeeded, wanted);
     assert_eq!(told.steps.iter().find_map(|(_, report)| report.commit.clone()), Some(head));
     assert_eq!(told.steps.iter().find_map(|(_, report)| report.commit_subject.as_deref()), Some("change"));
+    assert!(told.notices.is_empty(), "{:?}", told.notices);
     assert!(told.states.is_empty() && told.lock.is_none(), "a plan takes no lock and writes no state");
     drop(told);
     assert!(planned.fake.log_of("Terraform Plan").contains("terraform_data.one will be created"));

@@ -9,6 +9,7 @@ mod before_merge;
 mod carry_over;
 mod commands;
 mod dependencies;
+mod notices;
 mod outdated_bases;
 mod pull_requests;
 mod pushes;

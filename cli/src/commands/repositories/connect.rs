@@ -136,6 +136,14 @@ fn next_step(connected: &ConnectedRepository, url: &str) -> String {
         "Next: push a change, then see plumb run list".into()
     } else {
         let host = host_of_key(&repository.key);
-        format!("Next: open a pull request. To use comment commands: plumb forge link {host} LOGIN")
+        let next =
+            format!("Next: open a pull request. To use comment commands: plumb forge link {host} LOGIN");
+        if repository.show_diffs {
+            return next;
+        }
+        format!(
+            "{next}\nComments omit attribute values and error details. To show them in a private repository: \
+             plumb repo edit {url} --show-diffs true"
+        )
     }
 }

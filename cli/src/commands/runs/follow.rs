@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use super::view;
+use super::{Review, view};
 use crate::api::views::{CarryOver, LogChunk, Run, Step, Waiting};
 use crate::api::{Document, Page, routes};
 use crate::app::App;
@@ -216,7 +216,12 @@ pub(in crate::commands) async fn until_settled(
     let seen = std::mem::take(&mut follow.seen);
     drop(follow);
     // Repeated beside the result: in the log they have scrolled away.
-    view::warn(&app.screen, seen.into_values().flat_map(|step| step.warnings));
+    let review: Review = watched.as_ref().map(Document::read).transpose()?.unwrap_or_default();
+    if review.notices.is_none() {
+        view::warn(&app.screen, seen.into_values().flat_map(|step| step.warnings));
+    } else if let Some(list) = review.list(&app.screen) {
+        app.screen.note(&list);
+    }
     if watched.is_none() {
         // Said even with --quiet: a person who pressed Ctrl-C must not believe that the run stopped.
         eprintln!("Stopped watching. Run {id} continues on the server.");

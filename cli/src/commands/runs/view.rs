@@ -81,7 +81,7 @@ pub(super) fn describe(app: &App, run: &Run) -> String {
     let at = |at| Some(ago(Some(at), now));
     let tool =
         run.tool.as_ref().map(|tool| format!("{tool} {}", run.tool_version.as_deref().unwrap_or_default()));
-    let credentials: Vec<String> = run.credentials.iter().map(|one| credential(screen, one)).collect();
+    let credentials: Vec<String> = run.credentials.iter().map(credential).collect();
     let error = run.error.as_ref().map(|error| screen.paint(Tone::Bad, error));
     facts(&[
         ("run", Some(run.id.clone())),
@@ -108,13 +108,11 @@ pub(super) fn describe(app: &App, run: &Run) -> String {
     ])
 }
 
-/// What a phase got of a cloud, or did not.
-fn credential(screen: &Screen, one: &RunCredential) -> String {
+/// What a phase got of a cloud, or did not. Many runs need nothing, so that is not highlighted.
+fn credential(one: &RunCredential) -> String {
     let RunCredential { phase, cloud, account, role_arn, missing } = one;
     match (missing, role_arn) {
-        (Some(missing), _) => {
-            screen.paint(Tone::Attention, &format!("{phase}: none for {cloud} {account}: {missing}"))
-        }
+        (Some(missing), _) => format!("{phase}: none for {cloud} {account}: {missing}"),
         (None, Some(role)) => format!("{phase}: {cloud} {account} as {role}"),
         (None, None) => format!("{phase}: {cloud} {account}"),
     }

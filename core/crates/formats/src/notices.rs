@@ -9,7 +9,7 @@ use crate::text::is_displayable;
 pub const UNADOPTED_STATE: &str = "unadopted_state";
 /// The workspace's variables are no longer those of the plan.
 pub const VARIABLES_CHANGED: &str = "variables_changed";
-/// A warning of a step that has no more specific code.
+/// A warning in the step summary of an executor up to 0.2.0.
 pub const STEP_WARNING: &str = "step_warning";
 
 /// Codes that put the plan itself in doubt.
@@ -109,6 +109,12 @@ impl Notice {
     /// Whether it is an error.
     pub fn is_error(&self) -> bool {
         self.severity == NoticeSeverity::Error
+    }
+
+    /// The severity for display, with the number of repeats: `Error`, or `Warning (3 times)`.
+    pub fn label(&self) -> String {
+        let severity = if self.is_error() { "Error" } else { "Warning" };
+        if self.count > 1 { format!("{severity} ({} times)", self.count) } else { severity.to_owned() }
     }
 
     /// File, line and address, such as `main.tf:3, aws_vpc.main`.

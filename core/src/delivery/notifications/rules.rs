@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::redaction::redact;
 use super::{Channel, Encryption, Event, News};
 use crate::delivery::runs::{EndReason, RunStatus};
+use crate::formats::notices::Notices;
 use crate::platform::config::{Setting, registry as keys};
 
 /// Longest text of an error in a message, in characters.
@@ -90,6 +91,20 @@ pub(super) fn excerpt(error: &str) -> String {
     match clean.char_indices().nth(ERROR_CHARS_MAX) {
         None => clean,
         Some((end, _)) => [&clean[..end], "…"].concat(),
+    }
+}
+
+/// The field of a task's payload that holds [`first_notices`].
+pub(super) const RUN_NOTICES: &str = "run_notices";
+
+/// The first notices of a run as a message may carry them: without details, and without what looks like a secret.
+pub(super) fn first_notices(all: Notices) -> Notices {
+    const NOTICES_MAX: usize = 5;
+    let Notices { mut notices, notices_omitted } = all.without_details();
+    let rest = notices.split_off(NOTICES_MAX.min(notices.len()));
+    Notices {
+        notices: notices.into_iter().map(|notice| notice.map_text(|text| excerpt(&text))).collect(),
+        notices_omitted: rest.iter().fold(notices_omitted, |sum, notice| sum.saturating_add(notice.count)),
     }
 }
 

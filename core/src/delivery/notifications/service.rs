@@ -5,8 +5,9 @@ use uuid::Uuid;
 
 use super::model::{DriftFacts, Errand, InstanceFacts, News, Notice, PlannedCounts, RunFacts, ServiceNotice};
 use super::{Channel, Event, rules, store};
-use crate::delivery::runs::Run;
+use crate::delivery::runs::{Run, notices};
 use crate::formats::ids::{BusinessUnitId, IdSource};
+use crate::formats::notices::Notices;
 use crate::platform::config;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, NewTask, TaskKind};
@@ -70,10 +71,18 @@ async fn enqueue(
         return Ok(());
     }
     let notice = Notice { drift, ..describe(tx, ids, run, event, news).await? };
+    let run_notices = match event {
+        Event::Cancelled => Notices::default(),
+        _ => rules::first_notices(notices::list_of(tx, run.id).await?),
+    };
     for integration in channels {
         let errand = Errand { integration, notice: Some(notice.clone()), service_notice: None };
         // Not the run's own: whoever cancels a run withdraws its tasks.
-        tasks::service::enqueue(tx, ids, &task(unit, run.workspace_id.0, notice.id, &errand)).await?;
+        let mut task = task(unit, run.workspace_id.0, notice.id, &errand);
+        if !run_notices.is_empty() {
+            task.payload[rules::RUN_NOTICES] = json!(run_notices);
+        }
+        tasks::service::enqueue(tx, ids, &task).await?;
     }
     Ok(())
 }

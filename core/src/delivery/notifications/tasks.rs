@@ -7,6 +7,7 @@ use uuid::Uuid;
 use super::messages::{Message, mail, slack, teams, webhook};
 use super::{Channel, Encryption, Errand, encryption_at, rules, store};
 use crate::Deps;
+use crate::formats::notices::Notices;
 use crate::platform::config::{self, Setting, Values, registry as keys};
 use crate::platform::secrets::{SealError, SecretText};
 use crate::platform::tasks::service::database;
@@ -131,8 +132,13 @@ async fn say(deps: &Deps, task: &ClaimedTask, errand: &Errand) -> Result<Said, F
         None => None,
     };
     let (name, url) = (name.as_deref(), &*deps.public_url);
-    let for_programs = webhook::render(notice, name, url);
-    Ok(Said { id: notice.id, message: Message::of(notice, name, url), for_programs })
+    let (mut message, mut for_programs) =
+        (Message::of(notice, name, url), webhook::render(notice, name, url));
+    if let Ok(run_notices) = serde_json::from_value::<Notices>(task.payload[rules::RUN_NOTICES].clone()) {
+        message.add_notices(&run_notices);
+        webhook::add_notices(&mut for_programs, &run_notices);
+    }
+    Ok(Said { id: notice.id, message, for_programs })
 }
 
 /// Why a channel cannot be used.

@@ -179,4 +179,5 @@ pub(crate) struct ReportRow {
     /// The first changes, highest risk first.
     pub(crate) changes: Vec<PlanChange>,
     pub(crate) changes_left_out: usize,
+    pub(crate) notices: crate::formats::notices::Notices,
 }

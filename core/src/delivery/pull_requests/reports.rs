@@ -40,6 +40,7 @@ pub(super) async fn gather(
     let open = affected.iter().filter(|_| pull.status == PullRequestStatus::Open);
     let holders =
         runs::bases::other_holders(&conn, open.map(|one| one.workspace_id).collect(), pull.id).await?;
+    let mut notices = runs::notices::of_all(&conn, &ids).await?;
     let takes_votes = rules::takes_votes(pull.status, stored.is_landed);
     let code = rules::code(&affected, &runs, takes_votes);
     let find = |id: Option<RunId>| runs.iter().find(|run| Some(run.id) == id).cloned();
@@ -56,6 +57,7 @@ pub(super) async fn gather(
             cost: costs.iter().find(|cost| cost.get::<_, Option<RunId>>(0) == shown).map(|cost| cost.get(1)),
             changes: Vec::new(),
             changes_left_out: 0,
+            notices: shown.and_then(|run| notices.remove(&run)).unwrap_or_default(),
             workspace,
         };
         if let Some(run) = approvable

@@ -232,7 +232,7 @@ impl Step<'_> {
             && !shape.is_among(&seen, self.task.attempts)
         {
             ordered::withdraw(self.tx, self.deps, run.id, &shape.refusal()).await?;
-        } else if !ordered::needs_people(self.tx, workspace, run).await? {
+        } else if !ordered::needs_people(self.tx, self.deps, workspace, run).await? {
             ordered::approve(self.tx, self.deps, run.id).await?;
         } else if ordered::announce(self.tx, self.deps, run).await? {
             let message = format!("Run {} is waiting for approval by a catalog operator", run.id);
@@ -261,6 +261,8 @@ fn failure_of(run: &Run) -> Ended {
     let reason = run.status_reason.unwrap_or(EndReason::Error);
     // The log stays with the unit that runs the catalog: it speaks of that unit's accounts.
     let error = run.error.as_deref().unwrap_or(reason.as_str());
+    // So does the tool's diagnostic, which follows the first colon.
+    let error = error.split_once(": ").filter(|_| reason == EndReason::Error).map_or(error, |(what, _)| what);
     let why = format!("{error}; contact a catalog operator about run {}", run.id);
     match reason {
         EndReason::Cancelled
@@ -275,5 +277,29 @@ fn failure_of(run: &Run) -> Ended {
         | EndReason::StalePlan
         | EndReason::WorkspaceLocked
         | EndReason::NoChanges => Ended::retry(&why),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Ended, failure_of};
+
+    #[test]
+    fn a_tenant_does_not_get_the_diagnostic_of_a_failed_run() {
+        let id = uuid::Uuid::nil();
+        let run = serde_json::json!({
+            "id": id, "business_unit_id": id, "workspace_id": id, "command": "apply", "status": "failed",
+            "status_reason": "error", "error": "terraform apply failed: denied in account 111111111111 (main.tf:3)",
+            "branch": "main", "credentials": [], "trigger_source": "instance", "gates": [], "options": {},
+            "cancel_requested": false, "auto_approve_if_no_changes": false, "auto_approve_skip_apply": false,
+            "created_at": "2026-01-01T00:00:00Z",
+        });
+        let Ended::Failed(failure) = failure_of(&serde_json::from_value(run).unwrap()) else {
+            panic!("the attempt has failed");
+        };
+        assert_eq!(
+            failure.why(),
+            format!("terraform apply failed; contact a catalog operator about run {id}")
+        );
     }
 }

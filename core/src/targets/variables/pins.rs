@@ -1,5 +1,9 @@
 //! What a run gets: merged when it first begins, sealed with it, and the same in every later attempt and in its apply.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use chrono::{DateTime, Utc};
+
 use super::effective::{shown, total};
 use super::service::open_sealed;
 use super::store::{self, Contender};
@@ -97,6 +101,44 @@ pub fn replay(deps: &Deps, run: RunId, pinned: &PinnedVariables) -> Result<Vec<R
         serde_json::from_str(&text).map_err(|_| VariableError::Lost("the stored data is malformed"))?;
     let is_same = pinned.pins.iter().map(|pin| &pin.key).eq(values.iter().map(|value| &value.key));
     if is_same { Ok(values) } else { Err(VariableError::Lost("some of the variables are missing")) }
+}
+
+/// The names of the variables that were added, removed or given another value since a run pinned its own, in any scope.
+/// A function that cannot decrypt variables, such as the worker, counts every edit after `pinned_at`.
+pub(crate) async fn changed(
+    query: &impl Query,
+    deps: &Deps,
+    (unit, workspace, run): (BusinessUnitId, WorkspaceId, RunId),
+    pinned: &PinnedVariables,
+    pinned_at: DateTime<Utc>,
+) -> Result<BTreeSet<String>, DbError> {
+    let now = merge_categories(store::of_workspace(query, unit, workspace).await?, |stored| stored.category);
+    let values = replay(deps, run, pinned).unwrap_or_default();
+    let sealed = match values.is_empty() {
+        true => Default::default(),
+        false => store::sealed_values(query, unit, now.iter().map(|one| one.value.id)).await?,
+    };
+    let mut then: BTreeMap<_, _> = (pinned.pins.iter().enumerate())
+        .map(|(at, pin)| ((pin.category, pin.key.clone()), (pin, values.get(at))))
+        .collect();
+    let mut names = BTreeSet::new();
+    for Merged { key, source, value: stored, .. } in now {
+        let is_same = match then.remove(&(stored.category, key.clone())) {
+            None => false,
+            Some((pin, _)) if pin.source == Origin::Run => true,
+            Some((pin, None)) => pin.source == source && stored.updated_at <= pinned_at,
+            Some((pin, Some(old))) => {
+                let new = sealed.get(&stored.id).and_then(|sealed| open_sealed(deps, stored.id, sealed).ok());
+                pin.is_hcl == stored.is_hcl && new.as_ref() == Some(&old.value)
+            }
+        };
+        if !is_same {
+            names.insert(key);
+        }
+    }
+    let removed = then.into_values().filter(|(pin, _)| pin.source != Origin::Run);
+    names.extend(removed.map(|(pin, _)| pin.key.clone()));
+    Ok(names)
 }
 
 /// The variables of a run as people see them: all that it was pinned with, or before that its own.

@@ -224,6 +224,7 @@ pub(super) struct Contender {
     pub value_bytes: i32,
     pub is_secret: bool,
     pub is_hcl: bool,
+    pub updated_at: chrono::DateTime<chrono::Utc>,
 }
 
 fn reaching(row: &Row) -> (Origin, String, Contender) {
@@ -233,6 +234,7 @@ fn reaching(row: &Row) -> (Origin, String, Contender) {
         value_bytes: row.get("value_bytes"),
         is_secret: row.get("is_secret"),
         is_hcl: row.get("is_hcl"),
+        updated_at: row.get("updated_at"),
     };
     let origin = match row.get("set_id") {
         Some(id) => Origin::VariableSet { priority: row.get("set_priority"), name: row.get("set_name"), id },

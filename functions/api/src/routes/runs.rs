@@ -7,6 +7,7 @@ use axum::response::{IntoResponse, Response};
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::costs::{self, RunCosts};
 use plumbline_core::delivery::runs::downloads::Download;
+use plumbline_core::delivery::runs::notices::{self, RunNotices};
 use plumbline_core::delivery::runs::touched::{self, UnrecordedResources};
 use plumbline_core::delivery::runs::{
     self, ArtifactName, ArtifactView, LogPage, NewRun, Run, RunError, RunFilter, RunOptions, RunSearch,
@@ -162,15 +163,26 @@ async fn list_runs(
     Ok(Json(Page { items: views(&deps, &ctx, items).await?, next_cursor }))
 }
 
-/// Get a run.
+/// A run with its errors and warnings.
+#[derive(Debug, Serialize, utoipa::ToSchema)]
+struct RunDetail {
+    #[serde(flatten)]
+    run: RunView,
+    #[serde(flatten)]
+    notices: RunNotices,
+}
+
+/// Get a run with its notices. The `detail` of a notice is null unless the caller can read logs.
 #[utoipa::path(get, path = "/runs/{id}", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 200, body = RunView)))]
+    responses((status = 200, body = RunDetail)))]
 async fn get_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RunId>,
-) -> Result<Json<RunView>, Problem> {
-    Ok(Json(runs::views::get(&deps, &ctx, id).await?))
+) -> Result<Json<RunDetail>, Problem> {
+    let run = runs::views::get(&deps, &ctx, id).await?;
+    let notices = notices::show(&deps, &ctx, &run.run).await?;
+    Ok(Json(RunDetail { run, notices }))
 }
 
 /// Request to cancel a run.

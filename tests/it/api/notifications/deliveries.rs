@@ -24,6 +24,24 @@ fn events(posted: &[Posted]) -> Vec<Value> {
 }
 
 #[tokio::test]
+async fn messages_list_a_runs_notices_without_their_details() {
+    let office = Office::open().await;
+    office.set("slack", json!({ "bot_token": BOT, "channel_id": "C0123" })).await;
+    office.set_webhook(EVERY).await;
+    office.world.trigger("apply").await;
+    FakeExecutor::start(&office.world.plane).await.fail_with_diagnostic().await;
+    office.work().await;
+
+    let posted = office.receiver.take();
+    let slack = &at(&posted, "/slack/chat.postMessage").body;
+    assert_eq!(slack.matches("Reference to undeclared input variable (main.tf:3)").count(), 1, "{slack}");
+    assert!(slack.contains("Warning: Deprecated attribute"), "{slack}");
+    let first = &at(&posted, "/events").json()["run"]["notices"][0];
+    assert_eq!((&first["severity"], &first["file"]), (&json!("error"), &json!("main.tf")));
+    assert!(posted.iter().all(|one| !one.body.contains("sizee")), "{posted:?}");
+}
+
+#[tokio::test]
 async fn each_channel_is_told_once_that_a_plan_waits_and_once_that_it_was_applied() {
     let office = Office::open().await;
     let (world, receiver) = (&office.world, &office.receiver);

@@ -46,6 +46,8 @@ async fn with_everything(world: &WorkspaceFixture) -> (String, Vec<(String, Vec<
     let plan = FakeExecutor::start(&world.plane).await;
     let mut expected = vec![("log-1".to_owned(), "cloned: grün\n".as_bytes().to_vec())];
     plan.log(1, 0, &expected[0].1).await;
+    let warning = plumbline_core::formats::notices::Notice::warning("tool", "Deprecated");
+    plan.report_notices(&[warning.detail("From the log")]).await;
     assert_eq!(plan.upload(ArtifactKind::LockFile, b"a lock file").await, StatusCode::NO_CONTENT);
     assert_eq!(plan.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);
     world.post(&format!("approvals/{run}/approve"), json!({})).await;
@@ -236,6 +238,10 @@ async fn plan_files_go_when_their_run_ends_and_the_rest_after_the_configured_day
     assert_eq!(sweep().await, 0, "not yet");
     world.plane.advance(day * 2).await;
     assert_eq!(sweep().await, 2, "the logs");
+    let id = ended.parse::<uuid::Uuid>().unwrap().into();
+    let notices =
+        plumbline_core::delivery::runs::notices::of(&reconciler.db.conn().await.unwrap(), id).await.unwrap();
+    assert_eq!((notices[0].summary.as_str(), &notices[0].detail), ("Deprecated", &None));
     world.plane.advance(day * 2).await;
     assert_eq!(sweep().await, 6 + 4);
     world.token = world.plane.user(Role::Admin).await;

@@ -13,6 +13,7 @@ pub mod webhook;
 use super::{DriftFacts, DriftedResource, Event, Notice};
 use crate::delivery::runs::EndReason;
 use crate::formats::links;
+use crate::formats::notices::Notices;
 use crate::formats::plans::DriftType;
 use crate::formats::protocol::RunCommand;
 use crate::formats::text::is_displayable;
@@ -72,6 +73,20 @@ impl Message {
             quote: quote.as_deref().map(displayable).filter(|quote| !quote.trim().is_empty()),
             link: (label, links::run(public_url, run.id)),
         }
+    }
+
+    /// Lists a run's notices below its error, without the one that the error repeats.
+    pub(crate) fn add_notices(&mut self, list: &Notices) {
+        let mut lines = Vec::from_iter(self.quote.take());
+        for (at, notice) in list.notices.iter().enumerate() {
+            if at > 0 || !lines.iter().any(|error| error.contains(&notice.summary)) {
+                lines.push(displayable(&format!("{}: {}", notice.label(), notice.headline())));
+            }
+        }
+        if list.notices_omitted > 0 {
+            lines.push(format!("{} more in the run", list.notices_omitted));
+        }
+        self.quote = (!lines.is_empty()).then(|| lines.join("\n"));
     }
 
     /// What somebody sends who tries a channel.

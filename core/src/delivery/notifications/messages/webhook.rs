@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use crate::delivery::notifications::{Notice, ServiceNotice};
 use crate::formats::links;
+use crate::formats::notices::Notices;
 use crate::formats::runs::run_url;
 
 /// Rises when a field changes its meaning or goes away; new ones may come at any time.
@@ -21,6 +22,12 @@ pub fn render(notice: &Notice, triggered_by: Option<&str>, public_url: &str) -> 
     body["run"]["url"] = json!(run_url(public_url, notice.run.id));
     body["run"]["html_url"] = json!(links::run(public_url, notice.run.id));
     body
+}
+
+/// Adds a run's notices to the body of its event.
+pub(crate) fn add_notices(body: &mut Value, list: &Notices) {
+    body["run"]["notices"] = json!(list.notices);
+    body["run"]["notices_omitted"] = json!(list.notices_omitted);
 }
 
 /// The body for an event of an instance or a rollout.

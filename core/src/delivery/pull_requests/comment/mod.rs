@@ -8,6 +8,7 @@ mod entries;
 mod markdown;
 mod next_step;
 mod notes;
+mod notices;
 mod table;
 
 use std::collections::BTreeMap;
@@ -57,11 +58,12 @@ pub(super) fn render(report: &Report) -> String {
             "{opening}{table}{omitted} did not fit. See the [full list]({url}).\n\n{remarks}{ending}"
         );
     }
-    let (mut details, is_cut) = details::render(report.detail, &listed, room - table.len());
+    let notices = notices::render(report.detail, &entries, (room - table.len()) / 2);
+    let (mut details, is_cut) = details::render(report.detail, &listed, room - table.len() - notices.len());
     if is_cut {
         details += "The remaining changes did not fit. Open the runs to see them.\n\n";
     }
-    format!("{opening}{table}{remarks}{details}{ending}")
+    format!("{opening}{table}{remarks}{notices}{details}{ending}")
 }
 
 /// Where a link to the pull request in Plumbline leads.

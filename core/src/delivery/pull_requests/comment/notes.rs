@@ -15,7 +15,11 @@ const RULES_MAX: usize = 5;
 pub(super) fn render(detail: Detail, entry: &Entry<'_>) -> String {
     let Some(run) = entry.run else { return String::new() };
     let mut notes = Vec::new();
-    if entry.stage.is_unsuccessful() {
+    // The list of notices has the cause.
+    let is_explained = detail != Detail::Counts
+        && run.status_reason == Some(EndReason::Error)
+        && entry.row.notices.notices.iter().any(|notice| notice.is_error() && notice.file.is_some());
+    if entry.stage.is_unsuccessful() && !is_explained {
         notes.extend(failure(detail, run));
     }
     if let Some(number) = entry.row.held_by {

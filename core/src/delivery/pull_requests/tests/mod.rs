@@ -72,6 +72,7 @@ fn row(name: &str, plan: Option<Run>) -> ReportRow {
         cost: None,
         changes: Vec::new(),
         changes_left_out: 0,
+        notices: Default::default(),
     }
 }
 

@@ -90,6 +90,9 @@ async fn carry_votes(
         }
         checked => checked?,
     }
+    if let Some(why) = super::doubts::find(tx, deps, &run.run).await? {
+        return Ok(Err(why));
+    }
     let to = run.run.approval_digest.ok_or(RunError::NotFound("plan"))?;
     let mut outcome =
         Err("the approvals are over 7 days old, or their users can no longer approve".to_owned());

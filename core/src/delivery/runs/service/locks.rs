@@ -38,9 +38,11 @@ pub async fn resume(
         return Ok(());
     }
     match approvals::check_not_stale(tx, &run).await {
-        Ok(()) => reports::auto_approve(tx, deps, &run).await,
+        Ok(()) if reports::approves_itself(tx, deps, &run.run).await? => {
+            reports::auto_approve(tx, deps, &run).await
+        }
         // Whoever had locked has changed the state: a person decides, or the plan expires.
-        Err(RunError::StalePlan { .. }) => Ok(()),
+        Ok(()) | Err(RunError::StalePlan { .. }) => Ok(()),
         Err(error) => Err(error),
     }
 }

@@ -1,15 +1,21 @@
 //! A run's notices. Each step holds those of its last attempt, and the run holds those that the server added.
 
+use std::collections::HashMap;
+
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::reports::require_lease;
+use super::{approvals, doubts, variables};
 use crate::Deps;
-use crate::delivery::runs::RunError;
 use crate::delivery::runs::tasks::step_phase;
+use crate::delivery::runs::{Run, RunError, RunStatus};
 use crate::formats::ids::RunId;
-use crate::formats::notices::{Notice, Notices, STEP_WARNING, UNADOPTED_STATE};
+use crate::formats::notices::{Notice, Notices, STEP_WARNING, UNADOPTED_STATE, VARIABLES_CHANGED};
+use crate::platform::access::{Ctx, Permission};
 use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::db::{DbError, Query, Row};
+use crate::targets::variables::Origin;
 
 /// How executors up to 0.2.0 word their warning about unadopted state.
 const UNADOPTED_WORDS: &str = "Plumbline has no state for this workspace";
@@ -56,25 +62,100 @@ pub async fn add(query: &impl Query, run: RunId, notices: &[Notice]) -> Result<(
     Ok(())
 }
 
+const REMOVE: &str = "
+    UPDATE runs
+    SET notices = (SELECT coalesce(jsonb_agg(list), '[]') FROM jsonb_array_elements(notices) list WHERE NOT list @> $2)
+    WHERE id = $1 AND notices @> jsonb_build_array($2::jsonb)";
+
+/// Undoes every [`add`] that included a notice with this code.
+pub(super) async fn remove(query: &impl Query, run: RunId, code: &str) -> Result<(), DbError> {
+    query.execute(REMOVE, &[&run, &json!({ "notices": [{ "code": code }] })]).await?;
+    Ok(())
+}
+
 /// The stored notices of a run, errors first, with their details.
 pub async fn of(query: &impl Query, run: RunId) -> Result<Vec<Notice>, DbError> {
-    Ok(stored(query, run).await?.notices)
+    Ok(list_of(query, run).await?.notices)
+}
+
+/// [`of`] with the number of omitted notices.
+pub(crate) async fn list_of(query: &impl Query, run: RunId) -> Result<Notices, DbError> {
+    Ok(of_all(query, &[run]).await?.remove(&run).unwrap_or_default())
 }
 
 const STORED: &str = "
-    SELECT position::bigint, notices, summary -> 'warnings' AS warnings
-    FROM run_steps WHERE run_id = $1 AND (notices IS NOT NULL OR summary -> 'warnings' IS NOT NULL)
+    SELECT run_id, position, 0 AS number, notices, summary -> 'warnings' AS warnings
+    FROM run_steps WHERE run_id = ANY ($1) AND (notices IS NOT NULL OR summary -> 'warnings' IS NOT NULL)
     UNION ALL
-    SELECT 1000 + added.number, added.list, NULL
-    FROM runs, jsonb_array_elements(notices) WITH ORDINALITY AS added (list, number) WHERE id = $1
-    ORDER BY 1";
+    SELECT id, NULL, added.number, added.list, NULL
+    FROM runs, jsonb_array_elements(notices) WITH ORDINALITY AS added (list, number) WHERE id = ANY ($1)
+    ORDER BY number, position";
 
-async fn stored(query: &impl Query, run: RunId) -> Result<Notices, DbError> {
-    let mut all = Notices::default();
-    for row in query.query(STORED, &[&run]).await? {
-        all.merge(list(&row)?);
+/// The stored notices of the runs that have any.
+pub(crate) async fn of_all(query: &impl Query, runs: &[RunId]) -> Result<HashMap<RunId, Notices>, DbError> {
+    let mut all: HashMap<RunId, Notices> = HashMap::new();
+    for row in query.query(STORED, &[&runs.to_vec()]).await? {
+        all.entry(row.get("run_id")).or_default().merge(list(&row)?);
     }
     Ok(all)
+}
+
+/// A failure message, extended by the summary and location of the run's first error unless it has them.
+pub(super) async fn with_first_error(query: &impl Query, run: RunId, error: &str) -> Result<String, DbError> {
+    let Some(first) = of(query, run).await?.into_iter().find(Notice::is_error) else {
+        return Ok(error.to_owned());
+    };
+    let one_line = Vec::from_iter(error.split_whitespace()).join(" ");
+    Ok(match first.location() {
+        _ if !one_line.contains(first.summary.trim_end_matches('…')) => {
+            format!("{error}: {}", first.headline())
+        }
+        Some(location) if first.file.as_ref().is_some_and(|file| !error.contains(file)) => {
+            format!("{error} ({location})")
+        }
+        _ => error.to_owned(),
+    })
+}
+
+/// What a reviewer needs to know beside the plan.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct RunNotices {
+    /// Errors, then warnings that put the plan in doubt, then other warnings. Repeats are grouped.
+    pub notices: Vec<Notice>,
+    /// How many further notices were left out.
+    pub notices_omitted: u32,
+    /// Positions of the steps that reported a notice.
+    pub steps_with_notices: Vec<i16>,
+    /// Names of the variables that were given to this run only. Set once the run has started.
+    pub one_off_variables: Vec<String>,
+}
+
+/// The notices of a run that the caller has read. While its plan can be approved, `variables_changed` reflects
+/// the current variables.
+#[plumbline_macros::boxed]
+pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let (mut all, mut steps_with_notices) = (Notices::default(), Vec::new());
+    for row in conn.query(STORED, &[&vec![run.id]]).await? {
+        let found = list(&row)?;
+        steps_with_notices.extend(row.get::<_, Option<i16>>("position").filter(|_| !found.is_empty()));
+        all.merge(found);
+    }
+    if run.status == RunStatus::AwaitingApproval || approvals::is_pull_request_plan(&conn, run).await? {
+        all.notices.retain(|notice| notice.code != VARIABLES_CHANGED);
+        all.merge(doubts::changed_variables(&conn, deps, run).await?.into_iter().collect());
+    }
+    if ctx.require(Permission::ReadLogs).is_err() {
+        all = all.without_details();
+    }
+    let pins = variables::pinned_variables(&conn, run.id).await?.into_iter().flat_map(|pinned| pinned.pins);
+    Ok(RunNotices {
+        notices: all.notices,
+        notices_omitted: all.notices_omitted,
+        steps_with_notices,
+        one_off_variables: pins.filter(|pin| pin.source == Origin::Run).map(|pin| pin.key).collect(),
+    })
 }
 
 fn list(row: &Row) -> Result<Notices, DbError> {

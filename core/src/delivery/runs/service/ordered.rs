@@ -84,9 +84,11 @@ pub(crate) async fn read_plan(deps: &Deps, run: RunId) -> Result<Value, RunError
     plan.ok_or(RunError::Artifact { kind: "plan_json", reason: "is not a valid plan or exceeds 8 MiB" })
 }
 
-/// Whether a plan has to wait for people: for a rule, for a lock, or because it destroys data that nobody asked to be rid of.
+/// Whether a plan has to wait for people: for a rule, for a lock, because it is in doubt, or because it destroys data that
+/// nobody asked to be rid of.
 pub(crate) async fn needs_people(
     query: &impl Query,
+    deps: &Deps,
     workspace: &Workspace,
     run: &Run,
 ) -> Result<bool, DbError> {
@@ -95,7 +97,8 @@ pub(crate) async fn needs_people(
     let loses_data = risk == RiskClass::StatefulDestroy && run.command != RunCommand::Destroy;
     Ok(loses_data
         || workspace.locked.is_some()
-        || approval_rules::service::any_applies(query, workspace, risk).await?)
+        || approval_rules::service::any_applies(query, workspace, risk).await?
+        || super::doubts::withhold_approval(query, deps, run).await?)
 }
 
 /// Tells people that the plan waits for them. `false` if they were told before.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::approvals::{approve_as, check_not_stale};
+use super::doubts::{record_changed_variables, withhold_approval};
 use super::ending::{self, Ending};
 use super::{artifacts, bases, drift, followers, gates, helm_applies, ordered};
 use crate::Deps;
@@ -92,8 +93,11 @@ pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) ->
     tasks::service::finish(&tx, caller.lease, FinishedOutcome::Done, None, None).await?;
     let planned = store::lock(&tx, None, caller.run_id).await?.ok_or(RunError::NotFound("run"))?;
     ordered::tell_orderer(&tx, &planned.run).await?;
-    let needs_people =
-        !ordered::is_ordered(&planned.run) && (locked.is_some() || !approves_itself(&planned.run));
+    // Under a lock it waits; the unlock asks again.
+    let is_automatic = to == RunStatus::AwaitingApproval
+        && locked.is_none()
+        && approves_itself(&tx, deps, &planned.run).await?;
+    let needs_people = !ordered::is_ordered(&planned.run) && !is_automatic;
     if to == RunStatus::AwaitingApproval && needs_people {
         if followers::is_from_git(&planned.run) {
             followers::enqueue_carry_overs(&tx, deps.ids, caller.business_unit_id, &[caller.run_id], true)
@@ -113,8 +117,7 @@ pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) ->
         .await?;
     if to == RunStatus::AwaitingApproval {
         store::steps::set_approval_step(&tx, caller.run_id, StepStatus::Running).await?;
-        // Under a lock it waits; the unlock asks again.
-        if locked.is_none() {
+        if is_automatic {
             auto_approve(&tx, deps, &planned).await?;
         }
     }
@@ -208,16 +211,15 @@ pub(super) async fn close_phase(tx: &Tx<'_>, caller: &ExecutorCaller) -> Result<
     Ok(())
 }
 
-/// Whether a plan is provably empty, and the run was asked to go on then.
-fn approves_itself(run: &Run) -> bool {
-    run.auto_approve_if_no_changes && run.has_changes == Some(false)
+/// Whether a plan is provably empty and not in doubt, and the run was asked to go on then.
+pub(super) async fn approves_itself(tx: &Tx<'_>, deps: &Deps, run: &Run) -> Result<bool, DbError> {
+    Ok(run.auto_approve_if_no_changes
+        && run.has_changes == Some(false)
+        && !withhold_approval(tx, deps, run).await?)
 }
 
-/// Approves a plan that is provably empty, if the run was asked to. The caller knows that nobody has locked the workspace.
+/// Approves a plan that [`approves_itself`]. The caller knows that nobody has locked the workspace.
 pub(super) async fn auto_approve(tx: &Tx<'_>, deps: &Deps, run: &StoredRun) -> Result<(), RunError> {
-    if !approves_itself(&run.run) {
-        return Ok(());
-    }
     notifications::service::announce(tx, deps.ids, &run.run, News::AutoApproved).await?;
     approve_as(tx, deps.ids, run, Actor::System, None, Action::RunAutoApprove).await?;
     let unit = run.run.business_unit_id;
@@ -281,6 +283,7 @@ pub async fn begin_apply(deps: &Deps, caller: &ExecutorCaller, begun: &ApplyBegu
     {
         return Err(RunError::LeaseLost);
     }
+    record_changed_variables(&tx, deps, &run.run).await?;
     // Last, so that a lease that was lost meanwhile undoes all of it.
     tasks::service::lock_held(&tx, caller.lease).await?;
     let details = json!({"plan_sha256": begun.plan_sha256, "executor_id": caller.executor_id});
@@ -327,6 +330,7 @@ pub async fn apply_done(deps: &Deps, caller: &ExecutorCaller, done: &ApplyDone) 
     if workspace.is_some_and(|workspace| workspace.kind == WorkspaceKind::Helm) {
         helm_applies::record(&tx, &run.run, done.summary.as_ref()).await?;
     }
+    record_changed_variables(&tx, deps, &run.run).await?;
     // An apply that is over is not refused for what it tells about itself.
     let summary = done.summary.as_ref().filter(|summary| rules::fits_a_row(summary));
     tasks::service::finish(&tx, caller.lease, FinishedOutcome::Done, None, summary).await?;
@@ -414,6 +418,14 @@ async fn end_failed(
         FailureKind::TimedOut => EndReason::TimedOut,
     };
     let cancelled = reason == EndReason::Cancelled;
+    super::executor_stops::reported(tx, &run.run, failed.kind, error).await?;
+    // What a tool prints when it is interrupted is not the cause.
+    let error = match failed.kind {
+        FailureKind::Permanent | FailureKind::Transient => {
+            &super::notices::with_first_error(tx, run.run.id, error).await?
+        }
+        FailureKind::Cancelled | FailureKind::TimedOut => error,
+    };
     let ending = Ending {
         to: if cancelled { rules::cancelled_from(run.run.status) } else { RunStatus::Failed },
         reason: Some(reason),

@@ -24,7 +24,12 @@ const EXPIRED: &str = include_str!("../sql/expired_objects.sql");
 const DELETE_ROWS: &str = "
     WITH artifact AS (DELETE FROM artifacts WHERE blob_id = ANY ($1)),
     step AS (
-        UPDATE run_steps SET log_blob_id = NULL, log_bytes = 0, log_truncated = true
+        UPDATE run_steps
+        SET log_blob_id = NULL, log_bytes = 0, log_truncated = true,
+            -- The details of notices quote the log.
+            notices = jsonb_set(notices, '{notices}', (
+                SELECT coalesce(jsonb_agg(notice - 'detail' ORDER BY number), '[]')
+                FROM jsonb_array_elements(notices -> 'notices') WITH ORDINALITY AS listed (notice, number)))
         WHERE run_id = ANY ($2) AND log_blob_id = ANY ($1)
     )
     DELETE FROM blobs WHERE id = ANY ($1)";

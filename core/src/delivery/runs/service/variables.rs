@@ -146,7 +146,10 @@ pub(super) async fn removed_at(query: &impl Query, id: RunId) -> Result<Option<D
 const PINNED_VARIABLES: &str = "SELECT pinned_variables, pinned_variables_sealed FROM runs WHERE id = $1";
 
 /// What the run was pinned with; `None` before it has begun.
-async fn pinned_variables(query: &impl Query, id: RunId) -> Result<Option<PinnedVariables>, DbError> {
+pub(super) async fn pinned_variables(
+    query: &impl Query,
+    id: RunId,
+) -> Result<Option<PinnedVariables>, DbError> {
     let row = query.query_one(PINNED_VARIABLES, &[&id]).await?;
     let Some(pins) = row.get::<_, Option<serde_json::Value>>("pinned_variables") else { return Ok(None) };
     let pins = serde_json::from_value(pins)

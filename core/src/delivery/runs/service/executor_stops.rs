@@ -1,0 +1,57 @@
+//! Notices about executors that the platform stopped or lost.
+
+use super::notices;
+use crate::delivery::runs::Run;
+use crate::formats::ids::RunId;
+use crate::formats::notices::Notice;
+use crate::formats::protocol::FailureKind;
+use crate::platform::db::{DbError, Query};
+use crate::platform::tasks::ClaimedTask;
+
+const CODE: &str = "executor_stopped";
+
+// Until an executor has stopped, its `stop_reason` is only Plumbline's own request.
+const STARTED: &str = "
+    SELECT CASE WHEN x.status = 'stopped' THEN x.stop_reason END
+    FROM executors x JOIN runs r ON r.id = x.subject_id
+    WHERE x.task_id = $1 AND x.lease_token = $2 AND r.completed_at IS NULL AND r.cancel_requested_at IS NULL
+      AND (x.traded_at IS NOT NULL OR (x.status = 'stopped' AND x.handle IS NOT NULL))";
+
+/// Records that the executor of a run's last attempt ended without a report. Returns the run's error, with the
+/// platform's reason if there is one. The caller has locked the workspace and the run.
+pub(crate) async fn unreported(
+    query: &impl Query,
+    task: &ClaimedTask,
+    error: &str,
+) -> Result<String, DbError> {
+    let Some(row) = query.query_opt(STARTED, &[&task.lease.task_id, &task.lease.token]).await? else {
+        return Ok(error.to_owned());
+    };
+    let error = match row.get::<_, Option<&str>>(0).filter(|reason| !error.contains(reason)) {
+        Some(reason) => format!("{error}; the executor stopped: {reason}"),
+        None => error.to_owned(),
+    };
+    let mut notice = Notice::error(CODE, &error);
+    if ["out of memory", "OOMKilled", "OutOfMemory"].iter().any(|words| error.contains(words)) {
+        notice = notice.remedy("Give executors more memory, or lower the run's parallelism");
+    }
+    notices::add(query, RunId(task.subject_id), &[notice]).await?;
+    Ok(error)
+}
+
+/// Records a stop that the executor reported, unless a user asked for it.
+pub(super) async fn reported(
+    query: &impl Query,
+    run: &Run,
+    kind: FailureKind,
+    error: &str,
+) -> Result<(), DbError> {
+    let summary = match kind {
+        FailureKind::TimedOut => error,
+        FailureKind::Cancelled if !run.cancel_requested => {
+            "the platform stopped the executor; no user cancelled the run"
+        }
+        FailureKind::Cancelled | FailureKind::Permanent | FailureKind::Transient => return Ok(()),
+    };
+    notices::add(query, run.id, &[Notice::error(CODE, summary)]).await
+}

@@ -1,0 +1,142 @@
+//! A run's notices: what executors report, who may read it, and what it means for automatic approval.
+
+use plumbline_core::formats::notices::Notice;
+use plumbline_core::orchestration::{executors, leases};
+
+use super::*;
+
+impl FakeExecutor<'_> {
+    /// Reports these notices for the first step of the attempt, without grouping them.
+    pub async fn report_notices(&self, notices: &[Notice]) {
+        let path = format!("steps/{}/notices", self.bundle.steps[0].position);
+        let (status, answer) =
+            self.call(Method::PUT, &path, json!({ "notices": notices, "notices_omitted": 0 })).await;
+        assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
+    }
+
+    /// Fails as Terraform does for an undeclared variable.
+    pub async fn fail_with_diagnostic(&self) {
+        let error = Notice::error("terraform_error", "Reference to undeclared input variable")
+            .at("main.tf", 3)
+            .detail("An input variable named sizee has not been declared.");
+        self.report_notices(&[Notice::warning("terraform_warning", "Deprecated attribute"), error]).await;
+        assert_eq!(self.fail("permanent", "terraform plan failed").await.0, StatusCode::NO_CONTENT);
+    }
+}
+
+fn codes(run: &Value) -> Vec<&str> {
+    run["notices"].as_array().unwrap().iter().map(|notice| notice["code"].as_str().unwrap()).collect()
+}
+
+#[tokio::test]
+async fn a_failed_run_names_its_first_error_and_viewers_get_no_detail() {
+    let world = WorkspaceFixture::new().await;
+    let id = world.trigger("plan").await;
+    FakeExecutor::start(&world.plane).await.fail_with_diagnostic().await;
+
+    let run = world.run(&id).await;
+    assert_eq!(run["error"], "terraform plan failed: Reference to undeclared input variable (main.tf:3)");
+    assert_eq!(codes(&run), ["terraform_error", "terraform_warning"]);
+    assert!(run["notices"][0]["detail"].as_str().unwrap().contains("sizee"), "{run}");
+    assert_eq!(run["steps_with_notices"], json!([1]));
+
+    let viewed = world.read_as(&world.plane.user(Role::Viewer).await, &format!("runs/{id}")).await;
+    assert_eq!(
+        (&viewed["notices"][0]["file"], &viewed["notices"][0]["line"]),
+        (&json!("main.tf"), &json!(3))
+    );
+    assert!(!viewed.to_string().contains("sizee"), "{viewed}");
+}
+
+#[tokio::test]
+async fn the_server_caps_a_flood_and_a_retry_replaces_it() {
+    let world = WorkspaceFixture::new().await;
+    let id = world.trigger("plan").await;
+    let first = FakeExecutor::start(&world.plane).await;
+    let flood = Vec::from_iter((0..2_000).map(|at| Notice::warning("tool", format!("Warning {at}\0"))));
+    first.report_notices(&flood).await;
+    let run = world.run(&id).await;
+    assert_eq!((codes(&run).len(), &run["notices_omitted"]), (10, &json!(1_990)));
+
+    first.fail("transient", "the network is down").await;
+    world.plane.advance(Duration::from_secs(3_600)).await;
+    FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await;
+    let late = json!({ "notices": [flood[0]], "notices_omitted": 0 });
+    assert!(first.call(Method::PUT, "steps/1/notices", late).await.0.is_client_error());
+    let run = world.run(&id).await;
+    assert_eq!((&run["notices"], &run["notices_omitted"]), (&json!([]), &json!(0)));
+}
+
+#[tokio::test]
+async fn the_warnings_of_an_earlier_executor_are_notices() {
+    let world = WorkspaceFixture::new().await;
+    let id = world.trigger("plan").await;
+    let warnings = [
+        "the variable typo has no effect",
+        "the repository contains terraform.tfstate, and Plumbline has no state for this workspace",
+    ];
+    let report = json!({ "status": "succeeded", "summary": { "warnings": warnings } });
+    FakeExecutor::start(&world.plane).await.step(2, report).await;
+
+    let run = world.run(&id).await;
+    assert_eq!(codes(&run), ["unadopted_state", "step_warning"]);
+    assert_eq!(run["notices"][1]["summary"], warnings[0]);
+}
+
+#[tokio::test]
+async fn only_a_doubt_stops_automatic_approval_also_after_an_unlock() {
+    let world = WorkspaceFixture::new().await;
+    let workspace = format!("workspaces/{}", world.workspace);
+    for (code, is_locked, status) in [
+        ("terraform_warning", false, "applied"),
+        ("outdated_upstream_outputs", false, "awaiting_approval"),
+        ("outdated_upstream_outputs", true, "awaiting_approval"),
+    ] {
+        let body = json!({ "workspace_id": world.workspace, "command": "apply",
+                           "auto_approve_if_no_changes": true, "auto_approve_skip_apply": true });
+        let id = world.post("runs", body).await.1["id"].as_str().unwrap().to_owned();
+        let executor = FakeExecutor::start(&world.plane).await;
+        executor.report_notices(&[Notice::warning(code, "Look at this")]).await;
+        if is_locked {
+            assert!(
+                world.post(&format!("{workspace}/lock"), json!({ "reason": "audit" })).await.0.is_success()
+            );
+        }
+        assert_eq!(executor.plan(NO_CHANGES).await.0, StatusCode::NO_CONTENT);
+        if is_locked {
+            assert!(world.post(&format!("{workspace}/unlock"), json!({})).await.0.is_success());
+        }
+
+        let run = world.run(&id).await;
+        assert_eq!(run["status"], status, "{run}");
+        if status == "awaiting_approval" {
+            assert_eq!(codes(&run), [code, "approval_withheld"]);
+            assert_eq!(world.post(&format!("approvals/{id}/reject"), json!({})).await.0, StatusCode::OK);
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_platforms_reason_for_a_stopped_executor_is_a_notice() {
+    let world = WorkspaceFixture::new().await;
+    let (id, executor) = world.applying().await;
+    let stop = async |tx: &plumbline_core::platform::db::Tx<'_>| -> anyhow::Result<bool> {
+        Ok(executors::service::mark_stopped(tx, executor.bundle.executor_id, "OOMKilled (exit code 137)")
+            .await?)
+    };
+    assert!(world.plane.db().transaction(stop).await.unwrap());
+    let reconciler = world.plane.as_function(Function::Reconciler);
+    for _ in 0..10 {
+        leases::judge_silent(&reconciler).await.unwrap();
+        world.plane.advance(Duration::from_secs(30)).await;
+    }
+
+    let run = world.run(&id).await;
+    assert_eq!((&run["status_reason"], codes(&run)), (&json!("lost"), vec!["executor_stopped"]), "{run}");
+    assert!(run["error"].as_str().unwrap().contains("OOMKilled"), "{run}");
+    assert!(run["notices"][0]["remedy"].as_str().unwrap().contains("more memory"), "{run}");
+
+    let id = world.trigger("plan").await;
+    FakeExecutor::start(&world.plane).await.fail("timed_out", "the attempt timed out after 9 seconds").await;
+    assert_eq!(codes(&world.run(&id).await), ["executor_stopped"]);
+}

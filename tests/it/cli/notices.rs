@@ -1,0 +1,63 @@
+//! Where `plumb` shows a run's notices.
+
+use plumbline_core::formats::notices::Notice;
+use serde_json::json;
+
+use super::runs::{RUN, run, server_with};
+use super::server::{FakeServer, Plumb, Reply};
+
+#[tokio::test]
+async fn run_show_and_a_followed_run_say_what_to_fix() {
+    let server = FakeServer::start().await;
+    let error = Notice::error("terraform_error", "Unsupported argument\u{1b}[2J")
+        .at("main.tf", 7)
+        .detail("An argument named \"inptu\" is not expected here.\nDid you mean \"input\"?");
+    let warning = Notice { count: 3, ..Notice::warning("unused_variable", "No effect").remedy("Declare it") };
+    let mut failed = run("plan", "failed");
+    (failed["notices"], failed["notices_omitted"]) = (json!([error, warning]), json!(40));
+    failed["plan_summary"] = json!(null);
+    server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&failed)]);
+    let step = json!({ "position": 1, "name": "Load", "status": "failed", "summary": { "warnings": ["No effect"] } });
+    server.on("GET", &format!("/runs/{RUN}/steps"), [Reply::json(&json!({ "items": [step] }))]);
+    let plumb = Plumb::signed_in(&server).await;
+
+    let shown = plumb.run(&["run", "show", RUN]).await.stdout;
+    let followed = plumb.run(&["run", "logs", RUN, "--follow"]).await.stderr;
+
+    for text in [shown, followed] {
+        for part in [
+            "Error: Unsupported argument",
+            "(main.tf:7)\n  An argument named \"inptu\" is not expected here.\n  Did you mean",
+            "Warning (3 times): No effect\n  Declare it\n40 more not shown",
+        ] {
+            assert!(text.contains(part), "{part}: {text}");
+        }
+        assert!(!text.contains('\u{1b}') && text.matches("No effect").count() == 1, "{text}");
+    }
+}
+
+#[tokio::test]
+async fn approve_names_notices_options_and_missing_checks_before_it_asks() {
+    let server = server_with("apply", &["awaiting_approval"]).await;
+    let mut waiting = run("apply", "awaiting_approval");
+    let more = json!({
+        "notices": [Notice::warning("variables_changed", "Variables changed since the plan: zones")],
+        "one_off_variables": ["size"], "options": { "targets": ["module.db"], "refresh": false },
+        "gates": [], "planned_at": "2026-01-01T00:00:00Z",
+    });
+    waiting.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+    server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&waiting)]);
+
+    let ran = Plumb::signed_in(&server).await.run(&["approve", RUN]).await;
+
+    assert_eq!(ran.code, 2, "{ran:?}");
+    for part in [
+        "One-off variables: size",
+        "Only these targets were planned: module.db",
+        "No refresh",
+        "No checks ran",
+        "Warning: Variables changed since the plan: zones",
+    ] {
+        assert!(ran.stdout.contains(part), "{part}: {ran:?}");
+    }
+}

@@ -1,0 +1,45 @@
+//! The executor's own notices.
+
+use plumbline_core::formats::notices::NoticeSeverity;
+use plumbline_core::formats::protocol::RunCommand;
+
+use super::fake_callback::FakeCallback;
+use super::world::ExecutorFixture;
+
+fn unadopted() -> ExecutorFixture {
+    let stack = "terraform {\n  backend \"s3\" { bucket = \"hunter2-hunter2\" }\n}\n";
+    let mut world = ExecutorFixture::with(&[("main.tf", stack)]);
+    world.bundle.terraform.may_have_state_elsewhere = true;
+    world.secret("typo", "hunter2-hunter2");
+    world.bundle.variables[0].warn_if_unused = true;
+    world
+}
+
+#[tokio::test]
+async fn unadopted_state_fails_an_apply_and_warns_in_a_plan_and_notices_are_redacted() {
+    let mut world = unadopted();
+    let failed = world.run().await.fake.told().notices.notices.remove(0);
+    assert_eq!((failed.code.as_str(), failed.severity), ("unadopted_state", NoticeSeverity::Error));
+
+    world.bundle.command = RunCommand::Plan;
+    let planned = world.run().await;
+    let told = planned.fake.told();
+    assert!(told.plan_done.is_some(), "{:?}", told.failed);
+    let codes = Vec::from_iter(told.notices.notices.iter().map(|notice| notice.code.as_str()));
+    assert_eq!(codes, ["unadopted_state", "unused_variable"]);
+    let text = format!("{:?}", told.notices);
+    assert!(text.contains("backend s3 (bucket=") && !text.contains("hunter2"), "{text}");
+}
+
+#[tokio::test]
+async fn a_server_without_the_route_gets_the_warnings_in_the_summary() {
+    let mut world = unadopted();
+    world.bundle.command = RunCommand::Plan;
+    let fake = FakeCallback::start(world.bundle.clone()).await;
+    fake.told().rejects_notices = true;
+    let planned = world.start_against(fake).finish().await;
+
+    let told = planned.fake.told();
+    assert!(told.plan_done.is_some(), "{:?}", told.failed);
+    assert!(format!("{:?}", told.steps).contains("created again. Import the state"), "{:?}", told.steps);
+}

@@ -1,0 +1,61 @@
+//! Notices in the comment of a pull request, and their effect on carry-over.
+
+use plumbline_core::platform::access::Role;
+use serde_json::json;
+
+use super::harness::{Flow, assert_says};
+use crate::executors::FakeExecutor;
+use crate::forges::{ALICE, BOB, Host as _, MergeStyle};
+
+#[tokio::test]
+async fn a_comment_shows_as_much_of_an_error_as_its_readers_may_know() {
+    let flow = Flow::github().await;
+    flow.link(ALICE, Role::Operator).await;
+    let fail = async |branch: &str| {
+        let number = flow.open(branch, &format!("net/{branch}.tf")).await;
+        flow.receive().await;
+        Box::pin(FakeExecutor::start(&flow.plane)).await.fail_with_diagnostic().await;
+        flow.settle().await;
+        flow.comment(number).await.body
+    };
+
+    let private = fail("private").await;
+    assert_says(&private, "- `net` **Error:** Reference to undeclared input variable (`main.tf:3`)\n");
+    assert_says(&private, "- `net` **Warning:** Deprecated attribute\n");
+    assert!(!private.contains("sizee") && !private.contains("which is in its log"), "{private}");
+
+    flow.ok("PATCH", &flow.repository, json!({ "show_diffs": true })).await;
+    assert_says(fail("diffs").await, "  | An input variable named sizee has not been declared.\n");
+
+    flow.forge.set_private(false).await;
+    let public = fail("public").await;
+    assert_says(&public, "- `net` has 2 notices in its run.");
+    assert!(!public.contains("main.tf") && !public.contains("variable"), "{public}");
+}
+
+#[tokio::test]
+async fn an_approval_does_not_carry_over_to_a_plan_whose_variables_have_changed() {
+    let flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
+    let size = flow.ok("POST", "variables", json!({ "key": "size", "value": "1" })).await;
+    for (name, is_changed) in [("net", false), ("db", true)] {
+        let number = flow.open(name, &format!("{name}/new.tf")).await;
+        flow.settle().await;
+        flow.command(BOB, number, "approve").await;
+        flow.forge.merge(BOB, number, MergeStyle::Commit).await;
+        flow.receive().await;
+        assert!(flow.execute().await);
+        if is_changed {
+            let path = format!("variables/{}", size["id"].as_str().unwrap());
+            flow.ok("PATCH", &path, json!({ "value": "2" })).await;
+        }
+        flow.settle().await;
+        if is_changed {
+            assert_says(flow.comment(number).await.body, "Variables changed since the plan: size");
+        }
+    }
+
+    assert_eq!(flow.last("net").await, "push apply applied");
+    assert_eq!(flow.last("db").await, "push apply awaiting_approval");
+    assert_eq!(flow.latest("db").await["carry_over"]["reason"], "the plan is in doubt (variables changed)");
+}
