@@ -101,12 +101,12 @@ fn warn_of_readers(module: &Module, log: &Log) {
         // A computed address may well be Plumbline's.
         let is_known = backend.kind != "http" || backend.settings.contains_key("address");
         if is_known && backend.is_foreign() {
-            log.warn(&format!(
+            log.warning(Notice::warning("foreign_remote_state", format!(
                 "data.terraform_remote_state.{} reads {}. If that state was adopted by Plumbline, the old copy is no \
                  longer updated: read it from Plumbline instead (`plumb workspace share-state`)",
                 reader.name,
                 backend.location()
-            ));
+            )));
         }
     }
 }
