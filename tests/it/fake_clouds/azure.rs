@@ -28,7 +28,8 @@ pub(super) fn resources(clouds: &mut Clouds, request: &Request) -> Result<Respon
     match page.next {
         Some(_) if clouds.settings.azure_truncates => output["resultTruncated"] = "true".into(),
         Some(next) => output["$skipToken"] = next.into(),
-        None => {}
+        // Microsoft documents this for a page with fewer rows than were requested.
+        None => output["resultTruncated"] = "true".into(),
     }
     Ok((quota(clouds.settings.azure_quota_is_used_up), json(200, output)).into_response())
 }

@@ -17,8 +17,9 @@ const API: &str = "AWS Resource Explorer";
 const PAGE_ASSETS: u32 = 999;
 const HEADERS: [(&str, &str); 1] = [("content-type", "application/json")];
 const TAGS: &str = "tags";
-const ADVICE: &str = "check that the view exists, and allow resource-explorer-2:GetView, \
-                      resource-explorer-2:ListResources and resource-explorer-2:Search on it";
+/// `ListResources` is authorized as `Search`, and its API reference asks for every resource.
+const ADVICE: &str = "check that the view exists, and allow resource-explorer-2:GetView on it and \
+                      resource-explorer-2:Search on \"*\"";
 
 pub(crate) struct ResourceExplorer {
     client: AwsClient,

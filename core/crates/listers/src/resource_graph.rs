@@ -72,8 +72,9 @@ impl ResourceGraph {
             });
         }
         let mut options = json!({ "$top": PAGE_ASSETS, "resultFormat": "objectArray" });
-        if let Some(cursor) = cursor {
-            options["$skipToken"] = cursor.into();
+        let (rows_before, token) = cursor.map(split_cursor).unzip();
+        if let Some(token) = token {
+            options["$skipToken"] = token.into();
         }
         let input = json!({ "subscriptions": [self.subscription_id], "query": QUERY, "options": options });
         let request = self.endpoint.post(PATH, &[("api-version", API_VERSION)]);
@@ -83,10 +84,16 @@ impl ResourceGraph {
         }
         self.quota_resets_at = quota_wait(&reply).map(|wait| Instant::now() + wait);
         let output: Output = reply.parse("data", &[])?;
-        let next_cursor = non_empty(output.skip_token);
-        let has_more = !output.result_truncated.eq_ignore_ascii_case("false")
-            || (cursor.is_none() && output.data.len() < output.total_records);
-        if has_more && next_cursor.is_none() {
+        let rows = rows_before.unwrap_or(0) + output.data.len();
+        // A repeated token must repeat the cursor, which is how a scan detects it.
+        let next_cursor = non_empty(output.skip_token).map(|next| match cursor {
+            Some(cursor) if token == Some(next.as_str()) => cursor.to_owned(),
+            _ => format!("{rows}:{next}"),
+        });
+        // The flag alone proves nothing: it can be true on a complete last page. Nor does the count after the first page,
+        // because the total changes during a scan.
+        let is_flagged = !output.result_truncated.eq_ignore_ascii_case("false");
+        if next_cursor.is_none() && rows < output.total_records && (is_flagged || cursor.is_none()) {
             return Err(ListError::Refused(format!(
                 "{API} truncated the listing and returned no page token"
             )));
@@ -97,6 +104,11 @@ impl ResourceGraph {
             project_number: None,
         })
     }
+}
+
+/// The number of rows before a page, and its token. A cursor of release 0.2.0 is only the token.
+fn split_cursor(cursor: &str) -> (usize, &str) {
+    cursor.split_once(':').and_then(|(rows, token)| Some((rows.parse().ok()?, token))).unwrap_or((0, cursor))
 }
 
 fn asset(row: Row) -> ListedAsset {

@@ -120,6 +120,7 @@ impl<'a> Writer<'a> {
     }
 
     async fn flush(&mut self) -> Result<(), DbError> {
+        store::release(self.tx, self.unit, &std::mem::take(&mut self.released)).await?;
         store::put(self.tx, self.unit, &["[", &self.batch, "]"].concat()).await?;
         self.batch.clear();
         Ok(())
@@ -135,8 +136,8 @@ impl<'a> Writer<'a> {
                 self.released.extend(previous.workspace_id.map(|_| *key));
             }
         }
-        store::delete(self.tx, self.unit, &gone).await?;
         store::release(self.tx, self.unit, &self.released).await?;
+        store::delete(self.tx, self.unit, &gone).await?;
         let changed = self.changed + gone.len();
         if changed > 0 {
             store::recount(self.tx, self.unit).await?;

@@ -8,8 +8,8 @@ use serde::Serialize;
 use super::rules::{Ignorable, ignores};
 use super::{IacStatus, IgnoreRule};
 use crate::formats::assets::{
-    AssetIdentity, AssetKey, AssetProvider, ListedAsset, ListingTarget, ManagedResource, ProjectIds,
-    WorkspaceAccounts, identify_listed, identify_managed, owner_of,
+    AssetIdentity, AssetKey, AssetProvider, DnsZones, ListedAsset, ListingTarget, ManagedResource,
+    ProjectIds, WorkspaceAccounts, identify_listed, identify_managed, owner_of,
 };
 use crate::formats::ids::{InventoryScopeId, WorkspaceId};
 
@@ -67,7 +67,7 @@ pub(super) struct Context {
     pub(super) rules: Vec<IgnoreRule>,
     pub(super) projects: ProjectIds,
     pub(super) previous: HashMap<AssetKey, Previous>,
-    /// Assets that left a state in the last day.
+    /// Assets that left a state in the last day, or that an apply destroyed.
     pub(super) released: HashSet<AssetKey>,
 }
 
@@ -91,6 +91,7 @@ pub(super) struct Classifier<'a> {
     /// The accounts that each incompletely indexed state may have resources in.
     gaps: BTreeMap<WorkspaceId, HashSet<String>>,
     listed: HashSet<AssetKey>,
+    zones: DnsZones,
 }
 
 impl<'a> Classifier<'a> {
@@ -109,8 +110,8 @@ impl<'a> Classifier<'a> {
                     .collect(),
             )
         });
-        let (managers, candidates, listed) = Default::default();
-        Self { context, managers, candidates, gaps: gaps.collect(), listed }
+        let (managers, candidates, listed, zones) = Default::default();
+        Self { context, managers, candidates, gaps: gaps.collect(), listed, zones }
     }
 
     /// `status` is `Codified`, or what the latest drift check found.
@@ -119,6 +120,7 @@ impl<'a> Classifier<'a> {
         let Some(claim) = identify_managed(resource, &workspace.accounts, &self.context.projects) else {
             return;
         };
+        self.zones.add(resource);
         let manager = |identity, status| Manager {
             identity,
             status,
@@ -145,6 +147,7 @@ impl<'a> Classifier<'a> {
         (scope_id, target): (InventoryScopeId, &ListingTarget),
         asset: ListedAsset,
     ) -> Option<Classified> {
+        let asset = self.zones.rename(&asset).unwrap_or(asset);
         let identity = identify_listed(&asset, target, &self.context.projects);
         if !self.listed.insert(identity.key) {
             return None;
@@ -198,7 +201,7 @@ impl<'a> Classifier<'a> {
         }
         let previous = previous.get(&identity.key);
         if released.contains(&identity.key) || previous.is_some_and(|row| row.workspace_id.is_some()) {
-            return Some("it left a state in the last day; clouds list deleted resources for a while".into());
+            return Some("it left a state; clouds keep listing some deleted resources".into());
         }
         // An apply cannot have created an asset that was unmanaged before it.
         let was_unmanaged = previous.is_some_and(|row| row.status == IacStatus::Unmanaged);

@@ -22,4 +22,4 @@ pub use error::ResourceError;
 pub use model::{BadSearch, ListedResource, ResourceView, Search};
 
 /// Version of the data that is extracted from a state. The sweep rebuilds indexes of an older format.
-pub const INDEX_FORMAT: i32 = 2;
+pub const INDEX_FORMAT: i32 = 3;

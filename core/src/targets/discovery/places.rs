@@ -52,7 +52,7 @@ fn looks_like_account(part: &str) -> bool {
     prefixed && lower.bytes().any(|b| b.is_ascii_digit()) || many_digits
 }
 
-/// `eu-west-1`, `us-gov-east-1`, `us-isob-east-1`, `cn-northwest-1`, `il-central-1`, `mx-central-1` and so on.
+/// `eu-west-1`, `us-gov-east-1`, `us-isob-east-1`, `cn-northwest-1`, `il-central-1`, `mx-central-1`, `eusc-de-east-1` and so on.
 pub(super) fn is_region(part: &str) -> bool {
     const AREAS: [&str; 10] = ["us", "eu", "ap", "sa", "ca", "me", "af", "il", "mx", "cn"];
     const PARTITIONS: [&str; 5] = ["gov", "iso", "isob", "isoe", "isof"];
@@ -61,6 +61,7 @@ pub(super) fn is_region(part: &str) -> bool {
     let words: Vec<&str> = part.split('-').collect();
     let (area, direction, number) = match words[..] {
         [area, direction, number] => (area, direction, number),
+        ["eusc", country, direction, number] if country.len() == 2 => ("eu", direction, number),
         [area, partition, direction, number] if PARTITIONS.contains(&partition) => (area, direction, number),
         _ => return false,
     };

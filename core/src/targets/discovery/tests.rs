@@ -36,6 +36,7 @@ fn a_path_says_account_region_and_name() {
         ("account-123456789012/mx-central-1/vpc/main.tf", "123456789012", "mx-central-1", "vpc"),
         ("account-123456789012/ap-southeast-5/vpc/main.tf", "123456789012", "ap-southeast-5", "vpc"),
         ("account-123456789012/us-isob-east-1/vpc/main.tf", "123456789012", "us-isob-east-1", "vpc"),
+        ("account-123456789012/eusc-de-east-1/vpc/main.tf", "123456789012", "eusc-de-east-1", "vpc"),
         ("account-123456789012/global/iam/main.tf", "123456789012", "global", "iam"),
         (
             "account-123456789012/eu-west-1/main.tf",

@@ -48,6 +48,35 @@ async fn an_asset_that_left_every_state_is_undetermined_for_a_day_and_keeps_its_
 }
 
 #[tokio::test]
+async fn an_asset_that_an_apply_destroyed_is_undetermined_for_as_long_as_it_is_listed() {
+    let mut estate = Estate::start().await;
+    let net = estate.backend.workspace;
+    estate.apply(net, 1, &["destroyed", "forgotten"]).await;
+    estate.cloud = queues(&["destroyed", "forgotten"]);
+    estate.settle().await;
+    let destroy = "
+        WITH run AS (
+            INSERT INTO runs (id, business_unit_id, workspace_id, command, status, branch, completed_at)
+            SELECT gen_random_uuid(), business_unit_id, id, 'apply', 'applied', 'main', plumbline_now()
+            FROM workspaces WHERE id = $1 RETURNING business_unit_id, id
+        )
+        INSERT INTO touched_resources (business_unit_id, run_id, address, action)
+        SELECT business_unit_id, id, 'aws_sqs_queue.destroyed', 'delete' FROM run";
+    estate.backend.plane.db().conn().await.unwrap().execute(destroy, &[&net]).await.unwrap();
+    estate.apply(net, 2, &[]).await;
+    estate.settle().await;
+    estate.after(3 * DAY).await;
+    assert_eq!(estate.classes().await, "destroyed=undetermined forgotten=unmanaged");
+
+    // Once the cloud has dropped it, an asset of the same name is a new one.
+    estate.cloud.clear();
+    estate.after(DAY).await;
+    estate.cloud = queues(&["destroyed"]);
+    estate.after(DAY).await;
+    assert_eq!(estate.classes().await, "destroyed=unmanaged");
+}
+
+#[tokio::test]
 async fn a_locked_or_encrypted_state_never_makes_an_asset_unmanaged() {
     let mut estate = Estate::start().await;
     let net = estate.backend.workspace;

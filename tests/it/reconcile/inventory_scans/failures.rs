@@ -51,7 +51,12 @@ async fn a_scan_that_fails_after_its_first_page_keeps_the_last_listing_and_the_n
         (Fault::ExpiredCredentials, expired),
         (
             Fault::Denied,
-            ["tag:GetResources", "resource-explorer-2:Search", "Reader role", "roles/cloudasset.viewer"],
+            [
+                "tag:GetResources",
+                "resource-explorer-2:Search on \"*\"",
+                "Reader role",
+                "roles/cloudasset.viewer",
+            ],
         ),
         (Fault::ExpiredToken, ["page token expired twice"; 4]),
         (Fault::RepeatedToken, ["listing does not end"; 4]),

@@ -69,6 +69,21 @@ async fn a_listing_that_would_be_incomplete_is_refused_with_the_step_to_take() {
 }
 
 #[tokio::test]
+async fn an_azure_listing_is_complete_when_its_rows_add_up_to_the_total() {
+    let clouds = FakeClouds::start().await;
+    clouds.set_azure(disks(3));
+    clouds.configure(|settings| settings.page_size_max = Some(1));
+    let mut azure = lister(&clouds, ListingSource::ResourceGraph);
+    let second = azure.page(None).await.unwrap().next_cursor;
+    let third = azure.page(second.as_deref()).await.unwrap().next_cursor;
+    let last = azure.page(third.as_deref()).await.unwrap();
+    assert_eq!((&last.assets[..], last.next_cursor), (&disks(3)[2..], None));
+
+    clouds.configure(|settings| settings.azure_truncates = true);
+    assert!(matches!(azure.page(second.as_deref()).await, Err(ListError::Refused(_))));
+}
+
+#[tokio::test]
 async fn brief_throttling_is_retried_in_process_and_a_used_up_azure_quota_stops_requests() {
     let clouds = FakeClouds::start().await;
     clouds.set_gcp(topics(2));

@@ -5,6 +5,8 @@ pub mod imports;
 mod listing;
 mod owners;
 
+#[doc(hidden)]
+pub use identity::DnsZones;
 pub use identity::{
     AssetIdentity, AssetKey, Claim, Identifiers, ManagedResource, ProjectIds, WorkspaceAccounts,
     identify_listed, identify_managed,

@@ -58,6 +58,19 @@ const GCP_LABELS: &[(&str, &str)] = &[
     ("goog-dm", "Deployment Manager"),
     ("goog-managed-by", "a Google Cloud service"),
 ];
+/// Owners by asset type: what a service records or stores, and Terraform cannot create.
+const GCP_TYPES: &[(&str, &str)] = &[
+    ("artifactregistry.googleapis.com/DockerImage", "Artifact Registry"),
+    ("artifactregistry.googleapis.com/MavenArtifact", "Artifact Registry"),
+    ("artifactregistry.googleapis.com/NpmPackage", "Artifact Registry"),
+    ("artifactregistry.googleapis.com/PythonPackage", "Artifact Registry"),
+    ("cloudbuild.googleapis.com/Build", "Cloud Build"),
+    ("containerregistry.googleapis.com/Image", "Container Registry"),
+    ("run.googleapis.com/Execution", "Cloud Run"),
+    ("run.googleapis.com/Revision", "Cloud Run"),
+    ("sqladmin.googleapis.com/Backup", "Cloud SQL"),
+    ("sqladmin.googleapis.com/BackupRun", "Cloud SQL"),
+];
 const GCP_NAMES: &[(&str, &str)] = &[
     ("/global/routes/default-route-", "its VPC network"),
     ("/buckets/_Default", "Cloud Logging"),
@@ -115,6 +128,9 @@ fn azure_owner(asset: &ListedAsset) -> Option<&'static str> {
 }
 
 fn gcp_owner(asset: &ListedAsset) -> Option<&'static str> {
+    if let Some((_, owner)) = GCP_TYPES.iter().find(|(kind, _)| asset.asset_type.as_deref() == Some(*kind)) {
+        return Some(*owner);
+    }
     if asset.id.starts_with("//container.googleapis.com/") && asset.id.contains("/k8s/") {
         return Some("Kubernetes");
     }
@@ -143,6 +159,21 @@ fn by_name(marks: &[(&str, &'static str)], asset: &ListedAsset) -> Option<&'stat
 mod tests {
     use super::AssetProvider::{Aws, Azure, Gcp};
     use super::*;
+
+    #[test]
+    fn images_revisions_and_executions_belong_to_their_service() {
+        for (kind, expected) in [
+            ("artifactregistry.googleapis.com/DockerImage", Some("Artifact Registry")),
+            ("artifactregistry.googleapis.com/Repository", None),
+            ("run.googleapis.com/Revision", Some("Cloud Run")),
+            ("run.googleapis.com/Execution", Some("Cloud Run")),
+            ("run.googleapis.com/Job", None),
+            ("cloudbuild.googleapis.com/BuildTrigger", None),
+        ] {
+            let asset = ListedAsset { asset_type: Some(kind.into()), ..ListedAsset::default() };
+            assert_eq!(owner_of(Gcp, &asset), expected, "{kind}");
+        }
+    }
 
     #[test]
     fn only_a_mark_that_a_service_sets_names_an_owner() {

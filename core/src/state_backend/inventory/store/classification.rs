@@ -155,13 +155,18 @@ pub(crate) async fn previous(
     Ok(found)
 }
 
+// AWS names no limit for how long the Tagging API lists a deleted resource.
 const RELEASED: &str = "
     WITH expired AS (
-        DELETE FROM released_assets WHERE business_unit_id = $1 AND released_at <= (SELECT plumbline_now()) - interval '1 day'
+        DELETE FROM released_assets r
+        WHERE business_unit_id = $1 AND released_at <= (SELECT plumbline_now()) - interval '1 day'
+          AND NOT (is_destroyed AND EXISTS (
+              SELECT FROM cloud_assets a WHERE a.business_unit_id = $1 AND a.key = r.key AND a.workspace_id IS NULL))
+        RETURNING key
     )
-    SELECT key FROM released_assets WHERE business_unit_id = $1 AND released_at > (SELECT plumbline_now()) - interval '1 day'";
+    SELECT key FROM released_assets WHERE business_unit_id = $1 EXCEPT SELECT key FROM expired";
 
-/// The assets that left a state in the last day. Purges older entries.
+/// The assets that left a state in the last day, and those that an apply destroyed and a cloud still lists. Purges others.
 pub(crate) async fn released(tx: &Tx<'_>, unit: BusinessUnitId) -> Result<HashSet<AssetKey>, DbError> {
     Ok(tx.query(RELEASED, &[&unit]).await?.iter().map(|row| AssetKey(row.get(0))).collect())
 }
@@ -225,14 +230,21 @@ pub(crate) async fn put(tx: &Tx<'_>, unit: BusinessUnitId, rows: &str) -> Result
 }
 
 const DELETE: &str = "DELETE FROM cloud_assets WHERE business_unit_id = $1 AND key = ANY ($2)";
+// A replacement ends as a `create` at the address of the asset that it replaced.
 const RELEASE: &str = "
-    INSERT INTO released_assets (business_unit_id, key) SELECT $1, unnest($2)
-    ON CONFLICT (business_unit_id, key) DO UPDATE SET released_at = excluded.released_at";
+    INSERT INTO released_assets (business_unit_id, key, is_destroyed)
+    SELECT $1, a.key, EXISTS (
+        SELECT FROM runs r JOIN touched_resources t ON t.run_id = r.id AND t.address = a.address
+        WHERE r.workspace_id = a.workspace_id AND t.action IN ('delete', 'replace', 'create')
+          AND t.reported_at > greatest(a.first_seen, (SELECT plumbline_now()) - interval '1 day'))
+    FROM cloud_assets a WHERE a.business_unit_id = $1 AND a.key = ANY ($2)
+    ON CONFLICT (business_unit_id, key) DO UPDATE SET released_at = excluded.released_at, is_destroyed = excluded.is_destroyed";
 
 pub(crate) async fn delete(tx: &Tx<'_>, unit: BusinessUnitId, keys: &[AssetKey]) -> Result<(), DbError> {
     for_keys(tx, DELETE, unit, keys).await
 }
 
+/// Call it while the assets' rows still name their resources.
 pub(crate) async fn release(tx: &Tx<'_>, unit: BusinessUnitId, keys: &[AssetKey]) -> Result<(), DbError> {
     for_keys(tx, RELEASE, unit, keys).await
 }

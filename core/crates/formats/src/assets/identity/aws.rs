@@ -88,10 +88,16 @@ pub(super) fn managed(resource: &ManagedResource<'_>, accounts: &WorkspaceAccoun
     // An `id` that is an ARN is the resource's own only if the types agree. That of a policy names its target.
     let is_declared = resource.arn.is_some() || identifiers.link.is_some();
     let own = arn.filter(|(_, arn)| !ATTACHMENTS.contains(&kind) && (is_declared || arn.is_of_type(kind)));
+    // The provider builds a key pair's ARN from its name, but AWS lists it under its ID.
+    let key_pair = identifiers.parts.first().filter(|_| kind.ends_with("_key_pair"));
+    parts.extend(key_pair.and(own).map(|(_, arn)| arn.key()));
+    let generated = key_pair.map(|id| (id.as_str(), ("ec2", "key-pair")));
+    let generated = generated.or_else(|| id.and_then(|id| Some((id, generated_id_type(kind, id)?))));
     // A spot request has the attributes of its instance, including `arn`.
-    let mut identity = if let Some((text, arn)) = own.filter(|_| kind != "aws_spot_instance_request") {
+    let own = own.filter(|_| kind != "aws_spot_instance_request" && key_pair.is_none());
+    let mut identity = if let Some((text, arn)) = own {
         arn.identity(text, region)
-    } else if let Some((id, (service, name))) = id.and_then(|id| Some((id, generated_id_type(kind, id)?))) {
+    } else if let Some((id, (service, name))) = generated {
         let path = [name, "/", id].concat();
         let arn = Arn { service, resource: &path, ..location };
         let identity = AssetIdentity { loose_key: Some(arn.loose_key()), ..arn.identity(id, None) };
@@ -163,6 +169,10 @@ impl<'a> Arn<'a> {
             _ => self.account,
         };
         let region = if self.service == "ec2" && ec2::is_unique(self.resource) { "" } else { self.region };
+        // A cluster's resource ID is in upper case in a state, and in either case in a listing.
+        if self.service == "rds" && self.resource.starts_with("cluster:") {
+            return AssetKey::of(&["aws", self.service, region, account, &self.resource.to_lowercase()]);
+        }
         AssetKey::of(&["aws", self.service, region, account, self.unqualified()])
     }
 
@@ -213,6 +223,9 @@ impl<'a> Arn<'a> {
         }
         let (service, path) = match kind {
             "aws_elasticache_replication_group" => ("elasticache", ["cluster:", id].concat()),
+            "aws_docdb_cluster" | "aws_neptune_cluster" | "aws_rds_cluster" => {
+                ("rds", ["cluster:", id].concat())
+            }
             _ => ("ec2", [ec2::type_of(id)?, "/", id].concat()),
         };
         Some(Arn { service, resource: &path, ..self }.key())

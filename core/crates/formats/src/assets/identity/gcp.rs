@@ -1,13 +1,16 @@
 //! Google Cloud: matching by service and resource path, with project numbers replaced by project IDs.
 
+use std::collections::HashMap;
+
 use super::{AssetIdentity, AssetKey, Claim, GLOBAL, ManagedResource, ProjectIds, WorkspaceAccounts};
-use crate::assets::AssetProvider;
+use crate::assets::{AssetProvider, ListedAsset};
 
 /// Services by the start of the Terraform type; the first match wins. Paths alone are ambiguous: Redis and Filestore both
 /// have `locations/*/instances/*`.
 const SERVICES: &[(&str, &str)] = &[
     ("alloydb_", "alloydb"),
     ("api_gateway_", "apigateway"),
+    ("app_engine_", "appengine"),
     ("artifact_registry_", "artifactregistry"),
     ("bigquery_connection", "bigqueryconnection"),
     ("bigquery_dataset", "bigquery"),
@@ -64,13 +67,18 @@ const ATTACHMENTS: &[&str] = &[
     "_user_created_endpoints",
 ];
 
-/// The path of a type whose ID is none. `{0}` is the first segment of the ID.
+/// The path of a type whose ID is none. `{0}` is the first segment of the ID, and `{id}` all of it.
 pub(super) fn template(kind: &str) -> Option<&'static str> {
     Some(match kind {
+        "google_app_engine_application" => "apps/{0}",
+        "google_app_engine_flexible_app_version" | "google_app_engine_standard_app_version" => "{id}",
+        "google_cloud_run_domain_mapping" => "projects/{3}/locations/{1}/domainmappings/{5}",
         "google_cloud_run_service" => "projects/{3}/locations/{1}/services/{5}",
+        "google_logging_metric" => "projects/{project}/metrics/{id}",
         "google_project_service" => "projects/{0}/services/{1}",
         "google_spanner_database" => "projects/{project}/instances/{0}/databases/{1}",
         "google_spanner_instance" => "projects/{0}/instances/{1}",
+        "google_spanner_instance_config" => "projects/{0}/instanceConfigs/{1}",
         "google_sql_database_instance" => "projects/{project}/instances/{0}",
         "google_storage_bucket" => "{0}",
         _ => return None,
@@ -84,7 +92,45 @@ pub(super) fn listed(name: &str, projects: &ProjectIds) -> Option<AssetIdentity>
         "bigtable" => "bigtableadmin",
         other => other,
     };
-    Some(identify(service, path, name.into(), projects))
+    // The name of a log-based metric can contain slashes.
+    let path = if service == "logging" { path.replace("%2F", "/") } else { path.to_owned() };
+    let mut identity = identify(service, &path, name.into(), projects);
+    // A record set that names its zone is not in doubt.
+    if record_set(&path).is_some_and(|(_, zone, _)| zone.parse::<u64>().is_err()) {
+        identity.loose_key = None;
+    }
+    Some(identity)
+}
+
+/// The names of managed DNS zones by their numbers. Google can list a record set under the number, which its own state
+/// lacks.
+#[derive(Debug, Default)]
+pub struct DnsZones(HashMap<String, String>);
+
+impl DnsZones {
+    /// Remembers the resource if it is a zone.
+    pub fn add(&mut self, resource: &ManagedResource<'_>) {
+        if resource.kind == "google_dns_managed_zone"
+            && let Some(number) = resource.identifiers.parts.first()
+            && let Some((_, name)) = resource.id.and_then(|id| id.rsplit_once('/'))
+        {
+            self.0.insert(number.clone(), name.to_owned());
+        }
+    }
+
+    /// The asset under its zone's name, if it is a record set under the number of a known zone.
+    pub fn rename(&self, asset: &ListedAsset) -> Option<ListedAsset> {
+        let (project, number, record) = record_set(&asset.id)?;
+        let id = format!("{project}/managedZones/{}/rrsets/{record}", self.0.get(number)?);
+        Some(ListedAsset { id, ..asset.clone() })
+    }
+}
+
+/// What precedes the zone in the path of a DNS record set, the zone, and the record's name and type.
+fn record_set(path: &str) -> Option<(&str, &str, &str)> {
+    let (project, rest) = path.split_once("/managedZones/")?;
+    let (zone, record) = rest.split_once("/rrsets/")?;
+    Some((project, zone, record))
 }
 
 pub(super) fn managed(
@@ -131,7 +177,7 @@ fn path_of(resource: &ManagedResource<'_>, project: &str) -> Option<String> {
     if let Some(path) = from_projects(id).or_else(|| link.and_then(from_projects)) {
         return Some(path.into());
     }
-    let path = template(resource.kind)?.replace("{project}", project);
+    let path = template(resource.kind)?.replace("{project}", project).replace("{id}", id);
     let path = id
         .split('/')
         .enumerate()
@@ -149,7 +195,15 @@ fn from_projects(text: &str) -> Option<&str> {
 }
 
 fn identify(service: &str, path: &str, asset_id: String, projects: &ProjectIds) -> AssetIdentity {
-    let segments: Vec<&str> = path.split('/').collect();
+    let mut segments: Vec<&str> = path.split('/').collect();
+    // App Engine has two forms of path. A project has one application, so its location tells nothing apart.
+    if let (
+        "appengine",
+        ["apps", app, rest @ ..] | ["projects", _, "locations", _, "applications", app, rest @ ..],
+    ) = (service, segments.as_slice())
+    {
+        segments = [&["projects", *app, "applications", *app], rest].concat();
+    }
     let (project, rest) = match segments.as_slice() {
         ["projects", "_", "buckets", rest @ ..] => (None, rest),
         ["projects", project, rest @ ..] => {
@@ -167,9 +221,11 @@ fn identify(service: &str, path: &str, asset_id: String, projects: &ProjectIds) 
     };
     let (owner, name) = (project.unwrap_or_default(), rest.join("/"));
     let collection = rest.iter().rev().nth(1).copied().unwrap_or("resource");
+    // The number of a zone that is in no state could be that of any zone.
+    let loose_name = record_set(path).map_or(name.as_str(), |(.., record)| record);
     AssetIdentity {
         key: AssetKey::of(&["gcp", service, owner, location, &name]),
-        loose_key: Some(AssetKey::of(&["gcp", owner, location, &name])),
+        loose_key: Some(AssetKey::of(&["gcp", owner, location, loose_name])),
         asset_id,
         asset_type: [service, ".googleapis.com/", collection].concat(),
         provider: AssetProvider::Gcp,

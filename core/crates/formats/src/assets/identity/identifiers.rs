@@ -19,6 +19,8 @@ const INSTANCE_PARTS: &[&str] = &[
     "spot_instance_id",
 ];
 const VPC_PARTS: &[&str] = &["default_security_group_id", "default_route_table_id", "default_network_acl_id"];
+/// The Tagging API lists a cluster a second time, under this ID.
+const CLUSTER_PARTS: &[&str] = &["cluster_resource_id"];
 const AZURE_VM_PARTS: &[&str] = &["os_disk.id", "os_disk.name"];
 
 /// By Terraform type, the attributes that name assets which are created and deleted with the resource.
@@ -26,18 +28,23 @@ const PARTS: &[(&str, &[&str])] = &[
     ("aws_ami_copy", &["ebs_block_device.snapshot_id"]),
     ("aws_ami_from_instance", &["ebs_block_device.snapshot_id"]),
     ("aws_default_vpc", VPC_PARTS),
+    ("aws_docdb_cluster", CLUSTER_PARTS),
     ("aws_dynamodb_table", &["replica.arn"]),
     ("aws_ec2_transit_gateway", &["association_default_route_table_id"]),
     ("aws_efs_mount_target", &["network_interface_id"]),
     ("aws_eks_cluster", &["vpc_config.cluster_security_group_id"]),
     ("aws_elasticache_replication_group", &["member_clusters"]),
     ("aws_instance", INSTANCE_PARTS),
+    ("aws_key_pair", &["key_pair_id"]),
     ("aws_nat_gateway", &["network_interface_id"]),
+    ("aws_neptune_cluster", CLUSTER_PARTS),
+    ("aws_rds_cluster", CLUSTER_PARTS),
     ("aws_security_group_rule", &["security_group_rule_id"]),
     ("aws_spot_instance_request", INSTANCE_PARTS),
     ("aws_vpc", VPC_PARTS),
     ("aws_vpc_endpoint", &["network_interface_ids"]),
     ("aws_vpn_connection", &["transit_gateway_attachment_id"]),
+    ("awscc_ec2_key_pair", &["key_pair_id"]),
     ("awscc_ec2_vpc", &["default_security_group", "default_network_acl"]),
     ("awscc_ec2_vpc_endpoint", &["network_interface_ids"]),
     ("azurerm_linux_virtual_machine", AZURE_VM_PARTS),

@@ -17,6 +17,7 @@ use serde::Serialize;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
+pub use self::gcp::DnsZones;
 pub use self::identifiers::Identifiers;
 use super::{AssetProvider, ListedAsset, ListingTarget};
 use crate::ids::WorkspaceId;

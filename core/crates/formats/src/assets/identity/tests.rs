@@ -174,6 +174,65 @@ fn generated_ids_match_within_the_account_and_parts_belong_to_their_parent() {
 }
 
 #[test]
+fn key_pairs_and_clusters_match_under_their_generated_ids() {
+    let pair = json!({ "id": "deploy", "arn": "arn:aws:ec2:@:key-pair/deploy", "key_pair_id": "key-#" });
+    let cluster =
+        json!({ "id": "shop", "arn": "arn:aws:rds:@:cluster:shop", "cluster_resource_id": "cluster-AB2C" });
+    let cases = [
+        ("aws_key_pair", &pair, "arn:aws:ec2:@:key-pair/key-#", Same),
+        ("aws_key_pair", &pair, "arn:aws:ec2:@:key-pair/deploy", Part),
+        ("aws_key_pair", &pair, "arn:aws:ec2:@:key-pair/key-1", Other),
+        ("aws_rds_cluster", &cluster, "arn:aws:rds:@:cluster:shop", Same),
+        ("aws_rds_cluster", &cluster, "arn:aws:rds:@:cluster:cluster-ab2c", Part),
+        ("aws_docdb_cluster", &cluster, "arn:aws:rds:@:cluster:cluster-AB2C", Part),
+        ("aws_rds_cluster", &cluster, "arn:aws:rds:@:cluster:cluster-other", Other),
+    ];
+    check(ListingSource::TaggingApi, &cases);
+}
+
+#[test]
+fn google_ids_that_are_not_asset_paths_match() {
+    let (mapping, version) =
+        ("locations/l/namespaces/shop/domainmappings/a.b", "apps/shop/services/s/versions/v");
+    let record = "projects/shop/managedZones/z/rrsets/a.b./A";
+    for (kind, id, name, expected) in [
+        ("logging_metric", "app/errors", "logging/projects/42/metrics/app%2Ferrors", Same),
+        ("logging_metric", "errors", "logging/projects/other/metrics/errors", Other),
+        ("cloud_run_domain_mapping", mapping, "run/projects/shop/locations/l/domainmappings/a.b", Same),
+        ("app_engine_application", "shop", "appengine/apps/shop", Same),
+        ("app_engine_application", "shop", "appengine/projects/42/locations/l/applications/shop", Same),
+        ("app_engine_application", "shop", "appengine/apps/shop/services/s", Other),
+        ("app_engine_standard_app_version", version, "appengine/apps/shop/services/s/versions/v", Same),
+        ("spanner_instance_config", "shop/c", "spanner/projects/shop/instanceConfigs/c", Same),
+        ("dns_record_set", record, "dns/projects/shop/managedZones/z/rrsets/a.b./A", Same),
+        ("dns_record_set", record, "dns/projects/shop/managedZones/7/rrsets/a.b./A", Maybe),
+        ("dns_record_set", record, "dns/projects/shop/managedZones/private/rrsets/a.b./A", Other),
+    ] {
+        let name = format!("//{}", name.replacen('/', ".googleapis.com/", 1));
+        let attributes = json!({ "id": id, "project": "shop" });
+        check(ListingSource::CloudAsset, &[(&format!("google_{kind}"), &attributes, &name, expected)]);
+    }
+}
+
+#[test]
+fn a_record_set_is_renamed_if_its_zone_is_in_a_state() {
+    let mut zones = DnsZones::default();
+    zones.add(&ManagedResource {
+        workspace_id: WorkspaceId(Uuid::nil()),
+        address: "a.b",
+        kind: "google_dns_managed_zone",
+        provider: "google",
+        id: Some("projects/shop/managedZones/z"),
+        arn: None,
+        identifiers: &Identifiers { parts: vec!["7".into()], ..Identifiers::default() },
+    });
+    let name = |zone: &str| format!("//dns.googleapis.com/projects/shop/managedZones/{zone}/rrsets/a.b./A");
+    let renamed =
+        |zone| zones.rename(&ListedAsset { id: name(zone), ..ListedAsset::default() }).map(|asset| asset.id);
+    assert_eq!([renamed("7"), renamed("8")], [Some(name("z")), None]);
+}
+
+#[test]
 fn azure_ids_ignore_case() {
     let path = |rest: &str| format!("/subscriptions/AB/resourceGroups/Shop/providers/Microsoft.{rest}");
     let (vm, subnet) = ("Compute/virtualMachines/Web", "Network/virtualNetworks/n/subnets/s");
