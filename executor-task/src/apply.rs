@@ -18,6 +18,7 @@ use crate::error::StepError;
 use crate::hooks::{self, Point};
 use crate::logs::Log;
 use crate::outside_files::{self, Restored};
+use crate::redaction_set::{self, Tracked};
 use crate::session::Session;
 use crate::terraform::{self, LOCK_FILE, Terraform};
 use crate::uploads::{download, upload};
@@ -42,7 +43,7 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
     let delivery = Delivery::start(Arc::clone(&upstream), &session.layout.ours);
     let live = Live { upstream, delivery, child: Child::Run, unlock_patience: None };
     let proxy = terraform::start_proxy(session, Backing::Live(live)).await?;
-    let Prepared { terraform, configuration, _occupied, _restored } = session
+    let Prepared { terraform, configuration, tracked, _occupied, _restored } = session
         .step(names::PREPARE, async |log, report| {
             terraform::tell(&proxy, log);
             let prepared = prepare(session, &proxy, log).await?;
@@ -72,6 +73,7 @@ pub(crate) async fn run(session: &Session, left: &mut Left) -> Result<(), StepEr
         })
         .await;
     unless_fenced(shown)?;
+    unless_fenced(Box::pin(tracked.settle(session)).await)?;
     session.callback.tell(Method::POST, "apply/complete", &ApplyDone { summary }).await
 }
 
@@ -91,6 +93,7 @@ pub(crate) fn unless_fenced(after: Result<(), StepError>) -> Result<(), StepErro
 struct Prepared<'a> {
     terraform: Terraform<'a>,
     configuration: Option<Configuration>,
+    tracked: Tracked,
     _occupied: Occupied,
     _restored: Restored,
 }
@@ -124,6 +127,7 @@ async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Res
     terraform::write_cli_config(session)?;
     let wish = tools::wish(&session.bundle.tool, configuration.as_ref())?;
     let terraform = Terraform::choose(session, log, directory, &wish).await?;
+    let tracked = Box::pin(redaction_set::complete_for_apply(session)).await?;
     match reference.working_directory_sha256 {
         Some(_) => terraform.init_restored(log, proxy).await?,
         None => terraform.init(log, proxy).await?,
@@ -132,7 +136,7 @@ async fn prepare<'a>(session: &'a Session, proxy: &StateProxy, log: &Log) -> Res
     download(&session.callback, ArtifactKind::PlanFile, &plan, reference.sha256).await?;
     session.isolation.share(&plan).map_err(failed())?;
     let restored = outside_files::restore(session, terraform.directory(), log).await?;
-    Ok(Prepared { terraform, configuration, _occupied: occupied, _restored: restored })
+    Ok(Prepared { terraform, configuration, tracked, _occupied: occupied, _restored: restored })
 }
 
 async fn apply(

@@ -184,6 +184,18 @@ impl Callback {
         decode(path, answer).await
     }
 
+    /// One JSON call to a route that older servers lack. `None` for 404.
+    pub(crate) async fn post_if_served<B: Serialize, A: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &B,
+    ) -> Result<Option<A>, StepError> {
+        match self.send(|| self.request(Method::POST, path).json(body).timeout(CALL_TIMEOUT)).await? {
+            Err(refusal) if refusal.status == StatusCode::NOT_FOUND => Ok(None),
+            answer => decode(path, answer).await.map(Some),
+        }
+    }
+
     /// One JSON call whose answer says nothing.
     pub(crate) async fn tell<B: Serialize>(
         &self,

@@ -52,6 +52,7 @@ mod prior_state;
 mod processes;
 mod progress;
 mod provider_mirror;
+mod redaction_set;
 mod remotes;
 mod session;
 mod settings;
@@ -61,6 +62,7 @@ mod token_files;
 mod tools;
 mod touched;
 mod uploads;
+mod upstreams;
 mod variables;
 
 use std::process::ExitCode;

@@ -2,12 +2,16 @@
 //!
 //! A safety net against accidents, not a wall against code that wants to leak.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, HashSet, VecDeque};
+use std::iter;
+use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use aho_corasick::{AhoCorasick, AhoCorasickBuilder, MatchKind};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+use plumbline_formats::plans::is_common_word;
+use serde_json::Value;
 
 /// Shorter values are not taken out: they would eat ordinary words.
 const SECRET_BYTES_MIN: usize = 4;
@@ -15,6 +19,10 @@ const SECRET_BYTES_MIN: usize = 4;
 const SECRET_LINE_BYTES_MIN: usize = 8;
 /// Longer values are taken out piece by piece; in other encodings they are known by their beginning.
 const PATTERN_BYTES_MAX: usize = 4096;
+/// The automaton knows only this much of each pattern, so that it stays small with thousands of them.
+const HEAD_BYTES: usize = 16;
+/// Beyond this total, the values of [`Secrets::add_many`] are redacted only as they are and as quoted strings.
+const ENCODED_BYTES_MAX: usize = 256 << 10;
 /// How many passing values are kept: those before them are over.
 const PASSING_MAX: usize = 8;
 /// Documents of JSON within documents of JSON, as policies and definitions of containers are.
@@ -34,8 +42,11 @@ struct Now {
 
 /// The values to take out at one moment.
 struct Search {
-    automaton: Option<AhoCorasick>,
+    /// Finds where a pattern may start.
+    heads: Option<AhoCorasick>,
+    /// Sorted.
     patterns: Vec<Vec<u8>>,
+    longest: usize,
 }
 
 impl Secrets {
@@ -50,6 +61,18 @@ impl Secrets {
     pub(crate) fn add<'a>(&self, values: impl IntoIterator<Item = &'a str>) {
         let mut now = self.now();
         now.lasting.extend(values.into_iter().flat_map(forms));
+        now.renew();
+    }
+
+    /// Adds the values of a state, which may be many.
+    pub(crate) fn add_many(&self, values: &BTreeSet<String>) {
+        if values.is_empty() {
+            return;
+        }
+        let is_large = values.iter().map(String::len).sum::<usize>() > ENCODED_BYTES_MAX;
+        let forms = if is_large { quoted_forms } else { forms };
+        let mut now = self.now();
+        now.lasting.extend(values.iter().flat_map(|value| forms(value)));
         now.renew();
     }
 
@@ -82,9 +105,32 @@ impl Secrets {
 
     /// A text without the values; `None` if it has none of them.
     pub(crate) fn redact_text(&self, text: &str) -> Option<String> {
-        let has_one = self.search().automaton.as_ref().is_some_and(|automaton| automaton.is_match(text));
+        let has_one = self.search().find(text.as_bytes()).next().is_some();
         has_one.then(|| String::from_utf8_lossy(&self.redact(text.as_bytes())).into_owned())
     }
+
+    /// Redacts the strings of a document. Its keys, numbers and syntax stay valid.
+    pub(crate) fn redact_json(&self, value: &mut Value) {
+        match value {
+            Value::String(text) => {
+                if let Some(redacted) = self.redact_text(text) {
+                    *text = redacted;
+                }
+            }
+            Value::Array(items) => items.iter_mut().for_each(|item| self.redact_json(item)),
+            Value::Object(members) => members.values_mut().for_each(|inner| self.redact_json(inner)),
+            Value::Null | Value::Bool(_) | Value::Number(_) => {}
+        }
+    }
+}
+
+/// The values that occur in a text, in any form that is redacted.
+pub(crate) fn occurring_in<'a>(values: &'a BTreeSet<String>, text: &[u8]) -> BTreeSet<&'a str> {
+    let all: Vec<_> = values.iter().map(|value| (value.as_str(), forms(value))).collect();
+    let search = Search::of(all.iter().flat_map(|(_, forms)| forms.iter().cloned()).collect());
+    let found: HashSet<&[u8]> = search.find(text).map(|range| &text[range]).collect();
+    let occurring = all.iter().filter(|(_, forms)| forms.iter().any(|form| found.contains(&form[..])));
+    occurring.map(|(value, _)| *value).collect()
 }
 
 impl Now {
@@ -99,16 +145,45 @@ impl Search {
         patterns.retain(|pattern| pattern.len() >= SECRET_BYTES_MIN);
         patterns.sort();
         patterns.dedup();
-        let automaton = (!patterns.is_empty())
-            .then(|| AhoCorasickBuilder::new().match_kind(MatchKind::LeftmostLongest).build(&patterns).ok())
-            .flatten();
-        Self { automaton, patterns }
+        let heads = (!patterns.is_empty()).then(|| {
+            let heads = patterns.iter().map(|pattern| &pattern[..pattern.len().min(HEAD_BYTES)]);
+            let built = AhoCorasickBuilder::new().match_kind(MatchKind::LeftmostLongest).build(heads);
+            built.expect("memory runs out before the automaton's limit of two billion states")
+        });
+        Self { heads, longest: patterns.iter().map(Vec::len).max().unwrap_or(0), patterns }
+    }
+
+    /// The leftmost, longest occurrences.
+    fn find(&self, text: &[u8]) -> impl Iterator<Item = Range<usize>> {
+        let mut from = 0;
+        iter::from_fn(move || {
+            loop {
+                let start = from + self.heads.as_ref()?.find(&text[from..])?.start();
+                let length = self.longest_prefix(&text[start..]);
+                from = start + length.unwrap_or(1);
+                if length.is_some() {
+                    return Some(start..from);
+                }
+            }
+        })
+    }
+
+    /// The length of the longest pattern that a text starts with.
+    fn longest_prefix(&self, mut text: &[u8]) -> Option<usize> {
+        loop {
+            let next = self.patterns.partition_point(|pattern| &pattern[..] <= text);
+            let nearest = &self.patterns[next.checked_sub(1)?];
+            if text.starts_with(nearest) {
+                return Some(nearest.len());
+            }
+            // A pattern that the text starts with sorts before the nearest one, and is a prefix of both.
+            text = &text[..iter::zip(nearest, text).take_while(|(one, other)| one == other).count()];
+        }
     }
 
     /// Where the part begins that the next chunk might turn into a secret.
     fn open_end(&self, buffer: &[u8]) -> usize {
-        let longest = self.patterns.iter().map(Vec::len).max().unwrap_or(0);
-        let from = buffer.len().saturating_sub(longest.saturating_sub(1));
+        let from = buffer.len().saturating_sub(self.longest.saturating_sub(1));
         (from..buffer.len())
             .find(|at| {
                 let tail = &buffer[*at..];
@@ -122,7 +197,7 @@ impl Search {
 
 fn forms(value: &str) -> Vec<Vec<u8>> {
     let value = value.trim_end_matches(['\n', '\r']);
-    if value.len() < SECRET_BYTES_MIN {
+    if value.len() < SECRET_BYTES_MIN || is_common_word(value) {
         return Vec::new();
     }
     let mut whole = vec![value.to_owned()];
@@ -164,6 +239,12 @@ fn forms(value: &str) -> Vec<Vec<u8>> {
     forms.iter_mut().for_each(|form| form.truncate(PATTERN_BYTES_MAX));
     forms.extend(pieces);
     forms
+}
+
+fn quoted_forms(value: &str) -> Vec<Vec<u8>> {
+    let mut forms = vec![value.to_owned(), escaped(value), escaped_by_go(value)];
+    forms.dedup();
+    forms.iter().flat_map(|form| form.as_bytes().chunks(PATTERN_BYTES_MAX)).map(<[u8]>::to_vec).collect()
 }
 
 /// `%2F` as `%2f`: both are in use.
@@ -238,12 +319,10 @@ impl Redactor {
 
     fn release(&mut self, search: &Search, until: usize, out: &mut Vec<u8>) {
         let mut done = 0;
-        if let Some(automaton) = &search.automaton {
-            for found in automaton.find_iter(&self.held).take_while(|found| found.start() < until) {
-                out.extend_from_slice(&self.held[done..found.start()]);
-                out.extend_from_slice(MASK);
-                done = found.end();
-            }
+        for found in search.find(&self.held).take_while(|found| found.start < until) {
+            out.extend_from_slice(&self.held[done..found.start]);
+            out.extend_from_slice(MASK);
+            done = found.end;
         }
         if done < until {
             out.extend_from_slice(&self.held[done..until]);
@@ -351,6 +430,40 @@ mod tests {
             in_chunks(&secrets, b"token-0 token-1 token-8 hunter2-hunter2", 3),
             "token-0 (secret) (secret) (secret)"
         );
+    }
+
+    #[test]
+    fn values_with_a_common_beginning_are_told_apart() {
+        let values = ["0123456789abcdef-one", "0123456789abcdef-one-longer", "0123456789abcdef-two", "89ab"];
+        let text = b"0123456789abcdef-one-x 0123456789abcdef-one-longer 0123456789abcdef-three";
+        assert_eq!(
+            in_chunks(&Secrets::new(values), text, 5),
+            "(secret)-x (secret) 01234567(secret)cdef-three"
+        );
+        let values = values.map(str::to_owned).into();
+        let found = occurring_in(&values, STANDARD.encode("0123456789abcdef-two").as_bytes());
+        assert_eq!(Vec::from_iter(found), ["0123456789abcdef-two"]);
+    }
+
+    #[test]
+    fn twenty_thousand_values_are_redacted() {
+        let value =
+            |number: u32| plumbline_formats::digest::Sha256Digest::of(&number.to_be_bytes()).to_string();
+        let secrets = Secrets::new([]);
+        secrets.add_many(&(0..20_000).map(value).collect());
+        let log: String = (19_000..21_000).map(|number| value(number) + "\n").collect();
+        assert_eq!(in_chunks(&secrets, log.as_bytes(), 64 << 10).matches("(secret)").count(), 1_000);
+    }
+
+    #[test]
+    fn common_words_stay_and_documents_remain_valid() {
+        let secrets = Secrets::new(["true", "admin", "5432", "line"]);
+        let mut finding =
+            serde_json::json!({ "line": 5432, "ok": true, "text": "aws_iam_user.admin: true, 5432" });
+        secrets.redact_json(&mut finding);
+        let expected =
+            serde_json::json!({ "line": 5432, "ok": true, "text": "aws_iam_user.admin: true, (secret)" });
+        assert_eq!(finding, expected);
     }
 
     #[test]

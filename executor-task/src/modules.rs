@@ -45,7 +45,6 @@ pub(crate) fn prepare(
     let mut uses_name = BTreeSet::new();
     for directory in &directories {
         let module = read(tool, directory, root)?;
-        warn_of_readers(&module, log);
         uses_name.extend(module.uses_workspace_name.then_some(directory.as_path()));
     }
     match session.bundle.terraform.workspace_name.as_deref() {
@@ -93,22 +92,6 @@ fn installed(root: &Path, directory: &Path) -> Result<BTreeSet<PathBuf>, StepErr
         directories.insert(path);
     }
     Ok(directories)
-}
-
-fn warn_of_readers(module: &Module, log: &Log) {
-    for reader in &module.remote_states {
-        let backend = &reader.backend;
-        // A computed address may well be Plumbline's.
-        let is_known = backend.kind != "http" || backend.settings.contains_key("address");
-        if is_known && backend.is_foreign() {
-            log.warning(Notice::warning("foreign_remote_state", format!(
-                "data.terraform_remote_state.{} reads {}. If that state was adopted by Plumbline, the old copy is no \
-                 longer updated: read it from Plumbline instead (`plumb workspace share-state`)",
-                reader.name,
-                backend.location()
-            )));
-        }
-    }
 }
 
 fn set_workspace_name(root: &Path, modules: BTreeSet<&Path>, name: &str, log: &Log) -> Result<(), StepError> {

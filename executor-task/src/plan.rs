@@ -60,8 +60,9 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     }
     let (proxy, lock_file, modules) = session
         .step(names::INIT, async |log, _| {
-            let state = Backing::Pinned(download_pinned_state(session).await?);
-            let proxy = terraform::start_proxy(session, state).await?;
+            let state = download_pinned_state(session).await?;
+            Box::pin(crate::redaction_set::complete(session, state.as_deref())).await?;
+            let proxy = terraform::start_proxy(session, Backing::Pinned(state)).await?;
             terraform::tell(&proxy, log);
             terraform.init(log, &proxy).await?;
             // Before any provider has run: what providers are checked against.
@@ -91,6 +92,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
                 )));
             }
             let mut done = derive(session, &terraform, lock_file.as_deref(), log).await?;
+            Box::pin(crate::upstreams::check(session, log)).await?;
             gates.settle_scan(log).await?;
             done.effect =
                 effect.take().map(|effect| effect::finish_terraform(effect, session)).transpose()?;
@@ -191,7 +193,7 @@ pub(crate) async fn download_pinned_state(session: &Session) -> Result<Option<Pa
     Ok(Some(path))
 }
 
-fn unread(error: ReadError) -> StepError {
+pub(crate) fn unread(error: ReadError) -> StepError {
     match error {
         ReadError::Refused(_) => StepError::Permanent(error.to_string()),
         ReadError::Passing(_) => StepError::Transient(error.to_string()),

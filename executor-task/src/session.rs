@@ -351,7 +351,8 @@ pub(crate) fn passed_on() -> Vec<(OsString, OsString)> {
     NAMES.iter().filter_map(|name| Some((OsString::from(name), std::env::var_os(name)?))).collect()
 }
 
-/// Everything in a bundle, and what was opened from it or got with it, that no log may show.
+/// The start of the redaction set: the bundle's secrets, which include earlier values, and those obtained with them.
+/// `redaction_set` adds those of Terraform states, and `helm::secrets` those of a release.
 pub(crate) fn secrets_of(bundle: &Bundle, git_access: &GitAccess, cloud: &Cloud) -> Secrets {
     let variables = bundle.variables.iter().filter(|variable| variable.is_secret);
     // Terraform shows the parts of an expression one by one.

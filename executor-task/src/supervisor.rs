@@ -111,12 +111,13 @@ async fn run_phase(settings: Settings, callback: Callback, bundle: Bundle) -> Ou
             settings,
             bundle,
         };
-        match (session.bundle.kind, session.bundle.phase) {
+        let result = match (session.bundle.kind, session.bundle.phase) {
             (WorkspaceKind::Terraform, RunPhase::Plan) => Box::pin(plan::run(&session)).await,
             (WorkspaceKind::Terraform, RunPhase::Apply) => Box::pin(apply::run(&session, &mut left)).await,
             (WorkspaceKind::Helm, RunPhase::Plan) => Box::pin(helm::plan(&session)).await,
             (WorkspaceKind::Helm, RunPhase::Apply) => Box::pin(helm::apply(&session, &mut left)).await,
-        }
+        };
+        result.map_err(|error| error.reworded(|text| session.secrets.redact_text(&text).unwrap_or(text)))
     }
     .await;
     let outcome = finish(&callback, result, left).await;

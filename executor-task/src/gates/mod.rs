@@ -129,7 +129,9 @@ impl<'a> Gates<'a> {
             return Ok(Told { results: results(self.reports), sha256: None });
         }
         // Findings quote code and plan.
-        let bytes = self.session.secrets.redact(json!(self.reports).to_string().as_bytes());
+        let mut reports = json!(self.reports);
+        self.session.secrets.redact_json(&mut reports);
+        let bytes = reports.to_string().into_bytes();
         let reports: Vec<GateReport> = serde_json::from_slice(&bytes)
             .map_err(|_| StepError::Permanent("failed to redact secrets from the gate results".into()))?;
         let path = self.session.layout.ours.join("gates.json");

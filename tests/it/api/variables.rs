@@ -2,6 +2,7 @@
 
 mod callers;
 mod changes;
+mod earlier;
 mod effective;
 mod environment;
 mod runs;

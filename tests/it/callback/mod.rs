@@ -45,11 +45,14 @@ const fn json_with(optional: &'static [&'static str], anything: &'static [&'stat
     Takes::Json { optional, anything }
 }
 
-const ROUTES: [Route; 25] = [
+const ROUTES: &[Route] = &[
     route("POST", "/trade", json_with(&["identity"], &[])),
     route("POST", "/heartbeat", Takes::Nothing),
     route("POST", "/identity-token", json_with(&[], &[])),
     route("POST", "/chart-logins", json_with(&[], &[])),
+    route("POST", "/secrets/shared", Takes::Nothing),
+    route("POST", "/secrets/deployed", json_with(&[], &[])),
+    route("POST", "/adopted-upstreams", json_with(&[], &[])),
     route(
         "PUT",
         "/steps/{position}",
@@ -104,6 +107,8 @@ impl Route {
                                 "identity": { "authorization": "a", "date": "d", "security_token": "s" } }),
             "/identity-token" => json!({ "for": "aws" }),
             "/chart-logins" => json!({ "repositories": ["https://charts.example.com"] }),
+            "/secrets/deployed" => json!({ "present": [digest], "absent": [] }),
+            "/adopted-upstreams" => json!({ "locations": ["s3 (bucket=b)"] }),
             "/steps/{position}" => json!({ "status": "running", "summary": {}, "commit": "c0".repeat(20),
                                            "tool": "terraform", "tool_version": "1.11.4" }),
             "/steps/{position}/notices" => json!({ "notices": [], "notices_omitted": 0 }),
@@ -127,7 +132,7 @@ impl Route {
 }
 
 fn with_json() -> impl Iterator<Item = Route> {
-    ROUTES.into_iter().filter(|route| matches!(route.takes, Takes::Json { .. }))
+    ROUTES.iter().copied().filter(|route| matches!(route.takes, Takes::Json { .. }))
 }
 
 async fn send(

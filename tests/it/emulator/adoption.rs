@@ -88,7 +88,7 @@ async fn read_from_plumbline(stage: &AdoptionFixture, reader_id: &str) {
     assert_says(
         &stage.plumb("run plan reader").await,
         0,
-        &["Warning:", "data.terraform_remote_state.a reads s3"],
+        &["Warning:", "data.terraform_remote_state.a reads s3", "workspace app, whose outputs have changed"],
     );
     stage.ok("workspace share-state app --with reader").await;
     let block = stage.ok("backend-config app --json").await.json();

@@ -4,6 +4,7 @@ mod approved;
 mod checkouts;
 mod failures;
 mod inputs;
+mod upstreams;
 
 use std::path::PathBuf;
 

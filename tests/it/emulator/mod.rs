@@ -22,6 +22,7 @@ mod private_repository;
 pub mod program;
 mod promotions;
 mod pushes;
+mod redaction;
 mod reviews;
 pub mod session;
 mod shared_outputs;

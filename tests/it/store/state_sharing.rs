@@ -76,6 +76,31 @@ async fn a_run_reads_only_the_outputs_and_only_of_what_is_shared_with_its_worksp
 }
 
 #[tokio::test]
+async fn an_attempt_is_served_only_the_sensitive_outputs_that_it_redacts() {
+    let sharing = Sharing::start().await;
+    let write = async |serial: i64, value: &str| {
+        let outputs = json!({ "password": { "value": value, "type": "string", "sensitive": true } });
+        let state =
+            json!({ "version": 4, "serial": serial, "lineage": "l", "outputs": outputs, "resources": [] });
+        assert_eq!(sharing.backend.write(None, &state.to_string()).await.0, StatusCode::OK);
+    };
+    write(4, "first-password").await;
+    let executor = sharing.executor("plan").await;
+    let redacted =
+        async || executor.call(http::Method::POST, "secrets/shared", json!({})).await.1["secrets"].take();
+    let password = &executor.bundle.run_password;
+    assert_eq!(redacted().await, json!([]), "nothing is shared");
+    sharing.share(json!([sharing.consumer])).await;
+    assert_eq!(sharing.read(password).await.0, StatusCode::NO_CONTENT);
+
+    assert_eq!(redacted().await, json!(["first-password"]));
+    write(5, "second-password").await;
+    assert_eq!(sharing.read(password).await.1["outputs"]["password"]["value"], "first-password");
+    sharing.share(json!([])).await;
+    assert_eq!(sharing.read(password).await.0, StatusCode::FORBIDDEN);
+}
+
+#[tokio::test]
 async fn a_run_password_writes_locks_and_lists_nothing_and_opens_no_other_door() {
     let sharing = Sharing::start().await;
     let executor = sharing.executor("plan").await;

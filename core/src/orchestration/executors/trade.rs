@@ -54,8 +54,13 @@ pub async fn trade(deps: &Deps, request: &TradeRequest) -> Result<Assignment, Ex
     }
     let lease = Lease { task_id: ticket.task_id, token: ticket.lease_token };
     match issue(&tx, deps, &ticket, lease, request).await {
-        Ok(assignment) => {
+        Ok(mut assignment) => {
             tx.commit().await?;
+            drop(conn);
+            // After the commit: its foreign key locks the workspace, which comes before the run in the lock order.
+            if let Assignment::Run(bundle) = &mut assignment {
+                runs::service::secrets::complete_bundle(deps, bundle).await?;
+            }
             Ok(assignment)
         }
         Err(error) => {

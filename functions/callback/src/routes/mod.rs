@@ -7,6 +7,7 @@ mod identity_tokens;
 mod instances;
 mod inventory;
 mod scan_results;
+mod secrets;
 mod steps;
 mod tfstate;
 mod trade;
@@ -50,6 +51,9 @@ fn table() -> Vec<Route> {
         post_at("/heartbeat", trade::heartbeat),
         post_at("/identity-token", identity_tokens::issue),
         post_at("/chart-logins", chart_logins::find),
+        post_at("/secrets/shared", secrets::shared),
+        post_at("/secrets/deployed", secrets::deployed),
+        post_at("/adopted-upstreams", tfstate::adopted_upstreams),
         put_at("/steps/{position}", steps::report),
         put_at("/steps/{position}/log", steps::append_log),
         put_at("/steps/{position}/notices", steps::report_notices),

@@ -9,7 +9,9 @@ use plumbline_api::body::{Body as JsonBody, Path};
 use plumbline_api::problem::Problem;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::StateUploadId;
-use plumbline_core::formats::protocol::{RunPhase, StateUploadAnswer, StateUploadBegin, StateUploadCommit};
+use plumbline_core::formats::protocol::{
+    AdoptedUpstreams, RunPhase, StateUploadAnswer, StateUploadBegin, StateUploadCommit, UpstreamLocations,
+};
 use plumbline_core::orchestration::executors::ExecutorCaller;
 use plumbline_core::state_backend::tfstates::service::{self, StateActor};
 use plumbline_tfstate::{Call, METHODS};
@@ -64,6 +66,15 @@ async fn lock(
         caller.require_lease().map_err(of_executor)?;
     }
     plumbline_tfstate::answer(&deps, &actor(&caller), caller.workspace_id, call, request).await
+}
+
+pub(crate) async fn adopted_upstreams(
+    State(deps): State<Deps>,
+    Attempt(caller): Attempt,
+    JsonBody(read): JsonBody<UpstreamLocations>,
+) -> Result<Json<AdoptedUpstreams>, Problem> {
+    caller.require_lease().map_err(of_executor)?;
+    Ok(Json(AdoptedUpstreams { items: service::adopted_upstreams(&deps, &caller, &read.locations).await? }))
 }
 
 async fn begin_upload(

@@ -148,6 +148,9 @@ pub(super) async fn executor_request(stage: &AuditFixture, method: &str, path: &
         "apply/touched" => of(&executor, unit, method, below).with(json!({ "resources": [] })),
         "apply/progress" => of(&executor, unit, method, below).with(json!({ "resources": [] })),
         "apply/complete" => of(&executor, unit, method, below).with(json!({ "summary": null })),
+        "secrets/shared" => of(&executor, unit, method, below),
+        "secrets/deployed" => of(&executor, unit, method, below).with(json!({ "present": [], "absent": [] })),
+        "adopted-upstreams" => of(&executor, unit, method, below).with(json!({ "locations": [] })),
         "artifacts/{kind}" => of(&executor, unit, method, "artifacts/plan_file"),
         _ => its_state(stage, &executor, unit, method, below).await,
     }

@@ -406,6 +406,9 @@ rows! {
     "POST /executor/v1/heartbeat"                                      nothing PROGRESS;
     "POST /executor/v1/chart-logins"                                   system GitCredentialUse;
     "POST /executor/v1/identity-token"                                 system IdentityTokenIssue;
+    "POST /executor/v1/secrets/shared"                                 nothing OF_THE_RUN;
+    "POST /executor/v1/secrets/deployed"                               nothing PROGRESS;
+    "POST /executor/v1/adopted-upstreams"                              nothing OF_THE_RUN;
     "PUT /executor/v1/steps/{position}"                                nothing PROGRESS;
     "PUT /executor/v1/steps/{position}/log"                            nothing PROGRESS;
     "PUT /executor/v1/steps/{position}/notices"                        nothing PROGRESS;

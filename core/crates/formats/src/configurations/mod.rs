@@ -10,6 +10,7 @@ mod reduction;
 mod syntax;
 #[cfg(test)]
 mod tests;
+mod upstreams;
 mod versions;
 mod workspace_name;
 
@@ -19,5 +20,7 @@ pub use reduction::backend_only;
 pub use syntax::assigned_names;
 #[doc(hidden)]
 pub use syntax::parse_literals;
+#[doc(hidden)]
+pub use upstreams::{StateIdentity, upstream_reads};
 pub use versions::VersionConstraint;
 pub use workspace_name::set_workspace_name;

@@ -105,7 +105,7 @@ impl ModuleCall {
 }
 
 impl Backend {
-    fn new(kind: &str, body: &Value) -> Self {
+    pub(super) fn new(kind: &str, body: &Value) -> Self {
         let mut settings = BTreeMap::new();
         syntax::literals("", body, &mut settings);
         Self { kind: kind.to_owned(), settings }

@@ -32,6 +32,8 @@ pub use graph::{EdgeKind, GraphEdge, GraphNode, PlanGraph};
 pub use redaction::MASK;
 pub use redaction::{Known, Scrub, SensitiveValues};
 pub(crate) use redaction::{MASK_CHANGED, is_secret_name};
+#[doc(hidden)]
+pub use redaction::{is_common_word, secrets_in_state, secrets_in_variables};
 pub(crate) use risk::is_stateful;
 pub use risk::{PlanRisk, RiskClass};
 pub use summary::{PlanSummary, summarise};

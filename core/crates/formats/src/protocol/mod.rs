@@ -15,6 +15,8 @@ mod instances;
 mod inventory;
 mod presigned;
 mod reports;
+mod secrets;
+mod upstreams;
 
 pub use bundle::{
     Bundle, GitCredential, LeaseTerms, PinnedState, PlanReference, RunCommand, RunPhase, Source, StepSpec,
@@ -42,6 +44,10 @@ pub use reports::{
     PlanDone, StateUploadAnswer, StateUploadBegin, StateUploadCommit, StepReport, StepStatus, TouchedReport,
     TouchedResource, UploadAnswer, UploadBegin,
 };
+#[doc(hidden)]
+pub use secrets::{DeployedSecrets, SharedSecrets};
+#[doc(hidden)]
+pub use upstreams::{AdoptedUpstream, AdoptedUpstreams, UpstreamLocations};
 
 /// The protocol's version.
 pub const VERSION: u32 = 1;

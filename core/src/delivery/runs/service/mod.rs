@@ -33,6 +33,8 @@ pub mod retention;
 mod revisions;
 pub mod scan_results;
 pub mod scheduled;
+#[doc(hidden)]
+pub mod secrets;
 pub mod steps;
 pub mod sweeps;
 pub mod touched;

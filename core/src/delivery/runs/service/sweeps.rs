@@ -91,8 +91,9 @@ pub async fn forget_values(deps: &Deps) -> Result<usize, RunError> {
     let mut forgotten = 0;
     for _ in 0..FORGET_BATCHES_MAX {
         let batch = store::sweeps::remove_values(&conn, age, BATCH).await?;
+        let expired = super::secrets::expire(&conn, age, BATCH).await?;
         forgotten += usize::try_from(batch).unwrap_or(usize::MAX);
-        if batch == 0 {
+        if batch + expired == 0 {
             break;
         }
     }

@@ -15,6 +15,7 @@ mod restores;
 mod retention;
 mod sharing;
 mod uploads;
+mod upstreams;
 mod versions;
 mod writes;
 
@@ -41,8 +42,11 @@ pub use quarantine::{accept_next_lineage, discard, list_quarantined, promote};
 pub use reads::{StateBody, addresses, download, download_link, read};
 pub(crate) use restores::{HeadCheck, check_head};
 pub use retention::sweep_versions;
+pub(crate) use sharing::pin_shared;
 pub use sharing::{list_consumers, read_shared, share};
 pub use uploads::{begin_upload, commit_upload, sweep_uploads};
+#[doc(hidden)]
+pub use upstreams::adopted_upstreams;
 pub use versions::{diff_versions, get_version, list_versions, rollback};
 pub use writes::{InlineWrite, WriteOutcome, write_inline};
 

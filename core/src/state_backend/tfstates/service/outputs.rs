@@ -83,7 +83,7 @@ async fn read(
     Ok((version.view, outputs))
 }
 
-async fn outputs_of(
+pub(super) async fn outputs_of(
     deps: &Deps,
     version: &VersionRow,
     shows_sensitive: bool,

@@ -2,25 +2,30 @@
 
 use std::collections::BTreeSet;
 
+use futures::StreamExt as _;
 use md5::Digest as _;
 use serde_json::json;
 
-use super::bodies::{BodyAt, stream};
+use super::bodies::stream;
 use super::reads::StateBody;
 use super::{Author, find_row};
 use crate::Deps;
-use crate::formats::ids::WorkspaceId;
+use crate::formats::ids::{BusinessUnitId, StateVersionId, WorkspaceId};
+use crate::formats::plans::secrets_in_state;
 use crate::platform::access::{Actor, Ctx, Permission};
-use crate::platform::attempts::RunReader;
+use crate::platform::attempts::{ExecutorCaller, RunReader};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
 use crate::platform::db::Tx;
 use crate::state_backend::tfstates::contents::{self, Shared};
+use crate::state_backend::tfstates::store::{Pinned, VersionRow};
 use crate::state_backend::tfstates::{StateConsumer, StateError, store};
 use crate::targets::workspaces;
 
 /// Workspaces that one workspace shares its outputs with.
 const CONSUMERS_MAX: usize = 200;
+/// States that are read concurrently for one attempt.
+const READS_AT_ONCE: usize = 4;
 
 /// Whose runs may read the workspace's outputs, by name.
 pub async fn list_consumers(
@@ -85,21 +90,71 @@ pub async fn read_shared(
         return Err(StateError::NotShared);
     }
     let Some(head) = &row.head else { return Ok(StateBody::Empty) };
+    let pinned = store::find_pinned(&conn, reader.executor_id, workspace_id).await?;
+    let id = if let Pinned::Version(id) = pinned { id } else { head.version_id };
+    let version =
+        store::find_version(&conn, Some(unit), id).await?.ok_or(StateError::NotFound("state version"))?;
     let details = json!({
-        "version_id": head.version_id, "serial": head.serial, "consumer_workspace_id": reader.workspace_id,
+        "version_id": id, "serial": version.view.serial, "consumer_workspace_id": reader.workspace_id,
         "executor_id": reader.executor_id,
     });
     let author = Author { actor: Actor::System, run_id: Some(reader.run_id) };
     audit::service::record(&conn, &author.entry(&row, Action::StateSharedRead, details)).await?;
     drop(conn);
-    let bytes_max = deps.limits.inline_state_bytes_max;
-    let (serial, lineage) = (head.serial, head.lineage.clone());
-    let body = BodyAt::of_head(deps, head).await?;
-    let shared = stream(&body, move |body| contents::shared(body, serial, &lineage, bytes_max)).await??;
-    match shared {
-        Shared::State(bytes) => {
-            Ok(StateBody::Inline { md5: md5::Md5::digest(&bytes).into(), bytes: bytes.into() })
+    let bytes = shared_state(deps, &version).await?;
+    // The state was written or shared after the attempt began, which could not redact these values.
+    if matches!(pinned, Pinned::Nothing) && secrets_in_state(&bytes).is_none_or(|found| !found.is_empty()) {
+        return Ok(StateBody::Empty);
+    }
+    Ok(StateBody::Inline { md5: md5::Md5::digest(&bytes).into(), bytes: bytes.into() })
+}
+
+/// Pins the versions whose outputs an attempt reads, and returns their sensitive values. Terraform reads them without
+/// its executor, so a later version would reach the log unredacted.
+pub(crate) async fn pin_shared(deps: &Deps, caller: &ExecutorCaller) -> Result<BTreeSet<String>, StateError> {
+    let unit = caller.business_unit_id;
+    let heads = store::list_shared_heads(&deps.db.conn().await?, unit, caller.workspace_id).await?;
+    let mut reads =
+        futures::stream::iter(heads).map(|id| secrets_of_version(deps, unit, id)).buffered(READS_AT_ONCE);
+    let (mut pinned, mut values, mut bytes) = (Vec::new(), BTreeSet::new(), 0);
+    while let Some(read) = reads.next().await {
+        let Some((id, found)) = read? else { continue };
+        let total = bytes + found.iter().map(String::len).sum::<usize>();
+        // All of them must fit one response.
+        if total <= deps.limits.inline_state_bytes_max {
+            bytes = total;
+            pinned.push(id.0);
+            values.extend(found);
         }
+    }
+    store::set_pinned(&deps.db.conn().await?, caller.executor_id, &pinned).await?;
+    Ok(values)
+}
+
+/// `None` if the version cannot be read, which must fail only a run that does read it.
+async fn secrets_of_version(
+    deps: &Deps,
+    unit: BusinessUnitId,
+    id: StateVersionId,
+) -> Result<Option<(StateVersionId, BTreeSet<String>)>, StateError> {
+    let version = store::find_version(&deps.db.conn().await?, Some(unit), id).await?;
+    let Some(version) = version else { return Ok(None) };
+    match shared_state(deps, &version).await {
+        Ok(state) => Ok(secrets_in_state(&state).map(|found| (id, found))),
+        Err(StateError::Db(error)) => Err(error.into()),
+        Err(error) => {
+            tracing::warn!(workspace.id = %version.view.workspace_id, %error, "failed to read shared outputs");
+            Ok(None)
+        }
+    }
+}
+
+async fn shared_state(deps: &Deps, version: &VersionRow) -> Result<Vec<u8>, StateError> {
+    let bytes_max = deps.limits.inline_state_bytes_max;
+    let (serial, lineage) = (version.view.serial, version.view.lineage.clone());
+    let body = version.body(deps).await?;
+    match stream(&body, move |body| contents::shared(body, serial, &lineage, bytes_max)).await?? {
+        Shared::State(bytes) => Ok(bytes),
         Shared::TooLong => Err(StateError::OutputsTooLong { max_bytes: bytes_max }),
     }
 }

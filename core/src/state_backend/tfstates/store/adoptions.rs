@@ -1,7 +1,8 @@
 //! SQL of the last adoption, which is recorded beside the head.
 
 use super::StateRow;
-use crate::platform::db::{DbError, Query as _, Tx};
+use crate::formats::ids::{BusinessUnitId, StateVersionId, WorkspaceId};
+use crate::platform::db::{DbError, Query, Tx};
 use crate::state_backend::tfstates::Adoption;
 
 /// What the database knows about an adoption, beyond the head.
@@ -41,6 +42,42 @@ pub(in crate::state_backend::tfstates) async fn get_adoption_history(
         held_resources: found.get("held_resources"),
         is_adopted_elsewhere: found.get("is_adopted_elsewhere"),
     })
+}
+
+/// A workspace that was adopted from another backend.
+pub(in crate::state_backend::tfstates) struct Adopted {
+    pub name: String,
+    pub source: String,
+    pub is_same_repository: bool,
+    pub head_version_id: Option<StateVersionId>,
+    /// `None` if it has been deleted.
+    pub adopted_version_id: Option<StateVersionId>,
+}
+
+const LIST: &str = "
+    SELECT w.name, t.adopted_from, t.head_version_id,
+           (w.repo_url = reader.repo_url OR w.repository_id = reader.repository_id) IS TRUE AS is_same_repository,
+           (SELECT v.id FROM state_versions v
+            WHERE v.workspace_id = t.workspace_id AND v.lineage = t.adopted_lineage AND v.serial = t.adopted_serial
+            ORDER BY v.id DESC LIMIT 1) AS adopted_version_id
+    FROM tfstates t JOIN workspaces w ON w.id = t.workspace_id JOIN workspaces reader ON reader.id = $2
+    WHERE t.business_unit_id = $1 AND t.workspace_id <> $2 AND t.adopted_from IS NOT NULL ORDER BY w.name";
+
+/// The adopted workspaces of a business unit, except for the reader.
+pub(in crate::state_backend::tfstates) async fn list_adopted(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    reader: WorkspaceId,
+) -> Result<Vec<Adopted>, DbError> {
+    let rows = query.query(LIST, &[&unit, &reader]).await?;
+    let adopted = rows.iter().map(|row| Adopted {
+        name: row.get("name"),
+        source: row.get("adopted_from"),
+        is_same_repository: row.get("is_same_repository"),
+        head_version_id: row.get("head_version_id"),
+        adopted_version_id: row.get("adopted_version_id"),
+    });
+    Ok(adopted.collect())
 }
 
 const SET: &str = "

@@ -1,6 +1,6 @@
-//! SQL of `state_consumers`.
+//! SQL of `state_consumers`, and of the shared versions that an attempt reads.
 
-use crate::formats::ids::{BusinessUnitId, UserId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, ExecutorId, StateVersionId, UserId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::state_backend::tfstates::StateConsumer;
 
@@ -38,6 +38,56 @@ pub(in crate::state_backend::tfstates) async fn replace_consumers(
 ) -> Result<i64, DbError> {
     let consumers: Vec<uuid::Uuid> = consumers.iter().map(|id| id.0).collect();
     Ok(tx.query_one(REPLACE, &[&unit, &workspace, &consumers, &by]).await?.get(0))
+}
+
+const SHARED_HEADS: &str = "
+    SELECT t.head_version_id FROM state_consumers c JOIN tfstates t ON t.workspace_id = c.workspace_id
+    WHERE c.business_unit_id = $1 AND c.consumer_id = $2 AND t.head_version_id IS NOT NULL ORDER BY c.workspace_id";
+
+/// The latest versions of the workspaces that share their outputs with a consumer.
+pub(in crate::state_backend::tfstates) async fn list_shared_heads(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    consumer: WorkspaceId,
+) -> Result<Vec<StateVersionId>, DbError> {
+    Ok(query.query(SHARED_HEADS, &[&unit, &consumer]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+const SET_PINNED: &str = "UPDATE executors SET shared_version_ids = $2 WHERE id = $1";
+
+pub(in crate::state_backend::tfstates) async fn set_pinned(
+    query: &impl Query,
+    executor: ExecutorId,
+    versions: &[uuid::Uuid],
+) -> Result<(), DbError> {
+    query.execute(SET_PINNED, &[&executor, &versions]).await.map(drop)
+}
+
+/// Which version of a workspace an attempt has the sensitive outputs of.
+#[derive(Clone, Copy)]
+pub(in crate::state_backend::tfstates) enum Pinned {
+    /// Its executor is of release 0.2.0 or older, and does not redact them.
+    NotAsked,
+    Nothing,
+    Version(StateVersionId),
+}
+
+const FIND_PINNED: &str = "
+    SELECT e.shared_version_ids IS NOT NULL,
+           (SELECT v.id FROM state_versions v WHERE v.id = ANY (e.shared_version_ids) AND v.workspace_id = $2)
+    FROM executors e WHERE e.id = $1";
+
+pub(in crate::state_backend::tfstates) async fn find_pinned(
+    query: &impl Query,
+    executor: ExecutorId,
+    workspace: WorkspaceId,
+) -> Result<Pinned, DbError> {
+    let row = query.query_opt(FIND_PINNED, &[&executor, &workspace]).await?;
+    Ok(match row.map(|row| (row.get::<_, bool>(0), row.get::<_, Option<StateVersionId>>(1))) {
+        Some((true, Some(version))) => Pinned::Version(version),
+        Some((true, None)) => Pinned::Nothing,
+        Some((false, _)) | None => Pinned::NotAsked,
+    })
 }
 
 const IS_SHARED: &str = "

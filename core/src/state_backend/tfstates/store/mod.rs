@@ -18,8 +18,10 @@ use crate::platform::audit::Draft;
 use crate::platform::db::{DbError, Query, Row, Tx};
 use crate::targets::workspaces::Locked;
 
-pub(super) use adoptions::{get_adoption_history, set_head_adopted};
-pub(super) use consumers::{is_shared, list_consumers, replace_consumers};
+pub(super) use adoptions::{Adopted, get_adoption_history, list_adopted, set_head_adopted};
+pub(super) use consumers::{
+    Pinned, find_pinned, is_shared, list_consumers, list_shared_heads, replace_consumers, set_pinned,
+};
 pub(super) use quarantine::{
     QuarantinedRow, find_quarantined, insert_quarantined, list_quarantined, resolve_quarantined,
 };

@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value};
 
-use super::MASK;
+use super::{MASK, MASK_CHANGED};
 use crate::plans::format::Part;
 
 /// A text without the known secrets in it; `None` if it has none.
@@ -26,6 +26,12 @@ pub(super) fn scrub(value: &mut Value, part: Part, clean: Scrub<'_>) {
         }
         Value::Array(items) => items.iter_mut().for_each(|item| scrub(item, part, clean)),
         Value::Object(object) => {
+            if part == Part::Change
+                && let Some(mut after) = object.get_mut("after").map(Value::take)
+            {
+                mark_changes(object.get("before").unwrap_or(&Value::Null), &mut after, clean);
+                object.insert("after".to_owned(), after);
+            }
             for (name, inner) in object.iter_mut() {
                 let is_word = WORDS.contains(&name.as_str())
                     && matches!(part.child(name), Part::Record | Part::Declaration)
@@ -39,6 +45,29 @@ pub(super) fn scrub(value: &mut Value, part: Part, clean: Scrub<'_>) {
             }
         }
         Value::Null | Value::Bool(_) => {}
+    }
+}
+
+/// A value that changes only in a secret would otherwise look unchanged.
+fn mark_changes(before: &Value, after: &mut Value, clean: Scrub<'_>) {
+    let is_hidden_change = match (before, &mut *after) {
+        (Value::Object(before), Value::Object(after)) => {
+            let pairs = after.iter_mut().filter_map(|(name, after)| Some((before.get(name)?, after)));
+            return pairs.for_each(|(before, after)| mark_changes(before, after, clean));
+        }
+        (Value::Array(before), Value::Array(after)) => {
+            return before.iter().zip(after).for_each(|(before, after)| mark_changes(before, after, clean));
+        }
+        (Value::String(old), Value::String(new)) if old != new => {
+            clean(old).is_some_and(|old| Some(old) == clean(new))
+        }
+        (Value::Number(old), Value::Number(new)) if old != new => {
+            clean(&old.to_string()).and(clean(&new.to_string())).is_some()
+        }
+        _ => false,
+    };
+    if is_hidden_change {
+        *after = MASK_CHANGED.into();
     }
 }
 

@@ -11,6 +11,7 @@ mod names;
 mod repeats;
 mod search;
 mod sensitive;
+mod sources;
 
 pub use known::Scrub;
 use marks::{drop_masked_keys, redact, redact_pair};
@@ -18,6 +19,7 @@ pub(crate) use names::is_secret as is_secret_name;
 use repeats::Hidden;
 pub use sensitive::SensitiveValues;
 use serde_json::{Map, Value};
+pub use sources::{is_common_word, secrets_in_state, secrets_in_variables};
 
 use super::format::Part;
 

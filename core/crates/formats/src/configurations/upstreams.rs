@@ -1,0 +1,246 @@
+//! The states that a plan read from other backends, and when two locations name the same state.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Deserialize;
+use serde_json::Value;
+use serde_json::value::RawValue;
+
+use super::Backend;
+
+/// Separates a backend from its named workspace in the source of an adoption.
+const WORKSPACE: &str = ", Terraform workspace ";
+const HCP_HOST: &str = "app.terraform.io";
+
+/// The addresses of the `terraform_remote_state` and `tfe_outputs` data sources of a plan, by the location that they
+/// read. Locations have the form of an adoption's source, and hold no credentials.
+///
+/// The plan has the evaluated arguments, so variables and nested modules are covered. `working_dir` is relative to the
+/// repository root.
+pub fn upstream_reads(
+    plan: &[u8],
+    working_dir: &str,
+) -> serde_json::Result<BTreeMap<String, BTreeSet<String>>> {
+    let plan: Plan<'_> = serde_json::from_slice(plan)?;
+    let mut readers = Vec::new();
+    let mut modules = vec![&plan.prior_state.values.root_module];
+    while let Some(module) = modules.pop() {
+        modules.extend(&module.child_modules);
+        readers.extend(module.resources.iter().map(|resource| (resource, resource.values)));
+    }
+    // A data source that depends on a pending change is read during the apply.
+    readers.extend(plan.resource_changes.iter().map(|resource| (resource, resource.change.after)));
+    let mut reads = BTreeMap::<_, BTreeSet<_>>::new();
+    for (resource, values) in readers {
+        let is_reader = matches!(resource.kind.as_str(), "terraform_remote_state" | "tfe_outputs");
+        if let Some(values) = values.filter(|_| is_reader)
+            && let Some(location) = location(&serde_json::from_str(values.get())?, working_dir)
+        {
+            reads.entry(location).or_default().insert(resource.address.clone());
+        }
+    }
+    Ok(reads)
+}
+
+/// A state's backend and the settings that select it, without the differences between ways to write them.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct StateIdentity {
+    kind: String,
+    settings: BTreeMap<String, String>,
+}
+
+impl StateIdentity {
+    /// Parses a location such as `s3 (bucket=b, key=k), Terraform workspace prod`. `None` if it has no settings.
+    pub fn parse(location: &str) -> Option<Self> {
+        let (backend, workspace) = location.split_once(WORKSPACE).unwrap_or((location, ""));
+        let (kind, settings) = backend.strip_suffix(')')?.split_once(" (")?;
+        let pairs = settings.split(", ").map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+        let mut settings: BTreeMap<String, String> =
+            pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        let mut take = |name: &str| settings.remove(name).unwrap_or_default();
+        let kind = if kind == "cloud" { "remote" } else { kind };
+        let normalized = match (kind, workspace) {
+            ("remote", _) => {
+                take("workspaces.project");
+                let (host, name, prefix) =
+                    (take("hostname"), take("workspaces.name"), take("workspaces.prefix"));
+                let host = if host.is_empty() { HCP_HOST.to_owned() } else { host };
+                vec![("hostname", host), ("name", if name.is_empty() { prefix + workspace } else { name })]
+            }
+            ("gcs", _) => {
+                vec![
+                    ("prefix", take("prefix").trim_matches('/').to_owned()),
+                    ("workspace", workspace.to_owned()),
+                ]
+            }
+            // The path of a local state includes its workspace.
+            ("local", _) | (_, "") => Vec::new(),
+            ("s3", _) => vec![("key", format!("env:/{workspace}/{}", take("key")))],
+            ("azurerm", _) => vec![("key", format!("{}env:{workspace}", take("key")))],
+            _ => vec![("workspace", workspace.to_owned())],
+        };
+        settings.extend(normalized.into_iter().map(|(name, value)| (name.to_owned(), value)));
+        Some(Self { kind: kind.to_owned(), settings })
+    }
+
+    /// Whether it is a path, which names the same state only within one repository.
+    pub fn is_local(&self) -> bool {
+        self.kind == "local"
+    }
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Plan<'a> {
+    #[serde(borrow)]
+    prior_state: State<'a>,
+    #[serde(borrow)]
+    resource_changes: Vec<Resource<'a>>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct State<'a> {
+    #[serde(borrow)]
+    values: StateValues<'a>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct StateValues<'a> {
+    #[serde(borrow)]
+    root_module: StateModule<'a>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct StateModule<'a> {
+    #[serde(borrow)]
+    resources: Vec<Resource<'a>>,
+    #[serde(borrow)]
+    child_modules: Vec<StateModule<'a>>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Resource<'a> {
+    address: String,
+    #[serde(rename = "type")]
+    kind: String,
+    #[serde(borrow)]
+    values: Option<&'a RawValue>,
+    #[serde(borrow)]
+    change: Change<'a>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Change<'a> {
+    #[serde(borrow)]
+    after: Option<&'a RawValue>,
+}
+
+/// `None` for a state in Plumbline, and while the backend is unknown.
+fn location(arguments: &Value, working_dir: &str) -> Option<String> {
+    let workspace = arguments["workspace"].as_str().filter(|name| *name != "default");
+    let Some(kind) = arguments["backend"].as_str() else {
+        let organization = arguments["organization"].as_str()?;
+        return Some(format!("remote (organization={organization}, workspaces.name={})", workspace?));
+    };
+    let mut backend = Backend::new(kind, &arguments["config"]);
+    if kind == "local" {
+        let setting = |name: &str, default| backend.settings.get(name).map_or(default, String::as_str);
+        let path = match workspace {
+            Some(name) => {
+                format!("{}/{name}/terraform.tfstate", setting("workspace_dir", "terraform.tfstate.d"))
+            }
+            None => setting("path", "terraform.tfstate").to_owned(),
+        };
+        backend.settings = [("path".to_owned(), join(working_dir, &path))].into();
+    }
+    let workspace = workspace.map(|name| format!("{WORKSPACE}{name}")).unwrap_or_default();
+    backend.is_foreign().then(|| backend.location() + &workspace)
+}
+
+fn join(directory: &str, path: &str) -> String {
+    if path.starts_with('/') {
+        return path.to_owned();
+    }
+    let mut parts = Vec::new();
+    for part in directory.split('/').chain(path.split('/')) {
+        match part {
+            "" | "." => {}
+            ".." if parts.last().is_some_and(|last| *last != "..") => drop(parts.pop()),
+            name => parts.push(name),
+        }
+    }
+    parts.join("/")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn reads(arguments: &Value, adopted_from: &str) -> bool {
+        let read = location(arguments, "stacks/web").and_then(|location| StateIdentity::parse(&location));
+        read.is_some() && read == StateIdentity::parse(adopted_from)
+    }
+
+    #[test]
+    fn a_reader_matches_the_state_that_its_arguments_select() {
+        let reader = |backend: &str, workspace: Option<&str>, config: Value| json!({ "backend": backend, "workspace": workspace, "config": config });
+        let s3 = |workspace, key: &str| {
+            reader("s3", workspace, json!({ "bucket": "b", "key": key, "region": "r" }))
+        };
+        let (default, prod) = ("s3 (bucket=b, key=k)", "s3 (bucket=b, key=k), Terraform workspace prod");
+        let cloud =
+            "cloud (hostname=app.terraform.io, organization=o, workspaces.project=p, workspaces.name=w)";
+        for (arguments, adopted_from, expected) in [
+            (s3(None, "k"), default, true),
+            (s3(Some("default"), "k"), default, true),
+            (s3(None, "other"), default, false),
+            (s3(Some("prod"), "k"), default, false),
+            (s3(None, "k"), prod, false),
+            (s3(Some("prod"), "k"), prod, true),
+            (s3(None, "env:/prod/k"), prod, true),
+            (reader("gcs", None, json!({ "bucket": "b", "prefix": "p/" })), "gcs (bucket=b, prefix=p)", true),
+            (
+                reader("azurerm", None, json!({ "key": "kenv:a" })),
+                "azurerm (key=k), Terraform workspace a",
+                true,
+            ),
+            (
+                reader("remote", None, json!({ "organization": "o", "workspaces": { "name": "w" } })),
+                cloud,
+                true,
+            ),
+            (json!({ "organization": "o", "workspace": "w" }), cloud, true),
+            (json!({ "organization": "o", "workspace": "x" }), cloud, false),
+            (
+                reader("local", None, json!({ "path": "./../net/a.tfstate" })),
+                "local (path=stacks/net/a.tfstate)",
+                true,
+            ),
+            (reader("pg", None, json!({ "conn_str": "postgres://a" })), "pg", false),
+        ] {
+            assert_eq!(reads(&arguments, adopted_from), expected, "{arguments} and {adopted_from}");
+        }
+    }
+
+    #[test]
+    fn readers_are_found_in_nested_modules_and_in_deferred_reads() {
+        let s3 = json!({ "backend": "s3", "config": { "bucket": "b", "key": "k", "secret_key": "hunter2" } });
+        let own =
+            json!({ "backend": "http", "config": { "address": "https://p.example.com/api/v1/state/1" } });
+        let read = |address, values| json!({ "address": address, "type": "terraform_remote_state", "values": values });
+        let root = json!({ "resources": [read("own", &own)], "child_modules": [{ "resources": [read("nested", &s3)] }] });
+        let plan = json!({
+            "prior_state": { "values": { "root_module": root } },
+            "resource_changes": [{ "address": "later", "type": "terraform_remote_state", "change": { "after": s3 } }],
+        });
+        let reads = upstream_reads(plan.to_string().as_bytes(), ".").unwrap();
+        assert_eq!(json!(reads), json!({ "s3 (bucket=b, key=k)": ["later", "nested"] }));
+    }
+}

@@ -1,0 +1,89 @@
+//! Completes the redaction set of a Terraform run with its state and with shared outputs.
+//!
+//! The bundle supplies the secret variables and their earlier values (`session::secrets_of`). The server keeps an earlier
+//! value for as long as the state contains it, which this module reports.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use plumbline_formats::digest::Sha256Digest;
+use plumbline_formats::plans::{secrets_in_state, secrets_in_variables};
+use plumbline_formats::protocol::{DeployedSecrets, SharedSecrets};
+
+use crate::error::StepError;
+use crate::log_redaction::occurring_in;
+use crate::plan::unread;
+use crate::session::Session;
+
+/// Digests in one request.
+const REPORTED_MAX: usize = 5_000;
+
+/// The values that the server may keep for later runs of the workspace.
+pub(crate) struct Tracked(BTreeSet<String>);
+
+/// Adds the sensitive values of the prior state and of shared outputs. Call it before Terraform reads either.
+pub(crate) async fn complete(session: &Session, state: Option<&Path>) -> Result<Tracked, StepError> {
+    let bundle = &session.bundle;
+    let shared: SharedSecrets =
+        session.callback.post_if_served("secrets/shared", &()).await?.unwrap_or_default();
+    let mut values = secrets_in_variables(bundle.variables.iter().chain(&bundle.environment_variables));
+    values.extend(shared.secrets);
+    let tracked = Tracked(values.iter().chain(&bundle.secrets).cloned().collect());
+    if let Some(state) = state {
+        let state = std::fs::read(state).map_err(StepError::machine("failed to read the state file"))?;
+        values.extend(secrets_in_state(&state).unwrap_or_default());
+        tracked.report(session, &state, false).await?;
+    }
+    session.secrets.add_many(&values);
+    Ok(tracked)
+}
+
+/// The same for an apply, which has no pinned state.
+pub(crate) async fn complete_for_apply(session: &Session) -> Result<Tracked, StepError> {
+    let file = temporary_file(session)?;
+    let exists = plumbline_state_proxy::download(&session.callback, &file).await.map_err(unread)?;
+    complete(session, exists.then_some(&*file)).await
+}
+
+impl Tracked {
+    /// Reports which values the state still contains after a successful apply.
+    pub(crate) async fn settle(&self, session: &Session) -> Result<(), StepError> {
+        if self.0.is_empty() {
+            return Ok(());
+        }
+        let file = temporary_file(session)?;
+        if !plumbline_state_proxy::download(&session.callback, &file).await.map_err(unread)? {
+            return Ok(());
+        }
+        let state = std::fs::read(&file).map_err(StepError::machine("failed to read the state file"))?;
+        // A resource that was not refreshed may hold a value that a failed apply deployed and did not record.
+        let options = &session.bundle.options;
+        let is_refreshed = options.targets.is_empty() && options.refresh != Some(false);
+        self.report(session, &state, is_refreshed && secrets_in_state(&state).is_some()).await
+    }
+
+    async fn report(&self, session: &Session, state: &[u8], is_complete: bool) -> Result<(), StepError> {
+        let present = occurring_in(&self.0, state);
+        for values in Vec::from_iter(&self.0).chunks(REPORTED_MAX) {
+            let mut report = DeployedSecrets::default();
+            for value in values {
+                let digest = Sha256Digest::of(value.as_bytes());
+                if present.contains(value.as_str()) {
+                    report.present.push(digest);
+                } else if is_complete {
+                    report.absent.push(digest);
+                }
+            }
+            if !report.present.is_empty() || !report.absent.is_empty() {
+                session.callback.post_if_served::<_, ()>("secrets/deployed", &report).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A path that the child cannot read. The file is deleted when the path is dropped.
+fn temporary_file(session: &Session) -> Result<tempfile::TempPath, StepError> {
+    tempfile::TempPath::try_from_path(session.layout.ours.join("searched-state.json"))
+        .map_err(StepError::machine("failed to create a temporary file"))
+}

@@ -1,0 +1,186 @@
+//! A distinct canary passes through each source of a run's redaction set, and appears in no output.
+
+use std::time::Duration;
+
+use plumbline_core::formats::forges::ForgeKind;
+use serde_json::{Value, json};
+
+use super::program::DEADLINE;
+use super::session::Session;
+use super::terminal::Terminal;
+use crate::forges::hosted::{Hosted, TOKEN};
+use crate::forges::{ALICE, Host as _, MAIN, NewPull, PLUMBLINE};
+use crate::polling::poll;
+use crate::receiver::Receiver;
+
+macro_rules! fixture {
+    ($name:literal) => {
+        include_str!(concat!("../../fixtures/cases/secrets/", $name))
+    };
+}
+
+const POLICY: &str = "package main\nwarn contains sprintf(\"was: %v\", [change.change.before.input]) if {\n  \
+                      some change in input.resource_changes\n}\n";
+/// Every canary contains this, in some case.
+const CANARY: &str = "canary-of";
+
+struct Stage {
+    terminal: Terminal,
+    session: Session,
+    forge: Hosted,
+    network: String,
+    app: String,
+}
+
+impl Stage {
+    async fn start() -> Self {
+        let (terminal, forge) = (Terminal::signed_in().await, Hosted::start(ForgeKind::Github).await);
+        let (session, url) = (Session::sign_in(&terminal.emulator.facts).await, forge.url());
+        let host = url.split('/').nth(2).unwrap();
+        let credential =
+            json!({ "name": "forge", "kind": "token", "host": host, "username": PLUMBLINE, "token": TOKEN });
+        session.post("git-credentials", credential).await;
+        let create = async |name: &str| {
+            let new = json!({ "name": name, "environment": "dev", "repo_url": url, "repo_ref": MAIN, "tf_working_dir": name });
+            session.post("workspaces", new).await["id"].as_str().unwrap().to_owned()
+        };
+        let (network, app) = (create("network").await, create("app").await);
+        let reader =
+            fixture!("reader.tf").replace("ADDRESS", &format!("{}/api/v1/state/{network}", session.url));
+        let files = [
+            ("network/main.tf", Some(fixture!("network.tf"))),
+            ("app/rotated.tf", Some(fixture!("rotated.tf"))),
+            ("app/leaks.tf", Some(fixture!("leaks.tf"))),
+            ("app/reader.tf", Some(reader.as_str())),
+        ];
+        forge.commit(ALICE, MAIN, &files).await;
+        std::fs::write(terminal.checkout.join("was.rego"), POLICY).unwrap();
+        for line in [
+            "workspace share-state network --with app",
+            "variable-set create shared",
+            "variable-set attach shared app",
+            "policy save was was.rego --severity warn",
+            "integration set opa mode=enforce use_bundled=false",
+        ] {
+            terminal.ok(&format!("plumb {line}")).await;
+        }
+        Self { terminal, session, forge, network, app }
+    }
+
+    async fn set_secret(&self, key: &str, round: u32, scope: &str) {
+        let set =
+            format!("printf %s {CANARY}-{key}-{round} | plumb var set {key} --secret --value-stdin {scope}");
+        self.terminal.ok(&set).await;
+    }
+
+    /// Replaces every secret, and applies the shared one.
+    async fn rotate(&self, round: u32) {
+        self.set_secret("db_password", round, "--workspace network").await;
+        self.set_secret("token", round, "--workspace app").await;
+        self.set_secret("plain", round, "--variable-set shared").await;
+        self.terminal.ok(&format!("plumb var set round {round} --workspace app")).await;
+        self.session.apply(&self.network).await;
+    }
+
+    /// The comment of a pull request, once it shows the plan.
+    async fn comment(&self) -> String {
+        let url = self.forge.url();
+        self.session.post("repositories", json!({ "url": url, "forge": "github", "show_diffs": true })).await;
+        self.terminal.ok("plumb repo sync").await;
+        self.forge
+            .commit(ALICE, "more", &[("app/more.tf", Some("resource \"terraform_data\" \"more\" {}\n"))])
+            .await;
+        let number = self.forge.open(NewPull::of("more")).await;
+        self.terminal.ok("plumb repo sync").await;
+        poll(DEADLINE, Duration::from_millis(100), || async {
+            let comments: String =
+                self.forge.comments(number).await.into_iter().map(|one| one.body).collect();
+            if comments.contains("terraform_data.echo") { Ok(comments) } else { Err(comments) }
+        })
+        .await
+    }
+
+    /// Everything that the API returns about a run, except for the artifacts that need the permission to read states.
+    async fn outputs_of(&self, id: &str) -> Vec<(String, String)> {
+        let document: Value = serde_json::from_str(include_str!("../../../docs/openapi.json")).unwrap();
+        let routes =
+            document["paths"].as_object().unwrap().iter().filter(|(_, route)| route["get"].is_object());
+        let below = routes.filter_map(|(path, _)| path.strip_prefix("/api/v1/runs/{id}"));
+        let mut paths: Vec<String> = below.filter(|path| !path.contains('{')).map(str::to_owned).collect();
+        paths.extend(["plan_json_redacted", "gate_results"].map(|kind| format!("/artifacts/{kind}")));
+        let steps = self.session.get(&format!("runs/{id}/steps")).await;
+        paths.extend(
+            steps["items"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .map(|step| format!("/logs?position={}", step["position"])),
+        );
+        let mut outputs = Vec::new();
+        for path in paths {
+            let request = self.session.http.get(format!("{}/api/v1/runs/{id}{path}", self.session.url));
+            let response =
+                request.bearer_auth(&self.session.token).header("X-Business-Unit", "default").send().await;
+            outputs.push((path, response.unwrap().text().await.unwrap()));
+        }
+        outputs
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_current_earlier_shared_or_stored_secret_appears_in_any_output() {
+    let stage = Box::pin(Stage::start()).await;
+    let (session, receiver) = (&stage.session, Receiver::start().await);
+    session.put("integrations/notification", json!({ "webhook_url": receiver.url })).await;
+    stage.set_secret("deleted", 1, "--workspace app").await;
+    stage.rotate(1).await;
+    session.apply(&stage.app).await;
+
+    stage.terminal.ok("plumb var delete deleted --workspace app").await;
+    stage.rotate(2).await;
+    let run = session.post("runs", json!({ "workspace_id": stage.app, "command": "apply" })).await;
+    let failed = run["id"].as_str().unwrap();
+    let planned = session.run(failed, "awaiting_approval").await;
+    session
+        .post(&format!("approvals/{failed}/approve"), json!({ "digest": planned["approval_digest"] }))
+        .await;
+    session.run(failed, "failed").await;
+
+    // The values of the first round are still deployed, and those of the second may be.
+    stage.rotate(3).await;
+    let mut outputs = vec![("comment".to_owned(), stage.comment().await)];
+    for run in session.get("runs").await["items"].as_array().unwrap() {
+        outputs.extend(stage.outputs_of(run["id"].as_str().unwrap()).await);
+    }
+    for path in ["audit?limit=200", "tasks?limit=200", "workspaces", "drift/summary"] {
+        outputs.push((path.to_owned(), session.get(path).await.to_string()));
+    }
+    // Five runs awaited approval and ended.
+    outputs.extend(
+        receiver.wait_for(10).await.into_iter().map(|posted| ("notification".to_owned(), posted.body)),
+    );
+    for (name, text) in &outputs {
+        assert!(!text.to_lowercase().contains(CANARY), "{name}: {text}");
+    }
+
+    // The search covered the places where the values would be, and those are still readable.
+    let deployed = "(secret) (secret) (secret) (secret) postgres://app:(secret)@db/app port=5432";
+    let shown = stage.outputs_of(failed).await;
+    for (path, expected) in [
+        ("/logs?", format!("deployed: {deployed}")),
+        ("/plan/text", deployed.to_owned()),
+        ("/plan/changes", deployed.to_owned()),
+        ("/plan/changes", "(sensitive value, changed)".to_owned()),
+        ("/artifacts/plan_json_redacted", "\"terraform_data.admin\"".to_owned()),
+        ("/findings", "was: (secret)".to_owned()),
+        ("/progress", "terraform_data.echo".to_owned()),
+        ("", "shared: (secret)".to_owned()),
+    ] {
+        let mut texts =
+            shown.iter().filter(|(name, _)| name == path || path == "/logs?" && name.starts_with(path));
+        assert!(texts.any(|(_, text)| text.contains(&expected)), "{path} lacks {expected:?}: {shown:#?}");
+    }
+    let state = session.get(&format!("state/{}", stage.app)).await.to_string();
+    assert!(state.contains("canary-of-deleted-1") && state.contains("CANARY-OF-STATE-1"), "{state}");
+    stage.terminal.emulator.stop().await.expect("it stops");
+}
