@@ -202,15 +202,26 @@ actions! {
     InstanceTaskFail => "instance.task_fail",
 }
 
+/// The name of any action. [`Action`] is released and cannot grow, so a feature declares its new actions as
+/// constants of this type, such as `ActionName("drift.accept")`, and records them with `record_named`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct ActionName(pub(crate) &'static str);
+
+impl From<Action> for ActionName {
+    fn from(action: Action) -> Self {
+        Self(action.as_str())
+    }
+}
+
 /// One thing to record.
 #[derive(Clone, Debug)]
-pub struct Entry {
+pub struct Entry<A = Action> {
     /// Whose chain; `None` is the platform's.
     pub business_unit_id: Option<BusinessUnitId>,
     /// Who did it; the system is recorded with no user.
     pub actor: Actor,
     /// What was done.
-    pub action: Action,
+    pub action: A,
     /// To what kind of thing.
     pub resource_type: &'static str,
     /// To which one.
@@ -223,12 +234,12 @@ pub struct Entry {
     pub details: Value,
 }
 
-impl Entry {
+impl<A> Entry<A> {
     /// An entry that belongs to no workspace and no run.
     pub(crate) fn new(
         business_unit_id: Option<BusinessUnitId>,
         actor: Actor,
-        action: Action,
+        action: A,
         resource_type: &'static str,
         resource_id: impl ToString,
         details: Value,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use chrono::{DateTime, Datelike as _, Utc};
 
-use super::model::{ChainId, Cursor, Entry, Filter};
+use super::model::{ActionName, ChainId, Cursor, Entry, Filter};
 use super::views::EntryPage;
 use super::{AuditError, Draft, redaction, store};
 use crate::Deps;
@@ -18,6 +18,11 @@ pub use super::verification::{chains, export, verify};
 /// Appends an entry to its chain. In a transaction, call it last: it locks the chain's head until the transaction ends.
 pub async fn record(query: &impl Query, entry: &Entry) -> Result<(), DbError> {
     store::append(query, &Draft::of(entry)).await
+}
+
+/// [`record`] for an action that [`super::Action`] lacks.
+pub(crate) async fn record_named(query: &impl Query, entry: &Entry<ActionName>) -> Result<(), DbError> {
+    store::append(query, &Draft::of_any(entry)).await
 }
 
 /// Appends entries to their chains, in the order of the chains' ids, the platform's first: two transactions that write to
