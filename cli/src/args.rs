@@ -26,6 +26,7 @@ Run `plumb help COMMAND` for the options of a command.";
 /// Plan, review, approve and apply Terraform and Helm changes with Plumbline.
 #[derive(Debug, Parser)]
 #[command(name = "plumb", version, after_help = EXAMPLES, max_term_width = 100)]
+#[command(mut_subcommand("drift", crate::extensions::drift))]
 pub struct Args {
     #[command(flatten)]
     pub global: GlobalArgs,

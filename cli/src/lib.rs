@@ -9,6 +9,7 @@ pub mod app;
 pub mod args;
 pub mod commands;
 pub mod config;
+mod extensions;
 pub mod failure;
 mod help;
 mod input;
@@ -23,18 +24,17 @@ use clap::FromArgMatches as _;
 
 /// The whole program: parses the arguments, runs one command, says how it went.
 pub fn main() -> ExitCode {
-    let args = args::Args::from_arg_matches(&help::command().get_matches());
-    let args = args.unwrap_or_else(|error| error.exit());
+    let matches = help::command().get_matches();
+    let global = args::GlobalArgs::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
-        Err(error) => return failure::report(&error.into(), args.global.no_color),
+        Err(error) => return failure::report(&error.into(), global.no_color),
     };
-    let no_color = args.global.no_color;
-    let result = runtime.block_on(Box::pin(commands::run(args)));
+    let result = runtime.block_on(Box::pin(extensions::run(&matches, &global)));
     // A prompt or a blocked read of stdin must not keep a finished command alive.
     runtime.shutdown_background();
     match result {
         Ok(outcome) => outcome.exit_code(),
-        Err(error) => failure::report(&error, no_color),
+        Err(error) => failure::report(&error, global.no_color),
     }
 }

@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use chrono::Utc;
 use plumbline_formats::notices::Notices;
+use plumbline_formats::plans::additions::PlanAdditions;
 use plumbline_formats::protocol::{
     Assignment, HeartbeatAnswer, LogAnswer, StepReport, TradeRequest, VERSION,
 };
@@ -226,6 +227,15 @@ impl Callback {
         let path = format!("steps/{position}/notices");
         match self.send(|| self.request(Method::PUT, &path).json(notices).timeout(CALL_TIMEOUT)).await? {
             Err(refusal) if refusal.status != StatusCode::NOT_FOUND => Err(refusal.into_error(&path)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Reports the unexplained members that a plan found. A server up to 0.2.0 has no such route.
+    pub(crate) async fn report_additions(&self, found: &PlanAdditions) -> Result<(), StepError> {
+        let path = "plan/additions";
+        match self.send(|| self.request(Method::PUT, path).json(found).timeout(CALL_TIMEOUT)).await? {
+            Err(refusal) if refusal.status != StatusCode::NOT_FOUND => Err(refusal.into_error(path)),
             _ => Ok(()),
         }
     }

@@ -11,6 +11,7 @@
 //! - The apply runs in the plan's working directory, at the same path, and contacts neither Git nor a module source.
 //! - An outage of `callback` never stops an apply: logs and state are kept on disk and sent again.
 
+mod additions;
 mod apply;
 mod apply_log;
 mod archive;

@@ -254,6 +254,7 @@ async fn derive(
     let (json, text) = tokio::join!(show("-json", RAW_JSON), show("-no-color", RAW_TEXT));
     json.and(text)?;
     let mut done = publish(session, &plan, log).await?;
+    crate::additions::report(session, terraform.tool_name(), &terraform.path(""), &at(RAW_JSON)).await?;
     done.lock_file_sha256 = upload_lock_file(session, lock_file).await?.map(|found| found.sha256);
     Ok(done)
 }

@@ -188,6 +188,11 @@ impl<'a> Terraform<'a> {
         self.directory.join(name)
     }
 
+    /// `terraform` or `tofu`.
+    pub(crate) fn tool_name(&self) -> &str {
+        &self.tool.name
+    }
+
     /// `init`. It runs no provider, so it gets no credentials but those of registries and of its modules' host.
     pub(crate) async fn init(&self, log: &Log, proxy: &StateProxy) -> Result<(), StepError> {
         let Session { git_access, layout, isolation, .. } = self.session;

@@ -316,6 +316,8 @@ routes! {
     GET_DRIFT_REPORT: 1 = Get "/api/v1/drift/{id}";
     SCAN_WORKSPACE_DRIFT: 1 = Post "/api/v1/drift/{id}/scan";
     SCAN_FLEET_DRIFT: 0 = Post "/api/v1/drift/scan";
+    CREATE_DRIFT_ACCEPTANCE: 1 = Post "/api/v1/drift/{id}/acceptances";
+    DELETE_DRIFT_ACCEPTANCE: 2 = Delete "/api/v1/drift/{id}/acceptances/{acceptance_id}";
     GET_INVENTORY_SUMMARY: 0 = Get "/api/v1/inventory/summary";
     LIST_ASSETS: 0 = Get "/api/v1/inventory/assets";
     LIST_INVENTORY_SCANS: 0 = Get "/api/v1/inventory/scans";

@@ -1,5 +1,6 @@
 //! Drift reports, and drift checks of one workspace or of all.
 
+pub(crate) mod additions;
 mod responses;
 mod view;
 

@@ -352,6 +352,15 @@ GRANT SELECT ON drift_findings TO plumbline_worker, plumbline_reconciler;
 -- api clears a report when unlocking a workspace completes an apply without changes.
 GRANT SELECT, INSERT, UPDATE, DELETE ON drift_findings TO plumbline_api, plumbline_callback;
 GRANT SELECT (branch) ON runs TO plumbline_drift;
+GRANT SELECT, INSERT, UPDATE, DELETE ON drift_additions
+    TO plumbline_api, plumbline_callback, plumbline_worker, plumbline_reconciler;
+GRANT SELECT ON run_additions, managed_members, drift_acceptances
+    TO plumbline_api, plumbline_callback, plumbline_worker, plumbline_reconciler;
+GRANT INSERT, UPDATE, DELETE ON run_additions TO plumbline_callback;
+GRANT INSERT, UPDATE, DELETE ON managed_members TO plumbline_worker, plumbline_reconciler;
+GRANT INSERT, DELETE ON drift_acceptances TO plumbline_api;
+-- Whether a workspace has resources that an older executor did not examine.
+GRANT SELECT (workspace_id, mode, type) ON resources TO plumbline_callback;
 
 -- The inventory. outbound and callback store listings; only the worker, and the reconciler in its place, classify them.
 GRANT UPDATE (requested_at) ON inventory_scopes TO plumbline_api;

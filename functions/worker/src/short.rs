@@ -8,6 +8,7 @@ use futures::channel::mpsc;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use plumbline_core::Deps;
+use plumbline_core::delivery::drift::additions;
 use plumbline_core::delivery::{pull_requests, repositories};
 use plumbline_core::orchestration::{dispatch, scan_dispatch};
 use plumbline_core::platform::db::DbError;
@@ -137,7 +138,11 @@ async fn work(
         }
         TaskKind::ApprovalCarryOver => pull_requests::carry_over::complete(deps, task).await,
         TaskKind::DependencyCheck => repositories::dependencies::complete(deps, task).await,
-        TaskKind::StateIndex => return bounded(resources::tasks::index(deps, task).await?).map(Some),
+        TaskKind::StateIndex => {
+            let indexed = resources::tasks::index(deps, task).await?;
+            additions::service::resolve_indexed(deps, task).await?;
+            return bounded(indexed).map(Some);
+        }
         TaskKind::ScanDispatch => {
             let started = scan_dispatch::dispatch(deps, task).await;
             return started.map(Some).map_err(|error| FailedAttempt::Retry(error.to_string()));

@@ -15,7 +15,7 @@ pub(crate) fn ignore_rule(tag: &str) -> Value {
     json!({ "match_type": "tag", "pattern": tag })
 }
 
-/// Inserts an ignore rule and an unmanaged asset that both have this ID, or restores what a request has deleted.
+/// Inserts an ignore rule, an unmanaged asset and a drift acceptance with this ID, or restores what a request has deleted.
 pub(super) async fn ensure(plane: &TestPlane, unit: BusinessUnitId, id: Uuid) {
     const ENSURE: &str = "
         WITH inventory AS (
@@ -23,6 +23,10 @@ pub(super) async fn ensure(plane: &TestPlane, unit: BusinessUnitId, id: Uuid) {
         ), rule AS (
             INSERT INTO inventory_ignore_rules (id, business_unit_id, match_type, pattern)
             VALUES ($2, $1, 'tag', 'theirs') ON CONFLICT DO NOTHING
+        ), acceptance AS (
+            INSERT INTO drift_acceptances (id, business_unit_id, workspace_id, address, attribute, value, reason)
+            SELECT $2, $1, id, '*', '*', '*', 'theirs' FROM workspaces WHERE business_unit_id = $1
+            ORDER BY id = $2 DESC, id LIMIT 1 ON CONFLICT DO NOTHING
         )
         INSERT INTO cloud_assets (id, business_unit_id, key, fingerprint, asset_id, asset_type, provider, tags, iac_status,
                                   other_workspace_ids)

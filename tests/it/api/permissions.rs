@@ -116,7 +116,7 @@ impl Everybody {
         if ["forge-identities", "changelog"].iter().any(|one| route.pattern.contains(one)) {
             self.unit.ensure_git_rows().await;
         }
-        if route.pattern.contains("/inventory/") {
+        if ["/inventory/", "/acceptances"].iter().any(|one| route.pattern.contains(one)) {
             inventory_rows::ensure(self.unit.plane(), self.unit.backend.unit, inventory_rows::ID).await;
         }
         let path = path_with(route, id, &self.unit.ids);

@@ -177,6 +177,9 @@ impl Desk {
             "/api/v1/repositories/{id}/sync" => (&*self.repository, None),
             "/api/v1/changelog" => ("", Some(json!({ "title": n.to_string() }))),
             "/api/v1/changelog/sync" => ("", Some(json!({ "repository_id": self.repository }))),
+            "/api/v1/drift/{id}/acceptances" => {
+                (&*self.world.workspace, Some(json!({ "value": n.to_string(), "reason": "known" })))
+            }
             "/api/v1/inventory/ignore-rules" => ("", Some(ignore_rule(&n.to_string()))),
             other => panic!("how is {other} called?"),
         };

@@ -279,6 +279,7 @@ pub(super) fn path_with(route: &Route, id: &str, ids: &BTreeMap<&'static str, St
         .replace("{version}", "1")
         .replace("{variable_id}", below)
         .replace("{comment_id}", &ids["comments"])
+        .replace("{acceptance_id}", &ids["inventory"])
         .replace("{service}", "web")
         .replace("{workspace_id}", &ids["workspaces"]);
     let path = path.replace("{id}", id).replace("{run_id}", id).replace("{key}", id);
@@ -298,6 +299,7 @@ pub(super) fn body_for(route: &Route) -> Option<Value> {
         ("PUT", pattern) if pattern.ends_with("/state-consumers") => json!({ "workspace_ids": [] }),
         (_, "/api/v1/admin/pause" | "/api/v1/freeze") => json!({ "reason": "maintenance" }),
         (_, pattern) if pattern.ends_with("/lock") => json!({ "reason": "by hand" }),
+        (_, pattern) if pattern.ends_with("/acceptances") => json!({ "value": "*", "reason": "legacy" }),
         (_, pattern) if pattern.ends_with("/baseline") => json!({ "reason": "legacy" }),
         (_, pattern) if pattern.ends_with("/unblock") => json!({ "note": "looked at it" }),
         _ => json!({}),

@@ -64,6 +64,7 @@ const ROUTES: &[Route] = &[
     route("GET", "/artifacts/{kind}", Takes::Nothing),
     route("POST", "/artifacts/{kind}/commit", Takes::Nothing),
     route("PUT", "/scan-result", json_with(&[], &[])),
+    route("PUT", "/plan/additions", json_with(&[], &[])),
     route("POST", "/plan/blocked", json_with(&[], &[])),
     route(
         "POST",
@@ -114,6 +115,9 @@ impl Route {
             "/steps/{position}/notices" => json!({ "notices": [], "notices_omitted": 0 }),
             "/artifacts" => json!({ "kind": "plan_file", "size_bytes": 1, "sha256": digest }),
             "/scan-result" => json!({ "input_sha256": digest, "findings": [] }),
+            "/plan/additions" => {
+                json!({ "found": [], "undecided": [], "partly_checked": [], "is_truncated": false })
+            }
             "/plan/blocked" => json!({ "gates": [], "gates_sha256": digest}),
             "/plan/complete" => json!({ "plan_sha256": digest, "plan_json_sha256": digest, "risk": "replace",
                                         "gates": [], "gates_sha256": digest,

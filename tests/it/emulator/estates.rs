@@ -1,5 +1,6 @@
 //! Terraform repositories that were not written for Plumbline, through the CLI.
 
+mod additions;
 mod approved;
 mod checkouts;
 mod failures;

@@ -1,5 +1,6 @@
 //! Looks for drift, with an executor that the test plays: what they say of a workspace, and when they say nothing.
 
+mod additions;
 mod fleet;
 mod reports;
 mod verdicts;

@@ -263,10 +263,6 @@ async fn an_index_of_an_older_format_is_rebuilt_once() {
     bring_up_to_date(&backend).await;
     let conn = backend.plane.db().conn().await.unwrap();
     conn.batch("UPDATE state_indexes SET format = 1; UPDATE resources SET identifiers = '{}'").await.unwrap();
-    assert!(bring_up_to_date(&backend).await.is_empty(), "the business unit has no inventory");
-    conn.batch("INSERT INTO inventories (business_unit_id) SELECT business_unit_id FROM state_indexes")
-        .await
-        .unwrap();
 
     assert_eq!(bring_up_to_date(&backend).await.len(), 1);
 

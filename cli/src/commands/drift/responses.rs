@@ -1,6 +1,7 @@
 //! The drift responses of the API. Servers up to 0.2.0 send no verdicts, so those fields are optional.
 
 use chrono::{DateTime, Utc};
+use plumbline_core::delivery::drift::additions::WorkspaceAdditions;
 use plumbline_core::delivery::drift::{
     DriftBasis, DriftCounts, DriftFinding, DriftVerdict, FleetDriftScan, FleetDriftVerdict, SkippedWorkspace,
     WorkspaceDrift,
@@ -39,6 +40,8 @@ pub(super) struct Report {
     pub(super) row: Row,
     pub(super) resources: Vec<DriftFinding>,
     pub(super) is_truncated: bool,
+    #[serde(default)]
+    pub(super) additions: WorkspaceAdditions,
 }
 
 /// Totals, and one page of workspaces.

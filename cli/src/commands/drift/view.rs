@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use chrono::{DateTime, Utc};
 use plumbline_core::delivery::drift::{DriftBasis, DriftCounts, DriftFinding, DriftOutcome, WorkspaceDrift};
-use plumbline_core::formats::plans::DriftType;
+use plumbline_core::formats::plans::{DriftType, is_local_file};
 use plumbline_core::targets::workspaces::DriftStatus;
 
 use super::responses::{Report, Row, Summary};
@@ -87,7 +87,8 @@ pub(super) fn summary(screen: &Screen, summary: Summary) -> anyhow::Result<()> {
 }
 
 pub(super) fn report(screen: &Screen, report: Report) -> anyhow::Result<()> {
-    let Report { row, resources, is_truncated } = report;
+    let Report { row, resources, is_truncated, additions } = report;
+    let has_additions = additions.items.iter().any(|addition| addition.acceptance_id.is_none());
     let workspace = &row.drift;
     // A verdict has the reason and the age.
     let stored = |text: Option<String>| text.filter(|_| row.verdict.is_none());
@@ -114,6 +115,7 @@ pub(super) fn report(screen: &Screen, report: Report) -> anyhow::Result<()> {
         ),
     ]))?;
     findings(screen, "Drift:", drifted)?;
+    super::additions::print(screen, workspace.workspace_id, additions)?;
     let mut by_reason: BTreeMap<&str, Vec<DriftFinding>> = BTreeMap::new();
     for finding in tolerated {
         by_reason.entry(why_tolerated(&finding)).or_default().push(finding);
@@ -124,7 +126,7 @@ pub(super) fn report(screen: &Screen, report: Report) -> anyhow::Result<()> {
     if is_truncated {
         screen.print("\nOnly some resources are listed. The counts are exact.")?;
     }
-    let steps = next_steps(&row);
+    let steps = next_steps(&row, has_additions);
     if steps.is_empty() { Ok(()) } else { screen.print(&format!("\n{steps}")) }
 }
 
@@ -133,8 +135,9 @@ fn why_tolerated(finding: &DriftFinding) -> &'static str {
     match (finding.provider.is_empty(), finding.planned_action.as_str()) {
         (true, "no_op") => "added outside of Helm and kept by an apply",
         (true, _) => "generated on every render, or rendered differently from the same chart and values",
+        _ if is_local_file(&finding.kind) => "local files, which every new checkout lacks",
         (false, "no_op") => "not reverted by an apply",
-        (false, _) => "caused by other drift",
+        (false, _) => "caused by other drift, or by writing a local file again",
     }
 }
 
@@ -158,9 +161,12 @@ fn findings(screen: &Screen, heading: &str, findings: Vec<DriftFinding>) -> anyh
 }
 
 /// The commands use the workspace's ID, because its name may be ambiguous.
-fn next_steps(row: &Row) -> String {
+fn next_steps(row: &Row, has_additions: bool) -> String {
     let workspace = &row.drift;
     let (id, is_drifted) = (workspace.workspace_id, workspace.drift_status == DriftStatus::Drifted);
+    // An apply does not revert additions.
+    let DriftCounts { modified, deleted, mismatch, .. } = workspace.counts;
+    let is_drifted = is_drifted && (!has_additions || modified + deleted + mismatch > 0);
     let is_unchecked =
         row.verdict.as_ref().is_some_and(|verdict| verdict.outcome == DriftOutcome::NotChecked);
     let needs_check = (is_unchecked || !row.was_checked(None)) && !workspace.is_checking;

@@ -62,7 +62,8 @@ pub async fn report(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<AssessedR
     let conn = deps.db.conn().await?;
     let evidence = store::of(&conn, &[id]).await?.pop().ok_or(RunError::NotFound("workspace"))?;
     let assessment = assessment(&report.workspace, &evidence, &scanned(&conn, ctx, &[id]).await?);
-    Ok(AssessedReport { report, assessment })
+    let additions = super::additions::service::of(&conn, id).await?;
+    Ok(AssessedReport { report, additions, assessment })
 }
 
 /// The verdicts of those workspaces that exist.
@@ -94,5 +95,9 @@ async fn scanned(
 
 fn assessment(row: &WorkspaceDrift, evidence: &Evidence, scanned: &HashSet<WorkspaceId>) -> DriftAssessment {
     let is_untracked_known = row.counts.untracked > 0 || scanned.contains(&row.workspace_id);
-    DriftAssessment { verdict: evaluate(evidence), is_untracked_known }
+    DriftAssessment {
+        verdict: evaluate(evidence),
+        is_untracked_known,
+        unmanaged_additions: evidence.additions,
+    }
 }

@@ -1,10 +1,12 @@
 //! Drift reports per workspace, and the fleet-wide checks that keep them current.
 //!
-//! Invariants: a report has addresses and attribute paths, never values. Only a complete plan of the tracked branch
+//! Invariants: findings have addresses and attribute paths, never values. Only a complete plan of the tracked branch
 //! replaces it; a check that fails or overlaps a change keeps it and marks it stale. A report changes only under its
 //! workspace's row lock, together with the workspace's `drift_status`. Only `verdicts` decides whether a report is
 //! still current.
 
+#[doc(hidden)]
+pub mod additions;
 mod model;
 mod verdicts;
 mod views;

@@ -23,6 +23,8 @@ pub(crate) enum Stale {
     Incomplete,
     Disturbed,
     Applied,
+    AdditionsUnchecked,
+    TooManyAdditions,
 }
 
 impl Stale {
@@ -32,6 +34,8 @@ impl Stale {
             Self::NotStarted => "the latest drift check could not start; run one manually to see why",
             Self::Incomplete => "the plan of the latest drift check was incomplete or unreadable",
             Self::Disturbed => "an apply or a state change overlapped the latest drift check",
+            Self::AdditionsUnchecked => "the executor is too old to check for access added outside Terraform",
+            Self::TooManyAdditions => "there are too many rules and policies to check them all for additions",
             Self::Applied => "a run was applied after the last successful drift check",
         }
     }

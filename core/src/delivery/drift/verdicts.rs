@@ -68,6 +68,8 @@ pub(super) struct Evidence {
     pub(super) status: DriftStatus,
     /// What was found, as a count and its label.
     pub(super) found: Vec<(i64, &'static str)>,
+    /// Unmanaged additions that are not accepted.
+    pub(super) additions: i64,
     pub(super) examined: Option<DriftExamined>,
     /// What a later check, apply or edit recorded against the result.
     pub(super) stale_reason: Option<String>,

@@ -86,6 +86,9 @@ pub struct DriftAssessment {
     /// Whether `counts.untracked` is a result. It is not if the workspace's cloud account was never scanned, or if the
     /// caller cannot read the inventory.
     pub is_untracked_known: bool,
+    /// Rules and policies that were added outside Terraform and are not accepted. They make the workspace drifted.
+    #[serde(default)]
+    pub unmanaged_additions: i64,
 }
 
 /// The drift status of one workspace.
@@ -107,6 +110,8 @@ pub struct AssessedReport {
     /// Status, counts and resources.
     #[serde(flatten)]
     pub report: DriftReport,
+    /// Access that was added outside Terraform.
+    pub additions: super::additions::WorkspaceAdditions,
     /// The verdict.
     #[serde(flatten)]
     pub assessment: DriftAssessment,

@@ -85,6 +85,7 @@ migrations! {
     1110 "drift_verdicts";
     1111 "apply_progress";
     1112 "destroyed_assets";
+    1113 "unmanaged_additions";
 }
 
 const CREATE_TABLE: &str = "

@@ -6,6 +6,7 @@ use chrono::{DateTime, Utc};
 use serde_json::Value;
 
 use super::{INDEX_FORMAT, ResourceView, Search};
+use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, IdSource, ResourceId, StateVersionId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, Tx};
 use crate::platform::page::PageRequest;
@@ -139,6 +140,30 @@ pub(super) async fn replace(
     Ok(())
 }
 
+// A plan can wait for its approval for days, and must still find the members that existed when it was made.
+const REPLACE_MEMBERS: &str = "
+    WITH now AS (
+        SELECT unnest($3::bytea[]) AS digest
+    ), removed AS (
+        UPDATE managed_members m SET removed_at = plumbline_now()
+        WHERE workspace_id = $2 AND removed_at IS NULL AND NOT EXISTS (SELECT FROM now WHERE now.digest = m.digest)
+    ), purged AS (
+        DELETE FROM managed_members m
+        WHERE workspace_id = $2 AND removed_at < (SELECT plumbline_now()) - interval '30 days'
+          AND NOT EXISTS (SELECT FROM now WHERE now.digest = m.digest))
+    INSERT INTO managed_members AS old (business_unit_id, workspace_id, digest) SELECT $1, $2, digest FROM now
+    ON CONFLICT (workspace_id, digest) DO UPDATE SET removed_at = NULL WHERE old.removed_at IS NOT NULL";
+
+/// Sets the rules and policies that a workspace manages on resources of other states.
+pub(super) async fn replace_members(
+    tx: &Tx<'_>,
+    (unit, workspace_id): (BusinessUnitId, WorkspaceId),
+    members: &[Sha256Digest],
+) -> Result<(), DbError> {
+    let digests: Vec<&[u8]> = members.iter().map(|digest| digest.0.as_slice()).collect();
+    tx.execute(REPLACE_MEMBERS, &[&unit, &workspace_id, &digests]).await.map(drop)
+}
+
 const SET_INDEXED: &str = "
     UPDATE state_indexes SET version_id = $3, failed_version_id = NULL, failed_at = NULL, truncated = $4,
         unreadable = $5, format = $6, indexed_at = plumbline_now()
@@ -178,9 +203,7 @@ const LIST_DUE: &str = "
     SELECT t.business_unit_id, t.workspace_id
     FROM tfstates t LEFT JOIN state_indexes i ON i.workspace_id = t.workspace_id
     WHERE t.head_version_id IS NOT NULL
-      AND (t.head_version_id IS DISTINCT FROM i.version_id
-           -- Only the inventory needs the newer format.
-           OR (i.format < $2 AND EXISTS (SELECT FROM inventories n WHERE n.business_unit_id = t.business_unit_id)))
+      AND (t.head_version_id IS DISTINCT FROM i.version_id OR i.format < $2)
       AND (t.head_version_id IS DISTINCT FROM i.failed_version_id OR i.failed_at IS NULL
            OR i.failed_at < (SELECT plumbline_now()) - interval '1 hour')
       -- One that is at work looks for the newest head before it ends.

@@ -79,6 +79,7 @@ async fn index_head(
     let (resources, truncated) = (seen.resources.len(), seen.truncated);
     let unreadable = seen.unreadable.map(|why| why.to_string());
     store::replace(&tx, deps.ids, (unit, workspace_id), seen.resources).await?;
+    store::replace_members(&tx, (unit, workspace_id), &seen.members).await?;
     store::set_indexed(&tx, (unit, workspace_id), head.version_id, truncated, unreadable.as_deref()).await?;
     // Before `note`, which can lock the audit chain.
     classification::request(&tx, deps.ids, unit).await?;

@@ -26,6 +26,13 @@ pub(crate) async fn record_at(
     Ok(())
 }
 
+const SET_STATUS: &str = "UPDATE workspaces SET drift_status = $2 WHERE id = $1 AND drift_status <> $2";
+
+/// Changes the status without a new check. The caller holds the workspace's lock.
+pub(crate) async fn set_status(tx: &Tx<'_>, id: WorkspaceId, status: DriftStatus) -> Result<(), DbError> {
+    tx.execute(SET_STATUS, &[&id, &status.as_str()]).await.map(drop)
+}
+
 // Where nobody has looked, there is nothing to doubt.
 const DOUBT: &str = "
     UPDATE workspaces SET is_drift_stale = true WHERE id = $1 AND drift_checked_at IS NOT NULL AND NOT is_drift_stale";

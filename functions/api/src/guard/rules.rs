@@ -182,6 +182,8 @@ pub const RULES: &[Rule] = &[
     post  ("/drift/scan",                                             May(PlanRuns),                  Unit),
     get   ("/drift/summary",                                          May(Read),                      Listed),
     get   ("/drift/{id}",                                             May(Read),                      Workspace),
+    post  ("/drift/{id}/acceptances",                                 May(AdministerGates),           Workspace),
+    delete("/drift/{id}/acceptances/{acceptance_id}",                 May(AdministerGates),           Workspace),
     post  ("/drift/{id}/scan",                                        May(PlanRuns),                  Workspace),
     post  ("/environments/{id}/promote",                              May(AdministerWorkspaces),      Unit),
     get   ("/fleet",                                                  May(AdministerPlatform),        Unit),

@@ -72,7 +72,7 @@ async fn start_fleet_drift_scan(
     Ok((StatusCode::ACCEPTED, Json(service::request_scan(&deps, &ctx).await?)))
 }
 
-/// Get a workspace's latest drift report. It lists addresses and attribute paths, without values.
+/// Get a workspace's latest drift report. Only its unmanaged additions have values.
 #[utoipa::path(get, path = "/drift/{id}", tag = "drift", params(("id" = Uuid, Path, description = "Workspace ID.")),
     responses((status = 200, body = AssessedReport)))]
 async fn get_drift_report(

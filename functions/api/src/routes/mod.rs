@@ -13,6 +13,7 @@ mod cloud_accounts;
 mod config;
 mod downloads;
 mod drift;
+mod drift_acceptances;
 mod forge_identities;
 mod gates;
 mod git_credentials;
@@ -71,6 +72,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         changelog::routes(),
         config::routes(),
         drift::routes(),
+        drift_acceptances::routes(),
         forge_identities::routes(),
         gates::routes(),
         git_credentials::routes(),

@@ -1,5 +1,6 @@
 //! The protocol's routes, relative to `/executor/v1`. Messages: `plumbline_core::formats::protocol`.
 
+mod additions;
 mod artifacts;
 mod chart_logins;
 mod ends;
@@ -61,6 +62,7 @@ fn table() -> Vec<Route> {
         get_at("/artifacts/{kind}", artifacts::read),
         post_at("/artifacts/{kind}/commit", artifacts::commit),
         put_at("/scan-result", scan_results::save),
+        put_at("/plan/additions", additions::report),
         post_at("/plan/blocked", ends::plan_blocked),
         post_at("/plan/complete", ends::plan_complete),
         post_at("/apply/begin", ends::apply_begin),

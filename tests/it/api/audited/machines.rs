@@ -270,6 +270,10 @@ async fn plan(stage: &AuditFixture, unit: &Unit, method: &str, below: &str) -> R
         "steps/{position}/notices" => {
             ("steps/1/notices".into(), json!({ "notices": [], "notices_omitted": 0 }))
         }
+        "plan/additions" => (
+            below.to_owned(),
+            json!({ "found": [], "undecided": [], "partly_checked": [], "is_truncated": false }),
+        ),
         "scan-result" => (below.to_owned(), json!({ "input_sha256": "ab".repeat(32), "findings": [] })),
         "artifacts" => (below.to_owned(), announced),
         "artifacts/{kind}/commit" => {

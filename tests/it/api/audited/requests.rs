@@ -229,16 +229,18 @@ async fn policies(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -
 
 /// The unit has no cloud account, so a requested scan lists nothing.
 async fn scans(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
-    // Also the ID of an ignore rule and of an asset.
+    // Also the ID of an ignore rule, an asset and an acceptance.
     let id = stage.workspace(unit).await.0;
     inventory_rows::ensure(stage.plane(), unit.id, id).await;
     let body = match path {
         "inventory/ignore-rules" | "inventory/ignore-rules/dry-run" => Some(ignore_rule("temporary")),
+        "drift/{id}/acceptances" => Some(json!({ "value": "tcp 443 *", "reason": "ingress controller" })),
         "inventory/import-blocks" => Some(json!({ "ids": [id] })),
         "inventory/scans" => Some(json!({})),
         _ => None,
     };
-    Request { body, ..Request::of(&stage.admin, unit, method, &path.replace("{id}", &id.to_string())) }
+    let path = path.replace("{acceptance_id}", "{id}").replace("{id}", &id.to_string());
+    Request { body, ..Request::of(&stage.admin, unit, method, &path) }
 }
 
 async fn workspaces(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {

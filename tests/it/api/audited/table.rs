@@ -33,6 +33,8 @@ pub(super) enum Whose {
 pub(super) enum Said {
     /// Exactly these.
     Entries(&'static [(Chain, Whose, Action)]),
+    /// One entry of the caller in the unit's chain, whose action is newer than [`Action`].
+    Named(&'static str),
     /// Nothing, and why that is enough.
     Nothing(&'static str),
     /// There is no success.
@@ -56,12 +58,16 @@ const LOOKS: &str = "says what would change, and changes nothing";
 const FINDINGS: &str = "identifiers, tags and attribute paths, without attribute values";
 const LATER: &str = "nothing has happened yet: what it announces is recorded when it is done";
 
+const DRIFT_ACCEPT: &str = "drift.accept";
+const DRIFT_REVOKE: &str = "drift.revoke";
+
 macro_rules! rows {
     ($($route:literal $said:ident $($what:ident)*;)*) => {
         /// Every route, in the order of its path.
         pub(super) const ROWS: &[(&str, Said)] = &[$(($route, rows!(@$said $($what)*))),*];
     };
     (@nothing $why:ident) => { Said::Nothing($why) };
+    (@named $action:ident) => { Said::Named($action) };
     (@refused) => { Said::AlwaysRefused };
     (@unit $($action:ident)*) => { Said::Entries(&[$((OfTheUnit, TheCallers, $action)),*]) };
     (@system $($action:ident)*) => { Said::Entries(&[$((OfTheUnit, Nobodys, $action)),*]) };
@@ -151,6 +157,8 @@ rows! {
     "POST /api/v1/drift/scan"                                          unit DriftScan;
     "GET /api/v1/drift/summary"                                        nothing FINDINGS;
     "GET /api/v1/drift/{id}"                                           nothing FINDINGS;
+    "POST /api/v1/drift/{id}/acceptances"                              named DRIFT_ACCEPT;
+    "DELETE /api/v1/drift/{id}/acceptances/{acceptance_id}"            named DRIFT_REVOKE;
     "POST /api/v1/drift/{id}/scan"                                     unit RunTrigger;
     "POST /api/v1/environments/{id}/promote"                           unit RunTrigger WorkspaceCreate WorkspacePromote;
     "GET /api/v1/fleet"                                                nothing NAMES;
@@ -416,6 +424,7 @@ rows! {
     "GET /executor/v1/artifacts/{kind}"                                nothing OF_THE_RUN;
     "POST /executor/v1/artifacts/{kind}/commit"                        nothing PROGRESS;
     "PUT /executor/v1/scan-result"                                     nothing PROGRESS;
+    "PUT /executor/v1/plan/additions"                                  nothing PROGRESS;
     "POST /executor/v1/plan/blocked"                                   system RunEnd;
     "POST /executor/v1/plan/complete"                                  system RunPlanned;
     "POST /executor/v1/apply/begin"                                    system RunApplyBegin;

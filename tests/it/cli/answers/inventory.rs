@@ -17,6 +17,13 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
         ("GET /drift/summary", 200, fleet(std::slice::from_ref(&unchecked))),
         ("GET /drift/W", 200, report(unchecked, &[])),
         ("POST /drift/scan", 202, json!({ "requested": 2, "skipped": 1 })),
+        (
+            "POST /drift/W/acceptances",
+            201,
+            json!({ "id": id('L'), "is_pattern": true, "address": "*", "attribute": "*", "value": "tcp*", "reason": "eks",
+                "created_by": null, "created_at": "2020-01-31T12:00:00Z" }),
+        ),
+        ("DELETE /drift/W/acceptances/L", 204, Value::Null),
         ("GET /inventory/summary", 200, summary(1)),
         ("GET /inventory/assets", 200, json!({ "items": [asset("arn:aws:s3:::logs")] })),
         ("GET /inventory/scans", 200, scopes.clone()),
@@ -59,6 +66,13 @@ fn drift() -> Vec<Row> {
             Get("GET /drift/W"),
             "workspace web\nstatus unknown\nstale reason never applied\nchecked never\n\nCheck now: plumb drift scan W",
         ),
+        (
+            "drift accept W --value tcp* --reason eks",
+            r#"POST /drift/W/acceptances {"reason":"eks","value":"tcp*"}"#,
+            Get("POST /drift/W/acceptances"),
+            "Added acceptance L. See what it matches: plumb drift show W",
+        ),
+        ("drift revoke W L", "DELETE /drift/W/acceptances/L", Nothing, "Revoked the acceptance."),
         (
             "drift scan --no-wait",
             "POST /drift/scan",

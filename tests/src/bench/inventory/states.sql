@@ -11,4 +11,4 @@ SELECT head_version_id, business_unit_id, workspace_id, head_serial, head_lineag
 FROM tfstates WHERE head_version_id IS NOT NULL;
 
 INSERT INTO state_indexes (workspace_id, business_unit_id, version_id, indexed_at, format)
-SELECT workspace_id, business_unit_id, id, plumbline_now(), 2 FROM state_versions;
+SELECT workspace_id, business_unit_id, id, plumbline_now(), 3 FROM state_versions;

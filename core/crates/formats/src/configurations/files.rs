@@ -8,6 +8,8 @@ use super::{Module, Unreadable, is_configuration_file};
 /// Total size of the configuration files of one directory.
 const DIRECTORY_BYTES_MAX: u64 = 16 << 20;
 
+pub(super) type Files = Vec<(String, Vec<u8>)>;
+
 /// The real path of an entry of a checkout. `None` if it does not exist; an error if a link leads outside `root`.
 pub fn resolve(path: &Path, root: &Path) -> io::Result<Option<PathBuf>> {
     let real = match path.canonicalize() {
@@ -28,27 +30,34 @@ impl Module {
 
     /// Reads a directory as the named tool does: `terraform` ignores `.tofu` files.
     pub fn read_as(tool: &str, directory: &Path, root: &Path) -> io::Result<Self> {
-        let (mut files, mut unreadable, mut room) = (Vec::new(), Vec::new(), DIRECTORY_BYTES_MAX);
-        for entry in std::fs::read_dir(directory)? {
-            let entry = entry?;
-            let file = entry.file_name().to_string_lossy().into_owned();
-            let is_tofu = file.trim_end_matches(".json").ends_with(".tofu");
-            if !is_configuration_file(&file) || (is_tofu && tool != "tofu") {
-                continue;
-            }
-            match read_file(&entry.path(), root, room) {
-                Ok(bytes) => {
-                    room -= bytes.len() as u64;
-                    files.push((file, bytes));
-                }
-                Err(error) => unreadable.push(Unreadable { file, reason: error.to_string() }),
-            }
-        }
+        let (files, unreadable) = read_files(tool, directory, root)?;
         let mut module = Self::parse(files.iter().map(|(name, bytes)| (name.as_str(), bytes.as_slice())));
         module.unreadable.extend(unreadable);
         module.unreadable.sort_by(|one, other| one.file.cmp(&other.file));
         Ok(module)
     }
+}
+
+/// The configuration files of a directory by name, and those that could not be read.
+#[doc(hidden)]
+pub fn read_files(tool: &str, directory: &Path, root: &Path) -> io::Result<(Files, Vec<Unreadable>)> {
+    let (mut files, mut unreadable, mut room) = (Vec::new(), Vec::new(), DIRECTORY_BYTES_MAX);
+    for entry in std::fs::read_dir(directory)? {
+        let entry = entry?;
+        let file = entry.file_name().to_string_lossy().into_owned();
+        let is_tofu = file.trim_end_matches(".json").ends_with(".tofu");
+        if !is_configuration_file(&file) || (is_tofu && tool != "tofu") {
+            continue;
+        }
+        match read_file(&entry.path(), root, room) {
+            Ok(bytes) => {
+                room -= bytes.len() as u64;
+                files.push((file, bytes));
+            }
+            Err(error) => unreadable.push(Unreadable { file, reason: error.to_string() }),
+        }
+    }
+    Ok((files, unreadable))
 }
 
 fn read_file(path: &Path, root: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {

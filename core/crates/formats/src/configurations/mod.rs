@@ -4,6 +4,7 @@
 //! Nothing is evaluated, so only literal values are known. A file that cannot be parsed is reported in
 //! [`Module::unreadable`]; it never makes a directory look as if it had no backend.
 
+mod arguments;
 mod files;
 mod model;
 mod reduction;
@@ -14,6 +15,11 @@ mod upstreams;
 mod versions;
 mod workspace_name;
 
+pub(crate) use arguments::Arguments;
+#[doc(hidden)]
+pub use arguments::ModuleFiles;
+#[doc(hidden)]
+pub use files::read_files;
 pub use files::resolve;
 pub use model::{Backend, Module, ModuleCall, RemoteState, Unreadable, is_configuration_file};
 pub use reduction::backend_only;

@@ -26,6 +26,8 @@ pub use changes::{AttributeChange, ChangeKind, PlanChange};
 pub use decode::PlanUnreadable;
 pub(crate) use decode::decode;
 pub use drift::{DriftType, PlanDrift, ResourceDrift, find_drift};
+#[doc(hidden)]
+pub use drift::{additions, is_local_file};
 pub use effect::EffectBuilder;
 pub use graph::{EdgeKind, GraphEdge, GraphNode, PlanGraph};
 #[doc(hidden)]

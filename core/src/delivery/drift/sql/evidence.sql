@@ -1,6 +1,6 @@
 -- Continues facts.sql: the evidence for the drift verdicts of workspaces $3. The subquery hides the array's length, so that
 -- one cached plan of index lookups serves one workspace and ten thousand.
-SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismatch, f.obstacle, f.stored_reason,
+SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismatch, f.additions, f.obstacle, f.stored_reason,
        (SELECT plumbline_now()) AS now,
        x.id AS run_id, x.commit_sha, x.base_serial, coalesce(x.command <> 'drift', false) AS is_apply,
        coalesce(f.requested_at > f.drift_checked_at AND f.obstacle IS NOT NULL, false) AS is_skipped,

@@ -4,7 +4,7 @@ WITH facts AS (
            w.gcp_project_id, w.drift_status, w.drift_checked_at,
            r.run_id, r.attempted_at, r.requested_at,
            coalesce(r.modified, 0) AS modified, coalesce(r.deleted, 0) AS deleted, coalesce(r.mismatch, 0) AS mismatch,
-           coalesce(r.is_truncated, false) AS is_truncated,
+           coalesce(r.is_truncated, false) AS is_truncated, coalesce(r.additions, 0) AS additions,
            -- Drift that was found before reports existed.
            w.drift_status = 'drifted' AND r.run_id IS NULL AS lacks_report,
            CASE WHEN r.stale_reason IS NOT NULL THEN r.stale_reason

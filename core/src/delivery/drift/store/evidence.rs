@@ -47,11 +47,14 @@ fn evidence(row: &Row) -> Result<Evidence, DbError> {
         state_serial: row.get("base_serial"),
     });
     let count = |column: &'static str| (i64::from(row.get::<_, i32>(column)), column);
+    let additions = count("additions").0;
+    let added = (additions, if additions == 1 { "unmanaged addition" } else { "unmanaged additions" });
     Ok(Evidence {
         workspace_id: row.get("id"),
         now: row.get("now"),
         status: word(row, "drift_status", DriftStatus::parse)?,
-        found: vec![count("modified"), count("deleted"), count("mismatch")],
+        found: vec![count("modified"), count("deleted"), count("mismatch"), added],
+        additions,
         examined,
         stale_reason: row.get("stored_reason"),
         obstacle: row.get::<_, Option<&str>>("obstacle").and_then(Obstacle::parse),

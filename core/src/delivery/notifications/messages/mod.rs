@@ -44,6 +44,7 @@ impl Message {
         let place = format!("{} ({})", workspace.name, workspace.environment);
         let drift = notice.drift.as_ref();
         let drifted = match drift {
+            Some(drift) if is_about_additions(drift) => None,
             Some(DriftFacts { modified, deleted, mismatch, .. }) => {
                 Some(format!("{modified} modified, {deleted} deleted, {mismatch} mismatched"))
             }
@@ -108,7 +109,9 @@ fn displayable(text: &str) -> String {
 
 fn new_drift(drift: &DriftFacts) -> String {
     let line = |DriftedResource { address, drift_type, attributes }: &DriftedResource| {
-        let mut line = format!("{drift_type} {address}");
+        let kind =
+            if *drift_type == DriftType::Tolerated { "unmanaged addition in" } else { drift_type.as_str() };
+        let mut line = format!("{kind} {address}");
         if !attributes.is_empty() {
             line = format!("{line}: {}", attributes.join(", "));
         }
@@ -126,7 +129,17 @@ fn new_drift(drift: &DriftFacts) -> String {
     lines.join("\n")
 }
 
+/// Unmanaged additions have a notification of their own, and no other lists tolerated resources.
+fn is_about_additions(drift: &DriftFacts) -> bool {
+    drift.new_resources.iter().any(|resource| resource.drift_type == DriftType::Tolerated)
+}
+
 fn remedy(drift: &DriftFacts, workspace: &str) -> String {
+    if is_about_additions(drift) {
+        return format!(
+            "Access was added outside Terraform, and no apply removes it. To see it, run `plumb drift show {workspace}`."
+        );
+    }
     let has_deleted = drift.new_resources.iter().any(|resource| resource.drift_type == DriftType::Deleted);
     let removal = if has_deleted { " and remove deleted resources from it" } else { "" };
     format!(

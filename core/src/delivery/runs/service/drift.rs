@@ -1,6 +1,7 @@
 //! What the end of a run means for its workspace's drift report. The caller has locked workspace and run.
 
 use super::{approvals, notices, reports, scheduled, variables};
+use crate::delivery::drift::additions::service::{self as additions, Coverage};
 use crate::delivery::drift::reports::{self as drift_reports, Stale};
 use crate::delivery::runs::store::StoredRun;
 use crate::delivery::runs::{Run, RunError, RunStatus, rules};
@@ -12,6 +13,8 @@ use crate::platform::db::{Query, Tx};
 use crate::platform::tasks::background;
 use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 
+const FOUND_DRIFT: &str = "UPDATE runs SET has_changes = true WHERE id = $1";
+
 /// A drift check has its plan.
 pub(super) async fn conclude(
     tx: &Tx<'_>,
@@ -20,6 +23,7 @@ pub(super) async fn conclude(
     done: &PlanDone,
 ) -> Result<(), RunError> {
     let workspace = workspace_of(tx, &run.run).await?;
+    let mut recorded = None;
     // An apply that ended during the check has updated the report, and knows more.
     if plans_tracked_code(tx, &run.run, &workspace).await? && !has_apply_ended_since(tx, &run.run).await? {
         let found = match rules::drift_in(done) {
@@ -37,10 +41,21 @@ pub(super) async fn conclude(
                 if let Some(notice) = doubt {
                     drift_reports::mark_doubted(tx, &workspace, &notice).await?;
                 }
+                if workspace.kind == WorkspaceKind::Terraform {
+                    recorded = Some(additions::record(tx, ids, &workspace, &run.run, Coverage::Full).await?);
+                }
             }
             Err(why) => drift_reports::mark_stale(tx, &workspace, why).await.map(drop)?,
         }
     }
+    let count = match recorded {
+        Some(count) => count,
+        None => additions::count_found(tx, &workspace, &run.run).await?,
+    };
+    if count > 0 {
+        tx.execute(FOUND_DRIFT, &[&run.run.id]).await?;
+    }
+    note_additions(tx, &run.run, count).await?;
     release_slot(tx, ids, &run.run).await
 }
 
@@ -61,10 +76,10 @@ pub(super) async fn ended(
         }
     } else if to == RunStatus::Applied || stored.apply_begun_at.is_some() {
         let workspace = workspace_of(tx, run).await?;
-        if to == RunStatus::Applied
+        let is_full = to == RunStatus::Applied
             && is_full_apply(run, &workspace)
-            && plans_tracked_code(tx, run, &workspace).await?
-        {
+            && plans_tracked_code(tx, run, &workspace).await?;
+        if is_full {
             match doubt_in(tx, run).await? {
                 None => drift_reports::clear(tx, &workspace, run).await?,
                 Some(notice) => drift_reports::mark_doubted(tx, &workspace, &notice).await?,
@@ -72,9 +87,28 @@ pub(super) async fn ended(
         } else if stored.apply_begun_at.is_some() && workspace.drift_checked_at.is_some() {
             drift_reports::mark_stale(tx, &workspace, Stale::Applied).await?;
         }
+        if workspace.kind == WorkspaceKind::Terraform {
+            let coverage = match workspace.drift_checked_at.zip(run.started_at) {
+                Some((checked_at, started_at)) if checked_at > started_at => Coverage::Outdated,
+                _ if is_full => Coverage::Full,
+                _ => Coverage::Partial,
+            };
+            note_additions(tx, run, additions::record(tx, ids, &workspace, run, coverage).await?).await?;
+        }
     }
     release_slot(tx, ids, run).await?;
     Ok(!is_repeated_failure)
+}
+
+async fn note_additions(tx: &Tx<'_>, run: &Run, count: usize) -> Result<(), RunError> {
+    let summary = match count {
+        0 => return Ok(()),
+        1 => "1 rule or policy was added outside Terraform, and no apply removes it".to_owned(),
+        _ => format!("{count} rules or policies were added outside Terraform, and no apply removes them"),
+    };
+    let remedy =
+        format!("Remove, codify or accept the additions that `plumb drift show {}` lists.", run.workspace_id);
+    Ok(notices::add(tx, run.id, &[Notice::warning("unmanaged_additions", summary).remedy(remedy)]).await?)
 }
 
 /// Whether the run planned the tip of the tracked branch with the workspace's own variables. A promotion or repetition plans

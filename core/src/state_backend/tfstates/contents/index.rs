@@ -13,11 +13,15 @@ use super::naming::{Identity, Sensitive, text};
 use super::scanner::Copied;
 use super::walk::{InstanceName, ResourceName, Visitor, walk_into};
 use crate::formats::assets::{AssetProvider, Identifiers};
+use crate::formats::digest::Sha256Digest;
+use crate::formats::plans::additions::ManagedMembers;
 
 /// Resources that are indexed of one state.
 const INDEXED_MAX: usize = 50_000;
 /// What is kept of them together until it is written, in bytes.
 const INDEX_BYTES_MAX: usize = 20 << 20;
+/// Parents of rules and policies, and their members, that are kept of one state.
+const MEMBERS_MAX: usize = 100_000;
 /// Longest address, in bytes. A resource with a longer one is omitted.
 const ADDRESS_BYTES_MAX: usize = 1_024;
 /// The ids of this provider's resources are the values that they made: some people use them as passwords.
@@ -54,6 +58,8 @@ pub(in crate::state_backend::tfstates) struct ResourceIndex {
     pub(in crate::state_backend::tfstates) resources: BTreeMap<Box<str>, Box<str>>,
     /// Whether a resource was omitted, or a cloud resource was too large to identify.
     pub(in crate::state_backend::tfstates) truncated: bool,
+    /// The rules and policies that it manages on resources of other states.
+    pub(in crate::state_backend::tfstates) members: Vec<Sha256Digest>,
     /// The rest.
     pub(in crate::state_backend::tfstates) contents: Contents,
 }
@@ -68,8 +74,8 @@ pub(in crate::state_backend::tfstates) fn index(
     if readable.is_err() {
         reading = Reading::default();
     }
-    let Reading { resources, truncated, .. } = reading;
-    (ResourceIndex { resources, truncated, contents }, readable)
+    let Reading { resources, truncated, members, .. } = reading;
+    (ResourceIndex { resources, truncated, members: members.of_other_states(), contents }, readable)
 }
 
 #[derive(Default)]
@@ -81,10 +87,18 @@ struct Reading {
     is_oversized: bool,
     is_tainted: bool,
     sensitive: Sensitive,
+    members: ManagedMembers,
+    /// The type of the current resource, if `members` reads it.
+    member_type: Option<String>,
 }
 
 impl Visitor for Reading {
     type Kept = Identity;
+
+    fn begin(&mut self, resource: &ResourceName) {
+        let is_read = resource.mode != "data" && ManagedMembers::reads(&resource.kind);
+        self.member_type = is_read.then(|| resource.kind.clone());
+    }
 
     fn wants(&self, field: &str) -> bool {
         matches!(field, "attributes" | "attributes_flat" | "sensitive_attributes" | "status")
@@ -105,6 +119,13 @@ impl Visitor for Reading {
     }
 
     fn instance(&mut self) -> Identity {
+        if let Some(kind) = &self.member_type {
+            match serde_json::from_slice(&self.attributes) {
+                Ok(_) if self.members.size() >= MEMBERS_MAX => self.truncated = true,
+                Ok(attributes) => self.members.add(kind, &attributes),
+                Err(_) => {}
+            }
+        }
         let sensitive = std::mem::take(&mut self.sensitive);
         let identity = Identity::read(&self.attributes, &sensitive);
         self.attributes.clear();

@@ -17,6 +17,9 @@ pub(super) trait Visitor {
     /// What is kept of an instance until then.
     type Kept;
 
+    /// The instances of a resource follow. Terraform writes its mode and type before them; other writers may not.
+    fn begin(&mut self, _name: &ResourceName) {}
+
     /// Whether a field of instances is wanted.
     fn wants(&self, _field: &str) -> bool {
         false
@@ -199,6 +202,7 @@ fn resource<R: Read, V: Visitor>(scanner: &mut Scanner<R>, visitor: &mut V) -> R
             "name" => name.name = text(scanner)?,
             "provider" => name.provider = text(scanner)?,
             "instances" if scanner.peek()? == b'[' => {
+                visitor.begin(&name);
                 scanner.array(|scanner| {
                     instances.push(instance(scanner, visitor)?);
                     Ok(())

@@ -23,6 +23,8 @@ pub(crate) struct Seen {
     pub(crate) resources: BTreeMap<Box<str>, Box<str>>,
     /// Whether some were left out.
     pub(crate) truncated: bool,
+    /// The rules and policies that it manages on resources of other states.
+    pub(crate) members: Vec<crate::formats::digest::Sha256Digest>,
     /// Why there are none.
     pub(crate) unreadable: Option<Unreadable>,
     /// What is written to the version.
@@ -49,7 +51,13 @@ pub(crate) async fn look_into(
         if unreadable.is_none() { i64::try_from(index.contents.resource_count).ok() } else { None };
     let emptied = resource_count == Some(0) && had_resources_before(deps, place, head).await?;
     let noted = Noted { opaque: says.is_opaque, resource_count, emptied, contradiction };
-    Ok(Seen { resources: index.resources, truncated: index.truncated, unreadable, noted })
+    Ok(Seen {
+        resources: index.resources,
+        truncated: index.truncated,
+        members: index.members,
+        unreadable,
+        noted,
+    })
 }
 
 /// Whether the version before managed anything. If nobody has counted that yet, it is read.

@@ -3,14 +3,15 @@
 //! One manual change counts once. A planned change is tolerated if it only follows from other drift: each of its
 //! differences is unknown until the apply, or repeats an outside change of an attribute that the plan uses. That needs a
 //! counted cause, so it never makes a workspace clean. What an unchanged Helm chart renders differently is always tolerated.
+//! So is a local file that is only missing from a new checkout, with the changes that follow from writing it again.
 
 use std::collections::{BTreeMap, HashMap};
 
 use serde_json::Value;
 
-use super::list;
 use super::model::{DriftType, PlanDrift, ResourceDrift};
 use super::paths::{self, Difference, Path, Paths, differences, differences_from};
+use super::{list, local_files};
 use crate::plans::{
     PlanAction, PlanUnreadable, REASON_GENERATED, REASON_HOOK, REASON_HOOK_DELETES_DATA,
     REASON_RENDERED_DIFFERENTLY, Scrub, decode,
@@ -100,7 +101,7 @@ fn is_current(resource: &Value) -> bool {
     resource["deposed"].is_null()
 }
 
-fn current(resources: &Value) -> BTreeMap<&str, &Value> {
+pub(super) fn current(resources: &Value) -> BTreeMap<&str, &Value> {
     managed(resources).filter(|(_, resource)| is_current(resource)).collect()
 }
 
@@ -138,6 +139,7 @@ fn outside_change<'a>(
     }
     let drift_type =
         match planned.map_or(is_refresh_only, |planned| is_acted_on(changed, &drift["after"], planned)) {
+            true if local_files::is_missing(resource) => DriftType::Tolerated,
             true if is_gone => DriftType::Deleted,
             true => DriftType::Modified,
             false => DriftType::Tolerated,
@@ -241,6 +243,7 @@ fn add_planned_changes<'a>(
 ) {
     let is_counted = |finding: &Finding<'_>| finding.drift_type.is_counted();
     let mut pending = Vec::new();
+    let after_local_files = local_files::dependents(plan);
     for (address, resource) in managed(&plan["resource_changes"]) {
         let change = &resource["change"];
         let action = action_of(change);
@@ -250,6 +253,14 @@ fn add_planned_changes<'a>(
         let is_hook =
             matches!(resource["action_reason"].as_str(), Some(REASON_HOOK | REASON_HOOK_DELETES_DATA));
         if is_unchanged || is_hook || found.get(address).is_some_and(is_counted) {
+            continue;
+        }
+        let is_rewritten = |file: &Finding<'_>| {
+            file.is_outside
+                && local_files::is_missing(file.resource)
+                && !local_files::differs(file.resource, change)
+        };
+        if action == PlanAction::Create && found.get(address).is_some_and(is_rewritten) {
             continue;
         }
         let origins = if is_adopted { None } else { origins(resource, &planned_differences(change), causes) };
@@ -264,7 +275,7 @@ fn add_planned_changes<'a>(
     let has_cause = found.values().any(is_counted);
     for (address, mut finding, is_consequence) in pending {
         let reason = finding.resource["action_reason"].as_str();
-        if (is_consequence && has_cause)
+        if (is_consequence && (has_cause || after_local_files.contains(address)))
             || matches!(reason, Some(REASON_GENERATED | REASON_RENDERED_DIFFERENTLY))
         {
             finding.drift_type = DriftType::Tolerated;

@@ -35,7 +35,7 @@ pub(super) fn differences_from<'a>(before: &'a Value, change: &'a Value) -> Vec<
 fn compare<'a>(path: &mut Path<'a>, sides: [&'a Value; 3], found: &mut Vec<Difference<'a>>) {
     let [before, after, unknown] = sides;
     // Most of a resource is unchanged, and this check allocates nothing.
-    if before == after && !has_unknown(unknown) {
+    if before == after && !has_mark(unknown) {
         return;
     }
     let steps: Vec<Step<'a>> = if is_unknown(sides) {
@@ -66,10 +66,11 @@ fn is_unset(value: &Value) -> bool {
         || value.as_array().is_some_and(Vec::is_empty)
 }
 
-fn has_unknown(marks: &Value) -> bool {
+/// Whether any part of `after_unknown` or of sensitivity marks is set.
+pub(super) fn has_mark(marks: &Value) -> bool {
     match marks {
-        Value::Object(members) => members.values().any(has_unknown),
-        Value::Array(items) => items.iter().any(has_unknown),
+        Value::Object(members) => members.values().any(has_mark),
+        Value::Array(items) => items.iter().any(has_mark),
         _ => *marks == true,
     }
 }

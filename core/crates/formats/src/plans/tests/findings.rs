@@ -31,6 +31,26 @@ fn entry(address: &str, action: &str, before: &Value, after: &Value) -> Value {
 }
 
 #[test]
+fn local_files_that_a_new_checkout_lacks_are_not_drift_unless_their_content_changes() {
+    let unchanged = recorded("local-files/new-checkout.json");
+    let expected = [
+        r#"tolerated local_file.inventory["a]"] create"#,
+        "tolerated local_sensitive_file.key create",
+        "tolerated terraform_data.playbook replace triggers_replace",
+        "tolerated terraform_data.report update input output",
+    ];
+    assert_eq!(lines(&unchanged), expected);
+    assert_eq!(summarise(&read(&corpus().join("local-files/new-checkout.json"))).unwrap().drift, 0);
+
+    let changed = recorded("local-files/changed.json");
+    let expected = [
+        r#"mismatch local_file.inventory["a]"] create"#,
+        "mismatch terraform_data.stamp update input output",
+    ];
+    assert_eq!((changed.counts(), &lines(&changed)[..2]), ([0, 0, 2], &expected.map(str::to_owned)[..]));
+}
+
+#[test]
 fn an_apply_leaves_no_drift_and_each_manual_change_counts_once() {
     let versioning = "tolerated aws_s3_bucket.logs no_op versioning[0].enabled";
     let applied = recorded("drift/after-apply.json");

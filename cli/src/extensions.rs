@@ -1,0 +1,24 @@
+//! Subcommands that were added to a released command. Its enum cannot get variants, so each addition has its own.
+
+use clap::{ArgMatches, Command, FromArgMatches as _, Subcommand as _};
+
+use crate::app::App;
+use crate::args::{Args, GlobalArgs};
+use crate::commands::drift::additions::{self, AdditionCommand};
+use crate::outcome::Outcome;
+
+/// Adds the subcommands of `plumb drift`.
+pub(crate) fn drift(command: Command) -> Command {
+    AdditionCommand::augment_subcommands(command)
+}
+
+/// Runs the command that was parsed, whether it is an extension or not.
+pub(crate) async fn run(matches: &ArgMatches, global: &GlobalArgs) -> anyhow::Result<Outcome> {
+    match matches.subcommand() {
+        Some(("drift", inner)) if inner.subcommand_name().is_some_and(AdditionCommand::has_subcommand) => {
+            let command = AdditionCommand::from_arg_matches(inner).unwrap_or_else(|error| error.exit());
+            additions::run(&App::new(global)?, command).await
+        }
+        _ => crate::commands::run(Args::from_arg_matches(matches).unwrap_or_else(|error| error.exit())).await,
+    }
+}
