@@ -1,30 +1,19 @@
-//! RSA keys for fakes, and certificates for test servers. The certificates need `openssl`.
+//! RSA keys for fakes, and certificates for test servers.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use getrandom::SysRng;
+use rcgen::{
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer,
+    KeyPair,
+};
+use ring::signature::RsaKeyPair;
 use rsa::PrivateKey;
 use rsa::pkcs1::{DecodeRsaPrivateKey as _, EncodeRsaPrivateKey as _, LineEnding};
+use rsa::pkcs8::EncodePrivateKey as _;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-
-/// Whether there is an `openssl`; if not, the reason to skip is printed.
-pub fn has_openssl() -> bool {
-    let found = Command::new("openssl").arg("version").output().is_ok();
-    if !found {
-        eprintln!("SKIP: openssl is not on the PATH");
-    }
-    found
-}
-
-/// Runs `openssl` in a directory and returns its output.
-pub fn openssl(directory: &Path, arguments: &[&str]) -> String {
-    let output = Command::new("openssl").current_dir(directory).args(arguments).output().unwrap();
-    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).unwrap()
-}
 
 /// An RSA key that this process has not used before.
 pub fn rsa_key() -> PrivateKey {
@@ -52,22 +41,42 @@ fn next_key_file() -> PathBuf {
     cached
 }
 
-/// `NAME.key` and `NAME.pem` of an authority.
-pub fn authority(directory: &Path, name: &str) {
-    let (key, pem, subject) = (format!("{name}.key"), format!("{name}.pem"), format!("/CN={name}"));
-    write_rsa_key(&directory.join(&key));
-    openssl(directory, &["req", "-x509", "-days", "2", "-key", &key, "-subj", &subject, "-out", &pem]);
+/// The key in a file that [`write_rsa_key`] wrote.
+pub fn read_rsa_key(path: &Path) -> RsaKeyPair {
+    RsaKeyPair::from_der(read_key(path).secret_der()).unwrap()
 }
 
-/// `NAME.key` and `NAME.pem`, signed by the authority `ca`.
-pub fn certificate(directory: &Path, name: &str, extensions: &str) {
-    std::fs::write(directory.join("extensions"), extensions).unwrap();
-    let (key, csr, pem) = (format!("{name}.key"), format!("{name}.csr"), format!("{name}.pem"));
-    let subject = format!("/CN={name}");
-    write_rsa_key(&directory.join(&key));
-    openssl(directory, &["req", "-new", "-key", &key, "-subj", &subject, "-out", &csr]);
-    let signed = ["x509", "-req", "-CA", "ca.pem", "-CAkey", "ca.key", "-CAcreateserial", "-days", "2"];
-    openssl(directory, &[&signed[..], &["-in", &csr, "-extfile", "extensions", "-out", &pem]].concat());
+/// Writes `NAME.key` and `NAME.pem` of a certificate authority.
+pub fn authority(directory: &Path, name: &str) {
+    write_rsa_key(&directory.join(format!("{name}.key")));
+    let mut parameters = parameters(name, None);
+    parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    let made = parameters.self_signed(&signing_key(directory, name)).unwrap();
+    std::fs::write(directory.join(format!("{name}.pem")), made.pem()).unwrap();
+}
+
+/// Writes `NAME.key` and `NAME.pem`, signed by the authority `ca`: a server's for `host`, or else a client's.
+pub fn certificate(directory: &Path, name: &str, host: Option<&str>) {
+    write_rsa_key(&directory.join(format!("{name}.key")));
+    let issuer = Issuer::new(parameters("ca", None), signing_key(directory, "ca"));
+    let mut parameters = parameters(name, host);
+    if host.is_none() {
+        parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
+    }
+    let made = parameters.signed_by(&signing_key(directory, name), &issuer).unwrap();
+    std::fs::write(directory.join(format!("{name}.pem")), made.pem()).unwrap();
+}
+
+fn parameters(name: &str, host: Option<&str>) -> CertificateParams {
+    let mut parameters = CertificateParams::new(Vec::from_iter(host.map(String::from))).unwrap();
+    parameters.distinguished_name = DistinguishedName::new();
+    parameters.distinguished_name.push(DnType::CommonName, name);
+    parameters
+}
+
+fn signing_key(directory: &Path, name: &str) -> KeyPair {
+    let pem = std::fs::read_to_string(directory.join(format!("{name}.key"))).unwrap();
+    KeyPair::try_from(PrivateKey::from_pkcs1_pem(&pem).unwrap().to_pkcs8_der().unwrap().as_bytes()).unwrap()
 }
 
 /// The certificates in a file.

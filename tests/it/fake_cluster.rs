@@ -13,7 +13,7 @@ use hyper_util::rt::TokioIo;
 use serde_json::{Value, json};
 use tokio_rustls::TlsAcceptor;
 
-use crate::certificates::{self, authority, certificate, has_openssl};
+use crate::certificates::{self, authority, certificate};
 
 /// What is in its certificate; it is reached by its address.
 pub const NAME: &str = "kubernetes.example.com";
@@ -29,18 +29,14 @@ pub struct FakeCluster {
 }
 
 impl FakeCluster {
-    /// `None`, with the reason printed, where there is no `openssl`.
-    pub async fn start() -> Option<Self> {
-        if !has_openssl() {
-            return None;
-        }
+    pub async fn start() -> Self {
         plumbline_http::install_tls_provider();
         let directory = tempfile::tempdir().unwrap();
         let at = directory.path();
         authority(at, "ca");
         authority(at, "other");
-        certificate(at, "server", &format!("subjectAltName=DNS:{NAME}"));
-        certificate(at, "client", "extendedKeyUsage=clientAuth");
+        certificate(at, "server", Some(NAME));
+        certificate(at, "client", None);
         let mut roots = rustls::RootCertStore::empty();
         roots.add(certificates::read(&at.join("ca.pem")).remove(0)).unwrap();
         let clients = rustls::server::WebPkiClientVerifier::builder(roots.into());
@@ -70,7 +66,7 @@ impl FakeCluster {
                 });
             }
         });
-        Some(Self { url, known, shown, directory })
+        Self { url, known, shown, directory }
     }
 
     /// Base64 of a file: `ca.pem`, `other.pem`, `client.pem`, `client.key`.

@@ -1,8 +1,6 @@
-//! The part of GitHub's API that hands out installation tokens. It believes nobody whose assertion openssl does not
-//! find signed by the app's key.
+//! The part of GitHub's API that hands out installation tokens. It verifies that the app's key signed the assertion.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::{Arc, Mutex};
 
 use axum::Router;
@@ -11,9 +9,10 @@ use axum::response::{IntoResponse as _, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::{StatusCode, header};
+use ring::signature::{RSA_PKCS1_2048_8192_SHA256, UnparsedPublicKey};
 use serde_json::{Value, json};
 
-use crate::certificates::{has_openssl, openssl, write_rsa_key};
+use crate::certificates::{read_rsa_key, write_rsa_key};
 
 /// The app that it knows.
 pub const APP_ID: &str = "Iv1.plumbline";
@@ -54,16 +53,10 @@ pub struct FakeGithub {
 }
 
 impl FakeGithub {
-    /// `None`, with the reason printed, where there is no `openssl`.
-    pub async fn start() -> Option<Self> {
-        if !has_openssl() {
-            return None;
-        }
+    pub async fn start() -> Self {
         let keys = Arc::new(tempfile::tempdir().unwrap());
-        for name in ["app", "stranger"] {
-            let at = |ending: &str| keys.path().join(format!("{name}.{ending}")).display().to_string();
-            write_rsa_key(at("pem").as_ref());
-            openssl(keys.path(), &["rsa", "-in", &at("pem"), "-pubout", "-out", &at("pub")]);
+        for name in ["app.pem", "stranger.pem"] {
+            write_rsa_key(&keys.path().join(name));
         }
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
@@ -71,7 +64,7 @@ impl FakeGithub {
         let fake = Self { url, asked: Arc::default(), mood, keys };
         let router = Router::new().fallback(answer).with_state(fake.clone());
         tokio::spawn(async move { axum::serve(listener, router).await });
-        Some(fake)
+        fake
     }
 
     /// The app's private key.
@@ -128,14 +121,9 @@ fn judge(token: &str, keys: &Path) -> Result<(), String> {
     if read(head)? != json!({ "alg": "RS256", "typ": "JWT" }) {
         return Err("its algorithm is not RS256".into());
     }
-    let scratch = tempfile::tempdir().unwrap();
-    let at = |name: &str| scratch.path().join(name).display().to_string();
-    std::fs::write(at("signed"), format!("{head}.{claims}")).unwrap();
-    std::fs::write(at("signature"), decode(signature)?).unwrap();
-    let public = keys.join("app.pub").display().to_string();
-    let arguments = ["dgst", "-sha256", "-verify", &public, "-signature", &at("signature"), &at("signed")];
-    let verified = Command::new("openssl").args(arguments).output().unwrap();
-    if !verified.status.success() {
+    let key = read_rsa_key(&keys.join("app.pem"));
+    let public = UnparsedPublicKey::new(&RSA_PKCS1_2048_8192_SHA256, key.public());
+    if public.verify(format!("{head}.{claims}").as_bytes(), &decode(signature)?).is_err() {
         return Err("its signature is not the app's".into());
     }
     let claims = read(claims)?;

@@ -13,11 +13,12 @@ use axum::{Json, Router};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
+use ring::rsa::PublicKeyComponents;
 use serde_json::{Value, json};
 
 use flow::Flow;
 
-use crate::certificates::{has_openssl, openssl, write_rsa_key};
+use crate::certificates::{read_key, read_rsa_key, write_rsa_key};
 pub use flow::{CLIENT_ID, CLIENT_SECRET, Fault};
 
 /// How it answers when it is asked for its documents.
@@ -72,11 +73,7 @@ pub struct Idp {
 }
 
 impl Idp {
-    /// `None`, with the reason printed, where there is no `openssl` to make keys with.
-    pub async fn start() -> Option<Self> {
-        if !has_openssl() {
-            return None;
-        }
+    pub async fn start() -> Self {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let issuer = format!("http://{}", listener.local_addr().unwrap());
         let key = new_key("first");
@@ -90,7 +87,7 @@ impl Idp {
             .merge(flow::routes())
             .with_state(idp.clone());
         tokio::spawn(async move { axum::serve(listener, router).await });
-        Some(idp)
+        idp
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {
@@ -191,16 +188,10 @@ async fn keys(State(idp): State<Idp>) -> Response {
 }
 
 fn new_key(id: &str) -> Key {
-    let directory = tempfile::tempdir().unwrap();
-    let at = |name: &str| directory.path().join(name).display().to_string();
-    write_rsa_key(at("pem").as_ref());
-    openssl(
-        directory.path(),
-        &["rsa", "-in", &at("pem"), "-traditional", "-outform", "DER", "-out", &at("der")],
-    );
-    let modulus = openssl(directory.path(), &["rsa", "-in", &at("pem"), "-noout", "-modulus"]);
-    let modulus = hex::decode(modulus.trim().trim_start_matches("Modulus=")).unwrap();
-    let der = std::fs::read(at("der")).unwrap();
+    let file = tempfile::NamedTempFile::new().unwrap();
+    write_rsa_key(file.path());
+    let der = read_key(file.path()).secret_der().to_vec();
+    let modulus = PublicKeyComponents::<Vec<u8>>::from(read_rsa_key(file.path()).public()).n;
     let id = format!("{id}-{}", hex::encode(&modulus[..4]));
     let n = URL_SAFE_NO_PAD.encode(&modulus);
     let jwk = json!({ "kty": "RSA", "use": "sig", "alg": "RS256", "kid": id, "n": n, "e": "AQAB" });

@@ -8,7 +8,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, AsyncWriteExt as _,
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
-use crate::certificates::{self, authority, certificate, has_openssl};
+use crate::certificates::{self, authority, certificate};
 
 /// Who may send.
 pub const USER: &str = "plumbline";
@@ -52,17 +52,13 @@ pub struct Smtpd {
 }
 
 impl Smtpd {
-    /// `None`, with the reason printed, where there is no `openssl`.
-    pub async fn start() -> Option<Self> {
-        if !has_openssl() {
-            return None;
-        }
+    pub async fn start() -> Self {
         plumbline_http::install_tls_provider();
         let directory = tempfile::tempdir().unwrap();
         let at = directory.path();
         authority(at, "ca");
         authority(at, "other");
-        certificate(at, "server", "subjectAltName=DNS:localhost");
+        certificate(at, "server", Some("localhost"));
         let config = rustls::ServerConfig::builder()
             .with_no_client_auth()
             .with_single_cert(
@@ -85,7 +81,7 @@ impl Smtpd {
                 tokio::spawn(async move { serve(stream, &inner).await.ok() });
             }
         });
-        Some(Self { port, inner, directory })
+        Self { port, inner, directory }
     }
 
     /// From now on it behaves so.

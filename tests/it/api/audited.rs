@@ -150,7 +150,7 @@ async fn walk(stage: &AuditFixture, name: &'static str, said: Said, request: &Re
 
 #[tokio::test]
 async fn every_route_leaves_what_the_table_says_and_what_is_refused_leaves_nothing() {
-    let Some(stage) = AuditFixture::set().await else { return };
+    let stage = AuditFixture::set().await;
     let elsewhere = stage.plane().unit("elsewhere").await;
     let outsider = stage.plane().member(elsewhere, Role::Admin).await;
     let mut documented = shell::routes().into_iter();

@@ -24,17 +24,17 @@ pub(super) struct Ci {
 
 impl Ci {
     /// `None` where the test cannot be run; the reason was printed.
-    pub(super) async fn start() -> Option<Self> {
+    pub(super) async fn start() -> Self {
         Self::start_with(1000).await
     }
 
     /// With so many attempts a minute.
-    pub(super) async fn start_with(logins_per_minute: i32) -> Option<Self> {
-        let idp = Idp::start().await?;
+    pub(super) async fn start_with(logins_per_minute: i32) -> Self {
+        let idp = Idp::start().await;
         let limits = Limits { bcrypt_cost: 4, logins_per_minute, ..Limits::default() };
         let mut plane = TestPlane::start_with(limits, 8).await;
         plane.deps.allow_private_addresses = true;
-        Some(Self { backend: Backend::on(plane).await, idp })
+        Self { backend: Backend::on(plane).await, idp }
     }
 
     pub(super) fn plane(&self) -> &TestPlane {
@@ -93,7 +93,7 @@ impl Ci {
 
 /// A rule, a sign-in by it, and its end.
 pub async fn story() -> TestPlane {
-    let ci = Ci::start().await.expect("there is an openssl");
+    let ci = Ci::start().await;
     let rule = ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     ci.key().await;
@@ -106,7 +106,7 @@ pub async fn story() -> TestPlane {
 
 #[tokio::test]
 async fn a_job_trades_its_token_for_a_short_key_of_the_rules_reach() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     let beyond = insert_workspace(ci.plane(), ci.backend.unit, "runs_only").await;
     let mut rule = ci.rule();
     rule["workspace_ids"] = json!([ci.backend.workspace]);
@@ -133,7 +133,7 @@ async fn a_job_trades_its_token_for_a_short_key_of_the_rules_reach() {
 
 #[tokio::test]
 async fn a_sign_in_is_recorded_with_issuer_subject_and_rule_and_what_the_key_does_with_the_key() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     let rule = ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     let key = ci.key().await;
@@ -160,7 +160,7 @@ async fn a_sign_in_is_recorded_with_issuer_subject_and_rule_and_what_the_key_doe
 
 #[tokio::test]
 async fn tokens_of_strangers_and_tokens_that_are_not_right_are_refused() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     let mut rule = ci.rule();
     rule["claims"] = json!({ "environment": "prod", "ref_protected": "true", "run_number": "7" });
     ci.trust(rule).await;
@@ -215,7 +215,7 @@ async fn tokens_of_strangers_and_tokens_that_are_not_right_are_refused() {
 
 #[tokio::test]
 async fn a_key_that_was_rotated_at_the_issuer_is_fetched_and_the_old_one_no_longer_taken() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     let old = ci.idp.sign(&ci.claims());
@@ -238,7 +238,7 @@ async fn a_key_that_was_rotated_at_the_issuer_is_fetched_and_the_old_one_no_long
 
 #[tokio::test]
 async fn keys_are_fetched_again_when_they_are_old() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     ci.plane().advance(Duration::from_secs(13 * 3600)).await;
@@ -251,8 +251,8 @@ async fn keys_are_fetched_again_when_they_are_old() {
 
 #[tokio::test]
 async fn an_issuer_that_misbehaves_gives_no_keys_and_is_not_followed() {
-    let Some(ci) = Ci::start().await else { return };
-    let other = Idp::start().await.unwrap();
+    let ci = Ci::start().await;
+    let other = Idp::start().await;
     ci.trust(ci.rule()).await;
     let metadata = "http://169.254.169.254/latest/meta-data".to_owned();
     for (mood, is_final) in [
@@ -277,7 +277,7 @@ async fn an_issuer_that_misbehaves_gives_no_keys_and_is_not_followed() {
 
 #[tokio::test]
 async fn an_inner_address_is_not_asked_where_private_ones_are_not_allowed() {
-    let Some(mut ci) = Ci::start().await else { return };
+    let mut ci = Ci::start().await;
     ci.trust(ci.rule()).await;
     ci.backend.plane.deps.allow_private_addresses = false;
     let failure = ci.fetch().await.unwrap_err();
@@ -290,7 +290,7 @@ async fn an_inner_address_is_not_asked_where_private_ones_are_not_allowed() {
 
 #[tokio::test]
 async fn where_several_rules_take_a_token_one_must_be_named() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     let first = ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     let mut rule = ci.rule();
@@ -309,7 +309,7 @@ async fn where_several_rules_take_a_token_one_must_be_named() {
 
 #[tokio::test]
 async fn a_rule_that_goes_takes_its_keys_along_and_so_does_an_archived_unit() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     let rule = ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     let (first, second) = (ci.key().await, ci.key().await);
@@ -333,7 +333,7 @@ async fn a_rule_that_goes_takes_its_keys_along_and_so_does_an_archived_unit() {
 
 #[tokio::test]
 async fn rules_that_would_trust_strangers_are_refused() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     ci.trust(ci.rule()).await;
     let other = ci.plane().unit("other-unit").await;
     let foreign = insert_workspace(ci.plane(), other, "runs_only").await;
@@ -377,7 +377,7 @@ async fn rules_that_would_trust_strangers_are_refused() {
 
 #[tokio::test]
 async fn keys_of_jobs_long_over_are_forgotten() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     ci.key().await;

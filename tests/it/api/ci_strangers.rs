@@ -18,7 +18,7 @@ const REFUSED: (StatusCode, &str) = (StatusCode::UNAUTHORIZED, "ci-token-refused
 
 #[tokio::test]
 async fn a_token_is_traded_in_the_unit_that_is_named_and_nowhere_else() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     let rule = ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     let token = ci.idp.sign(&ci.claims());
@@ -46,7 +46,7 @@ async fn a_token_is_traded_in_the_unit_that_is_named_and_nowhere_else() {
 
 #[tokio::test]
 async fn a_stranger_hears_the_same_whether_a_unit_trusts_an_issuer_or_is_there_at_all() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     let forged = [ci.idp.forge(&ci.claims()), ci.idp.sign_as(&ci.claims(), Some("unknown"))];
@@ -64,7 +64,7 @@ async fn a_stranger_hears_the_same_whether_a_unit_trusts_an_issuer_or_is_there_a
 
 #[tokio::test]
 async fn a_good_signature_that_no_rule_takes_is_told_to_the_unit_and_an_invention_is_not() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     let failures = async || {
@@ -86,7 +86,7 @@ async fn a_good_signature_that_no_rule_takes_is_told_to_the_unit_and_an_inventio
 
 #[tokio::test]
 async fn refusals_are_throttled_and_keys_are_not() {
-    let Some(ci) = Ci::start_with(3).await else { return };
+    let ci = Ci::start_with(3).await;
     ci.trust(ci.rule()).await;
     let forged = ci.idp.forge(&ci.claims());
     for _ in 0..6 {
@@ -108,7 +108,7 @@ async fn refusals_are_throttled_and_keys_are_not() {
 
 #[tokio::test]
 async fn what_the_database_cannot_read_is_refused_before_it_gets_there() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     let mut any_branch = ci.rule();
     any_branch["subject"] = json!("repo:acme/infra:ref:*");
     ci.trust(any_branch).await;
@@ -136,7 +136,7 @@ async fn what_the_database_cannot_read_is_refused_before_it_gets_there() {
 
 #[tokio::test]
 async fn keys_that_cannot_be_kept_or_are_not_for_signatures_are_not_taken() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     ci.trust(ci.rule()).await;
     ci.idp.set_mood(Mood::Publishes(json!({ "x": "\0" })));
     assert!(matches!(ci.fetch().await, Err(FailedAttempt::Permanent(_))));
@@ -159,7 +159,7 @@ async fn keys_that_cannot_be_kept_or_are_not_for_signatures_are_not_taken() {
 
 #[tokio::test]
 async fn a_unit_that_asks_for_keys_again_and_again_does_not_keep_another_from_them() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     ci.plane().advance(Duration::from_secs(13 * 3600)).await;
@@ -179,7 +179,7 @@ async fn a_unit_that_asks_for_keys_again_and_again_does_not_keep_another_from_th
 
 #[tokio::test]
 async fn a_rule_that_cannot_be_read_takes_nobody() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     let mut rule = ci.rule();
     rule["claims"] = json!({ "environment": "prod" });
     ci.trust(rule).await;
@@ -194,7 +194,7 @@ async fn a_rule_that_cannot_be_read_takes_nobody() {
 
 #[tokio::test]
 async fn a_rule_that_is_removed_while_a_token_is_traded_gives_no_key() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     let mut conn = ci.plane().db().conn().await.unwrap();
@@ -211,7 +211,7 @@ async fn a_rule_that_is_removed_while_a_token_is_traded_gives_no_key() {
 
 #[tokio::test]
 async fn a_key_of_a_trust_rule_gets_no_other_token() {
-    let Some(ci) = Ci::start().await else { return };
+    let ci = Ci::start().await;
     ci.trust(ci.rule()).await;
     ci.fetch().await.unwrap();
     ci.key().await;

@@ -32,7 +32,7 @@ fn detail(found: &Value) -> &str {
 
 #[tokio::test]
 async fn a_kubeconfig_gets_in_by_token_password_or_certificate_and_the_server_says_what_it_is() {
-    let Some(cluster) = FakeCluster::start().await else { return };
+    let cluster = FakeCluster::start().await;
     let desk = desk().await;
     // Base64 of "admin:hunter2".
     let basic = "Basic YWRtaW46aHVudGVyMg==";
@@ -60,7 +60,7 @@ async fn a_kubeconfig_gets_in_by_token_password_or_certificate_and_the_server_sa
 
 #[tokio::test]
 async fn credentials_without_access_to_the_default_namespace_pass_with_a_warning() {
-    let Some(cluster) = FakeCluster::start().await else { return };
+    let cluster = FakeCluster::start().await;
     let desk = desk().await;
     *cluster.known.lock().unwrap() = format!("Bearer {TOKEN}");
     let kubeconfig = cluster.kubeconfig("ca.pem", json!({ "token": TOKEN }));
@@ -76,7 +76,7 @@ async fn credentials_without_access_to_the_default_namespace_pass_with_a_warning
 
 #[tokio::test]
 async fn a_user_that_is_not_known_and_a_server_that_is_another_are_told_apart() {
-    let Some(cluster) = FakeCluster::start().await else { return };
+    let cluster = FakeCluster::start().await;
     let mut desk = desk().await;
     *cluster.known.lock().unwrap() = format!("Bearer {TOKEN}");
     let wrong = found(&desk, "wrong", cluster.kubeconfig("ca.pem", json!({ "token": "hunter2-old" }))).await;
@@ -107,7 +107,7 @@ async fn a_user_that_is_not_known_and_a_server_that_is_another_are_told_apart() 
 
 #[tokio::test]
 async fn an_eks_cluster_is_tried_with_a_token_of_its_linked_account_in_the_role_of_plans() {
-    let Some(cluster) = FakeCluster::start().await else { return };
+    let cluster = FakeCluster::start().await;
     let sts = FakeSts::start().await;
     let mut desk = desk().await;
     desk.plane.deps.sts_endpoint = Some(sts.url.as_str().into());

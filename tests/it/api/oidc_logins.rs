@@ -33,16 +33,15 @@ pub struct OidcFixture {
 }
 
 impl OidcFixture {
-    /// `None`, with the reason printed, where there can be no provider.
-    pub async fn start() -> Option<Self> {
-        let idp = Idp::start().await?;
+    pub async fn start() -> Self {
+        let idp = Idp::start().await;
         // Every browser here is at the same address.
         let limits = Limits { bcrypt_cost: 4, logins_per_minute: 1000, ..Limits::default() };
         Self::start_with(idp, limits).await
     }
 
     /// The same with other limits.
-    pub async fn start_with(idp: Idp, limits: Limits) -> Option<Self> {
+    pub async fn start_with(idp: Idp, limits: Limits) -> Self {
         let mut plane = TestPlane::start_with(limits, 8).await;
         // The provider is on this machine, and without encryption.
         plane.deps.allow_private_addresses = true;
@@ -54,7 +53,7 @@ impl OidcFixture {
         // Whoever comes is a member of something: nobody else can ask for anything.
         world.plane.unit("default").await;
         world.set("auth.oidc.default_business_unit", json!("default")).await;
-        Some(world)
+        world
     }
 
     /// Sets a tunable as the superadmin.
@@ -213,7 +212,7 @@ pub fn ada() -> Value {
 
 /// An account that was linked, and a code that came twice: for the audit log's list of actions.
 pub async fn story() -> TestPlane {
-    let world = OidcFixture::start().await.expect("an identity provider needs openssl");
+    let world = OidcFixture::start().await;
     let (_, email) = world.plane.insert_user().await;
     world.idp.person(json!({ "sub": "story", "email": email, "email_verified": true }));
     let code = Browser::default().sign_in(&world).await.code();

@@ -35,7 +35,7 @@ async fn an_invalid_list_stops_the_function_and_names_the_variable() {
 
 #[tokio::test]
 async fn a_private_tls_server_is_reached_only_when_its_network_is_listed() {
-    let Some(cluster) = FakeCluster::start().await else { return };
+    let cluster = FakeCluster::start().await;
     *cluster.known.lock().unwrap() = "Bearer hunter2".into();
     let mut desk = Desk::on(TestPlane::start().await).await;
     let kubeconfig = cluster.kubeconfig("ca.pem", json!({ "token": "hunter2" }));

@@ -168,9 +168,6 @@ async fn partial_configuration_and_terraform_workspaces_select_the_state_and_bad
 
 #[tokio::test(flavor = "multi_thread")]
 async fn local_states_and_a_cloud_block_are_adopted_and_a_workspace_can_start_empty() {
-    if !crate::certificates::has_openssl() {
-        return;
-    }
     let stage = AdoptionFixture::start().await;
     stage.write("committed/main.tf", APP);
     stage.write("ignored/main.tf", &with_backend("local", "path = \"../states/ignored.tfstate\"", APP));

@@ -111,7 +111,7 @@ async fn shown(program: &Path) -> String {
 
 #[tokio::test]
 async fn a_browser_and_the_command_line_sign_in_and_no_log_of_any_function_holds_a_code_or_a_token() {
-    let Some(idp) = Idp::start().await else { return };
+    let idp = Idp::start().await;
     idp.person(json!({
         "sub": "ada-1", "email": "ada@plumbline.test", "email_verified": true, "groups": ["Engineers"],
     }));

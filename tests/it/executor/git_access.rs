@@ -215,7 +215,7 @@ async fn what_the_machine_knows_lets_no_run_in() {
 
 #[tokio::test]
 async fn the_supervisor_makes_the_token_of_an_app_and_shows_it_nowhere() {
-    let Some(github) = FakeGithub::start().await else { return };
+    let github = FakeGithub::start().await;
     let mut world = ExecutorFixture::with(&[STACK]);
     let forge = Forge::serve_to(&mut world, fake_github::LOGIN).await;
     add_repository(&world, "module", "main.tf", "", None);

@@ -27,7 +27,7 @@ async fn the_fake_github_conforms_with_a_token() {
 #[tokio::test]
 async fn the_fake_github_conforms_with_an_app() {
     let github = Hosted::start(ForgeKind::Github).await;
-    let Some(app) = github.install_app() else { return };
+    let app = github.install_app();
     conforms(&github, &app).await;
 }
 

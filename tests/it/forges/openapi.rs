@@ -23,9 +23,7 @@ async fn requests_and_responses_match_githubs_description() {
     let (plane, mut exchanges) = (plane().await, Vec::new());
     for is_app in [false, true] {
         let fake = Hosted::start(ForgeKind::Github).await;
-        let Some(secret) = (if is_app { fake.install_app() } else { Some(fake.secret().await) }) else {
-            return;
-        };
+        let secret = if is_app { fake.install_app() } else { fake.secret().await };
         fake.set_page_size(1);
         conforms(&fake, &secret).await;
 

@@ -100,7 +100,7 @@ pub async fn keys(stage: &SecretScanFixture, workspace: &str) {
 
 /// A job's token is traded for a key; another one's is refused.
 pub async fn ci_logins(stage: &SecretScanFixture) {
-    let Some(idp) = Idp::start().await else { return };
+    let idp = Idp::start().await;
     let rule =
         json!({ "name": "main", "issuer": idp.issuer, "audience": CI_AUDIENCE, "subject": CI_SUBJECT });
     stage.post("ci-trust-rules", rule).await;

@@ -116,23 +116,22 @@ pub async fn waiting_task(stage: &SecretScanFixture) {
 
 /// A GitHub App and an SSH key, where the machine has what that takes.
 pub async fn keys(stage: &SecretScanFixture, scratch: &Path) {
-    if let Some(github) = FakeGithub::start().await {
-        let (user, token) = fake_github::LOGIN.split_once(':').unwrap();
-        let forge = Forge::serve(&scratch.join("app"), user, token).await;
-        forge.add("stack", "output \"one\" { value = 1 }\n");
-        let (first, own) = (github.strange_key(), github.private_key());
-        stage.plant_this("NewGitCredential.private_key", "of an app", &inside(&first));
-        stage.plant_this("GitCredentialChange.private_key", "of an app", &inside(&own));
-        stage.know("the token of an installation", token);
-        let new = json!({ "name": "app", "kind": "github_app", "host": forge.host, "app_id": APP_ID,
+    let github = FakeGithub::start().await;
+    let (user, token) = fake_github::LOGIN.split_once(':').unwrap();
+    let forge = Forge::serve(&scratch.join("app"), user, token).await;
+    forge.add("stack", "output \"one\" { value = 1 }\n");
+    let (first, own) = (github.strange_key(), github.private_key());
+    stage.plant_this("NewGitCredential.private_key", "of an app", &inside(&first));
+    stage.plant_this("GitCredentialChange.private_key", "of an app", &inside(&own));
+    stage.know("the token of an installation", token);
+    let new = json!({ "name": "app", "kind": "github_app", "host": forge.host, "app_id": APP_ID,
             "installation_id": INSTALLATION_ID, "api_url": github.url, "private_key": first });
-        let stored = id(&stage.post("git-credentials", new).await);
-        let refused = tested(stage, &stored, &forge.url("stack")).await;
-        assert_eq!(refused["result"]["outcome"], "refused", "{refused}");
-        stage.patch(&format!("git-credentials/{stored}"), json!({ "private_key": own })).await;
-        let good = tested(stage, &stored, &forge.url("stack")).await;
-        assert_eq!(good["result"]["outcome"], "ok", "{good}");
-    }
+    let stored = id(&stage.post("git-credentials", new).await);
+    let refused = tested(stage, &stored, &forge.url("stack")).await;
+    assert_eq!(refused["result"]["outcome"], "refused", "{refused}");
+    stage.patch(&format!("git-credentials/{stored}"), json!({ "private_key": own })).await;
+    let good = tested(stage, &stored, &forge.url("stack")).await;
+    assert_eq!(good["result"]["outcome"], "ok", "{good}");
     if let Some(sshd) = Sshd::start().await {
         let forge = Forge::serve(&scratch.join("ssh"), "nobody", "nothing").await;
         let repository = forge.add("stack", "output \"one\" { value = 1 }\n");

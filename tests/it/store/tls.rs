@@ -9,7 +9,7 @@ use plumbline_core::platform::db::{Conn, Connect, Db, DbError, PgMode, Query as 
 use plumbline_emulator::postgres::{Cluster, Settings};
 use plumbline_runtime::{Environment, deps_from};
 
-use crate::certificates::{has_openssl, openssl, write_rsa_key};
+use crate::certificates::{authority, certificate};
 use crate::plane::{ROOT_KEY, cluster_url};
 use crate::polling::{INTERVAL, ensure, poll};
 
@@ -21,11 +21,7 @@ struct Server {
     scratch: tempfile::TempDir,
 }
 
-/// `None`, with the reason printed, where there is no `openssl`.
-async fn start() -> Option<Server> {
-    if !has_openssl() {
-        return None;
-    }
+async fn start() -> Server {
     let scratch = tempfile::Builder::new().prefix("plumbline-test-").tempdir().unwrap();
     // The server's account must get through.
     std::fs::set_permissions(scratch.path(), Permissions::from_mode(0o711)).unwrap();
@@ -39,13 +35,12 @@ async fn start() -> Option<Server> {
         connections_max: 20,
     };
     let cluster = Cluster::start(&settings).await.unwrap();
-    for authority in ["ours", "another"] {
-        crate::certificates::authority(scratch.path(), authority);
-    }
-    make_certificate(scratch.path(), "ours", "DNS:localhost");
+    authority(scratch.path(), "ca");
+    authority(scratch.path(), "another");
+    certificate(scratch.path(), "db", Some("localhost"));
     let server = Server { cluster, scratch };
     server.require_tls().await;
-    Some(server)
+    server
 }
 
 impl Server {
@@ -121,23 +116,12 @@ fn refusal(outcome: Result<Conn, DbError>) -> String {
     text
 }
 
-/// A key and a certificate for the name, signed by the authority.
-fn make_certificate(directory: &Path, authority: &str, name: &str) {
-    std::fs::write(directory.join("names"), format!("subjectAltName={name}")).unwrap();
-    write_rsa_key(&directory.join("db.key"));
-    openssl(directory, &["req", "-new", "-key", "db.key", "-subj", "/CN=db", "-out", "db.csr"]);
-    let (certificate, key) = (format!("{authority}.pem"), format!("{authority}.key"));
-    let signers = ["-CA", &certificate, "-CAkey", &key, "-CAcreateserial", "-days", "2"];
-    let files = ["-in", "db.csr", "-extfile", "names", "-out", "db.pem"];
-    openssl(directory, &[&["x509", "-req"], &signers[..], &files[..]].concat());
-}
-
 #[tokio::test]
 async fn a_function_talks_tls_to_the_server_that_its_authority_vouches_for_and_to_no_other() {
-    let Some(server) = start().await else { return };
+    let server = start().await;
     for mode in ["require", "verify-ca", "verify-full"] {
         let conn =
-            server.connect("localhost", mode, Some("ours")).await.unwrap_or_else(|e| panic!("{mode}: {e:?}"));
+            server.connect("localhost", mode, Some("ca")).await.unwrap_or_else(|e| panic!("{mode}: {e:?}"));
         const MINE: &str = "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()";
         assert!(conn.query_one(MINE, &[]).await.unwrap().get::<_, bool>(0), "{mode}");
 
@@ -145,10 +129,10 @@ async fn a_function_talks_tls_to_the_server_that_its_authority_vouches_for_and_t
             let why = refusal(server.connect("localhost", mode, authority).await);
             assert!(why.contains("UnknownIssuer"), "{mode}, {what}: {why}");
         }
-        let why = refusal(server.connect("127.0.0.1", mode, Some("ours")).await);
+        let why = refusal(server.connect("127.0.0.1", mode, Some("ca")).await);
         assert!(why.contains("not valid for name"), "{mode}, another name: {why}");
     }
-    let why = refusal(server.connect("localhost", "disable", Some("ours")).await);
+    let why = refusal(server.connect("localhost", "disable", Some("ca")).await);
     assert!(why.contains("no encryption"), "{why}");
     server.cluster.stop().await.unwrap();
 }

@@ -47,9 +47,8 @@ pub(super) struct AuditFixture {
 }
 
 impl AuditFixture {
-    /// `None`, with the reason printed, where there is nothing to make an identity provider's keys with.
-    pub(super) async fn set() -> Option<Self> {
-        let idp = Idp::start().await?;
+    pub(super) async fn set() -> Self {
+        let idp = Idp::start().await;
         let mut plane = TestPlane::start().await;
         plane.deps.allow_private_addresses = true;
         let whole = Foreign::on(Backend::on(plane).await).await;
@@ -60,7 +59,7 @@ impl AuditFixture {
         let stage = Self { whole, idp, admin, superadmin, units: AtomicUsize::new(0) };
         // One to look at.
         stage.made(&stage.default_unit(), "POST", "admin/rekey", None).await;
-        Some(stage)
+        stage
     }
 
     pub(super) fn plane(&self) -> &TestPlane {

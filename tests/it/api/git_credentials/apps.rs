@@ -11,7 +11,7 @@ fn app(host: &str, api: &str, key: &str) -> Value {
 
 #[tokio::test]
 async fn an_app_gets_a_short_token_by_a_signed_assertion_and_git_uses_it() {
-    let Some(github) = FakeGithub::start().await else { return };
+    let github = FakeGithub::start().await;
     let plane = plane().await;
     let admin = plane.user(Role::Admin).await;
     let repository = Repository::with(&["stacks/net/main.tf"]);
@@ -38,7 +38,7 @@ async fn an_app_gets_a_short_token_by_a_signed_assertion_and_git_uses_it() {
 
 #[tokio::test]
 async fn an_api_that_refuses_redirects_fails_or_babbles_is_told_apart() {
-    let Some(github) = FakeGithub::start().await else { return };
+    let github = FakeGithub::start().await;
     let plane = plane().await;
     let admin = plane.user(Role::Admin).await;
     let repository = Repository::with(&["main.tf"]);
@@ -68,7 +68,7 @@ async fn an_api_that_refuses_redirects_fails_or_babbles_is_told_apart() {
 
 #[tokio::test]
 async fn an_api_is_bound_by_the_rules_of_addresses_and_a_key_must_be_able_to_sign() {
-    let Some(github) = FakeGithub::start().await else { return };
+    let github = FakeGithub::start().await;
     let plane = plane().await;
     let admin = plane.user(Role::Admin).await;
     let host = "git.example.com";

@@ -9,7 +9,7 @@ use crate::smtpd::{Habit, PASSWORD, Smtpd, USER};
 
 #[tokio::test]
 async fn mail_goes_encrypted_to_everybody_named_also_if_the_host_was_busy_first() {
-    let Some(host) = Smtpd::start().await else { return };
+    let host = Smtpd::start().await;
     let office = Office::open().await;
     office
         .set(

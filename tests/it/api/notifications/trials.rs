@@ -52,7 +52,7 @@ async fn a_test_message_arrives_at_each_address_that_is_set() {
 
 #[tokio::test]
 async fn a_mail_host_is_believed_and_gets_a_password_only_under_a_certificate_that_is_trusted() {
-    let Some(host) = Smtpd::start().await else { return };
+    let host = Smtpd::start().await;
     let desk = Desk::on(plane(&Receiver::start().await).await).await;
     let own = json!({ "host": "localhost", "port": host.port, "from": "plumbline@example.com",
                       "to": "ada@example.com", "username": USER, "password": PASSWORD });

@@ -14,7 +14,7 @@ fn challenge() -> String {
 
 #[tokio::test]
 async fn a_bound_code_needs_the_browsers_secret() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let mut browser = Browser::default();
     let address = browser.leave(&world, &format!("?{}", challenge())).await;
@@ -36,7 +36,7 @@ async fn a_bound_code_needs_the_browsers_secret() {
 
 #[tokio::test]
 async fn an_unbound_code_signs_in_no_browser_but_still_serves_api_clients() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let code = Browser::default().sign_in(&world).await.code();
 
@@ -53,7 +53,7 @@ async fn an_unbound_code_signs_in_no_browser_but_still_serves_api_clients() {
 
 #[tokio::test]
 async fn a_malformed_or_ambiguous_challenge_starts_no_sign_in() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let good = challenge();
     for query in [
         "challenge=".to_owned(),

@@ -35,7 +35,7 @@ async fn refused(world: &OidcFixture, body: serde_json::Value) {
 
 #[tokio::test]
 async fn a_code_is_kept_as_a_digest_and_is_good_for_a_minute() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let code = Browser::default().sign_in(&world).await.code();
     let rows = world.plane.every_row().await;
@@ -51,7 +51,7 @@ async fn a_code_is_kept_as_a_digest_and_is_good_for_a_minute() {
 
 #[tokio::test]
 async fn a_code_that_comes_twice_ends_the_session_that_it_opened() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let code = Browser::default().sign_in(&world).await.code();
     let (_, _, tokens) = world.trade(json!({ "code": code })).await;
@@ -67,7 +67,7 @@ async fn a_code_that_comes_twice_ends_the_session_that_it_opened() {
 
 #[tokio::test]
 async fn of_many_trades_of_one_code_at_once_at_most_one_session_is_opened_and_none_stays() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let code = Browser::default().sign_in(&world).await.code();
     let answers = futures::future::join_all((0..8).map(|_| world.trade(json!({ "code": code })))).await;
@@ -79,7 +79,7 @@ async fn of_many_trades_of_one_code_at_once_at_most_one_session_is_opened_and_no
 
 #[tokio::test]
 async fn a_command_lines_code_goes_to_this_machine_and_is_worth_nothing_without_its_secret() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let place = to_command_line(&world).await;
     let rest = place.strip_prefix("http://127.0.0.1:4711/callback?code=").expect(&place);
@@ -110,7 +110,7 @@ async fn a_command_lines_code_goes_to_this_machine_and_is_worth_nothing_without_
 
 #[tokio::test]
 async fn a_command_line_is_told_why_not() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let mut unverified = ada();
     unverified["email_verified"] = json!(false);
     world.idp.person(unverified);
@@ -120,9 +120,9 @@ async fn a_command_line_is_told_why_not() {
 
 #[tokio::test]
 async fn guesses_are_counted_by_address_and_so_are_returns() {
-    let Some(idp) = Idp::start().await else { return };
+    let idp = Idp::start().await;
     let limits = Limits { bcrypt_cost: 4, logins_per_minute: 3, ..Limits::default() };
-    let world = OidcFixture::start_with(idp, limits).await.unwrap();
+    let world = OidcFixture::start_with(idp, limits).await;
     world.idp.person(ada());
     // What is right is not counted.
     for _ in 0..5 {
@@ -147,7 +147,7 @@ async fn guesses_are_counted_by_address_and_so_are_returns() {
 
 #[tokio::test]
 async fn what_is_over_is_forgotten_but_not_before_its_session_is() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     world.sign_in().await;
     let count = async || -> i64 {

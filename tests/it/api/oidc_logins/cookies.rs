@@ -22,7 +22,7 @@ async fn reason(world: &OidcFixture) -> serde_json::Value {
 
 #[tokio::test]
 async fn a_return_without_the_cookie_with_a_changed_one_or_with_another_browsers_is_refused() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let before = world.everybody().await;
     let (_, back) = returning(&world).await;
@@ -52,7 +52,7 @@ async fn a_return_without_the_cookie_with_a_changed_one_or_with_another_browsers
 
 #[tokio::test]
 async fn a_return_is_good_once_and_for_ten_minutes() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let (mut browser, back) = returning(&world).await;
     let cookie = browser.cookie.clone();
@@ -73,7 +73,7 @@ async fn a_return_is_good_once_and_for_ten_minutes() {
 
 #[tokio::test]
 async fn of_many_returns_with_one_cookie_at_once_one_comes_through() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let (browser, back) = returning(&world).await;
     let all = (0..8).map(|_| {
@@ -88,7 +88,7 @@ async fn of_many_returns_with_one_cookie_at_once_one_comes_through() {
 
 #[tokio::test]
 async fn a_sign_in_that_was_begun_with_another_provider_is_not_finished_with_this_one() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let (mut browser, back) = returning(&world).await;
     world.set("auth.oidc.issuer", json!("https://new.example.com")).await;
@@ -98,7 +98,7 @@ async fn a_sign_in_that_was_begun_with_another_provider_is_not_finished_with_thi
 
 #[tokio::test]
 async fn what_the_browser_keeps_is_for_no_script_no_other_site_and_no_other_path() {
-    let Some(mut world) = OidcFixture::start().await else { return };
+    let mut world = OidcFixture::start().await;
     let sent = Browser::default().get(&world.plane, LOGIN).await;
     let set = sent.headers[header::SET_COOKIE].to_str().unwrap().to_owned();
     assert!(set.ends_with("; Path=/api/v1/auth/oidc; Max-Age=600; HttpOnly; SameSite=Lax"), "{set}");
@@ -114,7 +114,7 @@ async fn what_the_browser_keeps_is_for_no_script_no_other_site_and_no_other_path
 
 #[tokio::test]
 async fn each_departure_is_another_one_and_asks_for_what_is_set() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     world.set("auth.oidc.scopes", json!("openid email custom:groups")).await;
     for _ in 0..2 {

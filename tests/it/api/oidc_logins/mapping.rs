@@ -22,7 +22,7 @@ fn roles(me: &Value) -> Vec<(&str, &str)> {
 }
 
 async fn world() -> Option<OidcFixture> {
-    let world = OidcFixture::start().await?;
+    let world = OidcFixture::start().await;
     for slug in ["default", "payments", "shared"] {
         world.plane.unit(slug).await;
     }

@@ -28,7 +28,7 @@ async fn an_installation_that_nobody_has_set_up_signs_in_with_passwords_only() {
 
 #[tokio::test]
 async fn in_every_mode_a_superadmins_password_opens_the_door_in_an_emergency() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let issuer = json!(world.idp.issuer);
     world.idp.person(ada());
     for mode in ["both", "oidc"] {
@@ -47,7 +47,7 @@ async fn in_every_mode_a_superadmins_password_opens_the_door_in_an_emergency() {
 
 #[tokio::test]
 async fn where_people_sign_in_through_the_provider_nobody_elses_password_is_taken() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let (_, email) = world.plane.insert_user().await;
     // A local account that the provider vouches for, too.
     world.idp.person(json!({ "sub": "e", "email": email, "email_verified": true }));
@@ -100,7 +100,7 @@ async fn what_is_missing_is_named_to_programs_and_browsers_are_told_that_somethi
 
 #[tokio::test]
 async fn settings_of_the_environment_come_first() {
-    let Some(mut world) = OidcFixture::start().await else { return };
+    let mut world = OidcFixture::start().await;
     world.set("auth.oidc.issuer", json!("https://wrong.example.com")).await;
     world.set("auth.oidc.client_secret", json!("not the right one")).await;
     world.set("auth.provider", json!("local")).await;
@@ -150,7 +150,7 @@ async fn what_could_not_work_is_refused_when_it_is_written() {
 
 #[tokio::test]
 async fn whoever_cannot_follow_pages_gets_a_problem_document_and_nobody_keeps_an_answer() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let request =
         Request::get(format!("{CALLBACK}?state=x&code=y")).header(header::ACCEPT, "application/json");
     let response = world.plane.send(request.body(Body::empty()).unwrap()).await;

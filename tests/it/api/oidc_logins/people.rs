@@ -9,7 +9,7 @@ use crate::plane::{PASSWORD, slug};
 
 #[tokio::test]
 async fn somebody_new_is_made_with_what_their_groups_give_and_found_again_by_their_subject() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.plane.unit("default").await;
     world.map(json!({ "engineers": { "default": "operator" } })).await;
     world.idp.person(ada());
@@ -34,7 +34,7 @@ async fn somebody_new_is_made_with_what_their_groups_give_and_found_again_by_the
 
 #[tokio::test]
 async fn a_local_account_is_linked_by_a_verified_address_and_by_no_other() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let (id, email) = world.plane.insert_user().await;
     let person =
         |verified: Value| json!({ "sub": "x-1", "email": email.to_uppercase(), "email_verified": verified });
@@ -67,7 +67,7 @@ async fn a_local_account_is_linked_by_a_verified_address_and_by_no_other() {
 
 #[tokio::test]
 async fn userinfo_verifies_only_the_address_in_the_token_and_never_overrides_the_token() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let (id, email) = world.plane.insert_user().await;
     let token = json!({ "sub": "okta-1", "email": email, "groups": [] });
     let before = world.everybody().await;
@@ -91,7 +91,7 @@ async fn userinfo_verifies_only_the_address_in_the_token_and_never_overrides_the
 
 #[tokio::test]
 async fn an_existing_link_wins_over_the_address_which_then_belongs_to_somebody_else() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let ada_id = world.who_signs_in().await["id"].clone();
     let (_, taken) = world.plane.insert_user().await;
@@ -117,7 +117,7 @@ async fn an_existing_link_wins_over_the_address_which_then_belongs_to_somebody_e
 
 #[tokio::test]
 async fn xms_edov_verifies_its_own_address_when_email_verified_is_absent() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let (id, email) = world.plane.insert_user().await;
     let before = world.everybody().await;
     for (mut person, userinfo) in [
@@ -141,7 +141,7 @@ async fn xms_edov_verifies_its_own_address_when_email_verified_is_absent() {
 
 #[tokio::test]
 async fn an_address_that_the_provider_gives_to_somebody_else_opens_no_account() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let first = world.who_signs_in().await["id"].clone();
     let mut successor = ada();
@@ -157,7 +157,7 @@ async fn an_address_that_the_provider_gives_to_somebody_else_opens_no_account() 
 
 #[tokio::test]
 async fn who_is_disabled_is_neither_let_in_nor_linked_and_their_sessions_end() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let admin = world.plane.admin_token().await;
     world.idp.person(ada());
     let tokens = world.sign_in().await;
@@ -187,7 +187,7 @@ async fn who_is_disabled_is_neither_let_in_nor_linked_and_their_sessions_end() {
 
 #[tokio::test]
 async fn who_came_through_the_provider_has_no_password_and_is_told_so_as_everybody_is() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let me = world.who_signs_in().await;
     for password in [PASSWORD, "", "!", "oidc"] {
@@ -204,7 +204,7 @@ async fn who_came_through_the_provider_has_no_password_and_is_told_so_as_everybo
 
 #[tokio::test]
 async fn names_are_taken_from_what_there_is_and_kept_when_there_is_nothing() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let base = json!({ "sub": "n", "email": "n@plumbline.test", "email_verified": true, "groups": [] });
     let named = |more: Value| {
         let mut claims = base.clone();
@@ -231,7 +231,7 @@ async fn names_are_taken_from_what_there_is_and_kept_when_there_is_nothing() {
 
 #[tokio::test]
 async fn two_browsers_that_bring_somebody_new_at_once_make_one_person() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.plane.unit("default").await;
     world.map(json!({ "engineers": { "default": "viewer" } })).await;
     world.idp.person(ada());
@@ -269,10 +269,10 @@ async fn two_browsers_that_bring_somebody_new_at_once_make_one_person() {
 
 #[tokio::test]
 async fn who_was_of_another_provider_is_linked_anew_by_their_verified_address() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let id = world.who_signs_in().await["id"].clone();
-    let other = crate::idp::Idp::start().await.unwrap();
+    let other = crate::idp::Idp::start().await;
     world.set("auth.oidc.issuer", json!(other.issuer)).await;
     let mut same = ada();
     same["sub"] = json!("a-lovelace");

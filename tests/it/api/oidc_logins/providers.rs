@@ -42,7 +42,7 @@ impl Process {
 
 #[tokio::test]
 async fn documents_are_read_once_and_once_more_when_a_token_names_a_new_key() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let process = Process::start(&world);
     for _ in 0..3 {
@@ -63,7 +63,7 @@ async fn documents_are_read_once_and_once_more_when_a_token_names_a_new_key() {
 
 #[tokio::test]
 async fn a_provider_that_does_not_answer_is_said_to_be_away() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     for mood in [Mood::Fails(500), Mood::Fails(503), Mood::Hangs] {
         world.idp.set_mood(mood.clone());
         let (status, headers, body) = world.plane.call("GET", LOGIN, None, None).await;
@@ -76,7 +76,7 @@ async fn a_provider_that_does_not_answer_is_said_to_be_away() {
 
 #[tokio::test]
 async fn a_provider_in_trouble_is_not_asked_by_everybody_who_begins_a_sign_in() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let process = Process::start(&world);
     for mood in [Mood::Fails(503), Mood::Fails(404)] {
         world.idp.set_mood(mood);
@@ -85,7 +85,7 @@ async fn a_provider_in_trouble_is_not_asked_by_everybody_who_begins_a_sign_in() 
     }
     assert_eq!(world.idp.asked(), 1, "the second one was told what the first one learned");
     // Another provider is another one.
-    let other = crate::idp::Idp::start().await.unwrap();
+    let other = crate::idp::Idp::start().await;
     world.set("auth.oidc.issuer", json!(other.issuer)).await;
     assert!(
         process.get(LOGIN, None).await.headers()[header::LOCATION]
@@ -97,7 +97,7 @@ async fn a_provider_in_trouble_is_not_asked_by_everybody_who_begins_a_sign_in() 
 
 #[tokio::test]
 async fn documents_that_are_not_the_issuers_own_are_believed_by_nobody() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     for mood in [
         Mood::Pretends("https://other.example.com".into()),
         Mood::Redirects(format!("{}/.well-known/openid-configuration?", world.idp.issuer)),
@@ -114,7 +114,7 @@ async fn documents_that_are_not_the_issuers_own_are_believed_by_nobody() {
 
 #[tokio::test]
 async fn nothing_is_asked_and_nobody_is_sent_anywhere_without_encryption() {
-    let Some(mut world) = OidcFixture::start().await else { return };
+    let mut world = OidcFixture::start().await;
     world.idp.set_mood(Mood::SendsTo("ftp://127.0.0.1/authorize".into()));
     let (status, _, body) = world.plane.call("GET", LOGIN, None, None).await;
     assert_eq!((status.as_u16(), slug(&body)), (424, "oidc-misconfigured"));
@@ -128,7 +128,7 @@ async fn nothing_is_asked_and_nobody_is_sent_anywhere_without_encryption() {
 
 #[tokio::test]
 async fn what_the_token_does_not_say_is_asked_of_userinfo() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.plane.unit("default").await;
     world.map(json!({ "engineers": { "default": "admin" } })).await;
     world.idp.person(json!({ "sub": "ada-1" }));
@@ -149,7 +149,7 @@ async fn what_the_token_does_not_say_is_asked_of_userinfo() {
 #[tokio::test]
 async fn the_default_groups_scope_is_omitted_when_the_provider_does_not_list_it() {
     const ALL: &str = "openid email profile groups";
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     for (mood, expected) in [
         (Mood::Right, ALL),

@@ -46,7 +46,7 @@ fn faults(issuer: &str) -> Vec<(Fault, &'static str, &'static str)> {
 
 #[tokio::test]
 async fn every_answer_that_is_not_genuine_or_not_for_us_is_refused_with_nothing_made() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let unit = world.plane.unit("default").await;
     world.map(json!({ "engineers": "superadmin" })).await;
     world.idp.person(ada());
@@ -77,7 +77,7 @@ async fn every_answer_that_is_not_genuine_or_not_for_us_is_refused_with_nothing_
 
 #[tokio::test]
 async fn timestamps_are_read_as_numbers_or_rfc_3339_strings_and_expire_in_both_forms() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     for updated_at in [json!(1_714_564_800), json!(1_714_564_800.5), json!("2024-05-01T12:00:00.000Z")] {
         world.idp.set_fault(Fault::Claim("updated_at", updated_at));
@@ -90,7 +90,7 @@ async fn timestamps_are_read_as_numbers_or_rfc_3339_strings_and_expire_in_both_f
 
 #[tokio::test]
 async fn a_provider_in_trouble_is_waited_for_and_counts_as_nobodys_failure() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     let before = world.everybody().await;
     for fault in
@@ -110,7 +110,7 @@ async fn a_provider_in_trouble_is_waited_for_and_counts_as_nobodys_failure() {
 
 #[tokio::test]
 async fn nobody_is_sent_anywhere_but_to_the_provider_and_to_ourselves() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     for (name, value) in [
         ("redirect_uri", "https://evil.test/"),
@@ -140,7 +140,7 @@ async fn nobody_is_sent_anywhere_but_to_the_provider_and_to_ourselves() {
 
 #[tokio::test]
 async fn an_answer_of_another_provider_and_one_without_a_code_are_refused() {
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     world.idp.person(ada());
     for (change, reason) in
         [("&iss=https%3A%2F%2Fother.example.com", "answer_of_another_provider"), ("&code=twice", "no_code")]

@@ -111,7 +111,7 @@ async fn default_settings_sign_in_at_a_real_provider_with_the_claims_of_each_ven
         eprintln!("SKIP: {MODULE} is not set");
         return;
     }
-    let Some(world) = OidcFixture::start().await else { return };
+    let world = OidcFixture::start().await;
     let operator = json!({ "default": "operator" });
     world
         .map(json!({ "engineers": operator, "/engineers": operator, ENTRA_GROUP: { "default": "admin" } }))

@@ -16,7 +16,7 @@ use crate::certificates;
 /// Serves workspace `app` of organization `acme`, and writes `ca.pem`. Returns the host name and the methods of all requests.
 pub async fn serve(directory: &Path, tfstate: Value) -> (String, Arc<Mutex<Vec<String>>>) {
     certificates::authority(directory, "ca");
-    certificates::certificate(directory, "cloud", "subjectAltName=IP:127.0.0.1");
+    certificates::certificate(directory, "cloud", Some("127.0.0.1"));
     let (chain, key) = (
         certificates::read(&directory.join("cloud.pem")),
         certificates::read_key(&directory.join("cloud.key")),

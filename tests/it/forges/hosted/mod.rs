@@ -17,12 +17,11 @@ use http::HeaderMap;
 use plumbline_core::formats::forges::ForgeKind;
 use plumbline_core::formats::git_secrets::{AppKey, GitSecret};
 use plumbline_core::targets::forges::StatusState;
-use ring::signature::RsaKeyPair;
 
 use self::model::{Check, Model, PullChange};
 use self::server::{Call, Reply, api_root};
 use super::{ALICE, Files, github, gitlab, state_word};
-use crate::certificates::{has_openssl, read_key, write_rsa_key};
+use crate::certificates::{read_rsa_key, write_rsa_key};
 use crate::fake_github::{APP_ID, INSTALLATION_ID};
 
 /// The API token of [`super::PLUMBLINE`].
@@ -79,18 +78,18 @@ impl Hosted {
         format!("{}{}", model.origin, api_root(model.kind))
     }
 
-    /// Installs a GitHub App and returns its credential. `None`, with the reason printed, without `openssl`.
-    pub fn install_app(&self) -> Option<GitSecret> {
-        let file = has_openssl().then(|| tempfile::NamedTempFile::new().unwrap())?;
+    /// Installs a GitHub App and returns its credential.
+    pub fn install_app(&self) -> GitSecret {
+        let file = tempfile::NamedTempFile::new().unwrap();
         write_rsa_key(file.path());
-        let key = RsaKeyPair::from_der(read_key(file.path()).secret_der()).unwrap();
+        let key = read_rsa_key(file.path());
         self.model().app_key = key.public().as_ref().to_vec();
-        Some(GitSecret::GithubApp(AppKey {
+        GitSecret::GithubApp(AppKey {
             app_id: APP_ID.into(),
             installation_id: INSTALLATION_ID,
             api_url: self.api_url(),
             private_key: std::fs::read_to_string(file.path()).unwrap(),
-        }))
+        })
     }
 
     /// Replaces the last commit of a branch, and returns the new commit's ID.
