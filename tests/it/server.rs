@@ -61,6 +61,7 @@ impl Settings {
         command
             .arg(verb)
             .env_clear()
+            .env("TMPDIR", std::env::temp_dir())
             .envs([
                 ("PGHOST", "127.0.0.1"),
                 ("PGDATABASE", "plumbline"),
