@@ -73,7 +73,7 @@ impl Cluster {
 
     fn request() -> Self {
         let directory: PathBuf = std::env::var_os(DIRECTORY_VARIABLE)
-            .expect("this test needs a cluster: run it with `make test` or infra/scripts/kubernetes.sh")
+            .expect("this test needs a cluster: run it with `make test-e2e` or infra/scripts/kubernetes.sh")
             .into();
         std::fs::write(directory.join("requested"), "").unwrap();
         wait_until("the API server starts", || {

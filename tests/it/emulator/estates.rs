@@ -90,11 +90,11 @@ impl Estate {
     }
 }
 
-/// A program or directory that `make test` installs.
+/// A program or directory that `make test-all` installs.
 pub(super) fn installed(setting: &str) -> Option<PathBuf> {
     let path = std::env::var_os(setting);
     if path.is_none() {
-        eprintln!("SKIP: {setting} is not set; `make test` sets it");
+        eprintln!("SKIP: {setting} is not set; `make test-all` sets it");
     }
     path.map(PathBuf::from)
 }

@@ -33,7 +33,7 @@ impl Mirror {
         let target = plumbline_tests::bin("executor-task");
         let built = target.parent().and_then(Path::parent).unwrap().join("provider/mirror");
         if !built.is_dir() {
-            eprintln!("SKIP: the test provider is not built; `make test` builds it");
+            eprintln!("SKIP: the test provider is not built; `make test-e2e` builds it");
             return None;
         }
         let copy = tempfile::tempdir().unwrap();

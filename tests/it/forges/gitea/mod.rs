@@ -46,7 +46,7 @@ impl Gitea {
     /// `None`, with the reason printed, if Gitea is not installed.
     pub async fn start() -> Option<Self> {
         let Some(program) = std::env::var_os("PLUMBLINE_TEST_GITEA").map(PathBuf::from) else {
-            eprintln!("SKIP: PLUMBLINE_TEST_GITEA is not set; `make test` sets it");
+            eprintln!("SKIP: PLUMBLINE_TEST_GITEA is not set; `make test-e2e` sets it");
             return None;
         };
         // Gitea refuses to run as root. The tool table installs it where other accounts can read it.
