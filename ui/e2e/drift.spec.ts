@@ -26,6 +26,7 @@ test("an operator finds a manual change, and sees when the result becomes stale"
   await page.getByRole("button", { name: "Check all workspaces" }).click();
   await page.getByRole("button", { name: "Start checks" }).click();
   await expect(page.getByRole("dialog")).toContainText("1 workspace will be checked. Skipped 1 workspace");
+  await expect(page.getByRole("dialog")).toContainText(/never-applied\s*It has no applied resources/);
   await page.getByRole("button", { name: "Done" }).click();
   await expect(row).toContainText("No drift");
 
@@ -39,7 +40,7 @@ test("an operator finds a manual change, and sees when the result becomes stale"
   await expect(modified).toContainText(MARKUP);
   await expect(page.getByText("No drift", { exact: true })).toHaveCount(0);
   await inspect(page, "drift-report");
-  await page.getByRole("link", { name: "View the run" }).click();
+  await page.getByRole("tabpanel").getByRole("status").getByRole("link").click();
   await expect(page).toHaveURL(/\/runs\/[\da-f-]{36}/);
 
   await unit.admin.api.PUT("/api/v1/workspaces/{id}", {
@@ -47,11 +48,11 @@ test("an operator finds a manual change, and sees when the result becomes stale"
     body: { repo_ref: "release" },
   });
   await page.goto(unit.path("drift"));
-  await expect(row).toContainText(/Drifted\s*Stale/);
+  await expect(row).toContainText(/Drifted.*The result may be outdated/);
   await inspect(page, "drift-summary");
   for (const [link, name] of [
     ["1 Not checked", "never-applied"],
-    ["1 Stale", "app"],
+    ["1 Drifted", "app"],
     ["1 Modified", "app"],
   ] as const) {
     await page.getByRole("link", { name: link }).click();

@@ -14,8 +14,8 @@ test("home lists what needs attention, and a viewer can filter the runs", async 
     "href",
     `/u/default/runs/${seeded.runs.flagship}`,
   );
-  await expect(rowOf("Latest run failed", "cdn-prod")).toContainText("Failed");
-  await expect(rowOf("Drifted workspaces", "storefront-staging")).toContainText("Drifted");
+  await expect(rowOf("Workspaces that need attention", "cdn-prod")).toContainText(/Run failed.*precondition/);
+  await expect(rowOf("Workspaces that need attention", "storefront-staging")).toContainText("Drifted");
   await expect(page.getByRole("main").getByRole("button")).toHaveCount(0);
   await inspect(page, "home");
 
@@ -76,17 +76,19 @@ test("a new business unit shows a checklist until its first apply", async ({ pag
 
   // A real block needs a killed executor, and a real halt changes the catalog that all tests share.
   const overview = await data(unit.admin.api.GET("/api/v1/overview"));
-  const blocked = { at: new Date().toISOString(), reason: MARKUP, run_id: run.id };
+  const reasons = [{ code: "blocked", summary: MARKUP, run_id: run.id }];
+  const health = { status: "attention", summary: MARKUP, reasons };
   const json = {
     ...overview,
-    blocked: { total: 12, items: [{ ...workspace, blocked }] },
+    health: { ...overview.health, status: "attention" },
+    attention: { total: 12, items: [{ ...workspace, health }] },
     active: { total: 1, items: [{ ...run, status: "applying", status_reason: null }] },
     halted_rollouts: [{ service: "web" }],
   };
   await page.route("**/api/v1/overview", (route) => route.fulfill({ json }));
   await page.reload();
   await expect(page.getByText("The rollout of web has halted")).toBeVisible();
-  await expect(page.getByRole("table", { name: "Blocked workspaces" })).toContainText(MARKUP);
+  await expect(page.getByRole("table", { name: "Workspaces that need attention" })).toContainText(MARKUP);
   await expect(page.getByText("Showing the newest 1 of 12.")).toBeVisible();
   await expect(page.getByRole("table", { name: "In progress" })).toContainText("Applying");
   await expect(page.getByText("Nothing needs attention")).toHaveCount(0);

@@ -98,6 +98,10 @@ test("Helm, failed, applied and drift runs open on what matters", async ({ page,
   await page.goto(`/u/default/runs/${seeded.runs.failed}`);
   await expect(verdict).toContainText("Terraform Plan failed.");
   await expect(page.getByRole("tabpanel", { name: "Logs" })).toContainText("Error:");
+  await expect(page.getByRole("list", { name: "Errors and warnings" })).toContainText(
+    /precondition failed.*main\.tf:\d+/,
+  );
+  await expect(page.getByText("No credentials for")).toHaveCount(0);
   await inspect(page, "review-failed", { filled: false });
 
   await page.goto(`/u/default/runs/${seeded.runs.applied}`);

@@ -11,6 +11,8 @@ const root = fileURLToPath(new URL("../../..", import.meta.url));
 const STOP_TIMEOUT_MS = 60_000;
 
 const OPTIONS = "--port 0 --store-port 0 --pg-port 0 --fsync off --scan off --sweep-seconds 1".split(" ");
+// Scheduled drift checks would add runs to the workspaces of tests.
+OPTIONS.push("--drift-seconds", "86400");
 // All tests share one address and one superadmin, so the default limits would couple them.
 const SETTINGS = {
   PLUMBLINE_LIMIT_LOGINS_PER_MINUTE: "1000",

@@ -7,6 +7,8 @@ import type { Tone } from "./Status";
 export interface Part {
   label: string;
   value: number;
+  /** Nothing was examined, so the value is no result. */
+  isUnknown?: boolean;
   /** The list of what the value counts. */
   href: string;
   meaning?: string;
@@ -44,10 +46,10 @@ export function BarChart({ parts }: { parts: Part[] }): ReactNode {
     <div className={styles.chart}>
       <Bar parts={parts} />
       <ul className={styles.legend}>
-        {parts.map(({ label, value, href, meaning, tone, isHollow }) => (
+        {parts.map(({ label, value, isUnknown, href, meaning, tone, isHollow }) => (
           <li key={label}>
             <Link href={href}>
-              <strong>{number(value)}</strong>{" "}
+              <strong>{isUnknown ? "—" : number(value)}</strong>{" "}
               <span>
                 {tone && <i className={styles.fill} data-tone={tone} data-hollow={isHollow} />}
                 {label}

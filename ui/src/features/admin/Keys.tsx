@@ -6,7 +6,7 @@ import { Await, Empty } from "@/components/Await";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Checkbox, TextField } from "@/components/Fields";
 import { Facts, Section } from "@/components/Page";
-import { Status, type Tone } from "@/components/Status";
+import { Notice, Status, type Tone } from "@/components/Status";
 import { PagedTable, Table } from "@/components/Table";
 import { Time } from "@/components/Time";
 import { number, words } from "@/text/format";
@@ -124,7 +124,7 @@ const REKEY_TONES: Record<Schema<"RekeyStatus">, Tone> = {
   running: "info",
   done: "good",
   failed: "danger",
-  superseded: "neutral",
+  superseded: "warning",
 };
 
 function RootKey(): ReactNode {
@@ -167,6 +167,11 @@ function RekeyProgress({ job }: { job: Schema<"Rekey"> }): ReactNode {
   );
   return (
     <>
+      {job.status === "superseded" && (
+        <Notice tone="warning">
+          The root key has changed since this job. Keep the previous keys and re-encrypt again.
+        </Notice>
+      )}
       <Facts
         items={[
           ["Latest job", <Status tone={REKEY_TONES[job.status]}>{words(job.status)}</Status>],

@@ -30,7 +30,7 @@ const RESOURCES: Record<string, [noun: string, verbs: Record<string, string>]> =
   cluster: ["Cluster", TESTED],
   config: ["Setting", { write: "changed", delete: "reset" }],
   credentials: ["Cloud credentials", { use: "used" }],
-  drift: ["Drift check", { scan: "requested" }],
+  drift: ["Drift", { scan: "check requested", accept: "accepted", revoke: "acceptance revoked" }],
   executor: [
     "Executor",
     { ticket_reused: "ticket reused", identity_refused: "identity rejected", lost: "lost" },

@@ -9,18 +9,19 @@ import styles from "./Drift.module.css";
 
 export function DriftCharts({ summary }: { summary: Schema<"DriftSummary"> }): ReactNode {
   const unit = useUnit();
-  const { totals, workspaces_drifted: drifted, workspaces_unknown: unknown } = summary;
+  const { totals, verdict } = summary;
   const part = (label: string, value: number, status: string, meaning: string): Part => ({
     label,
     value,
     meaning,
     href: unit.path("drift", { status }),
   });
-  const clean = summary.workspaces_total - drifted - unknown;
+  const isUnknown = verdict.confirmed + verdict.problem === 0;
   return (
     <div className={styles.charts}>
       <Section
         title="Workspaces by result"
+        description={verdict.summary}
         actions={
           summary.workspaces_checking > 0 && (
             <Status tone="info" icon="running">
@@ -31,32 +32,38 @@ export function DriftCharts({ summary }: { summary: Schema<"DriftSummary"> }): R
       >
         <BarChart
           parts={[
-            { ...part("Drifted", drifted, "drifted", "In the last check"), tone: "warning" },
-            { ...part("No drift", clean, "clean", "In the last check"), tone: "good" },
+            { ...part("Drifted", verdict.problem, "drifted", "Not resolved yet"), tone: "warning" },
+            { ...part("No drift", verdict.confirmed, "clean", "In a recent check"), tone: "good" },
             {
-              ...part("Not checked", unknown, "unknown", "No successful check"),
+              ...part("Not checked", verdict.not_checked, "unknown", "No current drift check"),
               tone: "neutral",
               isHollow: true,
             },
-            part("Stale", summary.workspaces_stale, "stale", "Of all these, results that may be outdated"),
           ]}
         />
       </Section>
-      <Section title="Resources by kind of drift">
+      <Section title="Resources by kind of drift" description="Found by the latest drift checks.">
         <BarChart
           parts={[
             {
               ...part("Modified", totals.modified, "modified", "Changed outside Plumbline"),
               tone: "warning",
+              isUnknown,
             },
-            { ...part("Deleted", totals.deleted, "deleted", "Deleted outside Plumbline"), tone: "danger" },
+            {
+              ...part("Deleted", totals.deleted, "deleted", "Deleted outside Plumbline"),
+              tone: "danger",
+              isUnknown,
+            },
             {
               ...part("Mismatch", totals.mismatch, "mismatch", "Other planned changes"),
               tone: "info",
+              isUnknown,
             },
             {
               label: "Untracked",
               value: totals.untracked,
+              isUnknown: !summary.is_untracked_known,
               meaning: "Unmanaged assets in the same accounts",
               href: unit.path("inventory", { tab: "assets", iac_status: "unmanaged" }),
             },

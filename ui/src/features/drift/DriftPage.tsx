@@ -1,13 +1,16 @@
 import type { ReactNode } from "react";
 import { useApi } from "@/api/queries";
+import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { LinkButton } from "@/components/Button";
-import { DialogButton, FormDialog } from "@/components/Dialog";
+import { ActionButton, DialogButton, FormDialog } from "@/components/Dialog";
 import { Page } from "@/components/Page";
+import { Notice } from "@/components/Status";
+import { LongTable } from "@/components/Table";
 import { Tabs } from "@/components/Tabs";
 import { IntegrationSection } from "@/features/settings/IntegrationSection";
-import { count } from "@/text/format";
+import { capitalize, count, number } from "@/text/format";
 import { DriftCharts } from "./DriftCharts";
 import { DriftTable } from "./DriftTable";
 import { useDriftSummary } from "./summary";
@@ -48,6 +51,7 @@ function Summary(): ReactNode {
       {({ pages: [summary] }) =>
         summary?.workspaces_total ? (
           <div className="stack loose">
+            {summary.verdict.unscheduled > 0 && <ChecksOff summary={summary} />}
             <DriftCharts summary={summary} />
             <DriftTable />
           </div>
@@ -65,6 +69,22 @@ function Summary(): ReactNode {
   );
 }
 
+function ChecksOff({ summary }: { summary: Schema<"DriftSummary"> }): ReactNode {
+  const api = useApi();
+  const canEdit = useUnit().can("administer_integrations");
+  const turnOn = () => api.put("/api/v1/integrations/drift", { body: { interval_hours: 24 }, version: "*" });
+  return (
+    <Notice
+      tone="warning"
+      title={`Scheduled drift checks are off for ${number(summary.verdict.unscheduled)} of ${count(summary.workspaces_total, "workspace")}`}
+      actions={canEdit && <ActionButton small label="Turn on daily checks" onAction={turnOn} />}
+    >
+      Drift is found only when a check runs.{" "}
+      {canEdit ? "Each check uses an executor." : "An admin can turn them on."}
+    </Notice>
+  );
+}
+
 function CheckAllDialog({ onClose }: { onClose(): void }): ReactNode {
   const api = useApi();
   return (
@@ -73,12 +93,24 @@ function CheckAllDialog({ onClose }: { onClose(): void }): ReactNode {
       submit="Start checks"
       onClose={onClose}
       onSubmit={() => api.post("/api/v1/drift/scan")}
-      result={({ requested, skipped }) => (
-        <p role="status">
-          {count(requested, "workspace")} will be checked.
-          {skipped > 0 &&
-            ` Skipped ${count(skipped, "workspace")}: busy, blocked, orphaned, never applied or held by a pull request.`}
-        </p>
+      result={({ requested, skipped_workspaces: skipped }) => (
+        <>
+          <p role="status">
+            {count(requested, "workspace")} will be checked.
+            {skipped.length > 0 && ` Skipped ${count(skipped.length, "workspace")}:`}
+          </p>
+          {skipped.length > 0 && (
+            <LongTable
+              label="Skipped workspaces"
+              rows={skipped}
+              rowKey={(row) => row.workspace_id}
+              columns={[
+                { header: "Workspace", cell: (row) => row.workspace_name },
+                { header: "Reason", cell: (row) => capitalize(row.reason) },
+              ]}
+            />
+          )}
+        </>
       )}
     >
       <p>

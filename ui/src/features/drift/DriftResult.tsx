@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import type { Schema } from "@/api/types";
 import { Status } from "@/components/Status";
+import { DriftStatus, needsSummary } from "@/features/workspaces/DriftStatus";
 
 /** The kinds of drift that make a workspace drifted. */
 export const COUNTED_KINDS = ["modified", "deleted", "mismatch"] as const;
@@ -13,20 +14,23 @@ export const KIND_MEANINGS: Record<Schema<"DriftType">, string> = {
     "Differences that an apply leaves alone, that follow from other drift, or that a chart generates on every render. They are not counted.",
 };
 
-/** A stale result is never shown as clean. */
-export function DriftResult({ drift }: { drift: Schema<"WorkspaceDrift"> }): ReactNode {
-  const { drift_status: status, stale_reason: staleReason } = drift;
+export function DriftResult({
+  drift,
+}: {
+  drift: Pick<Schema<"WorkspaceDrift">, "verdict" | "is_checking">;
+}): ReactNode {
+  const { verdict } = drift;
   return (
-    <span className="row">
-      {status === "drifted" && <Status tone="warning">Drifted</Status>}
-      {status === "unknown" && <Status icon="dash">Not checked</Status>}
-      {status === "clean" && !staleReason && <Status tone="good">No drift</Status>}
-      {status !== "unknown" && staleReason && <Status icon="clock">Stale</Status>}
-      {drift.is_checking && (
-        <Status tone="info" icon="running">
-          Checking
-        </Status>
-      )}
-    </span>
+    <>
+      <span className="row">
+        <DriftStatus verdict={verdict} />
+        {drift.is_checking && (
+          <Status tone="info" icon="running">
+            Checking
+          </Status>
+        )}
+      </span>
+      {needsSummary(verdict) && <p className="muted small prose">{verdict.summary}</p>}
+    </>
   );
 }

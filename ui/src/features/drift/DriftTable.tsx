@@ -10,8 +10,8 @@ import { SelectFilter } from "@/components/Filters";
 import { Link } from "@/components/Link";
 import { Section } from "@/components/Page";
 import { type Column, Table } from "@/components/Table";
-import { None, Time } from "@/components/Time";
-import { number, sentence, words } from "@/text/format";
+import { None } from "@/components/Time";
+import { number, words } from "@/text/format";
 import { COUNTED_KINDS, DriftResult } from "./DriftResult";
 import { type DriftFilter, useDriftSummary } from "./summary";
 
@@ -20,14 +20,13 @@ type Row = Schema<"WorkspaceDrift">;
 type Filter = [id: string, label: string, query: DriftFilter];
 
 const FILTERS: Filter[] = [
-  ["drifted", "Drifted", { drift_status: "drifted" }],
-  ["clean", "No drift", { drift_status: "clean" }],
-  ["unknown", "Not checked", { drift_status: "unknown" }],
-  ["stale", "Stale", { stale: true }],
+  ["drifted", "Drifted", { outcome: "problem" }],
+  ["clean", "No drift", { outcome: "confirmed" }],
+  ["unknown", "Not checked", { outcome: "not_checked" }],
   ...COUNTED_KINDS.map((kind): Filter => [kind, `With ${kind} resources`, { drift_type: kind }]),
 ];
 
-const urgency = (row: Row) => (row.drift_status === "drifted" ? 0 : row.stale_reason ? 1 : 2);
+const urgency = ({ verdict }: Row) => ({ problem: 0, not_checked: 1, confirmed: 2 })[verdict.outcome];
 
 export function DriftTable(): ReactNode {
   const [search] = useSearch();
@@ -70,6 +69,25 @@ export function DriftTable(): ReactNode {
   );
 }
 
+const isChecked = ({ verdict }: Row) => verdict.outcome !== "not_checked";
+
+/** A column of counts. `false` is an unknown count, where a zero would look clean. */
+function amount(header: string, of: (row: Row) => number | false): Column<Row> {
+  return {
+    header,
+    align: "end",
+    secondary: true,
+    cell: (row) => {
+      const value = of(row);
+      return value === false ? (
+        <None />
+      ) : (
+        <span className={value ? undefined : "muted"}>{number(value)}</span>
+      );
+    },
+  };
+}
+
 function useColumns(): (Column<Row> | false)[] {
   const api = useApi();
   const unit = useUnit();
@@ -81,40 +99,10 @@ function useColumns(): (Column<Row> | false)[] {
       ),
     },
     { header: "Environment", cell: (row) => row.environment, secondary: true },
-    {
-      header: "Result",
-      cell: (row) => (
-        <>
-          <DriftResult drift={row} />
-          {row.stale_reason && <p className="muted small prose">{sentence(row.stale_reason)}</p>}
-        </>
-      ),
-    },
-    ...[...COUNTED_KINDS, "untracked" as const].map((kind): Column<Row> => ({
-      header: words(kind),
-      align: "end",
-      secondary: true,
-      // Without a check, a zero would look clean.
-      cell: ({ counts, drift_status: status }) =>
-        status === "unknown" && kind !== "untracked" ? (
-          <None />
-        ) : (
-          <span className={counts[kind] ? undefined : "muted"}>{number(counts[kind])}</span>
-        ),
-    })),
-    {
-      header: "Checked",
-      align: "end",
-      secondary: true,
-      cell: ({ run_id: runId, checked_at: at }) =>
-        runId && at ? (
-          <Link href={unit.path(`runs/${runId}`)}>
-            <Time at={at} />
-          </Link>
-        ) : (
-          <Time at={at} />
-        ),
-    },
+    { header: "Result", cell: (row) => <DriftResult drift={row} /> },
+    ...COUNTED_KINDS.map((kind) => amount(words(kind), (row) => isChecked(row) && row.counts[kind])),
+    amount("Added access", (row) => isChecked(row) && (row.unmanaged_additions ?? 0)),
+    amount("Untracked", (row) => row.is_untracked_known && row.counts.untracked),
     unit.can("plan_runs") && {
       header: "",
       cell: (row) => (

@@ -7,9 +7,9 @@ import { ActionButton, DialogButton } from "@/components/Dialog";
 import { Link } from "@/components/Link";
 import { Facts } from "@/components/Page";
 import { Notice } from "@/components/Status";
-import { Time } from "@/components/Time";
 import { StartRunDialog } from "@/features/runs/StartRunDialog";
-import { count, number, sentence } from "@/text/format";
+import { count, number } from "@/text/format";
+import { Additions } from "./Additions";
 import { COUNTED_KINDS, DriftResult } from "./DriftResult";
 import { Findings } from "./Findings";
 
@@ -24,7 +24,7 @@ export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }
     { poll: (report) => (report?.is_checking ? POLL_ACTIVE_MS : POLL_LIST_MS) },
   );
   // The page around the report shows the workspace's status too, and must not contradict it.
-  const differs = query.data !== undefined && query.data.drift_status !== workspace.drift_status;
+  const differs = query.data !== undefined && query.data.verdict.code !== workspace.drift_verdict.code;
   useEffect(() => {
     if (differs) void queryClient.invalidateQueries();
   }, [differs]);
@@ -37,7 +37,7 @@ export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }
               <DriftResult drift={report} />
             </div>
             <div className="row">
-              {report.has_drift && unit.can("apply_runs") && (
+              {isRevertible(report) && unit.can("apply_runs") && (
                 <DialogButton label="Revert drift">
                   {(close) => <StartRunDialog workspace={workspace} command="apply" onClose={close} />}
                 </DialogButton>
@@ -51,14 +51,6 @@ export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }
               )}
             </div>
           </div>
-          {report.stale_reason && (
-            <Notice
-              tone="warning"
-              title={report.drift_status === "unknown" ? "There is no result" : "This result may be outdated"}
-            >
-              {sentence(report.stale_reason)}
-            </Notice>
-          )}
           {report.drift_status === "unknown" ? (
             <Empty title="No drift report yet" command={`plumb drift scan ${workspace.id}`}>
               A drift check plans this workspace to find what differs from its configuration. It changes
@@ -67,10 +59,16 @@ export function WorkspaceDrift({ workspace }: { workspace: Schema<"Workspace"> }
           ) : (
             <Report report={report} workspace={workspace} />
           )}
+          <Additions workspaceId={workspace.id} additions={report.additions} />
         </div>
       )}
     </Await>
   );
+}
+
+/** An apply removes no unmanaged addition. */
+function isRevertible({ counts }: Schema<"DriftReport">): boolean {
+  return COUNTED_KINDS.some((kind) => counts[kind] > 0);
 }
 
 function Report({
@@ -81,7 +79,7 @@ function Report({
   workspace: Schema<"Workspace">;
 }): ReactNode {
   const unit = useUnit();
-  const { counts, run_id: runId } = report;
+  const { counts } = report;
   const found = COUNTED_KINDS.filter((kind) => counts[kind] > 0).map(
     (kind) => `${number(counts[kind])} ${kind}`,
   );
@@ -94,22 +92,18 @@ function Report({
     <>
       <Facts
         items={[
-          [
-            "Checked",
-            <span className="row">
-              <Time at={report.checked_at} />
-              {runId && <Link href={unit.path(`runs/${runId}`)}>View the run</Link>}
-            </span>,
-          ],
-          ["Resources", report.has_drift ? found.join(", ") : "No drift found"],
+          ["Resources", found.join(", ")],
           [
             "Untracked",
             counts.untracked > 0 && (
               <Link href={untracked}>{count(counts.untracked, "unmanaged asset")} in the same account</Link>
             ),
           ],
-          ["To revert", report.has_drift && "Start an apply run and approve its plan."],
-          ["To accept", report.has_drift && "Change the configuration to match, then commit and apply it."],
+          ["To revert", isRevertible(report) && "Start an apply run and approve its plan."],
+          [
+            "To accept",
+            isRevertible(report) && "Change the configuration to match, then commit and apply it.",
+          ],
         ]}
       />
       {report.is_truncated && <Notice>Only some resources are listed. The counts are exact.</Notice>}

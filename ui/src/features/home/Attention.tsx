@@ -2,17 +2,17 @@ import type { ReactNode } from "react";
 import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { Link } from "@/components/Link";
+import { Message } from "@/components/Message";
 import { Section } from "@/components/Page";
 import { Notice, Status } from "@/components/Status";
 import { type Column, Table } from "@/components/Table";
-import { None, Time } from "@/components/Time";
+import { None } from "@/components/Time";
 import { ACTIVE_STATUSES } from "@/features/runs/activity";
 import { costText, DANGEROUS_RISKS, RISKS } from "@/features/runs/labels";
 import { RUN_COLUMNS } from "@/features/runs/RunsTable";
-import { RunStatus } from "@/features/runs/RunStatus";
-import { DriftStatus } from "@/features/workspaces/DriftStatus";
+import { HealthStatus } from "@/features/workspaces/HealthStatus";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
-import { firstSentence, number } from "@/text/format";
+import { number } from "@/text/format";
 import styles from "./Home.module.css";
 
 type Overview = Schema<"Overview">;
@@ -40,16 +40,6 @@ const cost: Column<Run> = {
   cell: ({ cost_change: change }) => (change ? costText(change) : <None />),
 };
 
-const failure: Column<Run> = {
-  header: "Failure",
-  cell: (run) => (
-    <>
-      <RunStatus run={run} />
-      <div className={`muted small ${styles.reason}`}>{firstSentence(run.error)}</div>
-    </>
-  ),
-};
-
 const name: Column<Workspace> = {
   header: "Workspace",
   cell: ({ id, name }) => <WorkspaceLink id={id} name={name} />,
@@ -60,11 +50,6 @@ const environment: Column<Workspace> = {
   secondary: true,
   cell: (row) => row.environment,
 };
-
-export function needsAttention(overview: Overview): boolean {
-  const { awaiting_approval, failed, blocked, drifted, halted_rollouts } = overview;
-  return awaiting_approval.total + failed.total + blocked.total + drifted.total + halted_rollouts.length > 0;
-}
 
 /** One section for each kind of thing that is waiting or wrong, most urgent first. */
 export function Attention({ overview }: { overview: Overview }): ReactNode {
@@ -86,28 +71,10 @@ export function Attention({ overview }: { overview: Overview }): ReactNode {
         </div>
       )}
       <Group
-        title="Blocked workspaces"
-        sample={overview.blocked}
-        more={["All blocked workspaces", path("workspaces", { blocked: "true" })]}
-        columns={[
-          name,
-          environment,
-          {
-            header: "Reason",
-            cell: ({ blocked }) => (
-              <>
-                <div className="row">
-                  <Status tone="danger" icon="blocked">
-                    Blocked
-                  </Status>
-                  {blocked?.run_id && <Link href={path(`runs/${blocked.run_id}`)}>View the run</Link>}
-                </div>
-                <div className={`muted small ${styles.reason}`}>{firstSentence(blocked?.reason)}</div>
-              </>
-            ),
-          },
-          { header: "Since", secondary: true, cell: ({ blocked }) => <Time at={blocked?.at} /> },
-        ]}
+        title="Workspaces that need attention"
+        sample={overview.attention}
+        more={["All that need attention", path("workspaces", { health: "attention" })]}
+        columns={[name, environment, { header: "Problem", cell: (row) => <Problem workspace={row} /> }]}
       />
       <Group
         title="Awaiting approval"
@@ -116,36 +83,31 @@ export function Attention({ overview }: { overview: Overview }): ReactNode {
         columns={[run, workspace, risk, changes, cost, started]}
       />
       <Group
-        title="Latest run failed"
-        sample={overview.failed}
-        more={["All failed runs", path("runs", { status: "failed" })]}
-        columns={[run, workspace, failure, started]}
-      />
-      <Group
-        title="Drifted workspaces"
-        sample={overview.drifted}
-        more={["All drifted workspaces", path("workspaces", { drift: "drifted" })]}
-        columns={[
-          name,
-          environment,
-          {
-            header: "Drift",
-            cell: (row) => (
-              <div className="row">
-                <DriftStatus workspace={row} />
-                <Link href={path(`workspaces/${row.id}`, { tab: "drift" })}>View the differences</Link>
-              </div>
-            ),
-          },
-          { header: "Checked", secondary: true, cell: (row) => <Time at={row.drift_checked_at} /> },
-        ]}
-      />
-      <Group
         title="In progress"
         sample={overview.active}
         more={["All active runs", path("runs", { status: ACTIVE_STATUSES.join(",") })]}
         columns={[run, workspace, status, started]}
       />
+    </>
+  );
+}
+
+function Problem({ workspace: { id, health } }: { workspace: Workspace }): ReactNode {
+  const { path } = useUnit();
+  const [first] = health.reasons;
+  return (
+    <>
+      <div className="row">
+        <HealthStatus health={health} />
+        {first?.code === "drifted" ? (
+          <Link href={path(`workspaces/${id}`, { tab: "drift" })}>View the differences</Link>
+        ) : (
+          first?.run_id && <Link href={path(`runs/${first.run_id}`)}>View the run</Link>
+        )}
+      </div>
+      <div className={`muted small ${styles.reason}`}>
+        <Message text={health.summary} />
+      </div>
     </>
   );
 }

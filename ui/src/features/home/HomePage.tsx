@@ -6,12 +6,13 @@ import { Await } from "@/components/Await";
 import { PlumbBob } from "@/components/Icon";
 import { Link } from "@/components/Link";
 import { Page, Section } from "@/components/Page";
+import { Notice } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { POLL_BUSY_MS } from "@/features/runs/activity";
 import { RUN_COLUMNS } from "@/features/runs/RunsTable";
 import { StartRunButton } from "@/features/runs/StartRunButton";
 import { count } from "@/text/format";
-import { Attention, needsAttention } from "./Attention";
+import { Attention } from "./Attention";
 import { Checklist } from "./Checklist";
 import styles from "./Home.module.css";
 
@@ -35,7 +36,7 @@ export default function HomePage(): ReactNode {
         {(overview) => (
           <div className="stack loose">
             {!overview.applied && <Checklist overview={overview} />}
-            {overview.applied && !needsAttention(overview) && <AllClear />}
+            {overview.applied && <Health overview={overview} />}
             <Attention overview={overview} />
             {overview.applied && <RecentlyApplied />}
           </div>
@@ -45,14 +46,30 @@ export default function HomePage(): ReactNode {
   );
 }
 
-function AllClear(): ReactNode {
+function Health({ overview }: { overview: Schema<"Overview"> }): ReactNode {
+  const { path } = useUnit();
+  const { health, awaiting_approval: awaiting, halted_rollouts: halted } = overview;
+  if (health.status === "not_checked") {
+    return (
+      <Notice
+        tone="neutral"
+        icon="dash"
+        actions={
+          health.not_checked > 0 && <Link href={path("drift", { status: "unknown" })}>View drift checks</Link>
+        }
+      >
+        {health.summary}
+      </Notice>
+    );
+  }
+  if (health.status !== "ok" || awaiting.total + halted.length > 0) return null;
   return (
     <div className={styles.allClear}>
       <PlumbBob size={32} />
       <div className="stack tight">
         <h2>Nothing needs attention</h2>
         <p className="muted">
-          No run awaits approval, and no workspace is failing, blocked or known to have drifted.
+          No run awaits approval, and every workspace matched its code in a recent drift check or apply.
         </p>
       </div>
     </div>

@@ -1,13 +1,15 @@
 import type { ReactNode } from "react";
-import { usePages } from "@/api/queries";
+import { POLL_LIST_MS, usePages, useRead } from "@/api/queries";
 import { useSearch } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { Empty } from "@/components/Await";
 import { SearchFilter } from "@/components/Filters";
 import { Link } from "@/components/Link";
+import { Notice } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
 import { None } from "@/components/Time";
 import { WorkspaceFilter } from "@/features/workspaces/WorkspacePicker";
+import { count } from "@/text/format";
 
 /** Finds the workspace that manages a resource. It needs no cloud account. */
 export function ResourceSearch(): ReactNode {
@@ -15,6 +17,12 @@ export function ResourceSearch(): ReactNode {
   const [{ q, type, provider, workspace }] = useSearch();
   const filter = { q, type, provider, workspace_id: workspace };
   const query = usePages("/api/v1/resources", { query: filter });
+  // `usePages` keeps only the items, and this count does not depend on the other filters.
+  const unsearched = useRead(
+    "/api/v1/resources",
+    { query: { workspace_id: workspace, limit: 1 } },
+    { poll: POLL_LIST_MS },
+  ).data?.unsearched_workspaces;
   const exactly = (filter: Record<string, string>) =>
     unit.path("inventory", { tab: "resources", q, ...filter });
   return (
@@ -25,6 +33,11 @@ export function ResourceSearch(): ReactNode {
         <SearchFilter name="provider" label="Provider, such as aws" />
         <WorkspaceFilter />
       </div>
+      {Boolean(unsearched) && (
+        <Notice tone="warning" title={`Not fully searched: ${count(unsearched ?? 0, "workspace")}`}>
+          A state that is not indexed yet, encrypted, unreadable or too large can hold more resources.
+        </Notice>
+      )}
       <PagedTable
         label="State resources"
         query={query}

@@ -23,21 +23,24 @@ export function AttributeDiff({
   attributes,
   folded = [],
   limit = 30,
+  isApplied,
 }: {
   attributes: Attribute[];
   /** Attributes that are known after apply, behind a button of their own. */
   folded?: Attribute[];
   limit?: number;
+  isApplied?: boolean;
 }): ReactNode {
   const [showsAll, setShowsAll] = useState(false);
   const [showsFolded, setShowsFolded] = useState(false);
+  const unknown = isApplied ? "set by the apply" : "known after apply";
   // A button in place of one or two rows would save nothing.
   const isLong = attributes.length > limit + 2;
   return (
     <div>
       <dl className={styles.attributes}>
         {(isLong && !showsAll ? attributes.slice(0, limit) : attributes).map((attribute, index) => (
-          <Row key={index} attribute={attribute} />
+          <Row key={index} {...{ attribute, unknown }} />
         ))}
       </dl>
       {isLong && (
@@ -52,15 +55,16 @@ export function AttributeDiff({
           aria-expanded={showsFolded}
           onPress={() => setShowsFolded(!showsFolded)}
         >
-          {count(folded.length, "attribute")} known after apply
+          {count(folded.length, "attribute")} {unknown}
         </Button>
       )}
-      {showsFolded && <AttributeDiff attributes={folded} limit={Infinity} />}
+      {showsFolded && <AttributeDiff attributes={folded} limit={Infinity} isApplied={isApplied} />}
     </div>
   );
 }
 
-function Row({ attribute }: { attribute: Attribute }): ReactNode {
+/** `unknown` labels a value that the plan did not know. */
+function Row({ attribute, unknown }: { attribute: Attribute; unknown: string }): ReactNode {
   const { path, before, after, lines, known_after_apply: isUnknown, sensitive } = attribute;
   const [hadValue, hasValue] = [before !== undefined, after !== undefined || Boolean(isUnknown)];
   const [sign, tone] = hadValue === hasValue ? ["~", "warning"] : hasValue ? ["+", "good"] : ["−", "danger"];
@@ -103,7 +107,7 @@ function Row({ attribute }: { attribute: Attribute }): ReactNode {
           (isUnknown && longOld ? (
             <details>
               <summary>
-                current value → <Tag>known after apply</Tag> {forces}
+                current value → <Tag>{unknown}</Tag> {forces}
               </summary>
               <pre>{revealHidden(longOld)}</pre>
             </details>
@@ -113,7 +117,7 @@ function Row({ attribute }: { attribute: Attribute }): ReactNode {
               {hadValue && hasValue && " → "}
               {isStacked && <br />}
               {isUnknown ? (
-                <Tag>known after apply</Tag>
+                <Tag>{unknown}</Tag>
               ) : (
                 hasValue && <ins data-replaced={hadValue || undefined}>{value(after)}</ins>
               )}

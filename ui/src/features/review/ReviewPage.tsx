@@ -6,10 +6,12 @@ import { useUnit } from "@/app/user";
 import { Await } from "@/components/Await";
 import { Tabs } from "@/components/Tabs";
 import { number } from "@/text/format";
+import { useApply } from "./apply";
 import { ChangesTab } from "./changes/ChangesTab";
 import { Comments } from "./decision/Comments";
 import { DecisionPanel } from "./decision/DecisionPanel";
 import { LogsTab } from "./logs/LogsTab";
+import { NoticeList } from "./NoticeList";
 import { changeFilters, hasPlan, type Progress, type Run, useChanges, usePlan, useProgress } from "./queries";
 import { Recovery } from "./Recovery";
 import styles from "./ReviewPage.module.css";
@@ -42,6 +44,7 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
   const changes = useChanges(run, filters);
   const leading = useChanges(run, {}).data?.items;
   const seen = useSeenPlan(run, planQuery, changes);
+  const apply = useApply(run);
   const reads = run.plan_summary?.read ?? 0;
   const total =
     plan &&
@@ -52,7 +55,8 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
   const findings = run.gates.reduce((sum, { counts }) => sum + counts.block + counts.warn, 0);
   return (
     <RunPage run={run}>
-      <Verdict {...{ run, steps, approvals, plan, leading }} />
+      <Verdict {...{ run, steps, approvals, plan, leading }} apply={apply.data} />
+      <NoticeList run={run} />
       <RunNotices run={run} seen={seen} />
       <Recovery run={run} />
       <div className={styles.columns}>
@@ -69,7 +73,7 @@ function Review({ run, steps, approvals }: Progress): ReactNode {
                 id: "changes",
                 label: "Changes",
                 badge: total && number(total),
-                content: <ChangesTab {...{ run, plan, changes, filters }} />,
+                content: <ChangesTab {...{ run, plan, changes, filters, apply }} />,
               },
               run.command !== "drift" && {
                 id: "checks",
@@ -104,5 +108,7 @@ function openingTab(run: Run, search: Search, hasLogs: boolean): string {
   if (search.step && hasLogs) return "logs";
   if (Object.keys(changeFilters(search)).length > 0) return "changes";
   if (run.status_reason === "gate_closed") return "checks";
+  // Terraform reports the result of each change; Helm does not.
+  if (run.approved_at && run.workspace_kind !== "helm") return "changes";
   return hasLogs && ["running", "planning", "applying", "failed"].includes(run.status) ? "logs" : "changes";
 }

@@ -11,7 +11,6 @@ import type { SeenPlan } from "./useSeenPlan";
 /** The circumstances that a reviewer must know besides the plan. */
 export function RunNotices({ run, seen }: { run: Run; seen: SeenPlan }): ReactNode {
   const { path } = useUnit();
-  const missing = run.status_reason === "error" && run.credentials.findLast(({ missing }) => missing);
   return (
     <>
       {seen.hasChanged && (
@@ -50,11 +49,6 @@ export function RunNotices({ run, seen }: { run: Run; seen: SeenPlan }): ReactNo
         </Notice>
       )}
       {run.carry_over && <CarryOver {...run.carry_over} />}
-      {missing && (
-        <Notice tone="neutral" icon="info">
-          No credentials for <code>{missing.account}</code>: {missing.missing}.
-        </Notice>
-      )}
       {run.command === "drift" && run.has_changes && (
         <Notice
           actions={
@@ -63,8 +57,7 @@ export function RunNotices({ run, seen }: { run: Run; seen: SeenPlan }): ReactNo
             </LinkButton>
           }
         >
-          A drift check changes nothing. Apply the workspace to restore what the code declares, or update the
-          code.
+          A drift check changes nothing. The report says how to resolve what it found.
         </Notice>
       )}
     </>

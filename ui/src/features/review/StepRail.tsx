@@ -42,6 +42,11 @@ export function StepRail({ run, steps }: { run: Run; steps: Step[] }): ReactNode
     ? stages.length
     : stages.findLastIndex(({ steps }) => statusOf(steps) === "running");
   const bob = current < 0 ? stages.findIndex(({ steps }) => statusOf(steps) === "pending") : current;
+  /** The symbol, tone and word for some steps. */
+  const markOf = (status: Schema<"StepStatus">, ...steps: Step[]): [IconName, Tone, string] =>
+    status === "succeeded" && steps.some(({ position }) => run.steps_with_notices.includes(position))
+      ? ["warning", "warning", "succeeded with warnings"]
+      : [...MARKS[status], status];
   const label = (name: string, step?: Step) =>
     step && can("read_logs") && step.phase !== "approval" && (step.started_at || step.log_bytes > 0) ? (
       <Link href={path(`runs/${run.id}`, { tab: "logs", step: String(step.position) })}>{name}</Link>
@@ -53,7 +58,7 @@ export function StepRail({ run, steps }: { run: Run; steps: Step[] }): ReactNode
       <ol className={styles.rail}>
         {stages.map(({ name, steps }, index) => {
           const status = statusOf(steps);
-          const [icon, tone] = MARKS[status];
+          const [icon, tone, word] = markOf(status, ...steps);
           const shown = steps.filter((step) => step.status !== "skipped");
           const isOpen = shown.length > 1 && (status === "running" || status === "failed");
           return (
@@ -66,18 +71,21 @@ export function StepRail({ run, steps }: { run: Run; steps: Step[] }): ReactNode
               <span className={styles.cord}>{index === bob && <PlumbBob size={24} />}</span>
               <div className={styles.line} data-tone={tone}>
                 <Icon name={status === "running" && steps[0]?.phase === "approval" ? "clock" : icon} />
-                {label(name, mainStep(steps))}
-                <span className="visually-hidden">{status}</span>
+                {label(name, mainStep(steps, run))}
+                <span className="visually-hidden">{word}</span>
                 <Duration steps={steps} />
               </div>
               {isOpen && (
                 <ol className={styles.steps}>
-                  {shown.map((step) => (
-                    <li key={step.position} data-tone={MARKS[step.status][1]}>
-                      <Icon name={MARKS[step.status][0]} /> {label(step.name, step)}
-                      <span className="visually-hidden">{step.status}</span>
-                    </li>
-                  ))}
+                  {shown.map((step) => {
+                    const [icon, tone, word] = markOf(step.status, step);
+                    return (
+                      <li key={step.position} data-tone={tone}>
+                        <Icon name={icon} /> {label(step.name, step)}
+                        <span className="visually-hidden">{word}</span>
+                      </li>
+                    );
+                  })}
                 </ol>
               )}
             </li>
@@ -119,9 +127,10 @@ function statusOf(steps: Step[]): Schema<"StepStatus"> {
 }
 
 /** The step whose log says most about the stage. */
-function mainStep(steps: Step[]): Step | undefined {
+function mainStep(steps: Step[], run: Run): Step | undefined {
   const active = steps.find(({ status }) => status === "failed" || status === "running");
-  return active ?? steps.toSorted((a, b) => b.log_bytes - a.log_bytes)[0];
+  const warned = steps.find(({ position }) => run.steps_with_notices.includes(position));
+  return active ?? warned ?? steps.toSorted((a, b) => b.log_bytes - a.log_bytes)[0];
 }
 
 function Duration({ steps }: { steps: Step[] }): ReactNode {

@@ -7,6 +7,7 @@ import { Link } from "@/components/Link";
 import { Message } from "@/components/Message";
 import { Tag, type Tone } from "@/components/Status";
 import { count, money, number } from "@/text/format";
+import { type Apply, ApplyCounts } from "./apply";
 import { Dangers } from "./changes/Dangers";
 import { GATES, isBlocking } from "./checks/gates";
 import { approvalsMissing } from "./decision/Approvals";
@@ -43,8 +44,13 @@ export function Verdict({
   approvals,
   plan,
   leading,
-}: Progress & { plan?: Schema<"PlanView">; leading?: Schema<"PlanChange">[] }): ReactNode {
-  const outcome = outcomeOf(run, steps);
+  apply,
+}: Progress & {
+  plan?: Schema<"PlanView">;
+  leading?: Schema<"PlanChange">[];
+  apply?: Apply | null;
+}): ReactNode {
+  const outcome = outcomeOf(run, steps, apply);
   const unpriced = run.cost_change?.unpriced ?? 0;
   const effect = planSentence(run, plan, leading);
   const isDriftCheck = run.command === "drift";
@@ -64,8 +70,13 @@ export function Verdict({
             <Message text={error} />
           </p>
         )}
+        {apply && <ApplyCounts counts={apply.counts} />}
         {outcome && hasPlan(run) && <p className="muted">Plan: {effect.text}</p>}
-        {run.plan_summary && <Counts run={run} summary={run.plan_summary} />}
+        <div className={styles.counts}>
+          {run.plan_summary && <Counts run={run} summary={run.plan_summary} />}
+          <NoticeCounts run={run} />
+          <Conditions run={run} />
+        </div>
         {!isDriftCheck && <Dangers plan={plan} leading={leading} />}
       </div>
       <dl className={styles.figures}>
@@ -95,7 +106,7 @@ export function Verdict({
   );
 }
 
-function outcomeOf(run: Run, steps: Schema<"Step">[]): Sentence | undefined {
+function outcomeOf(run: Run, steps: Schema<"Step">[], apply?: Apply | null): Sentence | undefined {
   const step = (status: Schema<"StepStatus">) => steps.find((step) => step.status === status)?.name;
   if (run.status === "failed" || run.status === "cancelled") {
     const gates = run.gates.filter((gate) => isBlocking(gate, run)).map(({ gate }) => GATES[gate]);
@@ -106,10 +117,13 @@ function outcomeOf(run: Run, steps: Schema<"Step">[]): Sentence | undefined {
     const hasBegun = steps.some(
       ({ name, status }) => APPLY_STEPS.includes(name) && ["failed", "succeeded"].includes(status),
     );
+    const isUncounted = !apply || apply.counts.unknown > 0;
     return {
       tone: run.status === "failed" ? "danger" : "neutral",
       text:
-        hasBegun && run.status_reason !== "stale_plan" ? `${text} Some changes may have been applied.` : text,
+        hasBegun && isUncounted && run.status_reason !== "stale_plan"
+          ? `${text} Some changes may have been applied.`
+          : text,
     };
   }
   if (run.status === "applying") return { tone: "info", text: "Applying the approved plan…" };
@@ -133,9 +147,8 @@ function Counts({ run, summary }: { run: Run; summary: Schema<"PlanSummary"> }):
   ];
   const violated = violations(run.gates);
   const rest = (["import", "move", "forget"] as const).filter((name) => summary[name] > 0);
-  const { targets, refresh, refresh_only: isRefreshOnly } = run.options;
   return (
-    <div className={styles.counts}>
+    <>
       {counts
         .filter(([amount]) => amount > 0)
         .map(([amount, label, filter, sign, tone]) => (
@@ -160,11 +173,45 @@ function Counts({ run, summary }: { run: Run; summary: Schema<"PlanSummary"> }):
           {violated === 1 ? "violation" : "violations"}
         </Link>
       )}
-      {Boolean(targets?.length) && (
-        <Tag tone="warning">limited to {count(targets?.length ?? 0, "target")}</Tag>
-      )}
+    </>
+  );
+}
+
+function NoticeCounts({ run }: { run: Run }): ReactNode {
+  const amounts = (["error", "warning"] as const).map((severity) => {
+    const amount = run.notices.reduce(
+      (sum, notice) => sum + (notice.severity === severity ? notice.count : 0),
+      0,
+    );
+    return (
+      amount > 0 && (
+        <span key={severity}>
+          <strong className="toned" data-tone={severity === "error" ? "danger" : "warning"}>
+            {number(amount)}
+          </strong>{" "}
+          {amount === 1 ? severity : `${severity}s`}
+        </span>
+      )
+    );
+  });
+  return (
+    <>
+      {amounts}
+      {run.notices_omitted > 0 && <span>{count(run.notices_omitted, "more notice")}</span>}
+    </>
+  );
+}
+
+/** How the run differs from an ordinary one. */
+function Conditions({ run }: { run: Run }): ReactNode {
+  const { targets = [], refresh, refresh_only: isRefreshOnly } = run.options;
+  const variables = run.one_off_variables.length;
+  return (
+    <>
+      {variables > 0 && <Tag tone="warning">{count(variables, "one-off variable")}</Tag>}
+      {targets.length > 0 && <Tag tone="warning">limited to {count(targets.length, "target")}</Tag>}
       {refresh === false && <Tag tone="warning">planned without refresh</Tag>}
       {isRefreshOnly && <Tag>refresh only</Tag>}
-    </div>
+    </>
   );
 }

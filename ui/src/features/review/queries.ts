@@ -15,7 +15,7 @@ import { useUnit } from "@/app/user";
 
 const CHANGES_PER_PAGE = 50;
 
-export type Run = Schema<"Run">;
+export type Run = Schema<"RunDetail">;
 
 export interface Progress {
   run: Run;
@@ -27,6 +27,10 @@ export type Changes = UseInfiniteQueryResult<{ items: Schema<"PlanChange">[]; to
 
 export function hasPlan(run: Run): boolean {
   return Boolean(run.approval_digest ?? run.plan_summary);
+}
+
+export function hasNotice(run: Run, code: string): boolean {
+  return run.notices.some((notice) => notice.code === code);
 }
 
 export function prefetchReview({ unit, id = "" }: Search): Promise<void> {

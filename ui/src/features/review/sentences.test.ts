@@ -45,6 +45,19 @@ test("changes are green only once they are applied", () => {
   expect(planSentence({ ...CREATION, status: "applied" }).tone).toBe("good");
 });
 
+test("a plan with a notice is never green", () => {
+  const notices = [{ code: "unadopted_state" }] as Schema<"Notice">[];
+  expect(planSentence({ ...CREATION, notices }).tone).toBe("warning");
+  expect(planSentence({ ...CREATION, notices, has_changes: false }).tone).toBe("warning");
+  expect(planSentence({ ...CREATION, notices: [], has_changes: false }).tone).toBe("good");
+});
+
+test("a drift check that found only additions does not say that nothing changed", () => {
+  const notices = [{ code: "unmanaged_additions" }] as Schema<"Notice">[];
+  const check = { ...CREATION, command: "drift", plan_summary: NOTHING, has_changes: true, notices } as const;
+  expect(planSentence(check).text).toBe("Access was added outside Terraform.");
+});
+
 test("widening is uncertain only if every such change is loaded and uncertain", () => {
   const attributes = [{ path: "policy", known_after_apply: true }];
   const row = { action: "update", risk: ["iam_widening"], attributes } as Schema<"PlanChange">;

@@ -12,7 +12,7 @@ export interface Sentence {
 }
 
 type Facts = Pick<Run, "command" | "status" | "workspace_kind" | "plan_summary" | "has_changes" | "risk"> &
-  Partial<Pick<Run, "gates">>;
+  Partial<Pick<Run, "gates" | "notices">>;
 type Plan = Pick<Schema<"PlanView">, "changes" | "risk">;
 
 const LIST = new Intl.ListFormat("en-GB");
@@ -24,6 +24,11 @@ export function violations(gates: Run["gates"] = []): number {
 
 /** `leading` is the loaded changes, unfiltered and highest risk first. */
 export function planSentence(run: Facts, plan?: Plan, leading: Schema<"PlanChange">[] = []): Sentence {
+  const { tone, text } = effectOf(run, plan, leading);
+  return { tone: tone !== "danger" && run.notices?.length ? "warning" : tone, text };
+}
+
+function effectOf(run: Facts, plan: Plan | undefined, leading: Schema<"PlanChange">[]): Sentence {
   const summary = run.plan_summary;
   if (!summary) return { tone: "danger", text: "The plan could not be read. It may destroy data." };
   if (summary.errored)
@@ -95,6 +100,8 @@ export function planSentence(run: Facts, plan?: Plan, leading: Schema<"PlanChang
 function driftSentence(run: Facts, drifted: number): Sentence {
   const tool = run.workspace_kind === "helm" ? "Helm" : "Terraform";
   if (drifted > 0) return { tone: "warning", text: `${count(drifted, "resource")} changed outside ${tool}.` };
+  if (run.notices?.some(({ code }) => code === "unmanaged_additions"))
+    return { tone: "warning", text: `Access was added outside ${tool}.` };
   return run.has_changes === false
     ? { tone: "good", text: "No drift." }
     : { tone: "warning", text: `Nothing changed outside ${tool}, but an apply would make changes.` };

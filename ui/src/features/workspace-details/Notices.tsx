@@ -5,12 +5,17 @@ import { useUnit, useUser } from "@/app/user";
 import { LinkButton } from "@/components/Button";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { TextArea } from "@/components/Fields";
+import { Message } from "@/components/Message";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
+import { lookOfReason } from "@/features/workspaces/HealthStatus";
 
 type Props = { workspace: Schema<"Workspace"> };
 
-/** What keeps the workspace from being changed, each with its remedy. */
+/** Health reasons that have a notice of their own, or a tab. */
+const SHOWN_ELSEWHERE = ["blocked", "directory_missing", "drifted"];
+
+/** What is wrong with the workspace or keeps it from being changed, each with its remedy. */
 export function Notices({ workspace }: Props): ReactNode {
   const { can, path } = useUnit();
   const { id, blocked, locked } = workspace;
@@ -18,6 +23,23 @@ export function Notices({ workspace }: Props): ReactNode {
     <>
       {blocked && <Blocked workspace={workspace} blocked={blocked} />}
       {locked && <Locked id={id} locked={locked} />}
+      {workspace.health.reasons
+        .filter(({ code }) => !SHOWN_ELSEWHERE.includes(code))
+        .map((reason) => (
+          <Notice
+            key={reason.code}
+            tone={lookOfReason(reason)[1]}
+            actions={
+              reason.run_id && (
+                <LinkButton small href={path(`runs/${reason.run_id}`)}>
+                  Open the run
+                </LinkButton>
+              )
+            }
+          >
+            <Message text={reason.summary} />
+          </Notice>
+        ))}
       {workspace.path_status === "orphaned" && (
         <Notice
           tone="warning"

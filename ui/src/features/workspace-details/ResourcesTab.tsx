@@ -51,6 +51,7 @@ export function ResourcesTab({ workspace }: { workspace: Schema<"Workspace"> }):
                   <>
                     <code className="prose">{row.address}</code>{" "}
                     {row.mode === "data" && <Tag>Data source</Tag>}
+                    {row.tainted && <Tag tone="warning">Tainted: the next apply replaces it</Tag>}
                   </>
                 ),
               },

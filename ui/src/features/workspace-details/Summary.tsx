@@ -6,6 +6,7 @@ import { Tag } from "@/components/Status";
 import { Time } from "@/components/Time";
 import { RunStatus } from "@/features/runs/RunStatus";
 import { DriftStatus } from "@/features/workspaces/DriftStatus";
+import { HealthStatus } from "@/features/workspaces/HealthStatus";
 import { TOOLS } from "@/features/workspaces/WorkspaceFields";
 import styles from "./Summary.module.css";
 
@@ -41,7 +42,8 @@ export function Summary({ workspace }: { workspace: Schema<"Workspace"> }): Reac
         </>
       ),
     ],
-    ["Drift", <DriftStatus workspace={workspace} />],
+    ["Health", <HealthStatus health={workspace.health} />],
+    ["Drift", <DriftStatus verdict={workspace.drift_verdict} />],
     [
       "Tags",
       tags.length > 0 && (

@@ -1,26 +1,32 @@
 import type { ReactNode } from "react";
 import type { Schema } from "@/api/types";
-import { Status, type Tone } from "@/components/Status";
+import { useUnit } from "@/app/user";
+import { Link } from "@/components/Link";
+import { Status } from "@/components/Status";
+import { Time } from "@/components/Time";
 
-export const DRIFT: Record<Schema<"DriftStatus">, [label: string, tone: Tone]> = {
-  drifted: ["Drifted", "warning"],
-  clean: ["No drift", "good"],
-  unknown: ["Not checked", "neutral"],
-};
+type Verdict = Schema<"DriftVerdict">;
 
-type Workspace = Pick<Schema<"Workspace">, "drift_status" | "is_drift_stale">;
+const isMatched = ({ code }: Verdict) => code === "matched_at_last_apply";
 
-export function DriftStatus({ workspace }: { workspace: Workspace }): ReactNode {
-  const [label, tone] = DRIFT[workspace.drift_status];
+/** Whether the verdict's summary says more than `DriftStatus` does. */
+export function needsSummary(verdict: Verdict): boolean {
+  return verdict.outcome !== "confirmed" && !isMatched(verdict);
+}
+
+/** A drift verdict in a few words. Its age links to the run that it is based on. */
+export function DriftStatus({ verdict }: { verdict: Verdict }): ReactNode {
+  const { path } = useUnit();
+  const { outcome, examined, summary } = verdict;
+  const age = examined && (outcome !== "not_checked" || isMatched(verdict)) && <Time at={examined.at} />;
   return (
-    <span>
-      <Status tone={tone}>{label}</Status>
-      {workspace.is_drift_stale && (
-        <span className="muted small" title="A later drift check failed, or a partial apply has run since.">
-          {" "}
-          may be outdated
-        </span>
-      )}
+    <span title={summary}>
+      {outcome === "confirmed" && <Status tone="good">No drift</Status>}
+      {outcome === "problem" && <Status tone="warning">Drifted</Status>}
+      {outcome === "not_checked" && (
+        <Status icon="dash">{isMatched(verdict) ? "Matched at the last apply" : "Not checked"}</Status>
+      )}{" "}
+      {age && (examined.run_id ? <Link href={path(`runs/${examined.run_id}`)}>{age}</Link> : age)}
     </span>
   );
 }

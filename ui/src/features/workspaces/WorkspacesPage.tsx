@@ -11,11 +11,18 @@ import { Page } from "@/components/Page";
 import { pollRuns } from "@/features/runs/activity";
 import { count, number } from "@/text/format";
 import { AddWorkspaceButtons } from "./AddWorkspaceButtons";
-import { DRIFT } from "./DriftStatus";
+import { HEALTH } from "./HealthStatus";
 import { LocationTree } from "./LocationTree";
 import { KINDS } from "./WorkspaceFields";
 import styles from "./Workspaces.module.css";
 import { WorkspacesTable } from "./WorkspacesTable";
+
+/** The last result, whatever its age. */
+const DRIFT: Record<Schema<"DriftStatus">, string> = {
+  drifted: "Drifted",
+  clean: "Last matched",
+  unknown: "No result",
+};
 
 export default function WorkspacesPage(): ReactNode {
   const { can } = useUnit();
@@ -25,6 +32,7 @@ export default function WorkspacesPage(): ReactNode {
     q: search.q?.trim() || undefined,
     environment: search.environment,
     tag: search.tag,
+    health: search.health as keyof typeof HEALTH | undefined,
     drift: search.drift as Schema<"DriftStatus"> | undefined,
     kind: search.kind as Schema<"WorkspaceKind"> | undefined,
     blocked: search.blocked ? search.blocked === "true" : undefined,
@@ -112,10 +120,11 @@ function Filters({ facets }: { facets?: Schema<"WorkspaceFacets"> }): ReactNode 
       <SelectFilter name="environment" label="Environment" options={environments?.sort() ?? []} />
       <SelectFilter name="tag" label="Tag" options={tags?.sort() ?? []} />
       <SelectFilter
-        name="drift"
-        label="Drift"
-        options={Object.entries(DRIFT).map(([value, [label]]) => [value, label])}
+        name="health"
+        label="Health"
+        options={Object.entries(HEALTH).map(([value, [label]]) => [value, label])}
       />
+      <SelectFilter name="drift" label="Drift" options={Object.entries(DRIFT)} />
       <SelectFilter name="kind" label="Kind" options={Object.entries(KINDS)} />
       <SelectFilter name="order" label="Order" any="By name" options={[["newest", "Newest first"]]} />
       <Checkbox

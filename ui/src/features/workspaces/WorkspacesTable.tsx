@@ -10,7 +10,7 @@ import { COMMANDS } from "@/features/runs/labels";
 import { RunStatus } from "@/features/runs/RunStatus";
 import { StartRunButton } from "@/features/runs/StartRunButton";
 import { number } from "@/text/format";
-import { DriftStatus } from "./DriftStatus";
+import { HealthStatus } from "./HealthStatus";
 import { KINDS, TOOLS } from "./WorkspaceFields";
 import { WorkspaceLink } from "./WorkspaceLink";
 import styles from "./Workspaces.module.css";
@@ -47,8 +47,18 @@ export function WorkspacesTable({ query, showLocation, empty }: Props): ReactNod
           ),
         },
         { header: "Tags", secondary: true, cell: (row) => <Tags tags={row.tags} /> },
-        { header: "Last run", cell: (row) => <LastRun run={row.last_run} /> },
-        { header: "Drift", secondary: true, cell: (row) => <DriftStatus workspace={row} /> },
+        {
+          header: "Health",
+          cell: ({ health }) => (
+            <>
+              <HealthStatus health={health} />
+              <div className={`muted small ${styles.reason}`} title={health.summary}>
+                {health.summary}
+              </div>
+            </>
+          ),
+        },
+        { header: "Last run", secondary: true, cell: (row) => <LastRun run={row.last_run} /> },
         {
           header: "Resources",
           secondary: true,
@@ -66,18 +76,11 @@ export function WorkspacesTable({ query, showLocation, empty }: Props): ReactNod
 }
 
 function Name({ workspace }: { workspace: Workspace }): ReactNode {
-  const { id, name, kind, tool, tf_working_dir, locked, blocked, path_status } = workspace;
+  const { id, name, kind, tool, tf_working_dir, locked } = workspace;
   return (
     <div className={styles.name}>
       <div className="row">
         <WorkspaceLink id={id} name={name} />
-        {blocked && (
-          <span title={blocked.reason}>
-            <Status tone="danger" icon="blocked">
-              Blocked
-            </Status>
-          </span>
-        )}
         {locked && (
           <span title={`${locked.who}: ${locked.reason}`}>
             <Status tone="warning" icon="lock">
@@ -85,7 +88,6 @@ function Name({ workspace }: { workspace: Workspace }): ReactNode {
             </Status>
           </span>
         )}
-        {path_status === "orphaned" && <Status tone="warning">Directory missing</Status>}
       </div>
       <div className="muted small">
         {kind === "helm" ? KINDS.helm : TOOLS[tool]}

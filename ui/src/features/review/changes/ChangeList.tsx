@@ -37,17 +37,19 @@ interface Props {
   run: Run;
   changes: Changes;
   items: Change[];
+  results?: Schema<"ChangeProgress">[];
   startsOpen?: boolean;
 }
 
 /** The loaded changes by group, each in the server's order. */
-export function ChangeList({ run, changes, items, startsOpen }: Props): ReactNode {
+export function ChangeList({ run, changes, items, results, startsOpen }: Props): ReactNode {
   const [reports, costs] = [useFindings(run), useCosts(run)];
   const findings = useMemo(() => findingsByResource(reports.data), [reports.data]);
   const prices = useMemo(
     () => new Map(costs.data?.resources?.map((cost) => [cost.address, cost])),
     [costs.data],
   );
+  const progress = useMemo(() => new Map(results?.map((result) => [keyOf(result), result])), [results]);
   const priceOf = ({ kind, address }: Change): string | undefined => {
     const change = kind === "resource" && prices.get(address)?.monthly_change;
     return change ? money(change, costs.data?.currency ?? "", { signed: true }) : undefined;
@@ -73,9 +75,11 @@ export function ChangeList({ run, changes, items, startsOpen }: Props): ReactNod
             <ul className={styles.rows}>
               {group.rows.slice(0, rowsMax).map((change) => (
                 <ChangeRow
-                  key={`${change.address} ${change.deposed}`}
+                  key={keyOf(change)}
                   runId={run.id}
                   price={priceOf(change)}
+                  progress={change.kind === "resource" ? progress.get(keyOf(change)) : undefined}
+                  isApplied={run.status === "applied" && change.kind !== "deferred"}
                   findings={findings.size > 0 ? findings : undefined}
                   {...{ change, startsOpen }}
                 />
@@ -113,6 +117,10 @@ function More({ changes }: { changes: Changes }): ReactNode {
       </span>
     </div>
   );
+}
+
+function keyOf({ address, deposed }: Change | Schema<"ChangeProgress">): string {
+  return `${address} ${deposed ?? ""}`;
 }
 
 /** A resource that is imported or moved and also changed stays among the resources. */

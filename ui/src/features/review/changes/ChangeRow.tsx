@@ -4,8 +4,10 @@ import { useUnit } from "@/app/user";
 import { Icon } from "@/components/Icon";
 import { Link } from "@/components/Link";
 import { Tag } from "@/components/Status";
+import { LongText } from "@/components/Value";
 import { revealHidden } from "@/text/diff";
 import { count } from "@/text/format";
+import { ChangeStatus } from "../apply";
 import { AttributeDiff } from "../AttributeDiff";
 import { FindingLine } from "../checks/FindingLine";
 import { arrange } from "./attributes";
@@ -28,6 +30,10 @@ interface Props {
   price?: string;
   /** Those of the whole plan, by resource. */
   findings?: Findings;
+  /** Set once the apply has started. */
+  progress?: Schema<"ChangeProgress">;
+  /** Whether the whole apply has succeeded. */
+  isApplied: boolean;
   /** Undefined opens the rows that a reviewer must not miss. */
   startsOpen?: boolean;
 }
@@ -37,6 +43,8 @@ export const ChangeRow = memo(function ChangeRow({
   change,
   price,
   findings: allFindings,
+  progress,
+  isApplied,
   startsOpen,
 }: Props): ReactNode {
   const { path, can } = useUnit();
@@ -85,6 +93,7 @@ export const ChangeRow = memo(function ChangeRow({
             </Tag>
           ))}
           {price && <span className="nowrap">{price}/mo</span>}
+          {progress && <ChangeStatus status={progress.status} />}
         </div>
         <Link
           className={styles.link}
@@ -95,6 +104,7 @@ export const ChangeRow = memo(function ChangeRow({
         </Link>
       </div>
       <div className={styles.body}>
+        {progress && <Result {...progress} />}
         {notes.length > 0 && <p className="muted">{revealHidden(notes.join(" · "))}</p>}
         {!isOpen && action === "update" && changed.length > 0 && (
           <p className={styles.preview}>{revealHidden(changed.join(", "))}</p>
@@ -113,6 +123,7 @@ export const ChangeRow = memo(function ChangeRow({
           <AttributeDiff
             attributes={shown}
             folded={folded}
+            isApplied={isApplied || progress?.status === "done"}
             limit={action === "delete" ? DESTROYED_ATTRIBUTES_MAX : undefined}
           />
         )}
@@ -125,3 +136,28 @@ export const ChangeRow = memo(function ChangeRow({
     </li>
   );
 });
+
+function Result({
+  status,
+  resource_id: id,
+  note,
+  error,
+  error_detail: detail,
+}: Schema<"ChangeProgress">): ReactNode {
+  return (
+    <>
+      {error && (
+        <strong className="toned" data-tone="danger">
+          {error}
+        </strong>
+      )}
+      {detail && <LongText text={detail} />}
+      {note && <p>{note}</p>}
+      {id && status !== "not_started" && (
+        <p>
+          <span className="muted">ID</span> <code>{revealHidden(id)}</code>
+        </p>
+      )}
+    </>
+  );
+}

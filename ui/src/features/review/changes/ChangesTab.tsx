@@ -1,3 +1,4 @@
+import type { UseQueryResult } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
@@ -11,7 +12,9 @@ import { SearchFilter, SelectFilter } from "@/components/Filters";
 import { Notice } from "@/components/Status";
 import { RISKS } from "@/features/runs/labels";
 import { count, number } from "@/text/format";
-import { type Changes, hasPlan, type Run } from "../queries";
+import type { Apply } from "../apply";
+import { type Changes, hasNotice, hasPlan, type Run } from "../queries";
+import { AppliedOutputs } from "./AppliedOutputs";
 import { ChangeList } from "./ChangeList";
 import styles from "./Changes.module.css";
 import { ACTIONS } from "./looks";
@@ -31,18 +34,30 @@ interface Props {
   plan?: Schema<"PlanView">;
   changes: Changes;
   filters: Search;
+  apply: UseQueryResult<Apply | null>;
 }
 
-export function ChangesTab({ run, plan, changes, filters }: Props): ReactNode {
+export function ChangesTab({ run, plan, changes, filters, apply }: Props): ReactNode {
   const { can } = useUnit();
   const api = useApi();
   const [, setSearch] = useSearch();
   const [allOpen, setAllOpen] = useState<boolean>();
+  const hidden = !can("read_logs") && (
+    <Notice tone="neutral" icon="lock">
+      Attribute values, findings, error details and logs can contain secrets, so only operators and admins see
+      them.
+    </Notice>
+  );
   if (!hasPlan(run)) {
-    return run.completed_at ? (
-      <Empty title="No plan">The run ended before it produced a plan.</Empty>
-    ) : (
-      <Empty title="No plan yet">The changes appear here when planning ends.</Empty>
+    return (
+      <>
+        {hidden}
+        {run.completed_at ? (
+          <Empty title="No plan">The run ended before it produced a plan.</Empty>
+        ) : (
+          <Empty title="No plan yet">The changes appear here when planning ends.</Empty>
+        )}
+      </>
     );
   }
   const { data, error } = changes;
@@ -55,6 +70,21 @@ export function ChangesTab({ run, plan, changes, filters }: Props): ReactNode {
   return (
     <>
       <Caveats run={run} plan={plan} />
+      {hidden}
+      {!error && (
+        <ErrorNotice
+          error={apply.error}
+          title="The results of the apply could not be loaded"
+          onRetry={apply.refetch}
+        />
+      )}
+      {apply.data?.next_cursor && (
+        <Notice>
+          Until the apply ends, only {number(apply.data.items.length)} changes show their status, failed and
+          running changes first.
+        </Notice>
+      )}
+      {apply.data?.outputs && !isFiltered && <AppliedOutputs {...apply.data.outputs} />}
       <div className="stack tight">
         <div className={styles.filters}>
           <SearchFilter label="Search addresses" />
@@ -103,12 +133,25 @@ export function ChangesTab({ run, plan, changes, filters }: Props): ReactNode {
         onRetry={data ? changes.fetchNextPage : changes.refetch}
       />
       {!data && !error && <Loading />}
-      {data && <ChangeList key={String(allOpen)} items={data.items} {...{ run, changes, startsOpen }} />}
+      {data && (
+        <ChangeList
+          key={String(allOpen)}
+          items={data.items}
+          results={apply.data?.items}
+          {...{ run, changes, startsOpen }}
+        />
+      )}
       {data?.total === 0 &&
         (isFiltered ? (
           <Empty title="No change matches the filters" />
         ) : run.has_changes === false ? (
-          <Empty title="No changes">The infrastructure matches the configuration.</Empty>
+          <Empty title="No changes">
+            {run.notices.length > 0
+              ? "See the warnings above."
+              : "The infrastructure matches the configuration."}
+          </Empty>
+        ) : run.command === "drift" && hasNotice(run, "unmanaged_additions") ? (
+          <Empty title="An apply would change nothing">The drift report lists the additions.</Empty>
         ) : (
           <Notice tone="warning" title="No changes are listed, but the plan is not known to be empty">
             Read the plan text before you decide.
@@ -132,11 +175,6 @@ function Caveats({ run, plan }: Pick<Props, "run" | "plan">): ReactNode {
     <>
       {!summary.complete && (
         <Notice tone="warning">This plan is partial. Another plan is needed after it is applied.</Notice>
-      )}
-      {!can("read_logs") && (
-        <Notice tone="neutral" icon="lock">
-          Attribute values, findings and logs can contain secrets, so only operators and admins see them.
-        </Notice>
       )}
       {can("read_logs") && plan?.hidden_by_name && (
         <Notice tone="warning">

@@ -31,6 +31,7 @@ export function Dangers({ plan, leading = [] }: Props): ReactNode {
           <li key={index}>
             {lookOf(change)[1]} <code>{revealHidden(change.address)}</code>
             {name && <span className="muted"> ({revealHidden(name)})</span>}
+            {change.reason?.startsWith("helm_hook") && " by a Helm hook"}
           </li>
         );
       })}

@@ -25,6 +25,8 @@ const REASONS: Partial<Record<string, string>> = {
   replace_by_request: "Replacement was requested for this run",
   generated_on_every_render: "The chart generates these values on every render",
   rendered_differently: "The chart and values are unchanged, but render differently now",
+  helm_hook: "Caused by a Helm hook",
+  helm_hook_deletes_data: "A Helm hook can delete this object with its data, even with a resource policy",
   replace_by_triggers: "Triggered by replace_triggered_by",
   delete_because_no_resource_config: "No longer in the configuration",
   delete_because_no_module: "Its module is no longer in the configuration",

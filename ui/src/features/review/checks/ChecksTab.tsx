@@ -8,7 +8,7 @@ import { sentence } from "@/text/format";
 import { type Run, useFindings } from "../queries";
 import { Findings } from "./Findings";
 import styles from "./Checks.module.css";
-import { GATES, GateStatus, inOrder, isBlocking } from "./gates";
+import { GATES, GatesOff, GateStatus, inOrder, isBlocking, isUnchecked } from "./gates";
 import { NextSteps } from "./NextSteps";
 
 /** Fewer findings are quicker to read than to search. */
@@ -18,6 +18,13 @@ const MODES: Record<Schema<"GateMode">, string> = { enforce: "Enforced", warn: "
 export default function ChecksTab({ run }: { run: Run }): ReactNode {
   const { can } = useUnit();
   const reports = useFindings(run);
+  if (isUnchecked(run)) {
+    return (
+      <Empty title="No checks ran">
+        <GatesOff />
+      </Empty>
+    );
+  }
   if (run.gates.length === 0) {
     return run.completed_at ? (
       <Empty title="No results">The run ended before its checks reported a result.</Empty>

@@ -1,5 +1,7 @@
 import type { ReactNode } from "react";
 import type { Schema } from "@/api/types";
+import { useUnit } from "@/app/user";
+import { Link } from "@/components/Link";
 import { Status } from "@/components/Status";
 import { count, number } from "@/text/format";
 import type { Run } from "../queries";
@@ -15,6 +17,21 @@ export function inOrder<T extends Gate>(gates: T[]): T[] {
 export function isBlocking({ gate, mode, verdict }: Gate, run: Run): boolean {
   const isOverridden = Boolean(run.break_glass) && gate !== "scan";
   return mode === "enforce" && (verdict === "violated" || verdict === "broken") && !isOverridden;
+}
+
+export function isUnchecked({ planned_at, command, gates }: Run): boolean {
+  return Boolean(planned_at) && command !== "drift" && gates.every(({ verdict }) => verdict === "off");
+}
+
+/** Explains a run that `isUnchecked`. */
+export function GatesOff(): ReactNode {
+  const { can, path } = useUnit();
+  return (
+    <>
+      No scan, policy or budget gate was on for this run.{" "}
+      {can("read_integrations") && <Link href={path("policies", { tab: "gates" })}>Open Gates</Link>}
+    </>
+  );
 }
 
 export function GateStatus({ gate, run }: { gate: Gate; run: Run }): ReactNode {

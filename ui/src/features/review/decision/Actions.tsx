@@ -3,13 +3,18 @@ import type { Schema } from "@/api/types";
 import { useUnit } from "@/app/user";
 import { type Appearance, Button } from "@/components/Button";
 import { Message } from "@/components/Message";
+import { hasNotice } from "../queries";
 import { ApproveDialog, BreakGlassDialog, RejectDialog } from "./ApprovalDialogs";
 import { isDecidable } from "./Approvals";
 import styles from "./Decision.module.css";
 import type { Decision } from "./DecisionPanel";
 import { CancelDialog, PromoteDialog, ReleaseDialog, RepeatDialog } from "./RunDialogs";
 
-export type DialogProps = Decision & { onClose(): void };
+export type DialogProps = Decision & {
+  onClose(): void;
+  /** Replaces the dialog with that of "Plan again", if the user can start a new plan. */
+  onPlanAgain?(): void;
+};
 
 interface Offer {
   label: string;
@@ -39,6 +44,7 @@ export function Actions(decision: Decision): ReactNode {
       {offer.label}
     </Button>
   );
+  const repeat = offers.find(({ Dialog, refusal }) => Dialog === RepeatDialog && !refusal);
   const minor = offers.filter(({ variant }) => variant === "quiet");
   return (
     <>
@@ -55,7 +61,13 @@ export function Actions(decision: Decision): ReactNode {
           {minor.length > 0 && <div className="row spread">{minor.map(button)}</div>}
         </div>
       )}
-      {chosen && <chosen.Dialog {...decision} onClose={() => setChosen(undefined)} />}
+      {chosen && (
+        <chosen.Dialog
+          {...decision}
+          onClose={() => setChosen(undefined)}
+          onPlanAgain={repeat && (() => setChosen(repeat))}
+        />
+      )}
     </>
   );
 }
@@ -67,7 +79,8 @@ function useOffers({ run, approvals, seen }: Decision): Offer[] {
   const refusal = ({ allowed, reason }: Schema<"RunAction">) =>
     allowed ? undefined : (reason ?? "This action is not available.");
   const isAwaiting = run.status === "awaiting_approval";
-  const needsNewPlan = isAwaiting && run.is_stale;
+  const isOutdated = run.is_stale || (hasNotice(run, "variables_changed") && !run.pull_request);
+  const needsNewPlan = isAwaiting && isOutdated;
   const isPromotable = run.command === "plan" && run.status === "planned" && !run.pull_request;
   const isHeldByRules = !actions.approve.allowed || approvals?.rules.some(({ missing }) => missing);
   const offers: (Offer | false | null | undefined)[] = [
@@ -88,7 +101,7 @@ function useOffers({ run, approvals, seen }: Decision): Offer[] {
     },
     (Boolean(run.completed_at) || needsNewPlan) && {
       label: run.command === "drift" ? "Check again" : "Plan again",
-      variant: needsNewPlan || run.status === "failed" ? "primary" : undefined,
+      variant: (isAwaiting && run.is_stale) || run.status === "failed" ? "primary" : undefined,
       refusal: refusal(needsNewPlan ? actions.cancel : actions.repeat),
       Dialog: RepeatDialog,
     },

@@ -1,13 +1,17 @@
 import type { ReactNode } from "react";
 import { useApi } from "@/api/queries";
 import type { Schema } from "@/api/types";
+import { Button } from "@/components/Button";
 import { FormDialog } from "@/components/Dialog";
 import { TextArea } from "@/components/Fields";
 import { Notice } from "@/components/Status";
 import { costText } from "@/features/runs/labels";
+import { revealHidden } from "@/text/diff";
 import { count } from "@/text/format";
 import { Dangers } from "../changes/Dangers";
-import type { Run } from "../queries";
+import { isUnchecked } from "../checks/gates";
+import { NoticeList } from "../NoticeList";
+import { hasNotice, type Run } from "../queries";
 import { planSentence, violations } from "../sentences";
 import type { DialogProps } from "./Actions";
 import { approvalsMissing } from "./Approvals";
@@ -15,7 +19,7 @@ import { approvalsMissing } from "./Approvals";
 const TEXT_MAX = 1_000;
 
 export function ApproveDialog(props: DialogProps): ReactNode {
-  const { run, approvals, onClose } = props;
+  const { run, approvals, onClose, onPlanAgain } = props;
   const approve = useApprove(props);
   const others = approvals && !run.break_glass ? approvalsMissing(approvals) - 1 : 0;
   const isInAdvance = run.status === "planned";
@@ -25,6 +29,10 @@ export function ApproveDialog(props: DialogProps): ReactNode {
       submit={isInAdvance || others > 0 ? "Approve" : "Approve and apply"}
       confirmText={confirmTextOf(run)}
       onClose={onClose}
+      actions={
+        onPlanAgain &&
+        hasNotice(run, "variables_changed") && <Button onPress={onPlanAgain}>Plan again</Button>
+      }
       onSubmit={(values) => approve({ comment: values.optional("comment") })}
     >
       <Effect {...props} />
@@ -84,7 +92,7 @@ export function RejectDialog({ run, onClose }: DialogProps): ReactNode {
 }
 
 /** The plan can change while the dialog is open, so the objection is checked again on submission. */
-function useApprove({ run, seen }: DialogProps): (body: Schema<"Approve">) => Promise<Run> {
+function useApprove({ run, seen }: DialogProps): (body: Schema<"Approve">) => Promise<unknown> {
   const api = useApi();
   return (body) => {
     if (seen.objection) throw new Error(`Nothing was approved. ${seen.objection}`);
@@ -112,10 +120,41 @@ function Effect({ run, plan, leading, seen }: DialogProps): ReactNode {
     );
   }
   return (
-    <Notice tone={tone} title={text}>
-      <Dangers plan={plan} leading={leading} />
-      {unenforced > 0 && <p>{count(unenforced, "violation")}, not enforced</p>}
-      {cost && <p>Monthly cost: {costText(cost)}</p>}
+    <>
+      <Notice tone={tone} title={text}>
+        <Dangers plan={plan} leading={leading} />
+        {unenforced > 0 && <p>{count(unenforced, "violation")}, not enforced</p>}
+        {isUnchecked(run) && <p>No checks ran</p>}
+        {cost && <p>Monthly cost change: {costText(cost)}</p>}
+      </Notice>
+      <Conditions run={run} />
+      <NoticeList run={run} />
+    </>
+  );
+}
+
+/** How the run differs from an ordinary one. */
+function Conditions({ run }: { run: Run }): ReactNode {
+  const { targets = [], replace = [], refresh, refresh_only: isRefreshOnly } = run.options;
+  const named = (label: string, names: string[]) =>
+    names.length > 0 && (
+      <>
+        {label}: <code>{revealHidden(names.join(", "))}</code>
+      </>
+    );
+  const conditions = [
+    named("One-off variables", run.one_off_variables),
+    named("Only these targets were planned", targets),
+    named("Forced replacements", replace),
+    refresh === false && "No refresh: the plan ignores changes made outside Terraform.",
+    isRefreshOnly && "Refresh only: the apply updates the state and changes no resources.",
+  ].filter(Boolean);
+  if (conditions.length === 0) return null;
+  return (
+    <Notice tone="warning" title="Run options">
+      {conditions.map((condition, index) => (
+        <p key={index}>{condition}</p>
+      ))}
     </Notice>
   );
 }

@@ -4,7 +4,7 @@ import { useUnit } from "@/app/user";
 import { Link } from "@/components/Link";
 import { Time } from "@/components/Time";
 import { count } from "@/text/format";
-import { GATES, GateStatus, inOrder } from "../checks/gates";
+import { GATES, GatesOff, GateStatus, inOrder, isUnchecked } from "../checks/gates";
 import type { Run } from "../queries";
 import type { SeenPlan } from "../useSeenPlan";
 import { Actions } from "./Actions";
@@ -43,7 +43,15 @@ export function DecisionPanel(decision: Decision): ReactNode {
         </div>
       )}
       <Actions {...decision} />
-      {run.gates.length > 0 && (
+      {isUnchecked(run) && (
+        <div className={styles.part}>
+          <h2>No checks ran</h2>
+          <p className="muted small">
+            <GatesOff />
+          </p>
+        </div>
+      )}
+      {run.gates.length > 0 && !isUnchecked(run) && (
         <div className={styles.part}>
           <h2>Checks</h2>
           <ul className={styles.gates}>

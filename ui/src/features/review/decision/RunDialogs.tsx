@@ -1,11 +1,11 @@
 import type { ReactNode } from "react";
 import { useApi } from "@/api/queries";
+import type { Schema } from "@/api/types";
 import { useGoTo } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { FormDialog } from "@/components/Dialog";
 import { Checkbox, TextField } from "@/components/Fields";
 import { shortSha } from "@/text/format";
-import type { Run } from "../queries";
 import type { DialogProps } from "./Actions";
 
 export function CancelDialog({ run, onClose }: DialogProps): ReactNode {
@@ -39,8 +39,8 @@ export function RepeatDialog({ run, onClose }: DialogProps): ReactNode {
   const open = useOpenRun();
   const path = { id: run.id };
   async function repeat(at_same_commit: boolean): Promise<void> {
-    if (!run.completed_at)
-      await api.post("/api/v1/runs/{id}/cancel", { path, body: { reason: "Stale plan" } });
+    const reason = run.is_stale ? "Stale plan" : "Variables changed since the plan";
+    if (!run.completed_at) await api.post("/api/v1/runs/{id}/cancel", { path, body: { reason } });
     open(await api.post("/api/v1/runs/{id}/repeat", { path, body: { at_same_commit } }));
   }
   return (
@@ -52,7 +52,8 @@ export function RepeatDialog({ run, onClose }: DialogProps): ReactNode {
     >
       <p>
         {run.completed_at ? "Starts" : "Cancels this run and starts"} a new {run.command} run of{" "}
-        <code>{run.branch}</code> with the same variables and options, against the current state.
+        <code>{run.branch}</code> against the current state, with the current workspace variables. It keeps
+        this run’s options and one-off variables.
       </p>
       {run.commit_sha && (
         <Checkbox
@@ -99,7 +100,7 @@ export function ReleaseDialog({ run, onClose }: DialogProps): ReactNode {
   );
 }
 
-function useOpenRun(): (run: Run) => void {
+function useOpenRun(): (run: Schema<"Run">) => void {
   const { path } = useUnit();
   const goTo = useGoTo();
   return ({ id }) => goTo(path(`runs/${id}`));

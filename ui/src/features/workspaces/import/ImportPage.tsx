@@ -31,7 +31,7 @@ export default function ImportPage(): ReactNode {
         ))}
       </ol>
       {result ? (
-        <Task<Schema<"ImportResult">> id={result}>{(imported) => <ResultStep imported={imported} />}</Task>
+        <Task<Schema<"ImportOutcome">> id={result}>{(imported) => <ResultStep imported={imported} />}</Task>
       ) : discovery ? (
         <Task<Schema<"Discovered">> id={discovery}>
           {(found) => <ChooseStep key={discovery} found={found} login={login} />}

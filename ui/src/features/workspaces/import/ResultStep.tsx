@@ -14,9 +14,9 @@ import { Directory, Environment, Notes, SkippedTable } from "./parts";
 const NAMES_IN_COMMAND_MAX = 10;
 
 export function ResultStep({
-  imported: { created, skipped },
+  imported: { created, skipped, failed },
 }: {
-  imported: Schema<"ImportResult">;
+  imported: Schema<"ImportOutcome">;
 }): ReactNode {
   const { path, slug } = useUnit();
   const toAdopt = created.filter(({ backend }) => backend?.is_foreign).map(({ name }) => shellWord(name));
@@ -25,9 +25,12 @@ export function ResultStep({
     <>
       <Notice
         role="status"
-        tone={created.length > 0 ? "good" : "warning"}
+        tone={created.length > 0 && !failed ? "good" : "warning"}
         title={`Imported ${count(created.length, "workspace")}`}
       >
+        {failed > 0 && (
+          <p>{count(failed, "entry", "entries")} could not be imported. The reasons are below.</p>
+        )}
         {created.length > 0 && (
           <p>
             Open a workspace to start its first run. For runs on pushes and pull requests,{" "}
