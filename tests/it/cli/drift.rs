@@ -204,6 +204,24 @@ async fn a_clean_drift_run_ends_and_counts_the_tolerated_differences_that_it_lis
     }
 }
 
+#[tokio::test]
+async fn a_drift_run_whose_plan_is_in_doubt_does_not_read_as_clean() {
+    let server = FakeServer::start().await;
+    let mut doubted = run("drift", "planned");
+    doubted["has_changes"] = json!(false);
+    doubted["notices"] = json!([{ "code": "outdated_upstream_outputs", "severity": "warning", "count": 1,
+        "summary": "The outputs of net are outdated" }]);
+    server.on("GET", &format!("/runs/{RUN}"), [Reply::json(&doubted)]);
+    for list in ["steps", "plan/changes"] {
+        server.on("GET", &format!("/runs/{RUN}/{list}"), [Reply::json(&json!({ "items": [] }))]);
+    }
+
+    let shown = Plumb::signed_in(&server).await.run(&["run", "show", RUN]).await;
+
+    assert!(shown.stdout.contains("Not checked: The outputs of net are outdated."), "{shown:?}");
+    assert!(!shown.stdout.contains("No drift"), "{shown:?}");
+}
+
 /// Runs a command line whose arguments have no spaces, and requires its exit code.
 async fn call(plumb: &Plumb, line: &str, code: i32) -> Ran {
     let mut command = plumb.command(&line.split(' ').collect::<Vec<_>>());

@@ -6,6 +6,7 @@ use clap::Args;
 use serde_json::Value;
 use uuid::Uuid;
 
+use super::notices::Review;
 use super::releases;
 use super::view::summary;
 use crate::api::views::{AttributeChange, Plan, PlanChange, Run};
@@ -88,16 +89,28 @@ pub(in crate::commands) async fn plan(app: &App, run: &Run) -> anyhow::Result<St
         listed.retain(|change| change.risk.first().is_none_or(|risk| risk != "no_op"));
         0
     };
+    let verdict = verdict(app, run).await?;
     let mut lines = vec![match tolerated {
-        0 => summary(run),
-        1 => format!("{} 1 difference below is tolerated.", summary(run)),
-        count => format!("{} {count} differences below are tolerated.", summary(run)),
+        0 => verdict,
+        1 => format!("{verdict} 1 difference below is tolerated."),
+        count => format!("{verdict} {count} differences below are tolerated."),
     }];
     lines.extend(listed.into_iter().map(|change| headline(&app.screen, change, &dangers(change))));
     if changes.next_cursor.is_some() {
         lines.push(format!("  and more: plumb run changes {}", run.id));
     }
     Ok(lines.join("\n"))
+}
+
+/// The plan's summary. A drift check whose plan is in doubt cannot rule drift out.
+async fn verdict(app: &App, run: &Run) -> anyhow::Result<String> {
+    if run.is_clean_drift_check() {
+        let review: Review = app.client.call(routes::GET_RUN, [&run.id]).send().await?.read()?;
+        if let Some(doubt) = review.notices.iter().flatten().find(|notice| notice.doubts_plan()) {
+            return Ok(format!("Not checked: {}.", doubt.summary.trim_end_matches('.')));
+        }
+    }
+    Ok(summary(run))
 }
 
 /// The full plan below its summary.

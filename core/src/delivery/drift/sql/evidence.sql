@@ -17,7 +17,8 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
                          AND CASE WHEN w.fingerprint IS NULL THEN r.synced_at ELSE w.path_checked_at END > x.created_at
                   FROM workspaces w JOIN repositories r ON r.id = w.repository_id AND w.linked_url = w.repo_url
                   WHERE w.id = f.id) THEN 'code'
-            -- A removed variable leaves no timestamp, but the run pinned each variable that it got or overrode.
+            -- A removed variable leaves no timestamp, but the run pinned each variable that it got or overrode. Helm reads
+            -- no variables.
             WHEN (SELECT max(changed_at) > x.started_at
                          OR count(*) <> (SELECT coalesce(sum(1 + jsonb_array_length(pin -> 'overrides')), 0)
                                          FROM jsonb_array_elements(x.pinned_variables) pin)
@@ -29,7 +30,7 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
                         LEFT JOIN variable_set_workspaces a ON a.variable_set_id = s.id AND a.workspace_id = f.id
                         WHERE s.business_unit_id = f.business_unit_id AND (s.all_workspaces OR a.workspace_id IS NOT NULL)
                        ) AS reaching
-                  HAVING x.pinned_variables IS NOT NULL) THEN 'variables'
+                  HAVING x.pinned_variables IS NOT NULL AND f.kind <> 'helm') THEN 'variables'
             WHEN (SELECT p.has_changes FROM runs p
                   WHERE p.workspace_id = f.id AND p.id > x.id AND p.started_at > x.completed_at AND p.has_changes
                     AND p.command IN ('plan', 'apply') AND p.branch = x.branch AND p.pull_request_id IS NULL

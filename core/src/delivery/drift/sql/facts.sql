@@ -1,6 +1,6 @@
 -- The drift status of workspaces: $1 business unit or NULL, $2 workspace IDs or NULL. Statements continue after this CTE.
 WITH facts AS (
-    SELECT w.id, w.business_unit_id, w.name, w.environment, w.region, w.aws_account_id, w.azure_subscription_id,
+    SELECT w.id, w.business_unit_id, w.name, w.kind, w.environment, w.region, w.aws_account_id, w.azure_subscription_id,
            w.gcp_project_id, w.drift_status, w.drift_checked_at,
            r.run_id, r.attempted_at, r.requested_at,
            coalesce(r.modified, 0) AS modified, coalesce(r.deleted, 0) AS deleted, coalesce(r.mismatch, 0) AS mismatch,
