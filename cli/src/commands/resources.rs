@@ -1,6 +1,7 @@
 //! What states contain: resources of all workspaces, and outputs.
 
 use clap::Args;
+use serde::Deserialize;
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -43,6 +44,13 @@ pub struct OutputsArgs {
     sensitive: bool,
 }
 
+#[derive(Deserialize)]
+struct Listed {
+    #[serde(flatten)]
+    resource: Resource,
+    tainted: Option<bool>,
+}
+
 /// Searches the newest states.
 pub(super) async fn search(app: &App, args: SearchArgs) -> anyhow::Result<Outcome> {
     let workspace_id = workspaces::find_optional_id(app, args.workspace.as_deref()).await?;
@@ -57,9 +65,10 @@ pub(super) async fn search(app: &App, args: SearchArgs) -> anyhow::Result<Outcom
         ));
     }
     let table = Table::new(&["WORKSPACE", "ADDRESS", "ID"]).shrinking("ID");
-    app.table(&found, table, "No matching resources.", |resource: Resource| {
+    app.table(&found, table, "No matching resources.", |Listed { resource, tainted }| {
         let id = resource.arn.or(resource.resource_id).unwrap_or_default();
-        [resource.workspace_name, resource.address, id]
+        let mark = if tainted == Some(true) { " (tainted)" } else { "" };
+        [resource.workspace_name, resource.address + mark, id]
     })
 }
 

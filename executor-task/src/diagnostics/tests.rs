@@ -136,6 +136,8 @@ fn a_warning_ends_before_other_output_and_counts_similar_ones() {
                   elsewhere)\n\nTerraform has been successfully initialized!\n";
     let expected = Notice { count: 4, ..Notice::warning("terraform_warning", "Old").detail("Use new.") };
     assert_eq!(read("init", 0, output).0, [expected]);
+    let direct = "\nWarning: Old\n\nUse new.\nTerraform has been successfully initialized!\n";
+    assert_eq!(detail(&read("init", 0, direct).0[0]), "Use new.");
     let located = "\nWarning: Old\n\n  on main.tf line 1:\n";
     assert_eq!([read("init", 0, located).0.len(), read("plan", 0, located).0.len()], [0, 1]);
 }

@@ -72,7 +72,9 @@ impl TextParser {
                 return;
             }
         }
-        if ENDINGS.iter().any(|ending| line.starts_with(ending)) && (starts_paragraph || line == "╵") {
+        // Progress messages follow a diagnostic without an empty line.
+        let stands_alone = starts_paragraph || line.ends_with(['╵', '!']) || line.ends_with("...");
+        if stands_alone && ENDINGS.iter().any(|ending| line.starts_with(ending)) {
             self.close(found);
         } else if let Some((diagnostic, text)) = &mut self.open {
             match line.strip_prefix("(and ").filter(|rest| rest.contains(" more similar warning")) {

@@ -1,7 +1,7 @@
 //! Searching the index.
 
 use super::store;
-use super::{ResourceError, ResourceView, Search};
+use super::{ListedResource, ResourceError, ResourceView, Search};
 use crate::Deps;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::page::{Page, PageRequest};
@@ -13,10 +13,22 @@ pub async fn search(
     search: &Search,
     page: PageRequest,
 ) -> Result<Page<ResourceView>, ResourceError> {
+    let Page { items, next_cursor } = list(deps, ctx, search, page).await?;
+    Ok(Page { items: items.into_iter().map(|listed| listed.resource).collect(), next_cursor })
+}
+
+/// [`search`] with the status of each resource.
+#[doc(hidden)]
+pub async fn list(
+    deps: &Deps,
+    ctx: &Ctx,
+    search: &Search,
+    page: PageRequest,
+) -> Result<Page<ListedResource>, ResourceError> {
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     let rows = store::search(&conn, ctx.scope.unit(), ctx.workspaces_param(), search, page).await?;
-    Ok(Page::from_rows(rows, page.limit, |resource| resource.id.0))
+    Ok(Page::from_rows(rows, page.limit, |listed| listed.resource.id.0))
 }
 
 /// How many workspaces in the scope of a search have a current state that is not, or not completely, in the index.

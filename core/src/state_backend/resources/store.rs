@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use chrono::{DateTime, Utc};
 use serde_json::Value;
 
-use super::{INDEX_FORMAT, ResourceView, Search};
+use super::{INDEX_FORMAT, ListedResource, ResourceView, Search};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, IdSource, ResourceId, StateVersionId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Row, Tx};
@@ -23,7 +23,7 @@ pub(super) async fn search(
     workspaces: Option<Vec<uuid::Uuid>>,
     search: &Search,
     page: PageRequest,
-) -> Result<Vec<ResourceView>, DbError> {
+) -> Result<Vec<ListedResource>, DbError> {
     let rows = query
         .query(
             SEARCH,
@@ -39,7 +39,7 @@ pub(super) async fn search(
             ],
         )
         .await?;
-    rows.iter().map(read).collect()
+    rows.iter().map(|row| Ok(ListedResource { resource: read(row)?, tainted: row.get("tainted") })).collect()
 }
 
 const UNSEARCHED: &str = "

@@ -5,7 +5,7 @@ use axum::extract::State;
 use plumbline_core::Deps;
 use plumbline_core::formats::ids::WorkspaceId;
 use plumbline_core::platform::page::{Page, PageRequest};
-use plumbline_core::state_backend::resources::{ResourceError, ResourceView, Search, service};
+use plumbline_core::state_backend::resources::{ListedResource, ResourceError, Search, service};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -44,7 +44,7 @@ struct SearchResources {
 #[derive(Serialize, utoipa::ToSchema)]
 struct FoundResources {
     /// Items on this page.
-    items: Vec<ResourceView>,
+    items: Vec<ListedResource>,
     /// Pass as `cursor` to get the next page; absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     next_cursor: Option<Uuid>,
@@ -68,6 +68,6 @@ async fn search_resources(
         .map_err(ResourceError::from)?;
     // First, so that a state that is indexed between the two queries is counted rather than missed.
     let unsearched_workspaces = service::count_unsearched(&deps, &ctx, &search).await?;
-    let Page { items, next_cursor } = service::search(&deps, &ctx, &search, page).await?;
+    let Page { items, next_cursor } = service::list(&deps, &ctx, &search, page).await?;
     Ok(Json(FoundResources { items, next_cursor, unsearched_workspaces }))
 }
