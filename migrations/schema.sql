@@ -127,6 +127,16 @@ CREATE TABLE api_keys (
     CONSTRAINT api_keys_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
 );
 
+CREATE TABLE apply_progress (
+    business_unit_id uuid NOT NULL,
+    run_id uuid NOT NULL,
+    address_sha256 bytea NOT NULL,
+    revision integer NOT NULL,
+    report text NOT NULL,
+    CONSTRAINT apply_progress_business_unit_id_run_id_fkey FOREIGN KEY (business_unit_id, run_id) REFERENCES runs(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT apply_progress_pkey PRIMARY KEY (run_id, address_sha256)
+);
+
 CREATE TABLE approval_rules (
     id uuid NOT NULL,
     business_unit_id uuid NOT NULL,
@@ -445,6 +455,46 @@ CREATE TABLE deliveries (
     CONSTRAINT deliveries_verdict_check CHECK ((verdict = ANY (ARRAY['ignored'::text, 'queued'::text, 'started'::text, 'no_run'::text, 'failed'::text])))
 );
 
+CREATE TABLE deployed_secrets (
+    id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    value_sealed text NOT NULL,
+    unseen_since timestamp with time zone,
+    CONSTRAINT deployed_secrets_pkey PRIMARY KEY (id),
+    CONSTRAINT deployed_secrets_workspace_id_fkey FOREIGN KEY (workspace_id) REFERENCES workspaces(id) ON DELETE CASCADE
+);
+
+CREATE TABLE drift_acceptances (
+    id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    fingerprint bytea,
+    address text NOT NULL,
+    attribute text NOT NULL,
+    value text NOT NULL,
+    reason text NOT NULL,
+    created_by uuid,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT drift_acceptances_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT drift_acceptances_pkey PRIMARY KEY (id)
+);
+
+CREATE TABLE drift_additions (
+    id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    fingerprint bytea NOT NULL,
+    keys bytea[] NOT NULL,
+    address text NOT NULL,
+    type text NOT NULL,
+    attribute text NOT NULL,
+    value text NOT NULL,
+    detected_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT drift_additions_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT drift_additions_member UNIQUE (workspace_id, fingerprint),
+    CONSTRAINT drift_additions_pkey PRIMARY KEY (id)
+);
+
 CREATE TABLE drift_findings (
     workspace_id uuid NOT NULL,
     business_unit_id uuid NOT NULL,
@@ -471,6 +521,8 @@ CREATE TABLE drift_reports (
     stale_reason text,
     attempted_at timestamp with time zone,
     requested_at timestamp with time zone,
+    additions integer DEFAULT 0 NOT NULL,
+    partly_checked text[] DEFAULT '{}'::text[] NOT NULL,
     CONSTRAINT drift_reports_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT drift_reports_pkey PRIMARY KEY (workspace_id),
     CONSTRAINT drift_reports_unit UNIQUE (business_unit_id, workspace_id)
@@ -495,6 +547,7 @@ CREATE TABLE executors (
     stopped_at timestamp with time zone,
     run_password_hash bytea,
     missing_since timestamp with time zone,
+    shared_version_ids uuid[],
     CONSTRAINT executors_attempt UNIQUE (task_id, lease_token),
     CONSTRAINT executors_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT executors_launcher_check CHECK ((launcher = ANY (ARRAY['local'::text, 'ecs'::text, 'docker'::text, 'kubernetes'::text]))) NOT VALID,
@@ -658,6 +711,7 @@ CREATE TABLE installation (
     id smallint DEFAULT 1 NOT NULL,
     epoch integer DEFAULT 1 NOT NULL,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    default_drift_interval_hours integer DEFAULT 24 NOT NULL,
     CONSTRAINT installation_id_check CHECK ((id = 1)),
     CONSTRAINT installation_pkey PRIMARY KEY (id)
 );
@@ -867,6 +921,15 @@ CREATE TABLE login_attempts (
     window_at timestamp with time zone NOT NULL,
     attempts integer NOT NULL,
     CONSTRAINT login_attempts_pkey PRIMARY KEY (key)
+);
+
+CREATE TABLE managed_members (
+    workspace_id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    digest bytea NOT NULL,
+    removed_at timestamp with time zone,
+    CONSTRAINT managed_members_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT managed_members_pkey PRIMARY KEY (workspace_id, digest)
 );
 
 CREATE TABLE memberships (
@@ -1171,6 +1234,7 @@ CREATE TABLE released_assets (
     business_unit_id uuid NOT NULL,
     key uuid NOT NULL,
     released_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    is_destroyed boolean DEFAULT false NOT NULL,
     CONSTRAINT released_assets_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES inventories(business_unit_id),
     CONSTRAINT released_assets_pkey PRIMARY KEY (business_unit_id, key)
 );
@@ -1217,6 +1281,7 @@ CREATE TABLE resources (
     names jsonb NOT NULL,
     haystack text NOT NULL,
     identifiers jsonb DEFAULT '{}'::jsonb NOT NULL,
+    tainted boolean,
     CONSTRAINT resources_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT resources_mode_check CHECK ((mode = ANY (ARRAY['managed'::text, 'data'::text]))),
     CONSTRAINT resources_once UNIQUE (workspace_id, address),
@@ -1232,6 +1297,15 @@ CREATE TABLE retained_volumes (
     retained_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     CONSTRAINT retained_volumes_business_unit_id_instance_id_fkey FOREIGN KEY (business_unit_id, instance_id) REFERENCES instances(business_unit_id, id),
     CONSTRAINT retained_volumes_pkey PRIMARY KEY (instance_id, claim)
+);
+
+CREATE TABLE run_additions (
+    run_id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    report jsonb NOT NULL,
+    CONSTRAINT run_additions_business_unit_id_run_id_fkey FOREIGN KEY (business_unit_id, run_id) REFERENCES runs(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT run_additions_pkey PRIMARY KEY (run_id)
 );
 
 CREATE TABLE run_approvals (
@@ -1274,6 +1348,7 @@ CREATE TABLE run_steps (
     log_blob_id uuid,
     started_at timestamp with time zone,
     completed_at timestamp with time zone,
+    notices jsonb,
     CONSTRAINT run_steps_business_unit_id_run_id_fkey FOREIGN KEY (business_unit_id, run_id) REFERENCES runs(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT run_steps_phase_check CHECK ((phase = ANY (ARRAY['plan'::text, 'approval'::text, 'apply'::text]))),
     CONSTRAINT run_steps_pkey PRIMARY KEY (run_id, "position"),
@@ -1345,6 +1420,8 @@ CREATE TABLE runs (
     authors text[] DEFAULT '{}'::text[] NOT NULL,
     commit_subject text,
     apply_differences text[] DEFAULT '{}'::text[] NOT NULL,
+    notices jsonb DEFAULT '[]'::jsonb NOT NULL,
+    apply_result text,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
@@ -1914,6 +1991,14 @@ CREATE INDEX deliveries_of_repository ON public.deliveries USING btree (reposito
 
 CREATE INDEX deliveries_of_unit ON public.deliveries USING btree (business_unit_id, id DESC);
 
+CREATE INDEX deployed_secrets_of_workspace ON public.deployed_secrets USING btree (workspace_id);
+
+CREATE INDEX deployed_secrets_unseen ON public.deployed_secrets USING btree (unseen_since) WHERE (unseen_since IS NOT NULL);
+
+CREATE INDEX drift_acceptances_workspace ON public.drift_acceptances USING btree (workspace_id);
+
+CREATE INDEX drift_additions_unit ON public.drift_additions USING btree (business_unit_id);
+
 CREATE INDEX executors_alive ON public.executors USING btree (status) WHERE (status <> 'stopped'::text);
 
 CREATE UNIQUE INDEX executors_run_password ON public.executors USING btree (run_password_hash);
@@ -1958,6 +2043,8 @@ CREATE UNIQUE INDEX issuer_keys_signing ON public.issuer_keys USING btree ((1)) 
 
 CREATE UNIQUE INDEX jwt_secrets_signing ON public.jwt_secrets USING btree ((1)) WHERE (retired_at IS NULL);
 
+CREATE INDEX managed_members_digest ON public.managed_members USING btree (business_unit_id, digest);
+
 CREATE INDEX memberships_unit ON public.memberships USING btree (business_unit_id);
 
 CREATE INDEX oidc_sign_ins_age ON public.oidc_sign_ins USING btree (created_at);
@@ -1986,6 +2073,8 @@ CREATE INDEX quarantined_states_store ON public.quarantined_states USING btree (
 
 CREATE UNIQUE INDEX rekeys_running ON public.rekeys USING btree (status) WHERE (status = 'running'::text);
 
+CREATE INDEX run_additions_workspace ON public.run_additions USING btree (workspace_id);
+
 CREATE INDEX run_comments_of_run ON public.run_comments USING btree (run_id, id);
 
 CREATE INDEX run_steps_to_compact ON public.run_steps USING btree (run_id) WHERE ((log_bytes > 0) AND (log_blob_id IS NULL));
@@ -1997,6 +2086,8 @@ CREATE INDEX runs_by_status ON public.runs USING btree (business_unit_id, status
 CREATE INDEX runs_by_trigger ON public.runs USING btree (business_unit_id, trigger_source, id DESC);
 
 CREATE INDEX runs_by_user ON public.runs USING btree (business_unit_id, triggered_by, id DESC) WHERE (triggered_by IS NOT NULL);
+
+CREATE INDEX runs_failed_applies ON public.runs USING btree (workspace_id, id DESC) WHERE ((status = 'failed'::text) AND (apply_begun_at IS NOT NULL));
 
 CREATE INDEX runs_held ON public.runs USING btree (business_unit_id) WHERE (waiting AND (hold_reason IS NOT NULL));
 
