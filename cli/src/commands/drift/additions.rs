@@ -87,7 +87,8 @@ pub(super) fn print(
     workspace: WorkspaceId,
     additions: WorkspaceAdditions,
 ) -> anyhow::Result<()> {
-    let WorkspaceAdditions { items, acceptances, partly_checked, unsearched_states } = additions;
+    let WorkspaceAdditions { items, acceptances, partly_checked, unsearched_states, are_values_hidden } =
+        additions;
     let now = Utc::now();
     let (open, accepted): (Vec<_>, Vec<_>) =
         items.iter().partition(|addition| addition.acceptance_id.is_none());
@@ -105,7 +106,8 @@ pub(super) fn print(
                 "  {}.{} (ID {}, found {found}{by})",
                 addition.address, addition.attribute, addition.id
             ))?;
-            screen.print(&format!("      {}", addition.value))?;
+            let value = if are_values_hidden { "(only operators see values)" } else { &addition.value };
+            screen.print(&format!("      {value}"))?;
         }
     }
     if !open.is_empty() {

@@ -62,7 +62,7 @@ pub async fn report(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<AssessedR
     let conn = deps.db.conn().await?;
     let evidence = store::of(&conn, &[id]).await?.pop().ok_or(RunError::NotFound("workspace"))?;
     let assessment = assessment(&report.workspace, &evidence, &scanned(&conn, ctx, &[id]).await?);
-    let additions = super::additions::service::of(&conn, id).await?;
+    let additions = super::additions::service::of(&conn, ctx, id).await?;
     Ok(AssessedReport { report, additions, assessment })
 }
 

@@ -100,7 +100,8 @@ struct Previous {
 
 impl Previous {
     async fn load(tx: &Tx<'_>, workspace: &Workspace) -> Result<Self, DbError> {
-        if workspace.drift_status != DriftStatus::Drifted {
+        // Additions alone can make a workspace drifted before its first check.
+        if workspace.drift_status != DriftStatus::Drifted || workspace.drift_checked_at.is_none() {
             return Ok(Self { counts: Some([0; 3]), counted: Vec::new() });
         }
         let counts = store::get(tx, workspace.id).await?.counts;

@@ -266,6 +266,21 @@ fn new_drift_is_named_with_its_remedies_as_plain_text_on_every_channel() {
     assert_eq!(serde_json::from_value::<Notice>(queued_earlier).unwrap(), notice());
 }
 
+#[test]
+fn an_unmanaged_addition_is_named_without_the_advice_to_apply() {
+    let facts = json!({ "modified": 0, "deleted": 0, "mismatch": 0, "new_count": 1, "new_resources": [
+        { "address": "aws_security_group.db", "drift_type": "tolerated", "attributes": ["ingress"] },
+    ] });
+    let drifted = Notice { event: Event::Drifted, drift: serde_json::from_value(facts).unwrap(), ..notice() };
+    let text = mail::text(&Message::of(&drifted, None, URL));
+    assert!(text.contains("unmanaged addition in aws_security_group.db: ingress"), "{text}");
+    assert!(
+        text.contains("plumb drift show")
+            && !text.contains("plumb run apply")
+            && !text.contains("0 modified")
+    );
+}
+
 /// `printf '1767225600.{"a":1}' | openssl dgst -sha256 -hmac 0123456789abcdef`
 #[test]
 fn a_signature_is_what_openssl_says() {

@@ -55,6 +55,7 @@ const GOES_ON: &str = "a session goes on whose begin is recorded; that a token c
 const ASKS_A_FORGE: &str = "lists branches; a login that it takes is recorded when it is used";
 const POLLS: &str = "does what the next poll would do; the runs that it starts are recorded";
 const LOOKS: &str = "says what would change, and changes nothing";
+const ADDITIONS: &str = "attribute paths, and the redacted rules and policies that no state manages";
 const FINDINGS: &str = "identifiers, tags and attribute paths, without attribute values";
 const LATER: &str = "nothing has happened yet: what it announces is recorded when it is done";
 
@@ -156,7 +157,7 @@ rows! {
     "GET /api/v1/deliveries"                                           nothing NAMES;
     "POST /api/v1/drift/scan"                                          unit DriftScan;
     "GET /api/v1/drift/summary"                                        nothing FINDINGS;
-    "GET /api/v1/drift/{id}"                                           nothing FINDINGS;
+    "GET /api/v1/drift/{id}"                                           nothing ADDITIONS;
     "POST /api/v1/drift/{id}/acceptances"                              named DRIFT_ACCEPT;
     "DELETE /api/v1/drift/{id}/acceptances/{acceptance_id}"            named DRIFT_REVOKE;
     "POST /api/v1/drift/{id}/scan"                                     unit RunTrigger;

@@ -3,6 +3,7 @@
 use http::{Method, StatusCode};
 use plumbline_core::delivery::drift::additions::service::resolve_indexed;
 use plumbline_core::formats::plans::additions::{PlanAdditions, find_additions};
+use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{self, TaskClass, TaskKind};
 use plumbline_core::state_backend::resources;
 use plumbline_runtime::Function;
@@ -201,6 +202,11 @@ async fn additions_are_accepted_by_id_or_pattern_and_revoked_with_an_audit_entry
     assert_eq!(status(&world).await, json!(["clean", []]));
     check(&world, &found(SEPARATE_RULES, &[], &[22, 80, 8080])).await;
     assert_eq!((status(&world).await, world.messages().await), (json!(["clean", []]), 1));
+
+    let viewer = world.plane.user(Role::Viewer).await;
+    let seen = world.read_as(&viewer, &format!("drift/{}", world.workspace)).await;
+    assert!(seen["additions"]["are_values_hidden"] == true && !seen.to_string().contains("tcp"), "{seen}");
+    assert_eq!(seen["additions"]["items"][0]["address"], "aws_security_group.db");
 
     let revoke = format!("/api/v1/{path}/{}", exact["id"].as_str().unwrap());
     for expected in [StatusCode::NO_CONTENT, StatusCode::NOT_FOUND] {

@@ -1,7 +1,7 @@
 //! Whether the configuration of a resource sets an argument. A plan does not tell: it omits `dynamic` blocks and
 //! `ignore_changes`. Values are followed through locals, variables and module calls, as far as emptiness is evident.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::rc::Rc;
 
@@ -12,8 +12,8 @@ use serde_json::Value;
 use super::files::Files;
 use super::syntax::{each, labelled, parse, parse_native};
 
-/// Steps from an argument to a literal.
-const DEPTH_MAX: usize = 12;
+/// Expressions that are examined for one argument. It also ends a cycle of references.
+const STEPS_MAX: usize = 100;
 
 /// The name and content of each file of a module, by the names of its calls joined with dots. `None` if one is unreadable.
 pub type ModuleFiles<'a> = &'a dyn Fn(&str) -> Option<Files>;
@@ -24,6 +24,7 @@ pub(crate) struct Arguments<'a> {
     /// The plan's `variables`.
     variables: &'a Value,
     modules: RefCell<HashMap<String, Option<Rc<Source>>>>,
+    steps_left: Cell<usize>,
 }
 
 #[derive(Default)]
@@ -74,7 +75,7 @@ fn value<'b>(body: &'b Body, name: &str) -> Option<&'b Expression> {
 
 impl<'a> Arguments<'a> {
     pub(crate) fn new(files: ModuleFiles<'a>, variables: &'a Value) -> Self {
-        Self { files, variables, modules: RefCell::default() }
+        Self { files, variables, modules: RefCell::default(), steps_left: Cell::default() }
     }
 
     /// `Some(true)` if the argument has a value to which a plan reverts, and `Some(false)` if it is absent or empty.
@@ -97,12 +98,13 @@ impl<'a> Arguments<'a> {
             return None;
         }
         let mut values = Vec::new();
+        self.steps_left.set(STEPS_MAX);
         for body in &bodies {
             values.extend(named(body, argument, &[]).iter().map(|_| Some(true)));
             let dynamic = named(body, "dynamic", &[argument]).into_iter();
             let expressions =
                 dynamic.filter_map(|block| value(&block.body, "for_each")).chain(value(body, argument));
-            values.extend(expressions.map(|expression| self.has_value(&module, expression, DEPTH_MAX)));
+            values.extend(expressions.map(|expression| self.has_value(&module, expression)));
         }
         if values.iter().all(|value| *value == Some(false)) {
             return Some(false);
@@ -117,9 +119,9 @@ impl<'a> Arguments<'a> {
     }
 
     /// Whether an expression is neither null, empty nor false.
-    fn has_value(&self, module: &str, expression: &Expression, depth: usize) -> Option<bool> {
-        let depth = depth.checked_sub(1)?;
-        let inner = |expression: &Expression| self.has_value(module, expression, depth);
+    fn has_value(&self, module: &str, expression: &Expression) -> Option<bool> {
+        self.steps_left.set(self.steps_left.get().checked_sub(1)?);
+        let inner = |expression: &Expression| self.has_value(module, expression);
         match expression {
             Expression::Null(_) => Some(false),
             Expression::Bool(flag) => Some(*flag.value()),
@@ -140,15 +142,30 @@ impl<'a> Arguments<'a> {
             }
             Expression::FuncCall(call) => match call.name.name.as_str() {
                 "jsonencode" | "file" | "templatefile" => Some(true),
+                "concat" | "merge" => {
+                    let parts: Vec<_> = call.args.iter().map(inner).collect();
+                    if parts.contains(&Some(true)) {
+                        Some(true)
+                    } else {
+                        parts.iter().all(Option::is_some).then_some(false)
+                    }
+                }
+                // Only for strings is the first value that is not empty certain to be chosen.
+                "coalesce" => call
+                    .args
+                    .iter()
+                    .last()
+                    .filter(|last| last.to_string().trim().starts_with("data."))
+                    .and_then(inner),
                 "toset" | "tolist" | "tomap" => inner(call.args.get(0)?),
                 _ => None,
             },
-            Expression::Traversal(traversal) => self.follow(module, traversal, depth),
+            Expression::Traversal(traversal) => self.follow(module, traversal),
             _ => None,
         }
     }
 
-    fn follow(&self, module: &str, traversal: &Traversal, depth: usize) -> Option<bool> {
+    fn follow(&self, module: &str, traversal: &Traversal) -> Option<bool> {
         let (first, rest) = traversal.operators.split_first()?;
         let TraversalOperator::GetAttr(name) = first.value() else { return None };
         let (name, source) = (name.as_str(), self.source(module)?);
@@ -157,7 +174,7 @@ impl<'a> Arguments<'a> {
             ("local", true) => {
                 let all = source.blocks("locals", &[]).into_iter().filter_map(|body| value(body, name));
                 let [local] = all.collect::<Vec<_>>()[..] else { return None };
-                self.has_value(module, local, depth)
+                self.has_value(module, local)
             }
             ("var", true) if module.is_empty() => {
                 let given = self.variables[name].get("value")?;
@@ -172,11 +189,11 @@ impl<'a> Arguments<'a> {
                 let (caller, call) = module.rsplit_once('.').unwrap_or(("", module));
                 let (calling, declaration) = (self.source(caller)?, source.only("variable", &[name])?);
                 let default =
-                    value(declaration, "default").and_then(|default| self.has_value(module, default, depth));
+                    value(declaration, "default").and_then(|default| self.has_value(module, default));
                 let Some(given) = value(calling.only("module", &[call])?, name) else { return default };
                 // With `nullable = false`, null stands for the default.
                 let may_take_default = default == Some(true) && value(declaration, "nullable").is_some();
-                self.has_value(caller, given, depth).filter(|has_value| *has_value || !may_take_default)
+                self.has_value(caller, given).filter(|has_value| *has_value || !may_take_default)
             }
             _ => None,
         }

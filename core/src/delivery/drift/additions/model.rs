@@ -19,6 +19,8 @@ pub struct WorkspaceAdditions {
     pub partly_checked: Vec<String>,
     /// States that are encrypted, too large or not indexed yet, and so could manage one of `items`. 0 without `items`.
     pub unsearched_states: i64,
+    /// Whether every `value` is empty, because the caller cannot read the values in plans either.
+    pub are_values_hidden: bool,
 }
 
 /// A rule, route, attachment or policy statement that no state of the business unit manages.

@@ -13,7 +13,7 @@ use crate::formats::ids::{BusinessUnitId, IdSource, WorkspaceId};
 use crate::formats::plans::additions::{PlanAdditions, Unexplained};
 use crate::formats::plans::{DriftType, PlanAction, PlanDrift, ResourceDrift};
 use crate::formats::protocol::RunPhase;
-use crate::platform::access::Scope;
+use crate::platform::access::{Ctx, Permission, Scope};
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::{DbError, Query, Tx};
 use crate::platform::tasks::{self, ClaimedTask, FailedAttempt};
@@ -129,12 +129,18 @@ async fn resolve(deps: &Deps, unit: BusinessUnitId, indexed: WorkspaceId) -> Res
 /// The additions of a workspace that the caller may read.
 pub(in crate::delivery::drift) async fn of(
     query: &impl Query,
+    ctx: &Ctx,
     id: WorkspaceId,
 ) -> Result<WorkspaceAdditions, DbError> {
-    let (items, acceptances) = with_acceptances(query, id).await?;
+    let (mut items, mut acceptances) = with_acceptances(query, id).await?;
+    let are_values_hidden = ctx.require(Permission::ReadLogs).is_err();
+    if are_values_hidden {
+        items.iter_mut().for_each(|addition| addition.value.clear());
+        acceptances.iter_mut().for_each(|acceptance| acceptance.value.clear());
+    }
     let unsearched_states = if items.is_empty() { 0 } else { store::count_unsearched(query, id).await? };
     let partly_checked = store::partly_checked(query, id).await?;
-    Ok(WorkspaceAdditions { items, acceptances, partly_checked, unsearched_states })
+    Ok(WorkspaceAdditions { items, acceptances, partly_checked, unsearched_states, are_values_hidden })
 }
 
 /// Derives the stored count and drift status from the additions. Returns those that are not accepted.

@@ -211,6 +211,8 @@ fn the_configuration_decides_whether_a_member_in_the_state_is_an_addition() {
         (dynamic.clone(), "rules = [{ name = aws_vpc.main.id }]", "configured"),
         (dynamic.clone(), "rules = var.none", "addition"),
         (dynamic.clone(), "rules = var.text", "undecided"),
+        (dynamic.clone(), "rules = concat(var.none, [])", "addition"),
+        (dynamic.clone(), "rules = concat(data.a.b.rules, [{}])", "configured"),
         (dynamic, "rules = concat(var.none, data.a.b.rules)", "undecided"),
         (json("{}"), "", "addition"),
         (json(r#"{"dynamic": {"ingress": {}}}"#), "", "undecided"),

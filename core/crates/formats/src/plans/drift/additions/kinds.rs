@@ -157,7 +157,13 @@ pub(super) const KINDS: &[Kind] = &[
         parents: &["aws_api_gateway_rest_api"],
         attribute: "policy",
         members: read::statements,
-        children: &[("aws_api_gateway_rest_api_policy", "rest_api_id", all)],
+        children: &[
+            ("aws_api_gateway_rest_api_policy", "rest_api_id", all),
+            ("aws_api_gateway_rest_api", "id", |api| {
+                let definition = api["body"].as_str().unwrap_or_default();
+                only(definition.contains("x-amazon-apigateway-policy"), all(api))
+            }),
+        ],
     },
     // The ID of an Azure child starts with that of its parent.
     Kind {
