@@ -114,11 +114,16 @@ async fn a_pull_request_is_neither_planned_for_an_apply_nor_applied_on_a_base_wi
     let unrelated = world.commit(&[("README.md", "Not an input")]);
     let planned = world.run().await;
     assert!(planned.fake.told().plan_done.is_some(), "{}", planned.fake.all_logs());
+    let approved = world.approve(&planned);
+    let apply = async || {
+        approved.told().nonce = None;
+        world.start_against(approved.clone()).finish().await
+    };
 
     // Only the pull request makes the module an input.
     for path in ["app/a.tf", "shared/a.tf"] {
         world.commit(&[(path, &resource("a"))]);
-        let refused = world.apply(&planned).await;
+        let refused = apply().await;
         let error = refused.fake.told().failed.take().expect("the apply failed").error;
         assert!(error.contains(OUTDATED_BASE), "{path}: {error}");
         git(&world.repo(), &["reset", "--quiet", "--hard", &unrelated]);
@@ -128,7 +133,7 @@ async fn a_pull_request_is_neither_planned_for_an_apply_nor_applied_on_a_base_wi
     assert!(permanent_error(&world).await.contains(OUTDATED_BASE));
 
     git(&world.repo(), &["reset", "--quiet", "--hard", &unrelated]);
-    let applied = world.apply(&planned).await;
+    let applied = apply().await;
     assert!(applied.fake.told().apply_done, "{}", applied.fake.all_logs());
 }
 

@@ -51,7 +51,7 @@ async fn an_apply_that_waits_for_a_hold_is_superseded_by_the_holders_merge() {
     let second = flow.reviewed("b").await;
     let comment = flow.comment(second).await.body;
     assert_says(&comment, "1 to add, 1 to destroy");
-    assert_says(&comment, &format!("would undo pull request {first}"));
+    assert_eq!(comment.matches(&format!("would undo pull request {first}")).count(), 1, "{comment}");
     assert!(!comment.contains("plumb apply"), "{comment}");
     let plan = run_path(&flow.latest("net").await);
     assert_eq!(flow.get(&plan).await["notices"][0]["code"], "outdated_base");
@@ -126,7 +126,9 @@ async fn an_apply_command_is_refused_if_a_push_is_handled_while_its_base_is_read
     let sync = flow.claim().await.unwrap();
     let observed = flow.observe(&sync).await.unwrap();
     flow.push(MAIN, "net/a.tf", 1).await;
-    flow.receive().await;
+    flow.deliver(&flow.outbox()).await;
+    let push = flow.claim().await.unwrap();
+    flow.complete(&push, flow.observe(&push).await.unwrap()).await.unwrap();
 
     flow.complete(&sync, observed).await.unwrap();
     flow.settle().await;

@@ -60,6 +60,10 @@ pub(super) async fn gather(
             notices: shown.and_then(|run| notices.remove(&run)).unwrap_or_default(),
             workspace,
         };
+        if row.held_by.is_some() {
+            // The comment has its own note about the hold, which public repositories get too.
+            row.notices.notices.retain(|notice| notice.code != runs::bases::NOTICE);
+        }
         if let Some(run) = approvable
             && let Some(workspace) = workspaces::service::find(&conn, Scope::All, run.workspace_id).await?
         {

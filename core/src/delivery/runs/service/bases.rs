@@ -16,6 +16,9 @@ use crate::platform::access::Actor;
 use crate::platform::audit::Action;
 use crate::platform::db::{DbError, Query, Tx};
 
+/// The code of the notice that a plan would undo another pull request.
+pub(crate) const NOTICE: &str = "outdated_base";
+
 /// Supersedes the pull requests' applies that have not begun, in workspaces whose inputs have changed up to these commits.
 /// The caller has locked the workspaces.
 pub(crate) async fn supersede_outdated(
@@ -60,5 +63,5 @@ pub(super) async fn warn_of_hold(query: &impl Query, run: &Run) -> Result<(), Db
     let Some((_, number)) = holders.first() else { return Ok(()) };
     let summary = format!("This plan would undo pull request {number}, which was applied but is not merged");
     let remedy = format!("Wait until pull request {number} is merged or closed, then comment `plumb plan`.");
-    notices::add(query, run.id, &[Notice::warning("outdated_base", summary).remedy(remedy)]).await
+    notices::add(query, run.id, &[Notice::warning(NOTICE, summary).remedy(remedy)]).await
 }
