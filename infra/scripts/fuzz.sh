@@ -56,6 +56,18 @@ cat >"$scratch/schemathesis.toml" <<'TOML'
 [headers]
 Authorization = "Bearer ${PLUMBLINE_FUZZ_TOKEN}"
 X-Business-Unit = "default"
+
+[checks]
+enabled = false
+not_a_server_error.enabled = true
+status_code_conformance.enabled = true
+content_type_conformance.enabled = true
+response_schema_conformance.enabled = true
+
+# Its 200 response is the state file itself unless redirect=false. The released schema describes only that link.
+[[operations]]
+include-name = "GET /api/v1/state-versions/{id}/download"
+checks.response_schema_conformance.enabled = false
 TOML
 cat >"$scratch/hooks.py" <<'PYTHON'
 import schemathesis
@@ -77,7 +89,6 @@ hostile() {
   # One worker: Python's parser, which the tool uses, is not safe in several threads.
   (cd "$scratch" && SCHEMATHESIS_HOOKS=$scratch/hooks.py "$schemathesis" --config-file "$1" \
     run "$ROOT/docs/openapi.json" --url "$url" "${skipped[@]}" --phases examples,coverage,fuzzing \
-    --checks not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance \
     --max-examples "${EXAMPLES:-15}" --workers 1 --no-color "${options[@]}") || status=$?
   python3 infra/scripts/fuzz_reach.py "$scratch/responses" || status=1
   printf 'Authorization: Bearer %s' "$PLUMBLINE_FUZZ_TOKEN" | curl -fsS -o /dev/null -H @- "$url/api/v1/admin/status" ||

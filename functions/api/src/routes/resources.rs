@@ -42,8 +42,11 @@ struct SearchResources {
 
 /// Page of matching resources.
 #[derive(Serialize, utoipa::ToSchema)]
+// The released name and shape, which generated clients use.
+#[schema(as = Page_ResourceView)]
 struct FoundResources {
     /// Items on this page.
+    #[schema(inline)]
     items: Vec<ListedResource>,
     /// Pass as `cursor` to get the next page; absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
