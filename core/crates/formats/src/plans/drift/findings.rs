@@ -9,9 +9,11 @@ use std::collections::{BTreeMap, HashMap};
 
 use serde_json::Value;
 
+use super::additions::lists_members;
 use super::model::{DriftType, PlanDrift, ResourceDrift};
 use super::paths::{self, Difference, Path, Paths, differences, differences_from};
 use super::{list, local_files};
+use crate::plans::diff::paths::Step;
 use crate::plans::{
     PlanAction, PlanUnreadable, REASON_GENERATED, REASON_HOOK, REASON_HOOK_DELETES_DATA,
     REASON_RENDERED_DIFFERENTLY, Scrub, decode,
@@ -31,21 +33,28 @@ pub fn find_drift(json: &[u8], scrub: Scrub<'_>) -> Result<PlanDrift, PlanUnread
         let entries = [drifted.get(address).copied(), planned.get(address).copied(), Some(finding.resource)];
         let changes: Vec<&Value> = entries.into_iter().flatten().map(|entry| &entry["change"]).collect();
         let text = |name: &str| finding.resource[name].as_str().unwrap_or_default().to_owned();
-        let changed = if finding.is_outside {
+        let mut changed = if finding.is_outside {
             outside_paths(&finding.resource["change"], planned.get(address).map(|entry| &entry["change"]))
         } else {
             planned_paths(&finding.resource["change"])
         };
-        ResourceDrift {
+        // Members come from the code's own child resources, or are reported as unmanaged additions.
+        if finding.is_outside && !finding.drift_type.is_counted() && !changed.is_empty() {
+            let kind = text("type");
+            changed
+                .retain(|path| !matches!(path.first(), Some(Step::Name(name)) if lists_members(&kind, name)));
+            changed.first()?;
+        }
+        Some(ResourceDrift {
             address: scrub(address).unwrap_or_else(|| address.to_owned()),
             resource_type: text("type"),
             provider: text("provider_name"),
             drift_type: finding.drift_type,
             planned_action: finding.action,
             attributes: paths::describe(&changed, &changes, scrub),
-        }
+        })
     };
-    Ok(PlanDrift::of(found.into_iter().map(describe).collect()))
+    Ok(PlanDrift::of(found.into_iter().filter_map(describe).collect()))
 }
 
 /// For each entry of `resource_drift`, whether [`find_drift`] reports it as modified or deleted. The plan must not be

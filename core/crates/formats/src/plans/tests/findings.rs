@@ -31,6 +31,13 @@ fn entry(address: &str, action: &str, before: &Value, after: &Value) -> Value {
 }
 
 #[test]
+fn rules_and_policies_that_the_code_adds_to_their_parent_are_not_listed() {
+    let found = lines(&recorded("additions/untouched.json"));
+    let members = ["ingress", "egress", " route", "policy", "grant"];
+    assert!(!found.iter().any(|line| members.iter().any(|name| line.contains(name))), "{found:#?}");
+}
+
+#[test]
 fn local_files_that_a_new_checkout_lacks_are_not_drift_unless_their_content_changes() {
     let unchanged = recorded("local-files/new-checkout.json");
     let expected = [

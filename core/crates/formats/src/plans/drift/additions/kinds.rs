@@ -197,6 +197,11 @@ pub(super) fn parent_id(id: &str) -> String {
     id.rsplit(":key/").next().unwrap_or_default().to_owned()
 }
 
+/// Whether an attribute of a resource type is examined for unmanaged additions.
+pub(in crate::plans::drift) fn lists_members(resource_type: &str, attribute: &str) -> bool {
+    KINDS.iter().any(|kind| kind.attribute == attribute && kind.parents.contains(&resource_type))
+}
+
 /// The resource types in which unmanaged additions are found.
 pub fn parent_types() -> Vec<&'static str> {
     KINDS.iter().flat_map(|kind| kind.parents).copied().collect()

@@ -15,6 +15,7 @@ mod model;
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
+pub(super) use kinds::lists_members;
 pub use kinds::parent_types;
 use kinds::{ALL, KINDS, Kind};
 pub use managed::ManagedMembers;
