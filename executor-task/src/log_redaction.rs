@@ -23,6 +23,8 @@ const PATTERN_BYTES_MAX: usize = 4096;
 const HEAD_BYTES: usize = 16;
 /// Beyond this total, the values of [`Secrets::add_many`] are redacted only as they are and as quoted strings.
 const ENCODED_BYTES_MAX: usize = 256 << 10;
+/// Values up to this length are also known with a line break in place of one of their spaces.
+const WRAPPED_BYTES_MAX: usize = 160;
 /// How many passing values are kept: those before them are over.
 const PASSING_MAX: usize = 8;
 /// Documents of JSON within documents of JSON, as policies and definitions of containers are.
@@ -230,7 +232,13 @@ fn forms(value: &str) -> Vec<Vec<u8>> {
             }
         }
     }
-    // As in a diagnostic that was wrapped at whitespace and joined again.
+    // Terraform wraps a diagnostic at whitespace. A notice has its lines joined again, with single spaces.
+    if value.len() <= WRAPPED_BYTES_MAX {
+        let wrapped = |(at, _): (usize, &str)| {
+            format!("{}\n{}", value[..at].trim_end(), value[at..].trim_start()).into_bytes()
+        };
+        forms.extend(value.match_indices([' ', '\t']).map(wrapped));
+    }
     forms.push(Vec::from_iter(value.split_whitespace()).join(" ").into_bytes());
     if value.contains('\n') {
         let lines = value.lines().map(str::trim).filter(|line| line.len() >= SECRET_LINE_BYTES_MIN);
@@ -464,6 +472,13 @@ mod tests {
         let expected =
             serde_json::json!({ "line": 5432, "ok": true, "text": "aws_iam_user.admin: true, (secret)" });
         assert_eq!(finding, expected);
+    }
+
+    #[test]
+    fn a_secret_that_was_wrapped_at_a_space_is_redacted() {
+        let secrets = Secrets::new(["correct  horse battery"]);
+        let text = b"a correct\nhorse battery b correct  horse\nbattery c";
+        assert_eq!(in_chunks(&secrets, text, 3), "a (secret) b (secret) c");
     }
 
     #[test]

@@ -10,19 +10,20 @@ use crate::child::Ended;
 const SHORT_BYTES_MAX: usize = 500;
 const SCHEMA_VIOLATION: &str = "values don't meet the specifications of the schema";
 /// Words of an error, and its remedy.
-const REMEDIES: [(&str, &str); 8] = [
+const REMEDIES: [(&str, &str); 9] = [
     ("nil pointer evaluating", "Set the missing value in a values file, or guard it in the template."),
     ("Chart.yaml file is missing", NO_CHART),
     ("unable to detect chart", NO_CHART),
-    ("missing in charts/ directory", "Correct the dependency in Chart.yaml, or commit it in charts/."),
+    ("missing in charts/ directory", DEPENDENCY),
     ("is out of sync with the dependencies file", "Run `helm dependency update` and commit Chart.lock."),
     ("no chart name found", NOT_PUBLISHED),
     ("no chart version found", NOT_PUBLISHED),
-    (
-        "ensure CRDs are installed first",
-        "Correct the object's apiVersion and kind, or install its CRD first.",
-    ),
+    ("ensure CRDs are installed first", UNKNOWN_KIND),
+    ("error validating data: the server could not find", UNKNOWN_KIND),
 ];
+const DEPENDENCY: &str = "Correct the dependency in Chart.yaml, or commit it in charts/.";
+const UNKNOWN_KIND: &str =
+    "Correct the apiVersion and kind of the chart's objects, or install their CRDs first.";
 const NO_CHART: &str = "Set helm.chart in plumbline.yaml to the directory that contains Chart.yaml.";
 const NOT_PUBLISHED: &str = "Check helm.chart and helm.version in plumbline.yaml.";
 /// Warnings about the executor, not about the release.
@@ -64,9 +65,13 @@ pub(crate) fn error(sources: &Sources<'_>, command: &str, ended: &mut Ended, out
         .iter()
         .fold(message.as_str(), |message, prefix| message.strip_prefix(prefix).unwrap_or(message));
     let mut notice = sources.locate(message).unwrap_or_else(|| failure(message));
-    notice.remedy = (notice.remedy).or_else(|| {
-        REMEDIES.iter().find(|(words, _)| whole.contains(words)).map(|(_, remedy)| (*remedy).into())
-    });
+    let known = REMEDIES.iter().find(|(words, _)| whole.contains(words)).map(|(_, remedy)| *remedy);
+    let remedy = if command == "helm dependency" && known.is_none_or(|known| known == NOT_PUBLISHED) {
+        Some(DEPENDENCY)
+    } else {
+        known
+    };
+    notice.remedy = notice.remedy.or_else(|| remedy.map(str::to_owned));
     ended.cause = Some(notice.headline());
     let says_all = notice.summary == message && whole == paragraph && whole.len() <= SHORT_BYTES_MAX;
     if says_all { notice } else { notice.detail(whole) }

@@ -55,7 +55,7 @@ pub(super) fn for_variable(workspace: &Workspace<'_>, name: &str, diagnostic: &D
             "The workspace variable {name} is set as a string. Mark it as HCL: `plumb var set {name} --hcl"
         )
     } else if variable.is_secret {
-        format!("Correct the workspace variable {name}: `plumb var set {name} --value-stdin")
+        format!("Correct the workspace variable {name}: `plumb var set {name} --secret --value-stdin")
     } else {
         format!("Correct the workspace variable {name}: `plumb var set {name} VALUE")
     };
