@@ -33,7 +33,9 @@ fn entry(address: &str, action: &str, before: &Value, after: &Value) -> Value {
 #[test]
 fn rules_and_policies_that_the_code_adds_to_their_parent_are_not_listed() {
     let found = lines(&recorded("additions/untouched.json"));
-    let members = ["ingress", "egress", " route", "policy", "grant"];
+    let members =
+        [" ingress", " egress", " route", " inline_policy", " managed_policy_arns", " policy", " grant"];
+    assert!(found.contains(&"tolerated aws_iam_policy.read no_op attachment_count".to_owned()), "{found:#?}");
     assert!(!found.iter().any(|line| members.iter().any(|name| line.contains(name))), "{found:#?}");
 }
 
