@@ -131,7 +131,7 @@ test("the approval dialog repeats warnings and options, and offers a new plan wh
   await openTab(page, "Checks");
   await expect(page.getByRole("tabpanel").getByRole("link", { name: "Open Gates" })).toBeVisible();
 
-  await api.PUT("/api/v1/workspaces/{id}/variables/{variable_id}", {
+  await api.PATCH("/api/v1/workspaces/{id}/variables/{variable_id}", {
     params: { path: { id: workspace.id, variable_id: zones.id }, header: anyVersion },
     body: { value: '["a", "b"]' },
   });

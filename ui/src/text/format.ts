@@ -23,6 +23,11 @@ export function sentence(text: string): string {
   return capitalize(text) + (/[.!?]$/.test(text) ? "" : ".");
 }
 
+/** A message of the server without what follows its first sentence, which is usually advice for the CLI. */
+export function firstSentence(text: string | null | undefined): string | undefined {
+  return text ? capitalize(text.split(/\. |\n/, 1).join("")) : undefined;
+}
+
 export function money(amount: number, currency: string, { signed = false } = {}): string {
   const options = { signDisplay: signed ? "exceptZero" : "auto" } as const;
   // A price list can name any currency, and Intl accepts only three letters.

@@ -12,7 +12,7 @@ import { costText, DANGEROUS_RISKS, RISKS } from "@/features/runs/labels";
 import { RUN_COLUMNS } from "@/features/runs/RunsTable";
 import { HealthStatus } from "@/features/workspaces/HealthStatus";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
-import { number } from "@/text/format";
+import { firstSentence, number } from "@/text/format";
 import styles from "./Home.module.css";
 
 type Overview = Schema<"Overview">;
@@ -106,7 +106,7 @@ function Problem({ workspace: { id, health } }: { workspace: Workspace }): React
         )}
       </div>
       <div className={`muted small ${styles.reason}`}>
-        <Message text={health.summary} />
+        <Message text={firstSentence(health.summary)} />
       </div>
     </>
   );

@@ -103,7 +103,10 @@ function driftSentence(run: Facts, drifted: number): Sentence {
   if (run.notices?.some(({ code }) => code === "unmanaged_additions"))
     return { tone: "warning", text: `Access was added outside ${tool}.` };
   return run.has_changes === false
-    ? { tone: "good", text: "No drift." }
+    ? {
+        tone: "good",
+        text: run.notices?.length ? "No differences, but the check has warnings." : "No drift.",
+      }
     : { tone: "warning", text: `Nothing changed outside ${tool}, but an apply would make changes.` };
 }
 

@@ -31,9 +31,9 @@ const REASONS: Partial<Record<Schema<"EndReason">, Look>> = {
 };
 
 function lookOf({ command, status, status_reason: reason, has_changes }: Run): Look {
-  if (command === "drift" && reason === "no_changes") return ["No drift", "good"];
   if (command === "drift" && status === "planned" && typeof has_changes === "boolean") {
-    return has_changes ? ["Drift found", "warning"] : ["No drift", "good"];
+    // Only the workspace's verdict can rule drift out.
+    return has_changes ? ["Drift found", "warning"] : ["No changes", "good"];
   }
   return (reason && REASONS[reason]) ?? STATUSES[status];
 }

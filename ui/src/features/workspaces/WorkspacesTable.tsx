@@ -9,7 +9,7 @@ import { None, Time } from "@/components/Time";
 import { COMMANDS } from "@/features/runs/labels";
 import { RunStatus } from "@/features/runs/RunStatus";
 import { StartRunButton } from "@/features/runs/StartRunButton";
-import { number } from "@/text/format";
+import { firstSentence, number } from "@/text/format";
 import { HealthStatus } from "./HealthStatus";
 import { KINDS, TOOLS } from "./WorkspaceFields";
 import { WorkspaceLink } from "./WorkspaceLink";
@@ -53,7 +53,7 @@ export function WorkspacesTable({ query, showLocation, empty }: Props): ReactNod
             <>
               <HealthStatus health={health} />
               <div className={`muted small ${styles.reason}`} title={health.summary}>
-                {health.summary}
+                {firstSentence(health.summary)}
               </div>
             </>
           ),
