@@ -9,7 +9,7 @@ const WORDS: [&str; 9] =
     ["password", "passphrase", "secret", "token", "key", "credential", "kubeconfig", "private", "value"];
 
 /// Texts that are called so and are none, and why.
-const HARMLESS: [(&str, &str); 32] = [
+const HARMLESS: [(&str, &str); 35] = [
     ("EnvironmentFacet.value", "a name"),
     ("TagFacet.key", "a workspace's tag"),
     ("TagFacet.value", "a workspace's tag"),
@@ -41,6 +41,9 @@ const HARMLESS: [(&str, &str); 32] = [
     ("RepositoryChange.api_credential_id", "an ID"),
     ("Delivery.delivery_key", "an ID"),
     ("IssuerKeyView.kms_key", "a name"),
+    ("UnmanagedAddition.value", "a rule or policy, redacted like the plan that found it"),
+    ("DriftAcceptance.value", "a pattern, or the value of an addition"),
+    ("NewDriftAcceptance.value", "a pattern"),
     ("ResourceView.index_key", "a part of an address: Terraform refuses sensitive ones in `for_each`"),
 ];
 
