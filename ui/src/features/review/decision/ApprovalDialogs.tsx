@@ -43,7 +43,8 @@ export function ApproveDialog(props: DialogProps): ReactNode {
             ? `The apply starts after ${count(others, "more approval")}.`
             : "The apply starts immediately."}
       </p>
-      <TextArea name="comment" label="Comment" maxLength={TEXT_MAX} autoFocus />
+      {/* The focus would scroll past the notices. */}
+      <TextArea name="comment" label="Comment" maxLength={TEXT_MAX} autoFocus={run.notices.length === 0} />
     </FormDialog>
   );
 }
@@ -65,7 +66,13 @@ export function BreakGlassDialog(props: DialogProps): ReactNode {
         For emergencies only. The apply starts immediately, regardless of policies, the budget and approval
         rules. The audit log records your name and reason.
       </p>
-      <TextArea name="break_glass" label="Reason" maxLength={TEXT_MAX} required autoFocus />
+      <TextArea
+        name="break_glass"
+        label="Reason"
+        maxLength={TEXT_MAX}
+        required
+        autoFocus={run.notices.length === 0}
+      />
     </FormDialog>
   );
 }
