@@ -52,7 +52,12 @@ const HARMLESS_ENDS: [&str; 8] = ["_prefix", "_hash", "_age", "_sealed", "_id", 
 const PLAIN: [&str; 5] = ["String", "str", "u8", "Bytes", "Value"];
 
 /// Fields that are called so and hold none, and why.
-const NO_SECRETS: [(&str, &str); 25] = [
+const NO_SECRETS: [(&str, &str); 30] = [
+    ("core/crates/formats/src/plans/drift/additions/model.rs Unexplained", "a redacted rule or policy"),
+    ("core/src/delivery/drift/additions/model.rs UnmanagedAddition", "a redacted rule or policy"),
+    ("core/src/delivery/drift/additions/model.rs DriftAcceptance", "a pattern, or a redacted rule or policy"),
+    ("core/src/delivery/drift/additions/model.rs NewDriftAcceptance", "a pattern"),
+    ("cli/src/commands/drift/additions.rs AcceptArgs", "a pattern"),
     ("core/src/state_backend/inventory/breakdown.rs InventoryGroup", "an account, a region or an asset type"),
     ("cli/src/api/views/git.rs ForgeIdentity", "the public name of a forge account"),
     ("cli/src/commands/repositories.rs EditArgs", "the name or ID of a credential"),

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
+use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _, migrate};
 use plumbline_core::platform::rekeys::SEALED_COLUMNS;
 use plumbline_core::platform::secrets::Place;
+use plumbline_core::state_backend::resources::INDEX_FORMAT;
 use plumbline_emulator::postgres::{Cluster, Settings};
 use plumbline_emulator::{Emulator, Options, Wakes};
 use reqwest::Method;
@@ -250,6 +251,13 @@ async fn restore_database(release: &str, options: &Options, saved_at: &Value) {
         db.conn().await.unwrap().batch(sql).await.unwrap();
         db.close();
     }
+    // The first sweep would rebuild the resource index, and add its tasks and times to the recorded responses.
+    let db = Db::new(&Connect { url: cluster.url("plumbline"), pool_size: 1, mode: PgMode::Direct }).unwrap();
+    let mut conn = db.conn().await.unwrap();
+    assert!(migrate::migrate(&mut conn).await.unwrap() > 0);
+    conn.execute("UPDATE state_indexes SET format = $1", &[&INDEX_FORMAT]).await.unwrap();
+    drop(conn);
+    db.close();
     cluster.stop().await.unwrap();
 }
 

@@ -35,10 +35,7 @@ const FIND_REPORT: &str = "SELECT report FROM run_additions WHERE run_id = $1";
 
 pub(super) async fn find_report(tx: &Tx<'_>, run: RunId) -> Result<Option<PlanAdditions>, DbError> {
     let report: Option<Value> = tx.query_opt(FIND_REPORT, &[&run]).await?.map(|row| row.get(0));
-    report
-        .map(serde_json::from_value)
-        .transpose()
-        .map_err(|error| DbError::Row(format!("additions: {error}")))
+    report.map(serde_json::from_value).transpose().map_err(|error| DbError::Row(error.to_string()))
 }
 
 const HAS_PARENTS: &str =
