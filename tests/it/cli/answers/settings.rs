@@ -62,7 +62,7 @@ pub(super) fn rows() -> Vec<Row> {
             "integration test slack",
             "POST /integrations/slack/test",
             Get("GET /tasks/T"),
-            "Test passed: connected as plumbline in Acme.",
+            "Test passed: connected as plumbline in Acme.\nWarning: it can be read",
         ),
         (
             "integration history checkov",
