@@ -106,8 +106,10 @@ fn outputs(all: &Value, redact: &dyn Fn(&str) -> String) -> AppliedOutputs {
     outputs
 }
 
+/// A text within the limit and without NUL, which the server rejects.
 fn cut(text: &str) -> String {
-    let start = truncate(text, TEXT_CHARS_MAX);
+    let text = text.replace('\0', "\u{fffd}");
+    let start = truncate(&text, TEXT_CHARS_MAX);
     if start.len() < text.len() { start + "…" } else { start }
 }
 
