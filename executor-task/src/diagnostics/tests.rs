@@ -144,8 +144,8 @@ fn a_warning_ends_before_other_output_and_counts_similar_ones() {
 
 #[test]
 fn a_secret_is_redacted_although_it_is_wrapped_or_at_a_limit() {
-    let wrapped = SECRET.replace("  battery", "\nbattery");
-    for padding in [0, 3_980, (16 << 10) - 10] {
+    let wrapped = SECRET.replace("  ", "\n");
+    for padding in [1, 3_980, (16 << 10) - 10] {
         let padding = "x".repeat(padding);
         let output = format!("\nError: {padding} {SECRET}\n\n{padding} {wrapped}\n");
         let shown = format!("{:?}", read("plan", 1, &output));
