@@ -254,7 +254,7 @@ async fn restore_database(release: &str, options: &Options, saved_at: &Value) {
     // The first sweep would rebuild the resource index, and add its tasks and times to the recorded responses.
     let db = Db::new(&Connect { url: cluster.url("plumbline"), pool_size: 1, mode: PgMode::Direct }).unwrap();
     let mut conn = db.conn().await.unwrap();
-    assert!(migrate::migrate(&mut conn).await.unwrap() > 0);
+    assert!(migrate(&mut conn).await.unwrap() > 0);
     conn.execute("UPDATE state_indexes SET format = $1", &[&INDEX_FORMAT]).await.unwrap();
     drop(conn);
     db.close();
