@@ -37,7 +37,7 @@ pub enum DriftCommand {
     },
     /// Check one workspace or all workspaces for drift, and show the result.
     #[command(after_help = "Ctrl-C stops waiting but does not cancel the checks.
-Exit codes: 0 every workspace was checked, with or without drift; 1 a check failed or a workspace was skipped.
+Exit codes: 0 every workspace was checked, with or without drift; 1 a check failed or a workspace with resources was skipped.
 
 Examples:
   plumb drift scan web-prod --json | jq .has_drift
@@ -118,6 +118,9 @@ async fn scan_fleet(app: &App, no_wait: bool) -> anyhow::Result<Outcome> {
     // A check that is already running counts if it has a result.
     let (running, left_out): (Vec<_>, Vec<_>) =
         skipped_workspaces.into_iter().partition(|one| one.code == "already_running");
+    // Without resources, nothing can drift.
+    let is_complete =
+        left_out.iter().all(|one| one.code == "not_applied") && (skipped == 0 || requested_at.is_some());
     let mut problems = Vec::from_iter(
         left_out.iter().map(|one| format!("{} was skipped: {}.", one.workspace_name, one.reason)),
     );
@@ -162,7 +165,7 @@ async fn scan_fleet(app: &App, no_wait: bool) -> anyhow::Result<Outcome> {
     };
     problems.splice(..0, failed.iter().map(failure));
     note_some(app, &problems);
-    Ok(Outcome::of(problems.is_empty()))
+    Ok(Outcome::of(is_complete && failed.is_empty()))
 }
 
 fn note_some(app: &App, notes: &[String]) {

@@ -156,6 +156,7 @@ async fn a_fleet_scan_fails_unless_every_workspace_has_a_check_from_after_the_re
         (json!([WORKSPACE]), json!([]), "check", before, 1, "The check of web has no result"),
         (json!([WORKSPACE]), json!([]), "apply", after, 1, "The check of web has no result"),
         (json!([]), skipped("already_running"), "check", after, 0, ""),
+        (json!([]), skipped("not_applied"), "check", before, 0, "web was skipped"),
         (json!([]), skipped("state_locked"), "check", before, 1, "web was skipped: its state is locked"),
     ] {
         let mut web = workspace("web", "clean", None);
