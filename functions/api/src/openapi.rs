@@ -9,6 +9,7 @@ use axum::Router;
 use axum::http::header;
 use axum::routing::get;
 use plumbline_core::Deps;
+use plumbline_core::delivery::runs::notices::RunNotices;
 use plumbline_core::targets::discovery::{Discovered, ImportOutcome, ImportResult};
 use utoipa::OpenApi as _;
 use utoipa::PartialSchema as _;
@@ -17,11 +18,12 @@ use utoipa::openapi::path::{Operation, ParameterBuilder, ParameterIn, PathItem};
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
 use utoipa::openapi::{
     Components, Content, InfoBuilder, ObjectBuilder, OpenApi, OpenApiBuilder, Ref, RefOr, Response,
-    ResponseBuilder, Type,
+    ResponseBuilder, Schema, Type,
 };
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::problem::Problem;
+use crate::routes::runs::RunDetail;
 use crate::{etag, routes};
 
 const PREFIX: &str = "/api/v1";
@@ -36,6 +38,10 @@ const HEADERS: [(&str, &str); 3] = [
 #[derive(utoipa::OpenApi)]
 #[openapi(components(schemas(Discovered, ImportOutcome, ImportResult)))]
 struct TaskResults;
+
+#[derive(utoipa::OpenApi)]
+#[openapi(components(schemas(RunDetail, RunNotices)))]
+struct RunDetails;
 
 /// The whole document.
 pub fn document() -> OpenApi {
@@ -84,6 +90,7 @@ fn complete(document: &mut OpenApi) {
     components
         .schemas
         .extend(TaskResults::openapi().components.into_iter().flat_map(|results| results.schemas));
+    add_run_notices(components);
     for (path, item) in &mut document.paths.paths {
         if let Some(operation) = item.get.as_mut().filter(|_| etag::POLLED.contains(&path.as_str())) {
             let cached = ParameterBuilder::new()
@@ -96,6 +103,20 @@ fn complete(document: &mut OpenApi) {
         for operation in operations(item) {
             complete_operation(operation, components);
         }
+    }
+}
+
+/// Generated clients know the response of `GET /runs/{id}` as `Run`, so its notices are optional fields of that schema.
+fn add_run_notices(components: &mut Components) {
+    components
+        .schemas
+        .extend(RunDetails::openapi().components.into_iter().flat_map(|details| details.schemas));
+    if let Some(RefOr::T(Schema::AllOf(run))) = components.schemas.get_mut("Run")
+        && let RefOr::T(Schema::Object(mut notices)) = RunNotices::schema()
+    {
+        notices.required.clear();
+        notices.description = Some("Only in `GET /runs/{id}`.".into());
+        run.items.push(RefOr::T(Schema::Object(notices)));
     }
 }
 

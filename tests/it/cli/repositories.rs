@@ -26,7 +26,9 @@ async fn server_with(result: Value) -> (FakeServer, Plumb) {
         let path = format!("/repositories/{}", repository["id"].as_str().unwrap_or_default());
         server.on("GET", &path, [Reply::json(repository)]);
     }
-    let connected = json!({ "repository": all[0], "task_id": "t", "workspace_ids": ["w"], "warnings": ["no plan role"],
+    let mut hosted = all[0].clone();
+    hosted["forge"] = json!("github");
+    let connected = json!({ "repository": hosted, "task_id": "t", "workspace_ids": ["w"], "warnings": ["no plan role"],
         "webhook_url": format!("{}/api/v1/webhooks/github/default", server.url()) });
     server.on("POST", "/repositories", [Reply::status(201, &connected)]);
     server.on("POST", "/repositories/a/sync", [Reply::status(202, &json!({ "task_id": "t" }))]);

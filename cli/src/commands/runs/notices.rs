@@ -11,7 +11,7 @@ use crate::output::{Screen, Tone};
 const WARNING_LINES_MAX: usize = 8;
 
 /// The fields of `GET /runs/{id}` that [`crate::api::views::Run`] lacks.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Default, Deserialize)]
 #[serde(default)]
 pub(in crate::commands) struct Review {
     id: String,

@@ -37,7 +37,7 @@ mod repositories;
 mod resources;
 mod run_comments;
 mod run_statuses;
-mod runs;
+pub(crate) mod runs;
 mod schedules;
 mod sessions;
 mod state_consumers;

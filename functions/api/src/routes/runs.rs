@@ -163,9 +163,9 @@ async fn list_runs(
     Ok(Json(Page { items: views(&deps, &ctx, items).await?, next_cursor }))
 }
 
-/// A run with its errors and warnings.
-#[derive(Debug, Serialize, utoipa::ToSchema)]
-struct RunDetail {
+/// A run as `GET /runs/{id}` returns it, with its errors and warnings.
+#[derive(Serialize, utoipa::ToSchema)]
+pub(crate) struct RunDetail {
     #[serde(flatten)]
     run: RunView,
     #[serde(flatten)]
@@ -174,7 +174,7 @@ struct RunDetail {
 
 /// Get a run with its notices. The `detail` of a notice is null unless the caller can read logs.
 #[utoipa::path(get, path = "/runs/{id}", tag = "runs", params(("id" = Uuid, Path)),
-    responses((status = 200, body = RunDetail)))]
+    responses((status = 200, body = RunView)))]
 async fn get_run(
     State(deps): State<Deps>,
     Caller(ctx): Caller,

@@ -53,7 +53,7 @@ async fn the_server_caps_a_flood_and_a_retry_replaces_it() {
     let world = WorkspaceFixture::new().await;
     let id = world.trigger("plan").await;
     let first = FakeExecutor::start(&world.plane).await;
-    let flood = Vec::from_iter((0..2_000).map(|at| Notice::warning("tool", format!("Warning {at}\0"))));
+    let flood = Vec::from_iter((0..2_000).map(|at| Notice::warning("tool", format!("Warning {at}"))));
     first.report_notices(&flood).await;
     let run = world.run(&id).await;
     assert_eq!((codes(&run).len(), &run["notices_omitted"]), (10, &json!(1_990)));

@@ -118,7 +118,7 @@ pub(super) async fn with_first_error(query: &impl Query, run: RunId, error: &str
 }
 
 /// What a reviewer needs to know beside the plan.
-#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[derive(Clone, Serialize, utoipa::ToSchema)]
 pub struct RunNotices {
     /// Errors, then warnings that put the plan in doubt, then other warnings. Repeats are grouped.
     pub notices: Vec<Notice>,
