@@ -173,7 +173,7 @@ async fn no_current_earlier_shared_or_stored_secret_appears_in_any_output() {
         ("/plan/changes", deployed.to_owned()),
         ("/plan/changes", "(sensitive value, changed)".to_owned()),
         ("/artifacts/plan_json_redacted", "\"terraform_data.admin\"".to_owned()),
-        ("/findings", "was: (secret)".to_owned()),
+        ("/findings", "was: postgres://app:(secret)@db/app".to_owned()),
         ("/progress", "terraform_data.echo".to_owned()),
         ("", "shared: (secret)".to_owned()),
     ] {
