@@ -48,7 +48,7 @@ function progressQuery(unit: string | undefined, id: string) {
     async (api, signal) => {
       const options = { path: { id }, signal };
       // The run comes first, so that an ended run never has steps that still run.
-      const run = await api.get("/api/v1/runs/{id}", options);
+      const run = (await api.get("/api/v1/runs/{id}", options)) as Run;
       // The changes load beside the steps, not after the first render.
       if (hasPlan(run) && !queryClient.getQueryState(planQuery(unit, run).queryKey)) {
         void queryClient.prefetchQuery(planQuery(unit, run));
