@@ -71,7 +71,6 @@ fn every_manual_grant_that_the_plan_keeps_is_found_and_stays_after_an_apply() {
         "aws_network_acl.main.ingress: rule 90: allow tcp 22 from 0.0.0.0/0",
         "aws_route_table.main.route: 192.0.2.0/24 gateway_id=igw-",
         r#"aws_s3_bucket.plain.policy: {"Action":"s3:GetObject","Effect":"Allow","Principal":"*","#,
-        "aws_s3_bucket.site.grant: WRITE for http://acs.amazonaws.com/groups/global/AllUsers",
         "aws_security_group.db.ingress: tcp 22 from 0.0.0.0/0",
         "aws_security_group.db.ingress: tcp 5432 from 203.0.113.0/24",
         "aws_security_group.ignored.ingress: tcp 22 from 0.0.0.0/0",
@@ -93,6 +92,17 @@ fn every_manual_grant_that_the_plan_keeps_is_found_and_stays_after_an_apply() {
         assert!(member.is_new && is_found != is_undecided, "{member:?}");
         assert_eq!(is_undecided, member.address == "aws_security_group.ignored");
     }
+}
+
+#[test]
+fn a_grant_beyond_a_canned_acl_is_found() {
+    let everyone = "http://acs.amazonaws.com/groups/global/AllUsers";
+    let grants = json!([{ "id": "", "type": "Group", "uri": everyone, "permissions": ["READ", "WRITE"] }]);
+    let report = find_in(&[
+        ("aws_s3_bucket", json!({ "id": "site", "bucket": "site", "grant": grants })),
+        ("aws_s3_bucket_acl", json!({ "bucket": "site", "acl": "public-read" })),
+    ]);
+    assert_eq!(values(&report), [format!("WRITE for {everyone}")]);
 }
 
 #[test]
