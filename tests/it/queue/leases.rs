@@ -94,7 +94,8 @@ async fn a_task_whose_executors_never_start_is_tried_ever_more_rarely_and_then_g
     let error = plane.text("SELECT last_error FROM finished_tasks WHERE outcome = 'dead'").await.unwrap();
     assert!(error.starts_with("none of 20 executors connected"), "{error}");
     assert_eq!(plane.text("SELECT status FROM runs").await.as_deref(), Some("failed"));
-    assert_eq!(plane.text("SELECT error FROM runs").await, Some(error));
+    let with_reason = format!("{error}; the executor stopped: exit code 137");
+    assert_eq!(plane.text("SELECT error FROM runs").await, Some(with_reason));
 }
 
 #[tokio::test]
