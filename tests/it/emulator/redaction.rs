@@ -85,7 +85,7 @@ impl Stage {
     /// The comment of a pull request, once it shows the plan.
     async fn comment(&self) -> String {
         let url = self.forge.url();
-        self.session.post("repositories", json!({ "url": url, "forge": "github" })).await;
+        self.session.post("repositories", json!({ "url": url, "forge": "github", "poll_only": true })).await;
         self.terminal.ok(&format!("plumb repo edit {url} --show-diffs true")).await;
         self.terminal.ok("plumb repo sync").await;
         self.forge
