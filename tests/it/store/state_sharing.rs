@@ -229,7 +229,8 @@ async fn the_outputs_of_a_large_state_are_shared_and_too_long_ones_are_not() {
         .to_string();
         let (key, size) = (format!("states/{}.tfstate", uuid::Uuid::now_v7()), body.len() as i64);
         sharing.backend.plane.deps.blobs.put(&key, body.into(), "application/json").await.unwrap();
-        let head = "UPDATE tfstates SET head_key = $2, head_size_bytes = $3 WHERE workspace_id = $1";
+        let head = "UPDATE state_versions SET key = $2, size_bytes = $3
+                    WHERE id = (SELECT head_version_id FROM tfstates WHERE workspace_id = $1)";
         conn.execute(head, &[&sharing.backend.workspace, &key, &size]).await.unwrap();
         let (status, answer) = sharing.read(password).await;
         assert_eq!(status, expected, "{answer}");
