@@ -18,8 +18,8 @@ seed: ## Fill the running installation of 'make up' with example data
 screenshot: ## Take the screenshots of the web console for the documentation
 	@infra/scripts/ui.sh screenshot
 
-# A filter selects its tests from every tier.
-FILTER = $(if $(TEST),integration $(TEST),$(if $(UNIT),unit $(UNIT)))
+# A filter selects its tests from every tier. The shell reads it from the environment, and only splits it into words.
+FILTER = $(if $(TEST),integration $$TEST,$(if $(UNIT),unit $$UNIT))
 
 test: ## Run the fast tests; TEST='queue::' selects integration tests by name, UNIT='plans::' unit tests
 	@infra/scripts/test.sh $(or $(FILTER),fast)

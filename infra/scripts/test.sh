@@ -37,6 +37,11 @@ arguments=(--locked "${targets[@]}" --ignore-default-filter "${options[@]}")
 
 cargo build --locked "${targets[@]}" "${PROGRAMS[@]/#/--bin=}"
 use_tool cargo-nextest
+if [[ $tier == integration || $tier == unit ]] && [ $# -gt 2 ]; then
+  # Nextest ignores a text that matches nothing if another one matches.
+  names=$(cargo nextest list --cargo-quiet "${arguments[@]}" --message-format oneline --filterset "$selected")
+  for text in "${@:2}"; do grep -qF -- "$text" <<<"$names" || die "no test name contains '$text'"; done
+fi
 use_demo_tools
 # Other binaries and tools are prepared only for tests that may need them.
 slower=$(cargo nextest list --cargo-quiet "${arguments[@]}" --message-format oneline --filterset "($selected) - ($fast)")
