@@ -41,9 +41,9 @@ test("an admin filters the log and follows an entry to its run", async ({ page, 
 });
 
 test("an admin verifies the log, and the CLI accepts its export", async ({ page, unit }, testInfo) => {
-  const { checkpoint } = await waitFor("a signed checkpoint", async () => {
+  const { checkpoint } = await waitFor("a checkpoint of the unit", async () => {
     const chains = await data(unit.admin.api.GET("/api/v1/audit/chains"));
-    return Boolean(chains.checkpoint) && chains;
+    return Boolean(chains.checkpoint?.body.includes(unit.id)) && chains;
   });
   await signIn(page, unit.admin);
   await page.goto(unit.path("audit"));
@@ -61,6 +61,13 @@ test("an admin verifies the log, and the CLI accepts its export", async ({ page,
   expect(execFileSync(plumb, args, { encoding: "utf8" })).toContain("intact");
   await inspect(page, "audit-export", { filled: false });
   await page.getByRole("button", { name: "Done" }).click();
+
+  await page.route("**/api/v1/audit/verify", (route) =>
+    route.fulfill({ json: { ok: true, chains: 1, entries: 5, broken: [] } }),
+  );
+  await page.getByRole("button", { name: "Verify" }).click();
+  await expect(page.getByRole("dialog")).toContainText("No signed checkpoint exists yet");
+  await page.getByRole("button", { name: "Close" }).click();
 
   // No API can corrupt the log.
   const broken = [{ chain_id: unit.id, sequence: 2, reason: "the hash does not match" }];

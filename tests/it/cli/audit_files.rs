@@ -220,6 +220,19 @@ async fn a_file_without_a_checkpoint_is_not_verified_and_later_entries_are_count
         assert_eq!((ran.code, &ran.json()["ok"]), (1, &Value::Bool(false)), "{ran:?}");
     }
 
+    // The checkpoint is valid, but older than this chain.
+    let unit = desk.plane.unit("green").await;
+    let member = desk.plane.member(unit, plumbline_core::platform::access::Role::Admin).await;
+    let body =
+        serde_json::json!({ "name": "a", "environment": "dev", "repo_url": "https://git.example.com/a.git" });
+    assert!(desk.plane.call("POST", "/api/v1/workspaces", &*member, body).await.0.is_success());
+    let file = desk.file("green.jsonl");
+    let export = ["audit", "export", "--output", file.to_str().unwrap(), "--business-unit", "green"];
+    assert_eq!(desk.plumb.run(&export).await.code, 0);
+    let ran = desk.verify(&file).await;
+    assert!(ran.code == 1 && ran.json()["ok"] == false && ran.json()["checkpoint"]["ok"] == true, "{ran:?}");
+
+    let signed = desk.export("again.jsonl").await;
     let before = desk.verify_lines(&signed).await.json()["unsigned_entries"].as_u64().unwrap();
     let login = ["login", "--email", ADMIN_EMAIL, "--password-stdin"];
     assert_eq!(desk.plumb.run_with(&login, PASSWORD).await.code, 0);

@@ -147,6 +147,7 @@ async fn a_policy_that_gets_none_of_its_input_is_a_notice_and_a_blocking_one_fai
         (case!("wrapped-plan.rego"), Severity::Warn, Verdict::Passed, &["policy_not_applied"][..]),
         (typo, Severity::Block, Verdict::Passed, &["policy_partly_applied"][..]),
         (case!("kind.rego"), Severity::Block, Verdict::Passed, &[][..]),
+        ("package no_valid_version\n", Severity::Block, Verdict::Broken, &[][..]),
     ] {
         world.bundle.gates.policies.own = vec![PolicyText { severity, ..own(rego) }];
         let (report, finished) = enforce(&mut world).await;

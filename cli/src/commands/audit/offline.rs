@@ -19,8 +19,8 @@ use crate::output::Screen;
 /// Longest line that is read: an entry's details are a few kilobytes, a checkpoint names every chain.
 const LINE_BYTES_MAX: u64 = 64 << 20;
 
-const UNSIGNED: &str = "Not verified: the file has no signed checkpoint, so it could have been rewritten. \
-    The server signs one every minute; export the log again.";
+const UNSIGNED: &str = "Not verified: no signed checkpoint covers any entry of the file, so it could have been \
+    rewritten. The server signs a checkpoint every minute; export the log again.";
 
 #[derive(Serialize)]
 struct FileVerdict {
@@ -44,8 +44,8 @@ pub fn verify_file(global: &GlobalArgs, file: &Path, keys: &[String]) -> anyhow:
     }
     let unsigned_entries = walk.unsigned_entries();
     let mut found = walk.finish().with_context(|| file.display().to_string())?;
-    // Without a checkpoint the key has verified nothing, and anybody can compute a valid hash chain.
-    let is_unsigned = found.ok && found.checkpoint.is_none();
+    // Without a signed entry the key has verified nothing, and anybody can compute a valid hash chain.
+    let is_unsigned = found.ok && unsigned_entries == found.entries;
     found.ok &= !is_unsigned;
     let ok = found.ok;
     let document = serde_json::to_string(&FileVerdict { found, unsigned_entries })?;

@@ -15,6 +15,17 @@ pub const STEP_WARNING: &str = "step_warning";
 /// Codes that put the plan itself in doubt.
 const DOUBTS: &[&str] = &[UNADOPTED_STATE, "outdated_upstream_outputs", VARIABLES_CHANGED, "outdated_base"];
 
+/// Codes that leave the plan's summary as reliable as it is without them.
+const ADVISORIES: &[&str] = &[
+    "terraform_warning",
+    "helm_warning",
+    "helm_lint",
+    "unused_variable",
+    "no_cost_estimate",
+    "missing_archive",
+    "log_truncated",
+];
+
 /// Entries with the same severity, code and summary. Further ones are counted in the last of them.
 const LOCATIONS_MAX: usize = 5;
 /// Entries with the same severity and code, so that one source cannot crowd out the others.
@@ -104,6 +115,11 @@ impl Notice {
     /// Whether the plan itself is in doubt, so that only a user may approve it.
     pub fn doubts_plan(&self) -> bool {
         DOUBTS.contains(&self.code.as_str())
+    }
+
+    /// Whether it qualifies the plan's summary without doubting the plan, as a failed or incomplete check does.
+    pub fn is_caveat(&self) -> bool {
+        !self.doubts_plan() && !ADVISORIES.contains(&self.code.as_str())
     }
 
     /// Whether it is an error.

@@ -25,7 +25,8 @@ pub(crate) fn check(unit: &Unit<'_>, input: &Input) -> Option<Unapplied> {
     let files = modules.iter().filter(is_standalone).filter_map(|module| {
         let is_defined = |rule: &&Rule<'_>| module.heads().any(|at| module.text(at) == rule.name);
         let is_blocking = unit.rules.iter().filter(is_defined).map(blocks).max()?;
-        Some((is_blocking, format!("{} {}", module.file.path, never_supplied(&[*module], input)?)))
+        let why = never_supplied(&[*module], input).filter(|_| !uses_sibling(module, &modules, input))?;
+        Some((is_blocking, format!("{} {why}", module.file.path)))
     });
     if let Some((is_blocking, reason)) = files.max() {
         return Some(unapplied(effect(is_blocking), reason));
@@ -34,9 +35,24 @@ pub(crate) fn check(unit: &Unit<'_>, input: &Input) -> Option<Unapplied> {
     Some(unapplied(UnappliedEffect::OtherKindOfRun, format!("package {package} {why}")))
 }
 
+/// Whether the module uses a rule or function of another file of its package that may get input.
+fn uses_sibling(module: &Module<'_>, modules: &[&Module<'_>], input: &Input) -> bool {
+    let own = module.definitions();
+    let may_get_input = |other: &Module<'_>| {
+        let reads_input = !reads(&[other]).is_empty() && never_supplied(&[other], input).is_none();
+        reads_input || !other.data_paths.is_empty()
+    };
+    let is_used = |name: &str| !own.contains(name) && module.roots(name).next().is_some();
+    modules.iter().any(|other| {
+        other.package == module.package
+            && may_get_input(other)
+            && other.definitions().into_iter().any(is_used)
+    })
+}
+
 /// The references to the input. Every run supplies `input.plumbline`, which says nothing about its resources.
 fn reads<'m>(modules: &[&'m Module<'_>]) -> Vec<&'m Path> {
-    let all = modules.iter().copied().flat_map(|module| &module.input_paths);
+    let all = modules.iter().copied().flat_map(|module| &module.input_reads);
     all.filter(|path| root(path) != Some("plumbline")).collect()
 }
 

@@ -16,6 +16,10 @@ use crate::{
 
 const WARNINGS_MAX: usize = 200;
 const NO_RULES: &str = "the policy has no rule named deny, violation or warn; add at least one";
+/// The package that the server sends in place of a blocking policy whose every version was refused.
+const PLACEHOLDER: &str = "no_valid_version";
+const NO_VALID_VERSION: &str =
+    "it has no valid version; see why with `plumb policy versions`, then correct or disable the policy";
 
 /// See [`Engine::also_search`].
 static EXTRA_DIRECTORIES: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
@@ -138,7 +142,9 @@ impl Engine {
                 }
             }
             if errors.is_empty() && judged.rules.len() == rules_before {
-                errors.push(NO_RULES.into());
+                let stored = program.as_ref().ok().and_then(Program::stored);
+                let is_placeholder = stored.is_some_and(|module| module.package == [PLACEHOLDER]);
+                errors.push(if is_placeholder { NO_VALID_VERSION } else { NO_RULES }.into());
             }
             let error = |reason| PolicyError { policy: Some(policy.name.clone()), reason };
             judged.report.evaluation.errors.extend(errors.into_iter().map(error));

@@ -25,6 +25,8 @@ pub(crate) struct Module<'p> {
     pub(crate) body: usize,
     pub(crate) data_paths: Vec<Path>,
     pub(crate) input_paths: Vec<Path>,
+    /// `input_paths`, with `object.get(input, "name", …)` read as `input.name`.
+    pub(crate) input_reads: Vec<Path>,
 }
 
 impl<'p> Module<'p> {
@@ -36,6 +38,7 @@ impl<'p> Module<'p> {
             body: 0,
             data_paths: Vec::new(),
             input_paths: Vec::new(),
+            input_reads: Vec::new(),
         };
         if module.text(0) == "package" && module.is_root(1) {
             let (rest, body) = module.path(1);
@@ -44,7 +47,11 @@ impl<'p> Module<'p> {
             module.body = body;
         }
         module.data_paths = module.roots("data").map(|at| module.path(at).0).collect();
-        module.input_paths = module.read_input_paths();
+        let uses = module.input_uses();
+        module.input_paths = uses.iter().map(|at| module.path(*at).0).collect();
+        let read =
+            |at: &usize| module.key_of_get(*at).map_or_else(|| module.path(*at).0, |key| vec![Some(key)]);
+        module.input_reads = uses.iter().map(read).collect();
         module
     }
 
@@ -91,6 +98,12 @@ impl<'p> Module<'p> {
             let is_function = self.attached(*at) == "(" && self.text(at + 2) != ")";
             self.tokens[*at].depth == 0 && self.is_root(*at) && !is_function && !self.continues(*at)
         })
+    }
+
+    /// The names of the rules and functions that the module defines, and some keywords.
+    pub(crate) fn definitions(&self) -> BTreeSet<&'p str> {
+        let starts = |at: &usize| self.tokens[*at].depth == 0 && self.is_root(*at) && !self.continues(*at);
+        (self.body..self.tokens.len()).filter(starts).map(|at| self.text(at)).collect()
     }
 
     /// The string literals that are passed to `regex.match` as patterns.
@@ -146,14 +159,22 @@ impl<'p> Module<'p> {
         }
     }
 
-    fn read_input_paths(&self) -> Vec<Path> {
+    /// The fixed key, or the first of a path, if this token is the object in a call of `object.get`.
+    fn key_of_get(&self, at: usize) -> Option<String> {
+        let call = at.checked_sub(4)?;
+        let is_object = self.has(call, &["object", ".", "get", "("]) && self.text(at + 1) == ",";
+        let key = if self.text(at + 2) == "[" { at + 3 } else { at + 2 };
+        let is_fixed = is_object && self.is_root(call) && matches!(self.text(key + 1), "," | "]");
+        self.tokens.get(key).filter(|_| is_fixed)?.string()
+    }
+
+    /// The tokens that stand for the input.
+    fn input_uses(&self) -> Vec<usize> {
         let is_alias = |at: &usize| self.before(*at) == "import" && self.text(at + 1) == "as";
         let aliases = self.roots("input").filter(is_alias).map(|at| self.text(at + 2));
         let names: BTreeSet<&str> = aliases.chain(["input"]).collect();
         let uses =
             (self.body..self.tokens.len()).filter(|at| names.contains(self.text(*at)) && self.is_root(*at));
-        uses.filter(|at| !matches!(self.before(*at), "with" | "as") && !is_alias(at))
-            .map(|at| self.path(at).0)
-            .collect()
+        uses.filter(|at| !matches!(self.before(*at), "with" | "as") && !is_alias(at)).collect()
     }
 }

@@ -99,7 +99,7 @@ async fn policies(
     let uses_bundled =
         values.get(&registry::OPA_USE_BUNDLED, &deps.limits) != Some(config::Value::Bool(false));
     let severity = values.text(&registry::OPA_BUNDLED_SEVERITY, &deps.limits);
-    let own = policies::service::for_run(tx, workspace.business_unit_id).await?;
+    let own = policies::service::to_evaluate(tx, workspace.business_unit_id).await?;
     let required_tags = values.text(&registry::OPA_REQUIRED_TAGS, &deps.limits).unwrap_or_default();
     let policies = PolicySet {
         bundled: uses_bundled

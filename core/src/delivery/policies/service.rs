@@ -8,6 +8,7 @@ use super::model::{
 use super::store::{self, NewVersion};
 use super::{PolicyError, rules, tasks};
 use crate::Deps;
+use crate::delivery::gates::Severity;
 use crate::formats::ids::{BusinessUnitId, PolicyId};
 use crate::formats::protocol::PolicyText;
 use crate::platform::access::{Ctx, Permission};
@@ -24,11 +25,22 @@ pub async fn for_run(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<Pol
     store::in_use(query, unit).await
 }
 
-/// The names of the enabled policies that runs leave out, because every version was refused.
+/// [`for_run`], and a placeholder that fails the evaluation for each blocking policy without a valid version.
+pub(crate) async fn to_evaluate(
+    query: &impl Query,
+    unit: BusinessUnitId,
+) -> Result<Vec<PolicyText>, DbError> {
+    let mut policies = for_run(query, unit).await?;
+    let invalid = without_valid_version(query, unit).await?;
+    policies.extend(invalid.into_iter().filter(|policy| policy.severity == Severity::Block));
+    Ok(policies)
+}
+
+/// The enabled policies whose every version was refused.
 pub(crate) async fn without_valid_version(
     query: &impl Query,
     unit: BusinessUnitId,
-) -> Result<Vec<String>, DbError> {
+) -> Result<Vec<PolicyText>, DbError> {
     store::without_valid_version(query, unit).await
 }
 

@@ -261,17 +261,30 @@ pub(super) async fn list_abandoned(
 }
 
 const WITHOUT_VALID_VERSION: &str = "
-    SELECT p.name FROM policies p
+    SELECT p.name, p.version, newest.severity FROM policies p
     JOIN policy_versions newest ON newest.policy_id = p.id AND newest.version = p.version
     WHERE p.business_unit_id = $1 AND p.deleted_at IS NULL AND newest.enabled AND p.version_in_use IS NULL
       AND NOT EXISTS (SELECT 1 FROM policy_versions v WHERE v.policy_id = p.id AND v.check_status = 'waiting')
     ORDER BY p.name";
 
+/// Replaces the text of a policy that has no valid version. It has no rules, which the engine of every release reports
+/// as an error. The current engine knows the package's name and gives the cause.
+const PLACEHOLDER: &str = "package no_valid_version\n";
+
+/// The enabled policies whose every version was refused, with [`PLACEHOLDER`] as their text.
 pub(super) async fn without_valid_version(
     query: &impl Query,
     unit: BusinessUnitId,
-) -> Result<Vec<String>, DbError> {
-    Ok(query.query(WITHOUT_VALID_VERSION, &[&unit]).await?.iter().map(|row| row.get(0)).collect())
+) -> Result<Vec<PolicyText>, DbError> {
+    let text = |row: &Row| {
+        Ok(PolicyText {
+            name: row.get("name"),
+            version: row.get("version"),
+            severity: severity(row)?,
+            rego: PLACEHOLDER.into(),
+        })
+    };
+    query.query(WITHOUT_VALID_VERSION, &[&unit]).await?.iter().map(text).collect()
 }
 
 /// The policies that runs evaluate. Severity and enabled status come from the latest version, whichever text is used.

@@ -154,7 +154,7 @@ pub async fn to_test(
     match &asked.policy_ids {
         None if asked.candidate.is_some() || asked.bundled => {}
         None => {
-            let in_use = service::for_run(&conn, unit).await.map_err(database)?;
+            let in_use = service::to_evaluate(&conn, unit).await.map_err(database)?;
             candidates.extend(in_use.into_iter().map(|policy| Candidate {
                 name: policy.name,
                 severity: policy.severity,

@@ -61,9 +61,26 @@ async fn a_gate_that_did_not_complete_and_a_policy_without_a_valid_version_are_n
 
     let (status, saved) = world.post("policies", json!({ "name": "tags", "rego": "package main" })).await;
     assert_eq!(status, StatusCode::CREATED, "{saved}");
-    world.run_sql("UPDATE policy_versions SET check_status = 'refused', check_reason = 'no rules'").await;
+    world
+        .run_sql("UPDATE policy_versions SET check_status = 'refused', severity = 'warn', check_reason = 'x'")
+        .await;
     let left_out = planned(Ok(Vec::new())).await;
     assert_eq!(left_out, ["policy_not_applied: Policy tags checked nothing: it has no valid version"]);
     world.set_gate(GateKind::Policy, GateMode::Off).await;
     assert_eq!(planned(Ok(Vec::new())).await, [""; 0]);
+}
+
+#[tokio::test]
+async fn the_executor_gets_a_placeholder_for_a_blocking_policy_without_a_valid_version() {
+    let world = WorkspaceFixture::new().await;
+    world.set_gate(GateKind::Policy, GateMode::Enforce).await;
+    for severity in ["block", "warn"] {
+        let policy = json!({ "name": severity, "severity": severity, "rego": "package main" });
+        assert_eq!(world.post("policies", policy).await.0, StatusCode::CREATED);
+    }
+    world.run_sql("UPDATE policy_versions SET check_status = 'refused', check_reason = 'no rules'").await;
+    world.trigger("plan").await;
+    let executor = FakeExecutor::start(&world.plane).await;
+    let own = executor.bundle.gates.policies.own.iter().map(|policy| (&*policy.name, &*policy.rego));
+    assert_eq!(Vec::from_iter(own), [("block", "package no_valid_version\n")]);
 }

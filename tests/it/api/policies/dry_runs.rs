@@ -106,6 +106,23 @@ async fn a_test_fails_if_the_policy_or_the_plan_leaves_nothing_to_check() {
 }
 
 #[tokio::test]
+async fn a_blocking_policy_without_a_valid_version_fails_a_test_of_all_policies() {
+    let world = WorkspaceFixture::new().await;
+    world.saved("tags", "package main\ndeny contains http.send({})").await;
+    assert_eq!(world.plane.do_short_and_settle().await.unwrap()["status"], "refused");
+    world.saved("warns", "package main\nwarn contains \"x\"").await;
+    assert_eq!(world.plane.do_short_and_settle().await.unwrap()["status"], "passed");
+
+    let request = json!({ "plan_json": plan_case("policies/plan.json") });
+    let found = tested(&world, request.clone()).await;
+    assert_eq!((&found["ok"], &found["errors"][0]["policy"]), (&json!(false), &json!("tags")), "{found}");
+    assert!(found["errors"][0]["reason"].as_str().unwrap().starts_with("it has no valid version"), "{found}");
+
+    world.run_sql("UPDATE policy_versions SET severity = 'warn'").await;
+    assert_eq!(tested(&world, request).await["ok"], true);
+}
+
+#[tokio::test]
 async fn a_submitted_plan_is_encrypted_until_its_task_ends_and_masked_in_the_result() {
     let world = WorkspaceFixture::new().await;
     let change = json!({ "actions": ["create"], "after": { "password": "planted-password", "user": "database" },

@@ -49,6 +49,20 @@ async fn a_failed_run_names_its_first_error_and_viewers_get_no_detail() {
 }
 
 #[tokio::test]
+async fn a_run_names_its_doubts_and_caveats_but_not_its_advisory_warnings() {
+    let world = WorkspaceFixture::new().await;
+    let id = world.trigger("plan").await;
+    let all = ["terraform_warning", "check_failed", "unadopted_state"];
+    let notices = all.map(|code| Notice::warning(code, "Look at this"));
+    FakeExecutor::start(&world.plane).await.report_notices(&notices).await;
+
+    let run = world.run(&id).await;
+    assert_eq!(codes(&run).len(), all.len());
+    assert_eq!(run["doubt_codes"], json!(["unadopted_state"]));
+    assert_eq!(run["caveat_codes"], json!(["check_failed"]));
+}
+
+#[tokio::test]
 async fn the_server_caps_a_flood_and_a_retry_replaces_it() {
     let world = WorkspaceFixture::new().await;
     let id = world.trigger("plan").await;

@@ -48,8 +48,13 @@ function Verdict({ ok, entries, broken, checkpoint }: Schema<"Verification">): R
   return (
     <>
       {ok ? (
-        <Notice tone="good" title="The audit log is intact">
+        <Notice
+          tone={checkpoint ? "good" : "warning"}
+          title={checkpoint ? "The audit log is intact" : "Only the hash chain was checked"}
+        >
           The hashes of {count(entries, "entry", "entries")} form an unbroken chain.
+          {!checkpoint &&
+            " No signed checkpoint exists yet, so a rewritten log would pass too. Verify again in a minute."}
         </Notice>
       ) : (
         <Notice tone="danger" title="The audit log was tampered with or corrupted">

@@ -87,6 +87,10 @@ function Validation({ policy }: { policy: Schema<"Policy"> }): ReactNode {
     return (
       <Notice tone="danger" title={`Version ${version} is not valid`}>
         {enabled && used ? `Runs use version ${used}.` : "Runs do not evaluate this policy."}
+        {enabled &&
+          !used &&
+          policy.severity === "block" &&
+          " The policy gate fails until you correct or disable it."}
       </Notice>
     );
   }

@@ -45,16 +45,18 @@ test("changes are green only once they are applied", () => {
   expect(planSentence({ ...CREATION, status: "applied" }).tone).toBe("good");
 });
 
-test("a plan with a notice is never green", () => {
-  const notices = [{ code: "unadopted_state" }] as Schema<"Notice">[];
-  expect(planSentence({ ...CREATION, notices }).tone).toBe("warning");
-  expect(planSentence({ ...CREATION, notices, has_changes: false }).tone).toBe("warning");
-  expect(planSentence({ ...CREATION, notices: [], has_changes: false }).tone).toBe("good");
+test("a doubt or a caveat colours the summary, and an advisory warning does not", () => {
+  const notices = [{ code: "terraform_warning" }] as Schema<"Notice">[];
+  const empty = { ...CREATION, has_changes: false, notices, doubt_codes: [], caveat_codes: [] };
+  expect(planSentence({ ...CREATION, doubt_codes: ["unadopted_state"] }).tone).toBe("warning");
+  expect(planSentence({ ...empty, doubt_codes: ["unadopted_state"] }).tone).toBe("warning");
+  expect(planSentence({ ...empty, caveat_codes: ["partial_plan"] }).tone).toBe("warning");
+  expect(planSentence(empty).tone).toBe("good");
 });
 
 test("a drift check that found only additions does not say that nothing changed", () => {
-  const notices = [{ code: "unmanaged_additions" }] as Schema<"Notice">[];
-  const check = { ...CREATION, command: "drift", plan_summary: NOTHING, has_changes: true, notices } as const;
+  const drift = { ...CREATION, command: "drift", plan_summary: NOTHING, has_changes: true } as const;
+  const check = { ...drift, caveat_codes: ["unmanaged_additions"] };
   expect(planSentence(check).text).toBe("Access was added outside Terraform.");
 });
 

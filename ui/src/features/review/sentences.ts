@@ -12,7 +12,7 @@ export interface Sentence {
 }
 
 type Facts = Pick<Run, "command" | "status" | "workspace_kind" | "plan_summary" | "has_changes" | "risk"> &
-  Partial<Pick<Run, "gates" | "notices">>;
+  Partial<Pick<Run, "gates" | "doubt_codes" | "caveat_codes">>;
 type Plan = Pick<Schema<"PlanView">, "changes" | "risk">;
 
 const LIST = new Intl.ListFormat("en-GB");
@@ -22,10 +22,15 @@ export function violations(gates: Run["gates"] = []): number {
   return gates.reduce((sum, { counts }) => sum + counts.block, 0);
 }
 
+/** Whether a notice limits what the summary proves. An advisory warning, such as a deprecation, does not. */
+export function isQualified(run: Facts): boolean {
+  return Boolean(run.doubt_codes?.length) || Boolean(run.caveat_codes?.length);
+}
+
 /** `leading` is the loaded changes, unfiltered and highest risk first. */
 export function planSentence(run: Facts, plan?: Plan, leading: Schema<"PlanChange">[] = []): Sentence {
   const { tone, text } = effectOf(run, plan, leading);
-  return { tone: tone !== "danger" && run.notices?.length ? "warning" : tone, text };
+  return { tone: tone !== "danger" && isQualified(run) ? "warning" : tone, text };
 }
 
 function effectOf(run: Facts, plan: Plan | undefined, leading: Schema<"PlanChange">[]): Sentence {
@@ -100,12 +105,12 @@ function effectOf(run: Facts, plan: Plan | undefined, leading: Schema<"PlanChang
 function driftSentence(run: Facts, drifted: number): Sentence {
   const tool = run.workspace_kind === "helm" ? "Helm" : "Terraform";
   if (drifted > 0) return { tone: "warning", text: `${count(drifted, "resource")} changed outside ${tool}.` };
-  if (run.notices?.some(({ code }) => code === "unmanaged_additions"))
+  if (run.caveat_codes?.includes("unmanaged_additions"))
     return { tone: "warning", text: `Access was added outside ${tool}.` };
   return run.has_changes === false
     ? {
         tone: "good",
-        text: run.notices?.length ? "No differences, but the check has warnings." : "No drift.",
+        text: isQualified(run) ? "No differences, but the check has warnings." : "No drift.",
       }
     : { tone: "warning", text: `Nothing changed outside ${tool}, but an apply would make changes.` };
 }

@@ -16,6 +16,14 @@ fn a_package_is_unapplied_only_if_it_gets_nothing_that_it_reads() {
         ("violation contains input.review.object.kind if input.parameters.x", Some(Blocks), Some(Blocks)),
         ("deny contains input.resource_changes[_].values.name", Some(Blocks), Some(Blocks)),
         ("import data.kubernetes\ndeny contains kubernetes.name", Some(Blocks), Some(Blocks)),
+        (r#"deny contains input["plan"].x"#, Some(Blocks), Some(Blocks)),
+        ("import input as all\ndeny contains all.plan.x", Some(Blocks), Some(Blocks)),
+        (r#"deny contains x if some x in object.get(input, "plan", [])"#, Some(Blocks), Some(Blocks)),
+        (r#"deny contains x if some x in object.get(input, ["plan", "x"], [])"#, Some(Blocks), Some(Blocks)),
+        (r#"deny contains object.get(input, "plan", input).x"#, None, None),
+        (r#"deny contains x if some x in object.get(input, "resource_changes", [])"#, None, None),
+        (r#"deny contains x if some x in object.get(input, concat("_", ["a", "b"]), [])"#, None, None),
+        (r#"deny contains "x" if object.get(input, "kind", "") == "Job""#, Some(OtherKindOfRun), None),
         ("warn contains input.terraform.resource_changes[_].address", Some(Warns), Some(Warns)),
         ("deny contains input.metadata.name", Some(OtherKindOfRun), None),
         ("deny contains input.rules[_].verbs[_]", Some(OtherKindOfRun), None),
@@ -52,6 +60,11 @@ fn a_file_that_gets_no_input_is_found_beside_others_of_its_package() {
         ("plain.rego", "package main\ndeny contains input.resource_changes[_].address"),
         ("wrapped.rego", "package main\ndeny contains input.tfplan.resource_changes[_].address"),
         ("helper.rego", "package main\nrun := input.tfrun"),
+        ("changes.rego", "package main\nchanges := input.resource_changes"),
+        (
+            "x_optional.rego",
+            "package main\ndeny contains changes[_].address if not object.get(input, \"skip\", false)",
+        ),
     ];
     let found = report(&engine(), r#"{"format_version": "1.2"}"#, &[repository(&files)]).unapplied;
     let found: Vec<_> = found.iter().map(|one| (one.effect, one.reason.as_str())).collect();

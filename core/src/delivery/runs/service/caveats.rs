@@ -6,7 +6,7 @@ use crate::delivery::policies;
 use crate::delivery::runs::Run;
 use crate::formats::notices::Notice;
 use crate::formats::plans::PlanSummary;
-use crate::formats::protocol::PlanDone;
+use crate::formats::protocol::{PlanDone, PolicyText};
 use crate::formats::runs::RunOptions;
 use crate::platform::db::{DbError, Query};
 
@@ -16,7 +16,7 @@ pub(super) async fn add(query: &impl Query, run: &Run, done: &PlanDone) -> Resul
     found.extend(done.gates.iter().filter_map(of_gate));
     if done.gates.iter().any(|result| result.gate == GateKind::Policy && result.verdict != Verdict::Off) {
         let invalid = policies::service::without_valid_version(query, run.business_unit_id).await?;
-        found.extend(invalid.iter().map(|name| {
+        found.extend(invalid.iter().map(|PolicyText { name, .. }| {
             Notice::warning(
                 "policy_not_applied",
                 format!("Policy {name} checked nothing: it has no valid version"),

@@ -1,6 +1,6 @@
 //! A run's notices. Each step holds those of its last attempt, and the run holds those that the server added.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -124,6 +124,11 @@ pub struct RunNotices {
     pub notices: Vec<Notice>,
     /// How many further notices were left out.
     pub notices_omitted: u32,
+    /// Codes of the notices that put the plan in doubt. They stop automatic approval and carry-over.
+    pub doubt_codes: Vec<String>,
+    /// Codes of the other notices that qualify the plan's summary, such as a failed or incomplete check. Advisory warnings,
+    /// such as deprecations, are in neither list.
+    pub caveat_codes: Vec<String>,
     /// Positions of the steps that reported a notice.
     pub steps_with_notices: Vec<i16>,
     /// Names of the variables that were given to this run only. Set once the run has started.
@@ -137,8 +142,11 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
     ctx.require(Permission::Read)?;
     let conn = deps.db.conn().await?;
     let (mut all, mut steps_with_notices) = (Notices::default(), Vec::new());
+    // Collected before the lists are merged, which can omit a caveat.
+    let mut caveat_codes = BTreeSet::new();
     for row in conn.query(STORED, &[&vec![run.id]]).await? {
         let found = list(&row)?;
+        caveat_codes.extend(codes(&found, Notice::is_caveat));
         steps_with_notices.extend(row.get::<_, Option<i16>>("position").filter(|_| !found.is_empty()));
         all.merge(found);
     }
@@ -151,11 +159,17 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
     }
     let pins = variables::pinned_variables(&conn, run.id).await?.into_iter().flat_map(|pinned| pinned.pins);
     Ok(RunNotices {
+        doubt_codes: Vec::from_iter(codes(&all, Notice::doubts_plan)),
+        caveat_codes: Vec::from_iter(caveat_codes),
         notices: all.notices,
         notices_omitted: all.notices_omitted,
         steps_with_notices,
         one_off_variables: pins.filter(|pin| pin.source == Origin::Run).map(|pin| pin.key).collect(),
     })
+}
+
+fn codes(list: &Notices, is_wanted: fn(&Notice) -> bool) -> BTreeSet<String> {
+    list.notices.iter().filter(|notice| is_wanted(notice)).map(|notice| notice.code.clone()).collect()
 }
 
 fn list(row: &Row) -> Result<Notices, DbError> {

@@ -14,6 +14,7 @@ import { RISKS } from "@/features/runs/labels";
 import { count, number } from "@/text/format";
 import type { Apply } from "../apply";
 import { type Changes, hasNotice, hasPlan, type Run } from "../queries";
+import { isQualified } from "../sentences";
 import { AppliedOutputs } from "./AppliedOutputs";
 import { ChangeList } from "./ChangeList";
 import styles from "./Changes.module.css";
@@ -146,9 +147,7 @@ export function ChangesTab({ run, plan, changes, filters, apply }: Props): React
           <Empty title="No change matches the filters" />
         ) : run.has_changes === false ? (
           <Empty title="No changes">
-            {run.notices.length > 0
-              ? "See the warnings above."
-              : "The infrastructure matches the configuration."}
+            {isQualified(run) ? "See the warnings above." : "The infrastructure matches the configuration."}
           </Empty>
         ) : run.command === "drift" && hasNotice(run, "unmanaged_additions") ? (
           <Empty title="An apply would change nothing">The drift report lists the additions.</Empty>
