@@ -16,22 +16,16 @@ pub(crate) async fn report(
     session: &Session,
     tool: &str,
     directory: &Path,
-    plan_json: &Path,
+    json: &[u8],
 ) -> Result<(), StepError> {
     if session.bundle.command == RunCommand::Plan {
         return Ok(());
     }
-    let found = find(session, tool, directory, plan_json)?;
-    session.callback.report_additions(&found).await
+    let found = find(session, tool, directory, json)?;
+    session.callback.put_if_served("plan/additions", &found).await
 }
 
-fn find(
-    session: &Session,
-    tool: &str,
-    directory: &Path,
-    plan_json: &Path,
-) -> Result<PlanAdditions, StepError> {
-    let json = std::fs::read(plan_json).map_err(StepError::machine("failed to read the plan"))?;
+fn find(session: &Session, tool: &str, directory: &Path, json: &[u8]) -> Result<PlanAdditions, StepError> {
     let records = LazyCell::new(|| modules::records(directory).unwrap_or_default());
     let files = |key: &str| {
         let module = match key {
@@ -41,6 +35,6 @@ fn find(
         let (files, unreadable) = read_files(tool, &module, &session.layout.repo).ok()?;
         unreadable.is_empty().then_some(files)
     };
-    find_additions(&json, &files, &|text| session.secrets.redact_text(text))
+    find_additions(json, &files, &|text| session.secrets.redact_text(text))
         .map_err(|error| StepError::Permanent(format!("terraform show -json: {error}")))
 }

@@ -119,7 +119,12 @@ impl ApplyLog {
                 let touched =
                     TouchedResource { address: shown(address), action: action.to_owned(), id: id.map(shown) };
                 self.send(Event::Touched(touched.clone()));
-                self.touched.insert(address.to_owned(), touched);
+                // A create-before-destroy replacement ends with the deletion of the old object.
+                if action == "create"
+                    || self.touched.get(address).is_none_or(|known| known.action != "create")
+                {
+                    self.touched.insert(address.to_owned(), touched);
+                }
             }
             _ => {}
         }
@@ -212,6 +217,18 @@ mod tests {
                 && shown.contains("panic: not json\n")
                 && shown.contains("Error: No\n")
         );
+    }
+
+    #[test]
+    fn a_create_before_destroy_replacement_is_remembered_as_a_creation() {
+        let (_, log) = read(concat!(
+            r#"{"@message":"","type":"apply_complete","hook":{"resource":{"addr":"a"},"action":"create","id_value":"new"}}"#,
+            "\n",
+            r#"{"@message":"","type":"apply_start","hook":{"resource":{"addr":"a"},"action":"delete","id_value":"old"}}"#,
+        ));
+        let created =
+            TouchedResource { address: "a".into(), action: "create".into(), id: Some("new".into()) };
+        assert_eq!(log.into_facts().0, [created]);
     }
 
     #[test]

@@ -7,8 +7,6 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use chrono::Utc;
-use plumbline_formats::notices::Notices;
-use plumbline_formats::plans::additions::PlanAdditions;
 use plumbline_formats::protocol::{
     Assignment, HeartbeatAnswer, LogAnswer, StepReport, TradeRequest, VERSION,
 };
@@ -197,6 +195,14 @@ impl Callback {
         }
     }
 
+    /// A report to a route that older servers lack, so 404 is no error.
+    pub(crate) async fn put_if_served<B: Serialize>(&self, path: &str, body: &B) -> Result<(), StepError> {
+        match self.send(|| self.request(Method::PUT, path).json(body).timeout(CALL_TIMEOUT)).await? {
+            Err(refusal) if refusal.status != StatusCode::NOT_FOUND => Err(refusal.into_error(path)),
+            _ => Ok(()),
+        }
+    }
+
     /// One JSON call whose answer says nothing.
     pub(crate) async fn tell<B: Serialize>(
         &self,
@@ -220,24 +226,6 @@ impl Callback {
     /// Reports where a step stands.
     pub(crate) async fn report(&self, position: i16, report: &StepReport) -> Result<(), StepError> {
         self.tell(Method::PUT, &format!("steps/{position}"), report).await
-    }
-
-    /// Reports the notices of a step. A server up to 0.2.0 has no such route, and reads the step's summary instead.
-    pub(crate) async fn report_notices(&self, position: i16, notices: &Notices) -> Result<(), StepError> {
-        let path = format!("steps/{position}/notices");
-        match self.send(|| self.request(Method::PUT, &path).json(notices).timeout(CALL_TIMEOUT)).await? {
-            Err(refusal) if refusal.status != StatusCode::NOT_FOUND => Err(refusal.into_error(&path)),
-            _ => Ok(()),
-        }
-    }
-
-    /// Reports the unexplained members that a plan found. A server up to 0.2.0 has no such route.
-    pub(crate) async fn report_additions(&self, found: &PlanAdditions) -> Result<(), StepError> {
-        let path = "plan/additions";
-        match self.send(|| self.request(Method::PUT, path).json(found).timeout(CALL_TIMEOUT)).await? {
-            Err(refusal) if refusal.status != StatusCode::NOT_FOUND => Err(refusal.into_error(path)),
-            _ => Ok(()),
-        }
     }
 
     /// Sends a piece of log and returns where the next one begins.

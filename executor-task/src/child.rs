@@ -294,7 +294,8 @@ fn signal_of(status: ExitStatus) -> Option<Signal> {
     Signal::try_from(status.signal().or_else(of_program)?).ok()
 }
 
-fn keep_end(words: &mut Vec<u8>, bytes: &[u8]) {
+/// Appends output, and keeps only its end.
+pub(crate) fn keep_end(words: &mut Vec<u8>, bytes: &[u8]) {
     words.extend_from_slice(&bytes[bytes.len().saturating_sub(LAST_WORDS_BYTES_MAX)..]);
     words.drain(..words.len().saturating_sub(LAST_WORDS_BYTES_MAX));
 }

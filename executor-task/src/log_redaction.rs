@@ -1,6 +1,8 @@
-//! Takes known secret values out of a stream of bytes, also when they are encoded or cut by a chunk's border.
+//! Takes known secret values out of a stream of bytes, also when they are encoded, word-wrapped or cut by a chunk's border.
 //!
 //! A safety net against accidents, not a wall against code that wants to leak.
+
+mod gaps;
 
 use std::collections::{BTreeSet, HashSet, VecDeque};
 use std::iter;
@@ -13,6 +15,8 @@ use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD
 use plumbline_formats::plans::is_common_word;
 use serde_json::Value;
 
+use self::gaps::{Collapsed, GAP_BYTES_MAX};
+
 /// Shorter values are not taken out: they would eat ordinary words.
 const SECRET_BYTES_MIN: usize = 4;
 /// Lines of a secret with many lines are taken out one by one from this length.
@@ -23,8 +27,8 @@ const PATTERN_BYTES_MAX: usize = 4096;
 const HEAD_BYTES: usize = 16;
 /// Beyond this total, the values of [`Secrets::add_many`] are redacted only as they are and as quoted strings.
 const ENCODED_BYTES_MAX: usize = 256 << 10;
-/// Values up to this length are also known with a line break in place of one of their spaces.
-const WRAPPED_BYTES_MAX: usize = 160;
+/// A complete text is redacted in chunks of this size.
+const CHUNK_BYTES: usize = 64 << 10;
 /// How many passing values are kept: those before them are over.
 const PASSING_MAX: usize = 8;
 /// Documents of JSON within documents of JSON, as policies and definitions of containers are.
@@ -44,6 +48,12 @@ struct Now {
 
 /// The values to take out at one moment.
 struct Search {
+    exact: Patterns,
+    /// The patterns that have a gap, collapsed. They are searched for in collapsed text.
+    wrapped: Patterns,
+}
+
+struct Patterns {
     /// Finds where a pattern may start.
     heads: Option<AhoCorasick>,
     /// Sorted.
@@ -100,14 +110,14 @@ impl Secrets {
     pub(crate) fn redact(&self, text: &[u8]) -> Vec<u8> {
         let mut stream = Redactor::default();
         let mut out = Vec::with_capacity(text.len());
-        stream.push(self, text, &mut out);
+        text.chunks(CHUNK_BYTES).for_each(|chunk| stream.push(self, chunk, &mut out));
         stream.finish(self, &mut out);
         out
     }
 
     /// A text without the values; `None` if it has none of them.
     pub(crate) fn redact_text(&self, text: &str) -> Option<String> {
-        let has_one = self.search().find(text.as_bytes()).next().is_some();
+        let has_one = !self.search().scan(text.as_bytes(), false).0.is_empty();
         has_one.then(|| String::from_utf8_lossy(&self.redact(text.as_bytes())).into_owned())
     }
 
@@ -129,7 +139,7 @@ impl Secrets {
 /// The values that occur in a text, in any form that is redacted.
 pub(crate) fn occurring_in<'a>(values: &'a BTreeSet<String>, text: &[u8]) -> BTreeSet<&'a str> {
     let all: Vec<_> = values.iter().map(|value| (value.as_str(), forms(value))).collect();
-    let search = Search::of(all.iter().flat_map(|(_, forms)| forms.iter().cloned()).collect());
+    let search = Patterns::of(all.iter().flat_map(|(_, forms)| forms.iter().cloned()).collect());
     let found: HashSet<&[u8]> = search.find(text).map(|range| &text[range]).collect();
     let occurring = all.iter().filter(|(_, forms)| forms.iter().any(|form| found.contains(&form[..])));
     occurring.map(|(value, _)| *value).collect()
@@ -143,6 +153,37 @@ impl Now {
 }
 
 impl Search {
+    fn of(patterns: Vec<Vec<u8>>) -> Self {
+        let collapsed = patterns.iter().map(|pattern| Collapsed::of(pattern, usize::MAX).text);
+        let wrapped = collapsed.filter(|text| text.contains(&b' ')).map(|text| text.trim_ascii().to_vec());
+        Self { wrapped: Patterns::of(wrapped.collect()), exact: Patterns::of(patterns) }
+    }
+
+    /// The occurrences in order, with overlapping ones joined, and how much of the text no later chunk can affect.
+    fn scan(&self, text: &[u8], continues: bool) -> (Vec<Range<usize>>, usize) {
+        let mut found: Vec<_> = self.exact.find(text).collect();
+        let mut settled = if continues { self.exact.open_end(text) } else { text.len() };
+        if self.wrapped.heads.is_some() {
+            let collapsed = Collapsed::of(text, GAP_BYTES_MAX);
+            let original = |at| collapsed.original(at);
+            found.extend(self.wrapped.find(&collapsed.text).map(|at| original(at.start)..original(at.end)));
+            if continues {
+                settled = settled.min(original(self.wrapped.open_end(&collapsed.text)));
+            }
+            found.sort_by_key(|range| range.start);
+            found.dedup_by(|next, kept| {
+                let overlaps = next.start < kept.end;
+                if overlaps {
+                    kept.end = kept.end.max(next.end);
+                }
+                overlaps
+            });
+        }
+        (found, settled)
+    }
+}
+
+impl Patterns {
     fn of(mut patterns: Vec<Vec<u8>>) -> Self {
         patterns.retain(|pattern| pattern.len() >= SECRET_BYTES_MIN);
         patterns.sort();
@@ -232,13 +273,6 @@ fn forms(value: &str) -> Vec<Vec<u8>> {
             }
         }
     }
-    // Terraform wraps a diagnostic at whitespace. A notice has its lines joined again, with single spaces.
-    if value.len() <= WRAPPED_BYTES_MAX {
-        let wrapped = |(at, _): (usize, &str)| {
-            format!("{}\n{}", value[..at].trim_end(), value[at..].trim_start()).into_bytes()
-        };
-        forms.extend(value.match_indices([' ', '\t']).map(wrapped));
-    }
     forms.push(Vec::from_iter(value.split_whitespace()).join(" ").into_bytes());
     if value.contains('\n') {
         let lines = value.lines().map(str::trim).filter(|line| line.len() >= SECRET_LINE_BYTES_MIN);
@@ -304,7 +338,7 @@ fn percent_encoded(value: &str) -> [String; 4] {
     [encode("-_.~", "%20"), encode("-_.~", "+"), encode("-_.*", "+"), encode("-_.!~*'()", "%20")]
 }
 
-/// The state between two chunks: at most one secret's length is held back.
+/// The state between two chunks: at most one secret, with its gaps, is held back.
 #[derive(Default)]
 pub(crate) struct Redactor {
     held: Vec<u8>,
@@ -314,20 +348,18 @@ impl Redactor {
     /// Appends what is safe to show to `out`.
     pub(crate) fn push(&mut self, secrets: &Secrets, chunk: &[u8], out: &mut Vec<u8>) {
         self.held.extend_from_slice(chunk);
-        let search = secrets.search();
-        let open = search.open_end(&self.held);
-        self.release(&search, open, out);
+        self.release(secrets, true, out);
     }
 
     /// Nothing follows.
     pub(crate) fn finish(&mut self, secrets: &Secrets, out: &mut Vec<u8>) {
-        let end = self.held.len();
-        self.release(&secrets.search(), end, out);
+        self.release(secrets, false, out);
     }
 
-    fn release(&mut self, search: &Search, until: usize, out: &mut Vec<u8>) {
+    fn release(&mut self, secrets: &Secrets, continues: bool, out: &mut Vec<u8>) {
+        let (all, until) = secrets.search().scan(&self.held, continues);
         let mut done = 0;
-        for found in search.find(&self.held).take_while(|found| found.start < until) {
+        for found in all.into_iter().take_while(|found| found.start < until) {
             out.extend_from_slice(&self.held[done..found.start]);
             out.extend_from_slice(MASK);
             done = found.end;
@@ -479,6 +511,47 @@ mod tests {
         let secrets = Secrets::new(["correct  horse battery"]);
         let text = b"a correct\nhorse battery b correct  horse\nbattery c";
         assert_eq!(in_chunks(&secrets, text, 3), "a (secret) b (secret) c");
+    }
+
+    #[test]
+    fn a_secret_that_terraform_wrapped_twice_is_redacted_with_and_without_colors() {
+        let value = "correct horse battery staple  alpha bravo charlie delta echo foxtrot golf hotel india juliett \
+                     kilo lima mike november oscar papa quebec romeo sierra tango uniform victor whiskey";
+        let secrets = Secrets::new([value]);
+        for output in [
+            include_str!("diagnostics/fixtures/terraform-wrapped-plain.txt"),
+            include_str!("diagnostics/fixtures/terraform-wrapped-color.txt"),
+        ] {
+            let whole = secrets.redact_text(output).unwrap();
+            assert!(whole.contains("cannot convert \"(secret)\" to"), "{whole}");
+            assert!(value.split_whitespace().all(|word| !whole.contains(word)), "{whole}");
+            for size in 1..20 {
+                assert_eq!(in_chunks(&secrets, output.as_bytes(), size), whole, "chunks of {size}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_wrapped_secret_of_any_length_is_redacted_also_when_quoted() {
+        let value = Vec::from_iter((0..2_000).map(|number| format!("w\"{number}"))).join(" ");
+        let secrets = Secrets::new([value.as_str()]);
+        for text in [value.clone(), escaped(&value)] {
+            for gap in ["\n", "\r\n│ ", "\n\u{1b}[31m│\u{1b}[0m \u{1b}[0m", "\u{2003}"] {
+                let shown = in_chunks(&secrets, text.replace(' ', gap).as_bytes(), 5_000);
+                assert_eq!(shown.replace("(secret)", "").replace(gap, ""), "", "{gap:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn endless_whitespace_after_the_start_of_a_secret_is_not_held_back() {
+        let (secrets, mut redactor, mut out) =
+            (Secrets::new(["correct horse"]), Redactor::default(), Vec::new());
+        redactor.push(&secrets, b"correct", &mut out);
+        for _ in 0..100 {
+            redactor.push(&secrets, &[b'\n'; 50], &mut out);
+            assert!(redactor.held.len() <= "correct".len() + GAP_BYTES_MAX);
+        }
     }
 
     #[test]

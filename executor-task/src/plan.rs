@@ -22,7 +22,10 @@ use crate::session::Session;
 use crate::terraform::{self, LOCK_FILE, Terraform};
 use crate::tools::{self, Wish};
 use crate::uploads::upload;
-use crate::{archive, checkout_path, effect, git, modules, outside_files, prior_state};
+use crate::{
+    additions, archive, checkout_path, effect, git, modules, outside_files, prior_state, redaction_set,
+    upstreams,
+};
 
 /// `-detailed-exitcode`: nothing to do, or something.
 const PLANNED: [Option<i32>; 2] = [Some(0), Some(2)];
@@ -61,10 +64,13 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     let (proxy, lock_file, modules) = session
         .step(names::INIT, async |log, _| {
             let state = download_pinned_state(session).await?;
-            Box::pin(crate::redaction_set::complete(session, state.as_deref())).await?;
+            let searched = redaction_set::add_own(session, state.as_deref())?;
             let proxy = terraform::start_proxy(session, Backing::Pinned(state)).await?;
             terraform::tell(&proxy, log);
-            terraform.init(log, &proxy).await?;
+            // `init` reads no shared outputs, so it need not wait for their values.
+            let shared = Box::pin(redaction_set::add_shared(session, searched));
+            let (initialized, shared) = tokio::join!(terraform.init(log, &proxy), shared);
+            shared.and(initialized)?;
             // Before any provider has run: what providers are checked against.
             let lock_file = read_lock_file(&terraform)?;
             let modules = modules::prepare(session, &wish.name, &directory, log)?;
@@ -92,7 +98,6 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
                 )));
             }
             let mut done = derive(session, &terraform, lock_file.as_deref(), log).await?;
-            Box::pin(crate::upstreams::check(session, log)).await?;
             gates.settle_scan(log).await?;
             done.effect =
                 effect.take().map(|effect| effect::finish_terraform(effect, session)).transpose()?;
@@ -253,16 +258,30 @@ async fn derive(
     let show = async |format, to| terraform.derive(log, &["show", format, &name], &at(to)).await;
     let (json, text) = tokio::join!(show("-json", RAW_JSON), show("-no-color", RAW_TEXT));
     json.and(text)?;
-    let mut done = publish(session, &plan, log).await?;
-    crate::additions::report(session, terraform.tool_name(), &terraform.path(""), &at(RAW_JSON)).await?;
-    done.lock_file_sha256 = upload_lock_file(session, lock_file).await?.map(|found| found.sha256);
+    let json = std::fs::read(at(RAW_JSON)).map_err(StepError::machine("failed to read the plan"))?;
+    let directory = terraform.path("");
+    // Not `try_join`: the plan is published also if its upstream outputs fail the run.
+    let (done, reported, lock_file, checked) = tokio::join!(
+        Box::pin(publish(session, &plan, &json, log)),
+        Box::pin(additions::report(session, terraform.tool_name(), &directory, &json)),
+        Box::pin(upload_lock_file(session, lock_file)),
+        Box::pin(upstreams::check(session, &json, log)),
+    );
+    let mut done = done?;
+    done.lock_file_sha256 = lock_file?.map(|found| found.sha256);
+    reported.and(checked)?;
     Ok(done)
 }
 
-/// Uploads a plan of any kind, and what people may see of it. Its JSON and text lie in [`RAW_JSON`] and [`RAW_TEXT`].
-pub(crate) async fn publish(session: &Session, plan: &Path, log: &Log) -> Result<PlanDone, StepError> {
+/// Uploads a plan of any kind, and what people may see of it. `json` is stored in [`RAW_JSON`], its text in [`RAW_TEXT`].
+pub(crate) async fn publish(
+    session: &Session,
+    plan: &Path,
+    json: &[u8],
+    log: &Log,
+) -> Result<PlanDone, StepError> {
     let at = |name: &str| session.layout.ours.join(name);
-    let (views, drift) = redact(session, at)?;
+    let (views, drift) = redact(session, json, at)?;
     let callback = &session.callback;
     let send = async |kind, name| upload(callback, kind, &at(name)).await;
     let (plan_file, plan_json, ..) = tokio::try_join!(
@@ -301,6 +320,7 @@ async fn upload_lock_file(session: &Session, lock_file: Option<&[u8]>) -> Result
 /// cannot be redacted either, so there is none then. Returns the findings of a drift check too.
 fn redact(
     session: &Session,
+    json: &[u8],
     at: impl Fn(&str) -> PathBuf,
 ) -> Result<(PlanIndex, Option<PlanDrift>), StepError> {
     let failed = || StepError::machine("failed to redact the plan");
@@ -309,11 +329,10 @@ fn redact(
     let variables: Vec<&str> =
         secret.map(|variable| variable.key.as_str()).chain(inputs.map(|(name, _)| name)).collect();
     let scrub = |text: &str| session.secrets.redact_text(text);
-    let json = std::fs::read(at(RAW_JSON)).map_err(failed())?;
     let unreadable = |error: PlanUnreadable| StepError::Permanent(format!("terraform show -json: {error}"));
-    let plan = read_plan(&json, Known { variables: &variables, scrub: &scrub }).map_err(unreadable)?;
+    let plan = read_plan(json, Known { variables: &variables, scrub: &scrub }).map_err(unreadable)?;
     let is_drift_check = session.bundle.command == RunCommand::Drift;
-    let drift = is_drift_check.then(|| find_drift(&json, &scrub)).transpose().map_err(unreadable)?;
+    let drift = is_drift_check.then(|| find_drift(json, &scrub)).transpose().map_err(unreadable)?;
     std::fs::write(at(REDACTED_JSON), plan.json).map_err(failed())?;
     std::fs::write(at("plan.views"), plan.book.bytes).map_err(failed())?;
     let text = std::fs::read(at(RAW_TEXT)).map_err(failed())?;

@@ -21,28 +21,41 @@ const REPORTED_MAX: usize = 5_000;
 /// The values that the server may keep for later runs of the workspace.
 pub(crate) struct Tracked(BTreeSet<String>);
 
-/// Adds the sensitive values of the prior state and of shared outputs. Call it before Terraform reads either.
-pub(crate) async fn complete(session: &Session, state: Option<&Path>) -> Result<Tracked, StepError> {
-    let bundle = &session.bundle;
+/// Adds the sensitive values of the variables and the prior state, and returns the state. Call it before `init`.
+pub(crate) fn add_own(session: &Session, state: Option<&Path>) -> Result<Option<Vec<u8>>, StepError> {
+    let state =
+        state.map(std::fs::read).transpose().map_err(StepError::machine("failed to read the state file"))?;
+    let mut values = of_variables(session);
+    values.extend(state.as_deref().and_then(secrets_in_state).unwrap_or_default());
+    session.secrets.add_many(&values);
+    Ok(state)
+}
+
+/// Adds the sensitive values of shared outputs, and reports which values the prior state contains. Call it before
+/// Terraform plans or applies.
+pub(crate) async fn add_shared(session: &Session, state: Option<Vec<u8>>) -> Result<Tracked, StepError> {
     let shared: SharedSecrets =
         session.callback.post_if_served("secrets/shared", &()).await?.unwrap_or_default();
-    let mut values = secrets_in_variables(bundle.variables.iter().chain(&bundle.environment_variables));
-    values.extend(shared.secrets);
-    let tracked = Tracked(values.iter().chain(&bundle.secrets).cloned().collect());
+    let mut values = BTreeSet::from_iter(shared.secrets);
+    session.secrets.add_many(&values);
+    values.extend(of_variables(session).into_iter().chain(session.bundle.secrets.iter().cloned()));
+    let tracked = Tracked(values);
     if let Some(state) = state {
-        let state = std::fs::read(state).map_err(StepError::machine("failed to read the state file"))?;
-        values.extend(secrets_in_state(&state).unwrap_or_default());
         tracked.report(session, &state, false).await?;
     }
-    session.secrets.add_many(&values);
     Ok(tracked)
 }
 
-/// The same for an apply, which has no pinned state.
+fn of_variables(session: &Session) -> BTreeSet<String> {
+    secrets_in_variables(session.bundle.variables.iter().chain(&session.bundle.environment_variables))
+}
+
+/// [`add_own`] and [`add_shared`] for an apply, which has no pinned state.
 pub(crate) async fn complete_for_apply(session: &Session) -> Result<Tracked, StepError> {
     let file = temporary_file(session)?;
     let exists = plumbline_state_proxy::download(&session.callback, &file).await.map_err(unread)?;
-    complete(session, exists.then_some(&*file)).await
+    let state = add_own(session, exists.then_some(&*file))?;
+    add_shared(session, state).await
 }
 
 impl Tracked {

@@ -281,7 +281,8 @@ impl Session {
         let notices = log.notices();
         step_log.finish().await?;
         if !notices.is_empty() {
-            self.callback.report_notices(position, &notices).await?;
+            // A server up to 0.2.0 reads the step's summary instead.
+            self.callback.put_if_served(&format!("steps/{position}/notices"), &notices).await?;
         }
         self.callback.report(position, &done).await?;
         result

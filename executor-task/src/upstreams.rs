@@ -1,20 +1,17 @@
 //! Keeps a plan from relying on the old state of a workspace that Plumbline has adopted.
 
 use plumbline_formats::configurations::upstream_reads;
-use plumbline_formats::notices::Notice;
+use plumbline_formats::notices::{Notice, OUTDATED_UPSTREAM_OUTPUTS};
 use plumbline_formats::protocol::{AdoptedUpstream, AdoptedUpstreams, RunCommand, UpstreamLocations};
 
 use crate::error::StepError;
 use crate::logs::Log;
-use crate::plan::RAW_JSON;
 use crate::session::Session;
 
 /// Adds a notice for each adopted state that the plan read, and fails an apply if their outputs have changed since.
-pub(crate) async fn check(session: &Session, log: &Log) -> Result<(), StepError> {
+pub(crate) async fn check(session: &Session, plan: &[u8], log: &Log) -> Result<(), StepError> {
     let bundle = &session.bundle;
-    let plan = std::fs::read(session.layout.ours.join(RAW_JSON))
-        .map_err(StepError::machine("failed to read the plan"))?;
-    let reads = upstream_reads(&plan, &bundle.source.working_dir).map_err(|_| {
+    let reads = upstream_reads(plan, &bundle.source.working_dir).map_err(|_| {
         StepError::Permanent("failed to find the terraform_remote_state readers of the plan".into())
     })?;
     if reads.is_empty() {
@@ -40,7 +37,7 @@ pub(crate) async fn check(session: &Session, log: &Log) -> Result<(), StepError>
 fn notice(upstream: &AdoptedUpstream, address: &str) -> Notice {
     let AdoptedUpstream { location, workspace, is_outdated } = upstream;
     let (code, effect) = if *is_outdated {
-        ("outdated_upstream_outputs", "whose outputs have changed since")
+        (OUTDATED_UPSTREAM_OUTPUTS, "whose outputs have changed since")
     } else {
         ("adopted_upstream_state", "so it will miss the next change to the outputs")
     };

@@ -78,3 +78,18 @@ pub(super) fn explain_lost_provider(errors: &mut [Notice]) {
         error.remedy = Some(MORE_MEMORY.to_owned());
     }
 }
+
+/// The server answers 409 to a read of sensitive outputs that the attempt cannot redact. Terraform shows only the status.
+pub(super) fn explain_withheld_outputs(errors: &mut [Notice]) {
+    // An error about the workspace's own state has a prefix.
+    for error in errors.iter_mut().filter(|error| error.summary == "Unexpected HTTP response code 409") {
+        "shared_outputs_withheld".clone_into(&mut error.code);
+        error.summary += ": a terraform_remote_state read was refused, because the source workspace first wrote or shared \
+                          its sensitive outputs after this run started, and the run cannot redact them";
+        error.remedy = Some(
+            "Start a new run. If that fails too, the sensitive outputs shared with this workspace are too large \
+             together: share fewer of them."
+                .to_owned(),
+        );
+    }
+}

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::text::TextParser;
 use super::{Directories, between, leading_number, remedies, unexplained};
-use crate::child::Ended;
+use crate::child::{Ended, keep_end};
 use crate::log_redaction::{Redactor, Secrets};
 use crate::logs::Log;
 use crate::session::Session;
@@ -92,6 +92,8 @@ pub(crate) struct Diagnostics<'a> {
 struct Collected {
     redactor: Redactor,
     parser: TextParser,
+    /// The end of the output, cut after redaction: the cut may fall between the lines of a secret.
+    end: Vec<u8>,
     errors: Vec<Notice>,
 }
 
@@ -115,6 +117,7 @@ impl<'a> Diagnostics<'a> {
         let (mut redacted, mut found) = (Vec::new(), Vec::new());
         let mut collected = self.collected();
         collected.redactor.push(self.secrets, bytes, &mut redacted);
+        keep_end(&mut collected.end, &redacted);
         collected.parser.push(&redacted, &mut found);
         drop(collected);
         found.into_iter().for_each(|diagnostic| self.add(diagnostic));
@@ -141,6 +144,7 @@ impl<'a> Diagnostics<'a> {
         let (mut redacted, mut found) = (Vec::new(), Vec::new());
         let mut collected = self.collected();
         collected.redactor.finish(self.secrets, &mut redacted);
+        keep_end(&mut collected.end, &redacted);
         collected.parser.push(&redacted, &mut found);
         collected.parser.finish(&mut found);
         drop(collected);
@@ -151,12 +155,13 @@ impl<'a> Diagnostics<'a> {
         }
         let mut errors = std::mem::take(&mut self.collected().errors);
         remedies::explain_lost_provider(&mut errors);
+        remedies::explain_withheld_outputs(&mut errors);
         match errors.first().filter(|_| ended.signal.is_none()) {
             Some(first) => {
                 ended.cause = Notices::from_iter([first.clone()]).notices.first().map(Notice::headline)
             }
             None => {
-                let end = self.workspace.directories.strip(&self.redact(ended.last_lines().to_owned()));
+                let end = self.workspace.directories.strip(&String::from_utf8_lossy(&self.collected().end));
                 errors.insert(0, unexplained(&format!("terraform {}", self.command), ended, &end));
             }
         }

@@ -306,3 +306,21 @@ fn helm_warnings_are_read_in_every_format() {
         assert_eq!(headlines(&Vec::from_iter(helm::warnings(sources, output))), expected);
     });
 }
+
+#[test]
+fn the_end_of_a_log_shows_no_part_of_a_wrapped_secret() {
+    // The last 4 KiB begin inside the secret, and stripping the paths makes all of them fit the notice.
+    let output = format!("correct\nhorse\nbattery\nstaple\n{}\n", "/tmp/repo/".repeat(408));
+    let (notices, _) = read("plan", 1, &output);
+    assert_eq!(detail(&notices[0]), "(secret)");
+}
+
+#[test]
+fn withheld_shared_outputs_are_explained() {
+    let (notices, description) = read("plan", 1, "\nError: Unexpected HTTP response code 409\n\n");
+    assert!(description.contains("sensitive outputs after this run started"), "{description}");
+    assert!(notices[0].remedy.as_ref().unwrap().starts_with("Start a new run"));
+
+    let (own, _) = read("plan", 1, "\nError: error loading state: Unexpected HTTP response code 409\n\n");
+    assert_eq!(own[0].code, "terraform_error");
+}

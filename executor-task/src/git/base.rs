@@ -2,6 +2,7 @@
 //! knows the branch only as of its last sync.
 
 use plumbline_formats::inputs::{Contents, FILE_BYTES_MAX, InputSpec, Progress, Resolver, Tree};
+use plumbline_formats::notices::{Notice, OUTDATED_BASE_CODE};
 use plumbline_formats::protocol::{Merge, OUTDATED_BASE, Source};
 
 use super::{Checkout, Git, with_remote};
@@ -24,7 +25,12 @@ pub(crate) async fn check_base(session: &Session, log: &Log) -> Result<(), StepE
         with_remote(session, log, &bundle.source, &session.git_access, &scratch, Checkout::Branch, compare)
             .await?;
     std::fs::remove_dir_all(&scratch).map_err(StepError::machine("failed to remove a Git directory"))?;
-    if is_outdated { Err(StepError::Permanent(OUTDATED_BASE.into())) } else { Ok(()) }
+    if !is_outdated {
+        return Ok(());
+    }
+    // The server supersedes a run that fails with this notice.
+    log.notice(Notice::error(OUTDATED_BASE_CODE, OUTDATED_BASE));
+    Err(StepError::Permanent(OUTDATED_BASE.into()))
 }
 
 impl Git<'_> {

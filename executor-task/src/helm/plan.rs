@@ -139,16 +139,17 @@ async fn compare(
     };
     let at = |name: &str| session.layout.ours.join(name);
     let failed = || StepError::machine("failed to save the plan");
+    let document = plan.document().to_string();
     package
         .write(&reviewed, &at("package.zip"))
         .and_then(|()| std::fs::write(at(RAW_TEXT), text))
-        .and_then(|()| std::fs::write(at(RAW_JSON), plan.document().to_string()))
+        .and_then(|()| std::fs::write(at(RAW_JSON), &document))
         .map_err(failed())?;
     if session.bundle.gates.modes.policy != GateMode::Off {
         std::fs::write(at(POLICY_INPUT), compared.unmasked_document(&history)?.to_string())
             .map_err(failed())?;
     }
-    let mut done = publish(session, &at("package.zip"), log).await?;
+    let mut done = publish(session, &at("package.zip"), document.as_bytes(), log).await?;
     if let Some(mut effect) = effect {
         effect.add("tool version", format!("helm {}", client.version()));
         add_package(&mut effect, &compared.contents, &reviewed);

@@ -126,6 +126,7 @@ async fn a_pull_request_is_neither_planned_for_an_apply_nor_applied_on_a_base_wi
         let refused = apply().await;
         let error = refused.fake.told().failed.take().expect("the apply failed").error;
         assert!(error.contains(OUTDATED_BASE), "{path}: {error}");
+        assert!(refused.fake.told().notices.notices.iter().any(|notice| notice.code == "outdated_base"));
         git(&world.repo(), &["reset", "--quiet", "--hard", &unrelated]);
     }
     git(&world.repo(), &["rm", "--quiet", "app/old.tf"]);

@@ -1,7 +1,7 @@
 //! The apply of a pull request never undoes a change that reached the target branch after its base.
 
 use http::Method;
-use plumbline_core::formats::protocol::OUTDATED_BASE;
+use plumbline_core::formats::notices::{Notice, OUTDATED_BASE_CODE};
 use plumbline_core::platform::access::Role;
 use plumbline_core::targets::forges::StatusState::Pending;
 use serde_json::{Value, json};
@@ -108,13 +108,16 @@ async fn an_apply_whose_executor_finds_the_base_outdated_is_superseded_and_ends_
     let executor = Box::pin(FakeExecutor::start(&flow.plane)).await;
     let bundle = &executor.bundle;
     assert!(bundle.merge.is_some() && bundle.effect.is_some() && !bundle.source.credentials.is_empty());
-    let failure = json!({ "kind": "permanent", "error": OUTDATED_BASE, "is_state_whole": false });
+    executor.report_notices(&[Notice::error(OUTDATED_BASE_CODE, "Any words")]).await;
+    let failure = json!({ "kind": "permanent", "error": "Any words", "is_state_whole": false });
     assert!(executor.call(Method::POST, "fail", failure).await.0.is_success());
     flow.settle().await;
 
     assert_eq!(flow.get(&run).await["status_reason"], "superseded");
     assert_eq!(flow.holder("net").await, Value::Null);
     assert_says(flow.comment(number).await.body, "Comment `plumb plan`");
+    let overview = flow.get("overview").await;
+    assert_eq!([&overview["failed"]["total"], &overview["attention"]["total"]], [0, 0], "{overview}");
 }
 
 #[tokio::test]

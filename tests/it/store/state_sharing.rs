@@ -91,7 +91,7 @@ async fn an_attempt_is_served_only_the_sensitive_outputs_that_it_redacts() {
     let password = &executor.bundle.run_password;
     assert_eq!(redacted().await, json!([]), "nothing is shared");
     sharing.share(json!([sharing.consumer])).await;
-    assert_eq!(sharing.read(password).await.0, StatusCode::NO_CONTENT);
+    assert_eq!(sharing.read(password).await.0, StatusCode::CONFLICT);
 
     assert_eq!(redacted().await, json!(["first-password"]));
     write(5, "second-password").await;

@@ -9,11 +9,15 @@ use crate::text::is_displayable;
 pub const UNADOPTED_STATE: &str = "unadopted_state";
 /// The workspace's variables are no longer those of the plan.
 pub const VARIABLES_CHANGED: &str = "variables_changed";
+/// The plan read an adopted workspace's old state, whose outputs have changed since.
+pub const OUTDATED_UPSTREAM_OUTPUTS: &str = "outdated_upstream_outputs";
+/// The plan would undo changes that its base commit lacks. As an error, it is the executor's refusal to continue.
+pub const OUTDATED_BASE_CODE: &str = "outdated_base";
 /// A warning in the step summary of an executor up to 0.2.0.
 pub const STEP_WARNING: &str = "step_warning";
 
 /// Codes that put the plan itself in doubt.
-const DOUBTS: &[&str] = &[UNADOPTED_STATE, "outdated_upstream_outputs", VARIABLES_CHANGED, "outdated_base"];
+const DOUBTS: &[&str] = &[UNADOPTED_STATE, OUTDATED_UPSTREAM_OUTPUTS, VARIABLES_CHANGED, OUTDATED_BASE_CODE];
 
 /// Codes that leave the plan's summary as reliable as it is without them.
 const ADVISORIES: &[&str] = &[
@@ -242,6 +246,23 @@ impl Notices {
         other.notices.into_iter().for_each(|notice| self.push(notice));
     }
 
+    /// Adds the list of a later step. A warning that both have, such as a check that fails in the plan and in the apply, is
+    /// one finding and keeps the larger count.
+    pub fn merge_step(&mut self, mut later: Self) {
+        later.notices.retain(|notice| {
+            let earlier = self.notices.iter_mut().find(|other| {
+                (other.severity, &other.code, &other.summary)
+                    == (NoticeSeverity::Warning, &notice.code, &notice.summary)
+                    && !notice.is_error()
+                    && notice.has_origin_of(other)
+            });
+            let Some(earlier) = earlier else { return true };
+            earlier.count = earlier.count.max(notice.count);
+            false
+        });
+        self.merge(later);
+    }
+
     /// Whether there is nothing to report.
     pub fn is_empty(&self) -> bool {
         self.notices.is_empty() && self.notices_omitted == 0
@@ -279,6 +300,15 @@ mod tests {
         let blocks: Notices = (1..=10_000).map(deprecated).collect();
         assert_eq!((blocks.notices.len(), blocks.notices_omitted), (LOCATIONS_MAX, 0));
         assert_eq!(total(&blocks), 10_000);
+    }
+
+    #[test]
+    fn a_check_that_fails_in_the_plan_and_in_the_apply_counts_once() {
+        let check =
+            |line| Notice::warning("check_failed", "Check block assertion failed").at("main.tf", line);
+        let mut run = Notices::from_iter([check(8)]);
+        run.merge_step(Notices::from_iter([check(8).detail("Other words"), check(20)]));
+        assert_eq!(run.notices, [check(8), check(20)]);
     }
 
     #[test]

@@ -8,6 +8,7 @@ use crate::delivery::runs::pipeline::names;
 use crate::delivery::runs::{self, Run, RunError, approvals, plans};
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::ids::RunId;
+use crate::formats::notices::OUTDATED_BASE_CODE;
 use crate::platform::access::Scope;
 use crate::platform::business_units;
 use crate::platform::db::Query as _;
@@ -60,10 +61,11 @@ pub(super) async fn gather(
             notices: shown.and_then(|run| notices.remove(&run)).unwrap_or_default(),
             workspace,
         };
-        if row.held_by.is_some() {
-            // The comment has its own note about the hold, which public repositories get too.
-            row.notices.notices.retain(|notice| notice.code != runs::bases::NOTICE);
-        }
+        // The comment has its own notes about a hold and a refused base, which public repositories get too.
+        let is_held = row.held_by.is_some();
+        row.notices
+            .notices
+            .retain(|notice| notice.code != OUTDATED_BASE_CODE || !(is_held || notice.is_error()));
         if let Some(run) = approvable
             && let Some(workspace) = workspaces::service::find(&conn, Scope::All, run.workspace_id).await?
         {

@@ -70,6 +70,35 @@ async fn a_lost_apply_shows_what_it_made_and_the_state_lacks_with_import_command
 }
 
 #[tokio::test]
+async fn a_replacement_is_unrecorded_while_the_state_has_the_old_object() {
+    let world = WorkspaceFixture::new().await;
+    let (id, executor) = world.applying().await;
+    let deleted = |address: &str| json!({"address": address, "action": "delete", "id": "old"});
+    let created = |address: &str| touched(address, Some("new"));
+    let first =
+        json!([created("x_y.at_once"), deleted("x_y.at_once"), created("x_y.later"), created("x_y.saved")]);
+    tell(&executor, first).await;
+    tell(&executor, json!([deleted("x_y.later"), deleted("x_y.saved"), deleted("x_y.pending")])).await;
+    tell(&executor, json!([touched("x_y.pending", None)])).await;
+    let resources = [("at_once", "old"), ("later", "old"), ("saved", "new")].map(|(name, id)| {
+        json!({"mode": "managed", "type": "x_y", "name": name, "provider": "p", "instances": [{"attributes": {"id": id}}]})
+    });
+    store(
+        &executor,
+        json!({"version": 4, "serial": 1, "lineage": "l", "outputs": {}, "resources": resources}),
+    )
+    .await;
+
+    let listed = unrecorded(&world, &id).await;
+    let items =
+        listed["items"].as_array().unwrap().iter().map(|item| json!([item["address"], item["resource_id"]]));
+    assert_eq!(
+        items.collect::<Value>(),
+        json!([["x_y.at_once", "new"], ["x_y.later", "new"], ["x_y.pending", null]])
+    );
+}
+
+#[tokio::test]
 async fn an_apply_that_was_given_up_still_tells_what_it_touches() {
     let world = WorkspaceFixture::new().await;
     let (id, executor) = world.applying().await;

@@ -10,6 +10,7 @@ use super::Backend;
 
 /// Separates a backend from its named workspace in the source of an adoption.
 const WORKSPACE: &str = ", Terraform workspace ";
+const READERS: [&str; 2] = ["terraform_remote_state", "tfe_outputs"];
 const HCP_HOST: &str = "app.terraform.io";
 
 /// The addresses of the `terraform_remote_state` and `tfe_outputs` data sources of a plan, by the location that they
@@ -21,6 +22,10 @@ pub fn upstream_reads(
     plan: &[u8],
     working_dir: &str,
 ) -> serde_json::Result<BTreeMap<String, BTreeSet<String>>> {
+    // Most plans have no reader, and searching is much faster than parsing.
+    if str::from_utf8(plan).is_ok_and(|text| !READERS.iter().any(|reader| text.contains(reader))) {
+        return Ok(BTreeMap::new());
+    }
     let plan: Plan<'_> = serde_json::from_slice(plan)?;
     let mut readers = Vec::new();
     let mut modules = vec![&plan.prior_state.values.root_module];
@@ -32,7 +37,7 @@ pub fn upstream_reads(
     readers.extend(plan.resource_changes.iter().map(|resource| (resource, resource.change.after)));
     let mut reads = BTreeMap::<_, BTreeSet<_>>::new();
     for (resource, values) in readers {
-        let is_reader = matches!(resource.kind.as_str(), "terraform_remote_state" | "tfe_outputs");
+        let is_reader = READERS.contains(&resource.kind.as_str());
         if let Some(values) = values.filter(|_| is_reader)
             && let Some(location) = location(&serde_json::from_str(values.get())?, working_dir)
         {
@@ -227,6 +232,12 @@ mod tests {
         ] {
             assert_eq!(reads(&arguments, adopted_from), expected, "{arguments} and {adopted_from}");
         }
+    }
+
+    #[test]
+    fn only_a_plan_that_names_a_reader_is_parsed() {
+        assert!(upstream_reads(b"{ terraform_data", ".").unwrap().is_empty());
+        assert!(upstream_reads(b"{ tfe_outputs", ".").is_err());
     }
 
     #[test]

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::history::History;
 use super::manifest::Manifest;
@@ -17,6 +17,10 @@ use crate::plans::is_stateful;
 const BEFORE_CREATION: &str = "before-hook-creation";
 const SUCCEEDED: &str = "hook-succeeded";
 const FAILED: &str = "hook-failed";
+
+/// Metadata that a manifest need not have.
+const SET_BY_SERVER: [&str; 6] =
+    ["namespace", "uid", "resourceVersion", "generation", "creationTimestamp", "managedFields"];
 
 const DELETES_DATA: &str = "a Helm hook deletes it with its data, even with a resource policy; \
     to keep it, change the hook's events (helm.sh/hook) or deletion policy";
@@ -30,6 +34,8 @@ pub struct HookObjects<'a> {
     running: Vec<&'a Object>,
     /// The hooks of the rollback or uninstall that follows a failure.
     undoing: Vec<&'a Object>,
+    /// The manifest that has the running hooks.
+    manifest: &'a Manifest,
 }
 
 /// What hooks do to one object.
@@ -39,6 +45,8 @@ pub(super) struct HookEffect<'a> {
     pub(super) remains: bool,
     /// Set if data is lost.
     pub(super) warning: Option<Fact>,
+    /// Whether the object is created again as it is, and nothing depends on its identity.
+    pub(super) is_restored: bool,
 }
 
 impl<'a> HookObjects<'a> {
@@ -53,7 +61,7 @@ impl<'a> HookObjects<'a> {
                 (at(wanted, Operation::Upgrade.events()), at(last, ["pre-rollback", "post-rollback"]))
             }
         };
-        Self { running, undoing }
+        Self { running, undoing, manifest: wanted.unwrap_or(last) }
     }
 
     /// The hooks whose live objects the plan needs. `rolls_back` is whether Helm undoes a failed operation.
@@ -72,7 +80,7 @@ impl<'a> HookObjects<'a> {
         }
         let effects = by_key
             .into_iter()
-            .filter_map(|(key, [running, undoing])| effect(&running, &undoing, live.get(key)));
+            .filter_map(|(key, [running, undoing])| effect(&running, &undoing, live.get(key), self.manifest));
         effects.collect()
     }
 }
@@ -110,8 +118,7 @@ fn at<'a>(manifest: &'a Manifest, events: [&str; 2]) -> Vec<&'a Object> {
     let mut found = Vec::new();
     for event in events {
         found.extend(manifest.objects().iter().filter(|object| {
-            let only_runs = matches!((&*object.key.group, &*object.key.kind), ("batch", "Job") | ("", "Pod"));
-            !only_runs
+            !only_runs(object)
                 && matches!(&object.part, Part::Hook { events } if events.iter().any(|one| one == event))
         }));
     }
@@ -123,22 +130,76 @@ fn effect<'a>(
     running: &[&'a Object],
     undoing: &[&'a Object],
     live: Option<&Value>,
+    manifest: &Manifest,
 ) -> Option<HookEffect<'a>> {
     let deletes = |hook: &Object| has_policy(hook, BEFORE_CREATION) || has_policy(hook, SUCCEEDED);
     let last = running.last().copied();
     let remains = last.is_some_and(|hook| !has_policy(hook, SUCCEEDED));
     let Some(live) = live.filter(|live| live["metadata"]["deletionTimestamp"].is_null()) else {
-        return last.filter(|_| remains).map(|hook| HookEffect { hook, remains, warning: None });
+        return last.filter(|_| remains).map(|hook| HookEffect {
+            hook,
+            remains,
+            warning: None,
+            is_restored: false,
+        });
     };
     if let Some(hook) = last.filter(|_| running.iter().any(|hook| deletes(hook))) {
         let warning = loses_data(hook, live, remains).then(|| Fact::warning(&hook.key, DELETES_DATA));
-        return Some(HookEffect { hook, remains, warning });
+        let is_restored = remains && is_identical(hook, live) && has_no_identity(hook, manifest);
+        return Some(HookEffect { hook, remains, warning, is_restored });
     }
     let mut on_failure = running.iter().chain(undoing).copied();
     let hook = on_failure.find(|hook| {
         (deletes(hook) || has_policy(hook, FAILED)) && loses_data(hook, live, !has_policy(hook, SUCCEEDED))
     })?;
-    Some(HookEffect { hook, remains: false, warning: Some(Fact::warning(&hook.key, MAY_DELETE_DATA)) })
+    let warning = Some(Fact::warning(&hook.key, MAY_DELETE_DATA));
+    Some(HookEffect { hook, remains: false, warning, is_restored: false })
+}
+
+/// Whether the live object has exactly the content of the hook's manifest.
+fn is_identical(hook: &Object, live: &Value) -> bool {
+    let [rendered, live] = [&hook.body, live].map(|body| {
+        let mut body = body.clone();
+        if let Some(metadata) = body.get_mut("metadata").and_then(Value::as_object_mut) {
+            metadata.retain(|name, value| !SET_BY_SERVER.contains(&name.as_str()) && *value != json!({}));
+        }
+        body
+    });
+    rendered == live
+}
+
+/// Whether an identical copy serves as well as the object. A new ServiceAccount invalidates the tokens of running Pods, so
+/// it must be one that only the chart's hook Jobs and Pods use.
+fn has_no_identity(hook: &Object, manifest: &Manifest) -> bool {
+    match (hook.key.group.as_str(), hook.key.kind.as_str()) {
+        ("", "ConfigMap")
+        | ("rbac.authorization.k8s.io", "Role" | "RoleBinding" | "ClusterRole" | "ClusterRoleBinding") => {
+            true
+        }
+        ("", "ServiceAccount") => {
+            let name = &hook.body["metadata"]["name"];
+            let runs_as = |object: &Object| {
+                let specs = [&object.body["spec"], &object.body["spec"]["template"]["spec"]];
+                specs.iter().any(|spec| spec["serviceAccountName"] == *name)
+            };
+            *name != "default"
+                && manifest.objects().iter().any(|object| only_runs(object) && runs_as(object))
+                && !manifest.resources().any(|object| mentions(&object.body, name))
+        }
+        _ => false,
+    }
+}
+
+fn mentions(value: &Value, name: &Value) -> bool {
+    match value {
+        Value::Array(items) => items.iter().any(|item| mentions(item, name)),
+        Value::Object(fields) => fields.values().any(|field| mentions(field, name)),
+        _ => value == name,
+    }
+}
+
+fn only_runs(object: &Object) -> bool {
+    matches!((&*object.key.group, &*object.key.kind), ("batch", "Job") | ("", "Pod"))
 }
 
 fn has_policy(hook: &Object, policy: &str) -> bool {

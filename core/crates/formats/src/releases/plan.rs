@@ -205,7 +205,8 @@ impl<'a> Planner<'a> {
         plan
     }
 
-    fn add_hook_effect(&self, plan: &mut ReleasePlan, HookEffect { hook, remains, warning }: HookEffect<'_>) {
+    fn add_hook_effect(&self, plan: &mut ReleasePlan, effect: HookEffect<'_>) {
+        let HookEffect { hook, remains, warning, is_restored } = effect;
         let key = &hook.key;
         plan.facts.extend(warning);
         let live = self.live.get(key).filter(|live| live["metadata"]["deletionTimestamp"].is_null());
@@ -222,6 +223,7 @@ impl<'a> Planner<'a> {
             // The same object is, or was, also a resource of the release.
             Some(change) if live.is_none() || change.action == Action::Delete => {}
             Some(change) => (change.action, change.after) = (Action::Delete, change.after.take().or(after)),
+            None if is_restored => {}
             None => {
                 let action = if live.is_some() { Action::Delete } else { Action::Create };
                 let before = live.map(|live| (self.show)(key, live, None));

@@ -10,14 +10,11 @@ pub(crate) use crate::delivery::runs::store::git::other_holders;
 use crate::delivery::runs::store::{StoredRun, git};
 use crate::delivery::runs::{EndReason, Run, RunError, rules};
 use crate::formats::ids::{IdSource, WorkspaceId};
-use crate::formats::notices::Notice;
+use crate::formats::notices::{Notice, OUTDATED_BASE_CODE};
 use crate::formats::protocol::OUTDATED_BASE;
 use crate::platform::access::Actor;
 use crate::platform::audit::Action;
 use crate::platform::db::{DbError, Query, Tx};
-
-/// The code of the notice that a plan would undo another pull request.
-pub(crate) const NOTICE: &str = "outdated_base";
 
 /// Supersedes the pull requests' applies that have not begun, in workspaces whose inputs have changed up to these commits.
 /// The caller has locked the workspaces.
@@ -38,9 +35,13 @@ pub(crate) async fn supersede_outdated(
     git::release_unused_holds(tx, workspaces, None).await
 }
 
-/// Whether an executor's error is that it found the base outdated.
-pub(super) fn is_outdated(run: &StoredRun, error: &str) -> bool {
-    run.run.base_sha.is_some() && run.apply_begun_at.is_none() && error.contains(OUTDATED_BASE)
+/// Whether the run's executor refused its base as outdated.
+pub(super) async fn is_outdated(query: &impl Query, run: &StoredRun) -> Result<bool, DbError> {
+    if run.run.base_sha.is_none() || run.apply_begun_at.is_some() {
+        return Ok(false);
+    }
+    let notices = notices::of(query, run.run.id).await?;
+    Ok(notices.iter().any(|notice| notice.is_error() && notice.code == OUTDATED_BASE_CODE))
 }
 
 /// Ends a run whose executor found the base outdated. The caller has locked the workspace and the run.
@@ -63,5 +64,5 @@ pub(super) async fn warn_of_hold(query: &impl Query, run: &Run) -> Result<(), Db
     let Some((_, number)) = holders.first() else { return Ok(()) };
     let summary = format!("This plan would undo pull request {number}, which was applied but is not merged");
     let remedy = format!("Wait until pull request {number} is merged or closed, then comment `plumb plan`.");
-    notices::add(query, run.id, &[Notice::warning(NOTICE, summary).remedy(remedy)]).await
+    notices::add(query, run.id, &[Notice::warning(OUTDATED_BASE_CODE, summary).remedy(remedy)]).await
 }

@@ -95,7 +95,7 @@ const STORED: &str = "
 pub(crate) async fn of_all(query: &impl Query, runs: &[RunId]) -> Result<HashMap<RunId, Notices>, DbError> {
     let mut all: HashMap<RunId, Notices> = HashMap::new();
     for row in query.query(STORED, &[&runs.to_vec()]).await? {
-        all.entry(row.get("run_id")).or_default().merge(list(&row)?);
+        all.entry(row.get("run_id")).or_default().merge_step(list(&row)?);
     }
     Ok(all)
 }
@@ -144,11 +144,14 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
     let (mut all, mut steps_with_notices) = (Notices::default(), Vec::new());
     // Collected before the lists are merged, which can omit a caveat.
     let mut caveat_codes = BTreeSet::new();
-    for row in conn.query(STORED, &[&vec![run.id]]).await? {
+    // Clients poll this while they follow a run, so both statements share one round trip.
+    let stored = async { conn.query(STORED, &[&vec![run.id]]).await };
+    let (rows, pinned) = futures::try_join!(stored, variables::pinned_variables(&conn, run.id))?;
+    for row in rows {
         let found = list(&row)?;
         caveat_codes.extend(codes(&found, Notice::is_caveat));
         steps_with_notices.extend(row.get::<_, Option<i16>>("position").filter(|_| !found.is_empty()));
-        all.merge(found);
+        all.merge_step(found);
     }
     if run.status == RunStatus::AwaitingApproval || approvals::is_pull_request_plan(&conn, run).await? {
         all.notices.retain(|notice| notice.code != VARIABLES_CHANGED);
@@ -157,7 +160,7 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
     if ctx.require(Permission::ReadLogs).is_err() {
         all = all.without_details();
     }
-    let pins = variables::pinned_variables(&conn, run.id).await?.into_iter().flat_map(|pinned| pinned.pins);
+    let pins = pinned.into_iter().flat_map(|pinned| pinned.pins);
     Ok(RunNotices {
         doubt_codes: Vec::from_iter(codes(&all, Notice::doubts_plan)),
         caveat_codes: Vec::from_iter(caveat_codes),

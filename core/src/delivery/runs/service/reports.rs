@@ -409,7 +409,7 @@ async fn end_failed(
     failed: &AttemptFailed,
     error: &str,
 ) -> Result<(), RunError> {
-    if bases::is_outdated(run, error) {
+    if bases::is_outdated(tx, run).await? {
         return bases::end_outdated(tx, deps.ids, run).await;
     }
     let reason = match failed.kind {

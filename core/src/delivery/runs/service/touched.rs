@@ -20,17 +20,22 @@ const KEPT_MAX: i64 = 10_000;
 /// Resources in an answer.
 const SHOWN_MAX: usize = 1_000;
 
+/// What an executor and Terraform write in place of a secret.
+const MASKS: [&str; 2] = ["(secret)", "<sensitive>"];
+
 const REPORT: &str = include_str!("../sql/report_touched.sql");
 
-/// Keeps what an apply has begun or done to its resources; the newest word about an address counts. Taken without the
-/// lease, too: an apply that was given up goes on changing things, and then it matters most.
+/// Keeps what an apply has begun or done to its resources; a creation counts, or else the latest report.
+/// Taken without the lease, too: an apply that was given up goes on changing things, and then it matters most.
 pub async fn report(deps: &Deps, caller: &ExecutorCaller, report: &TouchedReport) -> Result<(), RunError> {
     if caller.phase != RunPhase::Apply {
         return Err(RunError::NotFound("apply phase for this attempt"));
     }
     check(report)?;
+    let (created, others): (Vec<_>, Vec<_>) =
+        report.resources.iter().partition(|resource| resource.action == "create");
     let newest: BTreeMap<&str, &TouchedResource> =
-        report.resources.iter().map(|resource| (resource.address.as_str(), resource)).collect();
+        others.into_iter().chain(created).map(|resource| (resource.address.as_str(), resource)).collect();
     let addresses: Vec<&str> = newest.keys().copied().collect();
     let actions: Vec<&str> = newest.values().map(|resource| resource.action.as_str()).collect();
     let ids: Vec<Option<&str>> = newest.values().map(|resource| resource.id.as_deref()).collect();
@@ -96,15 +101,20 @@ pub async fn unrecorded(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<UnrecordedR
         rows.iter().map(|row| (row.get("address"), row.get("resource_id"))).collect();
     let head = tfstates::service::find_head(&conn, run.run.workspace_id).await?;
     drop(conn);
-    let recorded = if created.is_empty() {
-        Some(tfstates::Addresses::default())
-    } else {
-        tfstates::service::addresses(deps, head.as_ref()).await?
+    let recorded = tfstates::service::object_ids(deps, head.as_ref().filter(|_| !created.is_empty())).await?;
+    let is_unchanged = head.as_ref().map(|head| head.serial) == run.run.base_serial;
+    // The address of a replaced resource is in the state also while it still names the old object.
+    let is_recorded = |address: &String, id: Option<&str>| {
+        let Some(stored) = recorded.as_ref().and_then(|recorded| recorded.get(address)) else { return false };
+        match (id.filter(|id| !MASKS.iter().any(|mask| id.contains(mask))), stored) {
+            (Some(id), Some(stored)) => id == stored,
+            _ => !is_unchanged,
+        }
     };
     let tool = run.run.tool.as_deref().unwrap_or("terraform");
     let mut items: Vec<UnrecordedResource> = created
         .into_iter()
-        .filter(|(address, _)| !recorded.as_ref().is_some_and(|recorded| recorded.contains(address)))
+        .filter(|(address, id)| !is_recorded(address, id.as_deref()))
         .map(|(address, resource_id)| UnrecordedResource {
             import_command: resource_id.as_deref().map(|id| import_command(tool, &address, id)),
             address,

@@ -8,5 +8,9 @@ WHERE EXISTS (SELECT 1 FROM runs WHERE id = $2 AND business_unit_id = $1 AND app
 ON CONFLICT (run_id, address) DO UPDATE SET
     action = excluded.action,
     -- A repeated early report must not take away an id that is known by now.
-    resource_id = coalesce(excluded.resource_id, touched_resources.resource_id),
+    resource_id = coalesce(
+        excluded.resource_id,
+        CASE WHEN touched_resources.action = excluded.action THEN touched_resources.resource_id END),
     reported_at = plumbline_now()
+-- A replacement also deletes the old object, before or after. The creation counts.
+WHERE excluded.action = 'create' OR touched_resources.action <> 'create'

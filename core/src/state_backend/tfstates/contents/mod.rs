@@ -19,7 +19,7 @@ mod walk;
 
 pub use addresses::Addresses;
 #[cfg(any(feature = "store", test))]
-pub(super) use addresses::addresses;
+pub(super) use addresses::{ObjectIds, addresses, object_ids};
 #[cfg(feature = "store")]
 pub(super) use compare::Comparison;
 pub use compare::StateDiff;

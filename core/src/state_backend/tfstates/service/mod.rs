@@ -39,6 +39,7 @@ pub use locks::{count_locks_of_people, force_unlock, get_lock, lock, unlock};
 pub(crate) use outputs::newest_outputs;
 pub use outputs::{version_outputs, workspace_outputs};
 pub use quarantine::{accept_next_lineage, discard, list_quarantined, promote};
+pub(crate) use reads::object_ids;
 pub use reads::{StateBody, addresses, download, download_link, read};
 pub(crate) use restores::{HeadCheck, check_head};
 pub use retention::sweep_versions;

@@ -156,3 +156,13 @@ pub async fn addresses(deps: &Deps, head: Option<&StateHead>) -> Result<Option<A
     let body = BodyAt::of_head(deps, head).await?;
     Ok(stream(&body, contents::addresses).await?.ok())
 }
+
+/// [`addresses`] with the ID of each object.
+pub(crate) async fn object_ids(
+    deps: &Deps,
+    head: Option<&StateHead>,
+) -> Result<Option<contents::ObjectIds>, StateError> {
+    let Some(head) = head else { return Ok(Some(contents::ObjectIds::default())) };
+    let body = BodyAt::of_head(deps, head).await?;
+    Ok(stream(&body, contents::object_ids).await?.ok())
+}

@@ -102,9 +102,10 @@ pub async fn read_shared(
     audit::service::record(&conn, &author.entry(&row, Action::StateSharedRead, details)).await?;
     drop(conn);
     let bytes = shared_state(deps, &version).await?;
-    // The state was written or shared after the attempt began, which could not redact these values.
+    // The state was written or shared after the attempt began, which could not redact these values. Terraform shows only
+    // the status, 409, which the executor explains.
     if matches!(pinned, Pinned::Nothing) && secrets_in_state(&bytes).is_none_or(|found| !found.is_empty()) {
-        return Ok(StateBody::Empty);
+        return Err(StateError::HeadMoved);
     }
     Ok(StateBody::Inline { md5: md5::Md5::digest(&bytes).into(), bytes: bytes.into() })
 }

@@ -134,3 +134,40 @@ fn a_rollback_hook_is_read_only_if_helm_would_roll_back_and_is_shown_as_conditio
     let text = plan("upgrade", &hook, std::slice::from_ref(&hook), &Evidence::default()).text();
     assert!(text.contains("team/data will be deleted by a hook if the operation fails"), "{text}");
 }
+
+#[test]
+fn a_config_map_or_role_that_is_created_again_as_it_is_does_not_count() {
+    let mut role = hook("Role", "pre-upgrade", None);
+    (role["apiVersion"], role["rules"]) =
+        (json!("rbac.authorization.k8s.io/v1"), json!([{ "verbs": ["get"] }]));
+    let mut map = hook("ConfigMap", "pre-upgrade", None);
+    map["data"] = json!({ "key": "value" });
+    for hook in [role, map] {
+        let mut live = hook.clone();
+        live["metadata"]["uid"] = "1".into();
+        let counts =
+            |live: &Value| outcome(&plan("upgrade", &hook, std::slice::from_ref(live), &Evidence::default()));
+        assert_eq!(counts(&live), (0, 0, false), "{hook}");
+        live["metadata"]["labels"] = json!({ "added": "later" });
+        assert_eq!(counts(&live), (1, 1, false), "{hook}");
+    }
+}
+
+#[test]
+fn a_service_account_counts_unless_only_hooks_run_as_it() {
+    let account = hook("ServiceAccount", "pre-upgrade", None);
+    let spec = json!({ "template": { "spec": { "serviceAccountName": "data" } } });
+    let mut job = hook("Job", "pre-upgrade", None);
+    job["spec"] = spec.clone();
+    let deployment =
+        json!({ "apiVersion": "apps/v1", "kind": "Deployment", "metadata": { "name": "web" }, "spec": spec });
+    let (history, nothing) = (History::parse(DEPLOYED.as_bytes()).unwrap(), Manifest::default());
+    for (more, deleted) in [(String::new(), 0), (format!("---\n{deployment}\n"), 1)] {
+        let chart = Manifest::parse(format!("{account}\n---\n{job}\n{more}").as_bytes(), "team").unwrap();
+        let objects = std::slice::from_ref(&account);
+        let live = LiveRelease { history: &history, manifest: &nothing, hooks: &chart, objects };
+        let wanted = Some(WantedRelease { chart: "web-1.0.0", manifest: &chart });
+        let release = ReleaseName { namespace: "team".into(), name: "web".into() };
+        assert_eq!(outcome(&Evidence::default().plan(&release, wanted, live).unwrap()).1, deleted, "{more}");
+    }
+}
