@@ -59,5 +59,5 @@ CREATE INDEX drift_acceptances_workspace ON drift_acceptances (workspace_id);
 ALTER TABLE drift_reports
     -- The number of additions that are not accepted.
     ADD COLUMN additions int NOT NULL DEFAULT 0,
-    -- Attributes in which only new members are recognized as additions.
-    ADD COLUMN partly_checked text[] NOT NULL DEFAULT '{}';
+    -- Attributes in which not every addition is recognized. NULL until a full plan has been examined for additions.
+    ADD COLUMN partly_checked text[];

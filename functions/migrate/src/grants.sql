@@ -361,6 +361,8 @@ GRANT INSERT, UPDATE, DELETE ON managed_members TO plumbline_worker, plumbline_r
 GRANT INSERT, DELETE ON drift_acceptances TO plumbline_api;
 -- Whether a workspace has resources that an older executor did not examine.
 GRANT SELECT (workspace_id, mode, type) ON resources TO plumbline_callback;
+-- Whether the states that could explain an addition still await their index.
+GRANT SELECT ON state_indexes TO plumbline_callback;
 
 -- The inventory. outbound and callback store listings; only the worker, and the reconciler in its place, classify them.
 GRANT UPDATE (requested_at) ON inventory_scopes TO plumbline_api;

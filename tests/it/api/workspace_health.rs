@@ -138,3 +138,17 @@ async fn every_problem_is_a_reason_and_a_scoped_key_counts_only_its_workspaces()
     assert_eq!((&overview["health"]["attention"], &overview["attention"]["total"]), (&json!(0), &json!(0)));
     assert_eq!(world.read_as(&key, "workspaces?health=attention").await["items"], json!([]));
 }
+
+#[tokio::test]
+async fn an_approved_run_that_was_stopped_before_its_apply_began_needs_no_attention() {
+    let world = WorkspaceFixture::new().await;
+    let (id, executor) = start(&world, json!({ "command": "apply" })).await;
+    assert_eq!(executor.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);
+    assert_eq!(world.post(&format!("approvals/{id}/approve"), json!({})).await.0, StatusCode::OK);
+    assert!(world.post(&format!("runs/{id}/cancel"), json!({})).await.0.is_success());
+    assert_eq!((world.status(&id).await.as_str(), codes(&world).await.as_str()), ("failed", "not_checked"));
+
+    world.run_sql("UPDATE runs SET status_reason = 'superseded'").await;
+    assert_eq!(codes(&world).await, "not_checked");
+    assert_eq!(world.get("overview").await.1["failed"]["total"], 0);
+}

@@ -7,7 +7,8 @@ use std::time::Duration;
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _, migrate};
 use plumbline_core::platform::rekeys::SEALED_COLUMNS;
 use plumbline_core::platform::secrets::Place;
-use plumbline_core::state_backend::resources::INDEX_FORMAT;
+use plumbline_core::platform::tasks::{self, TaskClass, TaskKind};
+use plumbline_core::state_backend::resources::{self, INDEX_FORMAT};
 use plumbline_emulator::postgres::{Cluster, Settings};
 use plumbline_emulator::{Emulator, Options, Wakes};
 use reqwest::Method;
@@ -60,6 +61,7 @@ async fn check(release: &'static str, lists: &[&str]) {
     estate.passwords_and_api_key_work().await;
     estate.waiting_run_can_be_approved().await;
     estate.audit_log_verifies_and_grows().await;
+    Box::pin(estate.resource_index_is_rebuilt_once()).await;
 
     estate.emulator.stop().await.unwrap();
 }
@@ -206,6 +208,39 @@ impl Estate {
         assert_eq!(new.iter().filter(is_approval).count(), old.iter().filter(is_approval).count() + 1);
     }
 
+    async fn resource_index_is_rebuilt_once(&self) {
+        let deps = &self.emulator.deps;
+        let restore = "UPDATE state_indexes SET format = format - $1";
+        let states = deps.db.conn().await.unwrap().execute(restore, &[&INDEX_FORMAT]).await.unwrap();
+        let due = resources::sweeps::enqueue_due(deps).await.unwrap();
+        assert!(due > 0 && u64::try_from(due) == Ok(states), "{due} of {states} states are due");
+        loop {
+            let claimed =
+                tasks::service::claim(&deps.db, TaskClass::Short, "test", 20, &deps.limits).await.unwrap();
+            if claimed.is_empty() {
+                break;
+            }
+            for task in &claimed {
+                // Other tasks would contact servers that no longer exist.
+                if task.kind == TaskKind::StateIndex {
+                    resources::tasks::index(deps, task).await.unwrap();
+                }
+                tasks::service::finish_together(&deps.db.conn().await.unwrap(), &[(task, None)])
+                    .await
+                    .unwrap();
+            }
+        }
+        assert_eq!(resources::sweeps::enqueue_due(deps).await.unwrap(), 0);
+
+        let rebuilt = send(self.as_admin(Method::GET, "resources")).await;
+        let released = self.recorded("resources")["items"].as_array().unwrap();
+        assert_eq!(rebuilt["items"].as_array().unwrap().len(), released.len());
+        for (then, now) in released.iter().zip(rebuilt["items"].as_array().unwrap()) {
+            // Only the current format has `tainted`.
+            assert!(now["id"] == then["id"] && now["tainted"] == false, "{now}");
+        }
+    }
+
     fn responses(&self) -> &[Value] {
         self.expected["responses"].as_array().unwrap()
     }
@@ -251,11 +286,12 @@ async fn restore_database(release: &str, options: &Options, saved_at: &Value) {
         db.conn().await.unwrap().batch(sql).await.unwrap();
         db.close();
     }
-    // The first sweep would rebuild the resource index, and add its tasks and times to the recorded responses.
+    // The first sweep would rebuild the resource index, and add its tasks and times to the recorded responses. The
+    // formats are raised until `resource_index_is_rebuilt_once` restores them.
     let db = Db::new(&Connect { url: cluster.url("plumbline"), pool_size: 1, mode: PgMode::Direct }).unwrap();
     let mut conn = db.conn().await.unwrap();
     assert!(migrate(&mut conn).await.unwrap() > 0);
-    conn.execute("UPDATE state_indexes SET format = $1", &[&INDEX_FORMAT]).await.unwrap();
+    conn.execute("UPDATE state_indexes SET format = format + $1", &[&INDEX_FORMAT]).await.unwrap();
     drop(conn);
     db.close();
     cluster.stop().await.unwrap();

@@ -134,3 +134,26 @@ async fn without_a_forge_pushes_are_polled_every_minute_and_an_overtaken_sync_st
     assert_eq!(flow.latest("net").await["commit_sha"], newer);
     assert_eq!(flow.get(&flow.repository).await["last_error"], Value::Null);
 }
+
+#[tokio::test]
+async fn only_a_change_of_its_inputs_outdates_the_drift_result_of_a_workspace_that_ignores_pushes() {
+    let flow = Flow::github().await;
+    flow.push(MAIN, "db/main.tf", 2).await;
+    flow.settle().await;
+    flow.approve("db").await;
+    flow.settle().await;
+    flow.configure("db", json!({ "webhook_enabled": false })).await;
+    flow.settle().await;
+
+    for (path, size, expected) in [
+        ("README.md", 2, "matched_at_last_apply"),
+        ("app/main.tf", 2, "matched_at_last_apply"),
+        ("db/main.tf", 3, "inputs_changed"),
+        ("README.md", 3, "inputs_changed"),
+    ] {
+        flow.push(MAIN, path, size).await;
+        flow.settle().await;
+        let verdict = &flow.get(&flow.workspace("db")).await["drift_verdict"];
+        assert_eq!(verdict["code"], expected, "{path}: {verdict}");
+    }
+}

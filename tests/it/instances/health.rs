@@ -100,6 +100,25 @@ async fn health_is_unknown_after_a_scan_that_could_not_read_the_cluster() {
 }
 
 #[tokio::test]
+async fn healthy_expires_without_scans_and_down_does_not() {
+    let mut world = CatalogFixture::start().await;
+    let id = world.ready().await;
+    let release = format!("services-blue/{}", world.instance(&id).await["release_name"].as_str().unwrap());
+    let down = Observed { unready: [(release, "no pod is ready".to_owned())].into(), ..Observed::default() };
+    for (observed, wait, expected) in [
+        (Observed::default(), HOUR, "unknown"),
+        (Observed::default(), HOUR / 4, "healthy"),
+        (down, HOUR, "down"),
+    ] {
+        world.observe(world.now().await, &observed).await;
+        world.plane.advance(wait).await;
+        world.operator = world.plane.member(world.blue, Role::Operator).await;
+        let found = world.instance(&id).await;
+        assert!(found["health"] == expected && found["health_checked_at"].is_string(), "{found}");
+    }
+}
+
+#[tokio::test]
 async fn an_instance_that_stops_wanting_pods_is_down_until_an_upgrade_and_is_announced_once_an_hour() {
     let (mut world, receiver) = subscribed().await;
     let id = world.ready().await;

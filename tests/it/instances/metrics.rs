@@ -143,6 +143,10 @@ async fn two_drift_invocations_at_once_queue_one_dispatch_and_an_overdue_scope_b
     let all = scrape(&world, TOKEN).await.unwrap();
     assert_eq!(all[r#"plumbline_queue_depth{business_unit="default",kind="scan_dispatch"}"#], 1);
 
+    assert_eq!(values().await, [1, 0, 0, 0]);
+    world.plane.advance(Duration::from_hours(2)).await;
+    assert_eq!(values().await, [1, 1, 0, 0], "the first scan is overdue");
+
     world.execute(SCANNED).await;
     assert_eq!(values().await, [1, 0, 0, 7]);
     world.plane.advance(Duration::from_secs(2 * 3_600 + 60)).await;

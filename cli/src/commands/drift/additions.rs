@@ -140,7 +140,7 @@ pub(super) fn print(
         table.print(screen, "", None)?;
     }
     if !partly_checked.is_empty() {
-        screen.print("\nChecked only for new additions, because the configuration may set them:")?;
+        screen.print("\nPartly checked, because the configuration may set them or ignores their changes:")?;
         screen.print(&format!("  {}", partly_checked.join("\n  ")))?;
     }
     Ok(())

@@ -25,6 +25,7 @@ pub(crate) enum Stale {
     Applied,
     AdditionsUnchecked,
     TooManyAdditions,
+    Reindexing,
 }
 
 impl Stale {
@@ -36,6 +37,7 @@ impl Stale {
             Self::Disturbed => "an apply or a state change overlapped the latest drift check",
             Self::AdditionsUnchecked => "the executor is too old to check for access added outside Terraform",
             Self::TooManyAdditions => "there are too many rules and policies to check them all for additions",
+            Self::Reindexing => "the resource index was being rebuilt, so additions could not be checked",
             Self::Applied => "a run was applied after the last successful drift check",
         }
     }

@@ -8,6 +8,8 @@ use crate::targets::workspaces::DriftStatus;
 
 /// The code of a recent full apply whose inputs have not changed since.
 pub(crate) const MATCHED_AT_LAST_APPLY: &str = "matched_at_last_apply";
+/// The code of a recent check that found nothing, but could not rule out additions in some attributes.
+const PARTLY_CHECKED: &str = "partly_checked";
 
 /// Without scheduled checks, a result ages as if they ran daily.
 const PERIOD_DEFAULT: TimeDelta = TimeDelta::days(1);
@@ -70,6 +72,10 @@ pub(super) struct Evidence {
     pub(super) found: Vec<(i64, &'static str)>,
     /// Unmanaged additions that are not accepted.
     pub(super) additions: i64,
+    /// The attributes in which not every addition is recognized.
+    pub(super) partly_checked: Vec<String>,
+    /// The state has resources that can have additions, and the result is from a release that did not examine them.
+    pub(super) predates_additions: bool,
     pub(super) examined: Option<DriftExamined>,
     /// What a later check, apply or edit recorded against the result.
     pub(super) stale_reason: Option<String>,
@@ -101,16 +107,24 @@ pub(super) fn evaluate(evidence: &Evidence) -> DriftVerdict {
         let doubt = doubt.map(|(_, why)| format!(" The result may be outdated: {why}.")).unwrap_or_default();
         return verdict(DriftOutcome::Problem, "drifted", format!("Drift found{when}{found}.{doubt}"));
     }
+    // No further check would settle these attributes, so they qualify the result and do not withhold it.
+    let (confirmed, caveat) = match evidence.partly_checked.as_slice() {
+        [] => ("no_drift", String::new()),
+        [first, others @ ..] => {
+            let others = if others.is_empty() { "" } else { " and other attributes" };
+            (PARTLY_CHECKED, format!(" Access in {first}{others} was only partly checked."))
+        }
+    };
     let (code, summary) = match (last.filter(|_| evidence.status == DriftStatus::Clean), doubt) {
         (Some((DriftBasis::Check, age)), None) => {
             return verdict(
                 DriftOutcome::Confirmed,
-                "no_drift",
-                format!("No drift in the last check, {age}."),
+                confirmed,
+                format!("No drift in the last check, {age}.{caveat}"),
             );
         }
         (Some((DriftBasis::Apply, age)), None) => {
-            (MATCHED_AT_LAST_APPLY, format!("Matched at the last apply, {age}."))
+            (MATCHED_AT_LAST_APPLY, format!("Matched at the last apply, {age}.{caveat}"))
         }
         (Some((_, age)), Some((code, why))) => (code, format!("Not checked: {why}. It last matched {age}.")),
         (None, Some((code, why))) => (code, format!("Not checked: {why}.")),
@@ -124,14 +138,18 @@ pub(super) fn evaluate(evidence: &Evidence) -> DriftVerdict {
 
 /// The verdict of a set of workspaces.
 pub(super) fn evaluate_fleet(all: &[Evidence]) -> FleetDriftVerdict {
-    let outcomes = Vec::from_iter(all.iter().map(|evidence| evaluate(evidence).outcome));
-    let count = |wanted| outcomes.iter().filter(|outcome| **outcome == wanted).count();
+    let verdicts = Vec::from_iter(all.iter().map(evaluate));
+    let count = |wanted| verdicts.iter().filter(|verdict| verdict.outcome == wanted).count();
     let (confirmed, problem) = (count(DriftOutcome::Confirmed), count(DriftOutcome::Problem));
     let not_checked = count(DriftOutcome::NotChecked);
     let total = if all.len() == 1 { "1 workspace".to_owned() } else { format!("{} workspaces", all.len()) };
+    let caveat = match verdicts.iter().filter(|verdict| verdict.code == PARTLY_CHECKED).count() {
+        0 => String::new(),
+        partly => format!(" Access was only partly checked in {partly}."),
+    };
     let (outcome, summary) = match (problem, not_checked) {
         _ if all.is_empty() => (DriftOutcome::NotChecked, "There are no workspaces to check.".to_owned()),
-        (0, 0) => (DriftOutcome::Confirmed, format!("No drift in {total}.")),
+        (0, 0) => (DriftOutcome::Confirmed, format!("No drift in {total}.{caveat}")),
         (0, _) => (DriftOutcome::NotChecked, format!("No current drift check for {not_checked} of {total}.")),
         (_, 0) => (DriftOutcome::Problem, format!("Drift in {problem} of {total}.")),
         _ => (
@@ -162,6 +180,12 @@ fn doubt(evidence: &Evidence) -> Option<(&'static str, String)> {
     }
     if evidence.is_unfinished {
         return Some(("stale", "the latest drift check ended without a result".to_owned()));
+    }
+    if evidence.predates_additions {
+        return Some((
+            "stale",
+            "the result predates the check for access added outside Terraform".to_owned(),
+        ));
     }
     if let Some(changed) = evidence.changed_input {
         let why = match changed {

@@ -35,8 +35,8 @@ words! {
 pub struct DriftVerdict {
     /// The outcome.
     pub outcome: DriftOutcome,
-    /// The reason for the outcome: `no_drift`, `drifted`, `matched_at_last_apply`, `never_checked`, `stale`, `skipped`,
-    /// `inputs_changed` or `too_old`. Later releases can add codes.
+    /// The reason for the outcome: `no_drift`, `partly_checked`, `drifted`, `matched_at_last_apply`, `never_checked`,
+    /// `stale`, `skipped`, `inputs_changed` or `too_old`. Later releases can add codes.
     pub code: String,
     /// The verdict as text, including the age of the result.
     pub summary: String,

@@ -60,6 +60,12 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Resul
     tasks::service::finish(&tx, task.lease, FinishedOutcome::Done, None, Some(&result)).await?;
     batch.finish(&tx).await?;
     tx.commit().await?;
+    // Outside the transaction, whose row locks are ordered. The task has finished, so a failure cannot fail it.
+    for branch in git.into_iter().flat_map(|git| git.read.values()) {
+        if let Err(error) = tracked::note_inputs(&conn, branch).await {
+            tracing::warn!(%error, "failed to record the inputs of workspaces for their drift verdicts");
+        }
+    }
     deps.waker.wake(Duration::ZERO).await;
     Ok(())
 }

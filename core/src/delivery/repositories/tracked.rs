@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::ApplyMode;
+use super::observation::ReadBranch;
 use crate::formats::ids::{BusinessUnitId, PullRequestId, RepositoryId, RunId, WorkspaceId};
 use crate::formats::inputs::InputSpec;
 use crate::platform::db::{DbError, Query, Row, Tx};
@@ -109,6 +110,29 @@ pub(super) async fn set_seen(tx: &Tx<'_>, all: &[&Tracked]) -> Result<(), DbErro
     let fingerprints = Vec::from_iter(all.iter().map(|one| one.fingerprint.clone()));
     let statuses = Vec::from_iter(all.iter().map(|one| one.path_status.as_str()));
     tx.execute(SET_SEEN, &[&ids, &fingerprints, &statuses]).await.map(drop)
+}
+
+// SKIP LOCKED avoids any lock order. A skipped row keeps an older commit, so its drift result is not confirmed.
+const NOTE_INPUTS: &str = "
+    WITH seen AS MATERIALIZED (
+        SELECT w.id, new.fingerprint,
+               (SELECT x.commit_sha FROM drift_reports d JOIN runs x ON x.id = d.run_id WHERE d.workspace_id = w.id) AS checked
+        FROM unnest($1::uuid[], $2::bytea[]) AS new (id, fingerprint) JOIN workspaces w ON w.id = new.id
+        WHERE NOT w.webhook_enabled
+        FOR NO KEY UPDATE OF w SKIP LOCKED
+    )
+    UPDATE workspaces w
+    SET seen_commit = $3, seen_fingerprint = seen.fingerprint,
+        same_inputs_commit = CASE WHEN w.seen_fingerprint = seen.fingerprint THEN
+            CASE WHEN seen.checked = w.seen_commit THEN seen.checked ELSE w.same_inputs_commit END END
+    FROM seen WHERE w.id = seen.id";
+
+/// For workspaces that do not follow pushes, records whether a commit has the inputs of their latest drift result.
+pub(super) async fn note_inputs(query: &impl Query, branch: &ReadBranch) -> Result<(), DbError> {
+    let ids = Vec::from_iter(branch.fingerprints.keys().copied());
+    let fingerprints =
+        Vec::from_iter(branch.fingerprints.values().map(|seen| seen.map(|digest| digest.0.to_vec())));
+    query.execute(NOTE_INPUTS, &[&ids, &fingerprints, &branch.seen.commit]).await.map(drop)
 }
 
 // A merged pull request follows its change into the next run, unless it was applied or somebody decided against it.

@@ -20,7 +20,8 @@ words! {
         Healthy => "healthy",
         /// A workload has no ready pod, or no workload is running any more.
         Down => "down",
-        /// The instance has not been or cannot be checked, does not have the status `ready`, or is a Terraform module.
+        /// The instance cannot be checked, was last seen healthy over 30 minutes ago, does not have the status `ready`, or is a
+        /// Terraform module.
         Unknown => "unknown",
     }
 }

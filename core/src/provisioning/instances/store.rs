@@ -46,6 +46,7 @@ impl StoredInstance {
     }
 }
 
+// `healthy` expires when it is read, because the reconciler that should have requested the scans may be what has stopped.
 macro_rules! select {
     ($rest:literal) => {
         concat!(
@@ -54,7 +55,9 @@ macro_rules! select {
                     i.requested_by, i.created_at, i.status_changed_at, i.cluster_id, i.outputs_sealed,
                     i.installing_digest IS NOT DISTINCT FROM z.digest AS is_installing, s.operator_id, s.definition, z.target,
                     encode(z.digest, 'hex') AS digest, s.rollout_state, i.proven_definition, i.has_own_namespace,
-                    i.secrets_sealed, i.health, i.health_reason, i.health_checked_at
+                    i.secrets_sealed, i.health_reason, i.health_checked_at,
+                    CASE WHEN i.health = 'healthy' AND i.health_checked_at < (SELECT plumbline_now()) - interval '30 minutes'
+                         THEN 'unknown' ELSE i.health END AS health
              FROM instances i
              JOIN services s ON s.name = i.service
              JOIN service_sizes z ON z.service = i.service AND z.name = i.size ",

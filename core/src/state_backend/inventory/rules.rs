@@ -136,7 +136,7 @@ pub(super) struct ScanHealth {
     pub(super) error: Option<String>,
     /// A scan was started, and its task is gone.
     pub(super) is_abandoned: bool,
-    /// Of the published listing.
+    /// Of the published listing, or of the scope if it has none.
     pub(super) age_seconds: Option<i64>,
     pub(super) interval_seconds: i64,
 }

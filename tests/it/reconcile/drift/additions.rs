@@ -84,6 +84,10 @@ async fn write_state(
     let request = http::Request::post(format!("/api/v1/state/{workspace}"))
         .header("authorization", format!("Bearer {}", world.token));
     assert_eq!(world.plane.send(request.body(state.into()).unwrap()).await.status(), StatusCode::OK);
+    index_states(world).await;
+}
+
+async fn index_states(world: &WorkspaceFixture) {
     let worker = world.plane.as_function(Function::Worker);
     resources::sweeps::enqueue_due(&world.plane.as_function(Function::Reconciler)).await.unwrap();
     let claimed =
@@ -175,6 +179,48 @@ async fn a_check_that_could_not_examine_additions_confirms_nothing() {
     assert_eq!(world.drift().await, is("drifted", true, true));
     check(&world, &PlanAdditions { is_truncated: true, ..PlanAdditions::default() }).await;
     assert_eq!((status(&world).await, world.drift().await.2), (json!(["drifted", [SSH]]), true));
+}
+
+#[tokio::test]
+async fn a_confirmation_names_the_access_that_was_only_partly_checked() {
+    let world = WorkspaceFixture::new().await;
+    check(&world, &found(IGNORED_RULES, &[22], &[22])).await;
+    let verdict = &report(&world).await["verdict"];
+    assert_eq!([&verdict["outcome"], &verdict["code"]], ["confirmed", "partly_checked"]);
+    let summary = "No drift in the last check, moments ago. Access in aws_security_group.db.ingress was only partly checked.";
+    let health = &world.get(&format!("workspaces/{}", world.workspace)).await.1["health"];
+    assert_eq!([&health["status"], &health["summary"]], ["ok", summary]);
+    let fleet = &world.get("drift/summary").await.1["verdict"];
+    assert_eq!(fleet["summary"], "No drift in 1 workspace. Access was only partly checked in 1.");
+
+    check(&world, &found(IGNORED_RULES, &[22], &[])).await;
+    assert_eq!(report(&world).await["verdict"]["code"], "no_drift");
+}
+
+#[tokio::test]
+async fn after_an_upgrade_additions_are_neither_ruled_out_nor_reported_until_the_index_is_rebuilt() {
+    let world = WorkspaceFixture::new().await;
+    subscribe(&world, "drifted").await;
+    let other = world.add_workspace(json!({})).await;
+    let rule = json!({ "security_group_id": "sg-1", "ip_protocol": "6", "from_port": 22, "to_port": 22, "cidr_ipv4": "0.0.0.0/0" });
+    write_state(&world, &other, 1, Some(("aws_vpc_security_group_ingress_rule", rule))).await;
+    write_state(&world, &world.workspace, 1, Some(("aws_security_group", json!({ "id": "sg-1" })))).await;
+    check(&world, &PlanAdditions::default()).await;
+    // The data as the migrations leave it.
+    world.run_sql("UPDATE drift_reports SET partly_checked = NULL").await;
+    world.run_sql("UPDATE state_indexes SET format = 2").await;
+    world.run_sql("DELETE FROM managed_members").await;
+    let summary = async || report(&world).await["verdict"]["summary"].as_str().unwrap().to_owned();
+    assert!(summary().await.starts_with("Not checked: the result predates the check for access"));
+
+    let open = found(SEPARATE_RULES, &[], &[22, 80]);
+    check(&world, &open).await;
+    assert!(summary().await.starts_with("Not checked: the resource index was being rebuilt"));
+    assert_eq!((status(&world).await, world.messages().await), (json!(["clean", []]), 0));
+
+    index_states(&world).await;
+    check(&world, &open).await;
+    assert_eq!(status(&world).await, json!(["drifted", [HTTP]]));
 }
 
 #[tokio::test]

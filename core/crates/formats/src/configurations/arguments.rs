@@ -81,9 +81,7 @@ impl<'a> Arguments<'a> {
     /// `Some(true)` if the argument has a value to which a plan reverts, and `Some(false)` if it is absent or empty.
     /// `None` if that is not evident, or changes of the value are ignored. The address has no instance keys.
     pub(crate) fn is_enforced(&self, address: &str, argument: &str) -> Option<bool> {
-        let parts: Vec<&str> = address.split('.').collect();
-        let (calls, labels) = parts.split_at(parts.len().checked_sub(2)?);
-        let module = calls.iter().skip(1).step_by(2).copied().collect::<Vec<_>>().join(".");
+        let (module, labels) = locate(address)?;
         let source = self.source(&module)?;
         let types = source.json.iter().flat_map(|file| labelled(&file["resource"]));
         let in_json: Vec<&Value> = types
@@ -93,7 +91,7 @@ impl<'a> Arguments<'a> {
         let mentions = |body: &&Value| {
             !body[argument].is_null() || labelled(&body["dynamic"]).any(|(name, _)| name == argument)
         };
-        let bodies = source.blocks("resource", labels);
+        let bodies = source.blocks("resource", &labels);
         if in_json.iter().any(mentions) || bodies.len() + in_json.len() == 0 {
             return None;
         }
@@ -111,6 +109,13 @@ impl<'a> Arguments<'a> {
         }
         let is_plain = bodies.len() == 1 && in_json.is_empty() && !ignores(bodies[0], argument);
         (is_plain && values.contains(&Some(true))).then_some(true)
+    }
+
+    /// Whether `ignore_changes` evidently covers the argument. The address has no instance keys.
+    pub(crate) fn is_ignored(&self, address: &str, argument: &str) -> bool {
+        let Some((module, labels)) = locate(address) else { return false };
+        let Some(source) = self.source(&module) else { return false };
+        source.blocks("resource", &labels).iter().any(|body| ignores(body, argument))
     }
 
     fn source(&self, module: &str) -> Option<Rc<Source>> {
@@ -198,6 +203,13 @@ impl<'a> Arguments<'a> {
             _ => None,
         }
     }
+}
+
+/// The key of a resource's module, and the resource's type and name.
+fn locate(address: &str) -> Option<(String, [&str; 2])> {
+    let parts: Vec<&str> = address.split('.').collect();
+    let (calls, labels) = parts.split_last_chunk::<2>()?;
+    Some((calls.iter().skip(1).step_by(2).copied().collect::<Vec<_>>().join("."), *labels))
 }
 
 fn ignores(resource: &Body, argument: &str) -> bool {

@@ -14,8 +14,8 @@ pub struct WorkspaceAdditions {
     pub items: Vec<UnmanagedAddition>,
     /// The workspace's acceptances, oldest first.
     pub acceptances: Vec<DriftAcceptance>,
-    /// Up to 50 attributes, as `ADDRESS.ATTRIBUTE`, that the configuration may set. Anything that was in the state before
-    /// Plumbline first planned them is assumed to come from the configuration.
+    /// Up to 50 attributes, as `ADDRESS.ATTRIBUTE`, that the configuration may set or whose changes it ignores.
+    /// Anything that was in the state before Plumbline first planned them is assumed to come from the configuration.
     pub partly_checked: Vec<String>,
     /// States that are encrypted, too large or not indexed yet, and so could manage one of `items`. 0 without `items`.
     pub unsearched_states: i64,

@@ -73,10 +73,16 @@ pub(crate) async fn record(
         }
         _ => {}
     }
+    // Another state may manage what was found.
+    let is_premature = !found.is_empty() && store::is_reindexing(tx, workspace).await?;
+    if is_premature {
+        found.clear();
+        reports::mark_stale(tx, workspace, Stale::Reindexing).await?;
+    }
     if known.is_empty() && found.is_empty() {
         return Ok(0);
     }
-    if let Some(report) = report.as_ref().filter(|report| is_full && !report.is_truncated) {
+    if let Some(report) = report.as_ref().filter(|report| is_full && !report.is_truncated && !is_premature) {
         let present = found.iter().map(|member| &member.fingerprint).chain(&report.undecided);
         let present: HashSet<&[u8]> = present.map(|digest| digest.0.as_slice()).collect();
         let gone = known.iter().filter(|addition| !present.contains(addition.fingerprint.as_slice()));

@@ -46,6 +46,20 @@ pub(super) async fn has_parents(tx: &Tx<'_>, id: WorkspaceId) -> Result<bool, Db
     Ok(tx.query_one(HAS_PARENTS, &[&id, &parent_types()]).await?.get(0))
 }
 
+const IS_REINDEXING: &str = "
+    SELECT EXISTS (SELECT FROM tfstates t JOIN state_indexes i ON i.workspace_id = t.workspace_id
+                   WHERE t.business_unit_id = $1 AND t.workspace_id <> $2 AND t.head_version_id IS NOT NULL
+                     AND i.format < $3 AND i.failed_version_id IS NULL)";
+
+/// Whether another state of the business unit awaits the rebuild of its index after an upgrade. A failed rebuild does not
+/// count, because it may never succeed.
+pub(super) async fn is_reindexing(tx: &Tx<'_>, workspace: &Workspace) -> Result<bool, DbError> {
+    Ok(tx
+        .query_one(IS_REINDEXING, &[&workspace.business_unit_id, &workspace.id, &INDEX_FORMAT])
+        .await?
+        .get(0))
+}
+
 const UNMANAGED: &str = concat!(
     "SELECT a.at FROM (
          SELECT $1::uuid AS business_unit_id, $2::uuid AS workspace_id, at - 1 AS at, item ->> 'resource_type' AS type,
@@ -156,8 +170,7 @@ pub(super) async fn set_count(
     Ok(row.get::<_, bool>("has_result").then(|| row.get("has_drift")))
 }
 
-const SET_PARTLY_CHECKED: &str =
-    "UPDATE drift_reports SET partly_checked = $2 WHERE workspace_id = $1 AND partly_checked <> $2";
+const SET_PARTLY_CHECKED: &str = "UPDATE drift_reports SET partly_checked = $2 WHERE workspace_id = $1 AND partly_checked IS DISTINCT FROM $2";
 
 pub(super) async fn set_partly_checked(
     tx: &Tx<'_>,
@@ -170,7 +183,11 @@ pub(super) async fn set_partly_checked(
 const PARTLY_CHECKED: &str = "SELECT partly_checked FROM drift_reports WHERE workspace_id = $1";
 
 pub(super) async fn partly_checked(query: &impl Query, id: WorkspaceId) -> Result<Vec<String>, DbError> {
-    Ok(query.query_opt(PARTLY_CHECKED, &[&id]).await?.map(|row| row.get(0)).unwrap_or_default())
+    Ok(query
+        .query_opt(PARTLY_CHECKED, &[&id])
+        .await?
+        .and_then(|row| row.get::<_, Option<Vec<String>>>(0))
+        .unwrap_or_default())
 }
 
 const UNSEARCHED: &str = "

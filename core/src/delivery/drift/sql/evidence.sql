@@ -1,7 +1,11 @@
 -- Continues facts.sql: the evidence for the drift verdicts of workspaces $3. The subquery hides the array's length, so that
--- one cached plan of index lookups serves one workspace and ten thousand.
+-- one cached plan of index lookups serves one workspace and ten thousand. $4: the resource types that can have additions.
 SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismatch, f.additions, f.obstacle, f.stored_reason,
-       (SELECT plumbline_now()) AS now,
+       f.partly_checked, (SELECT plumbline_now()) AS now,
+       CASE WHEN f.drift_status = 'clean' AND f.partly_checked IS NULL
+            THEN (SELECT true FROM resources s
+                  WHERE s.workspace_id = f.id AND s.mode = 'managed' AND s.type = ANY ($4) LIMIT 1)
+            END IS TRUE AS predates_additions,
        x.id AS run_id, x.commit_sha, x.base_serial, coalesce(x.command <> 'drift', false) AS is_apply,
        coalesce(f.requested_at > f.drift_checked_at AND f.obstacle IS NOT NULL, false) AS is_skipped,
        coalesce(f.attempted_at > x.completed_at AND NOT f.is_under_way, false) AS is_unfinished,
@@ -12,9 +16,12 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
        CASE WHEN f.drift_status <> 'clean' OR x.id IS NULL THEN NULL
             WHEN (SELECT v.created_at FROM tfstates t JOIN state_versions v ON v.id = t.head_version_id
                   WHERE t.workspace_id = f.id) > x.completed_at THEN 'state'
-            -- Only a workspace that follows pushes has a fingerprint of its own inputs. path_checked_at moves with it.
+            -- Only a workspace that follows pushes has a `fingerprint`, with which path_checked_at moves. Any other is
+            -- affected by every commit that is not known to have the same inputs.
             WHEN (SELECT r.branches -> w.repo_ref ->> 'commit' <> x.commit_sha
                          AND CASE WHEN w.fingerprint IS NULL THEN r.synced_at ELSE w.path_checked_at END > x.created_at
+                         AND (w.seen_commit = r.branches -> w.repo_ref ->> 'commit'
+                              AND w.same_inputs_commit = x.commit_sha) IS NOT TRUE
                   FROM workspaces w JOIN repositories r ON r.id = w.repository_id AND w.linked_url = w.repo_url
                   WHERE w.id = f.id) THEN 'code'
             -- A removed variable leaves no timestamp, but the run pinned each variable that it got or overrode. Helm reads

@@ -2,7 +2,7 @@
 WITH facts AS (
     SELECT w.id, w.business_unit_id, w.name, w.kind, w.environment, w.region, w.aws_account_id, w.azure_subscription_id,
            w.gcp_project_id, w.drift_status, w.drift_checked_at,
-           r.run_id, r.attempted_at, r.requested_at,
+           r.run_id, r.attempted_at, r.requested_at, r.partly_checked,
            coalesce(r.modified, 0) AS modified, coalesce(r.deleted, 0) AS deleted, coalesce(r.mismatch, 0) AS mismatch,
            coalesce(r.is_truncated, false) AS is_truncated, coalesce(r.additions, 0) AS additions,
            -- Drift that was found before reports existed.

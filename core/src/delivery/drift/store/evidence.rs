@@ -8,6 +8,7 @@ use uuid::Uuid;
 use crate::delivery::drift::verdicts::{ChangedInput, Evidence, Obstacle};
 use crate::delivery::drift::{DriftBasis, DriftExamined};
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
+use crate::formats::plans::additions::parent_types;
 use crate::platform::db::{DbError, Query, Row, word};
 use crate::targets::workspaces::DriftStatus;
 
@@ -34,7 +35,9 @@ pub(in crate::delivery::drift) async fn of(
     query: &impl Query,
     ids: &[WorkspaceId],
 ) -> Result<Vec<Evidence>, DbError> {
-    let rows = query.query(OF, &[&None::<BusinessUnitId>, &None::<Vec<Uuid>>, &ids.to_vec()]).await?;
+    let rows = query
+        .query(OF, &[&None::<BusinessUnitId>, &None::<Vec<Uuid>>, &ids.to_vec(), &parent_types()])
+        .await?;
     rows.iter().map(evidence).collect()
 }
 
@@ -55,6 +58,8 @@ fn evidence(row: &Row) -> Result<Evidence, DbError> {
         status: word(row, "drift_status", DriftStatus::parse)?,
         found: vec![count("modified"), count("deleted"), count("mismatch"), added],
         additions,
+        partly_checked: row.get::<_, Option<Vec<String>>>("partly_checked").unwrap_or_default(),
+        predates_additions: row.get("predates_additions"),
         examined,
         stale_reason: row.get("stored_reason"),
         obstacle: row.get::<_, Option<&str>>("obstacle").and_then(Obstacle::parse),

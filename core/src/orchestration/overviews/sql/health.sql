@@ -3,7 +3,7 @@
 SELECT w.id, w.blocked_reason, w.blocked_run_id, w.path_status = 'orphaned' AS is_directory_missing,
        failed.id AS failed_apply_id, failed.error AS failed_apply_error,
        latest.id AS latest_id, latest.error AS latest_error,
-       coalesce(latest.status = 'failed', false) AS has_latest_failed,
+       coalesce(latest.has_failed, false) AS has_latest_failed,
        CASE WHEN latest.id IS NULL OR w.kind = 'helm'
                  OR (SELECT t.head_version_id FROM tfstates t WHERE t.workspace_id = w.id) IS NOT NULL THEN false
             -- Executors up to 0.2.0 report no notices, only a warning in the step's summary.
@@ -14,9 +14,12 @@ FROM unnest((SELECT $1::uuid[])) AS wanted (id)
 JOIN workspaces w ON w.id = wanted.id
 -- The latest run of the workspace's branch that has a result.
 LEFT JOIN LATERAL (
-    SELECT id, status, error FROM runs
+    SELECT id, error, has_failed
+    -- A run that is cancelled or superseded after its approval also has the status `failed`.
+    FROM runs, LATERAL (SELECT status = 'failed' AND coalesce(status_reason, '') NOT IN ('cancelled', 'superseded')
+                       ) AS result (has_failed)
     WHERE workspace_id = w.id AND branch = w.repo_ref AND pull_request_id IS NULL
-      AND (planned_at IS NOT NULL OR (status = 'failed' AND status_reason IS DISTINCT FROM 'cancelled'))
+      AND (planned_at IS NOT NULL OR has_failed)
     ORDER BY id DESC LIMIT 1) latest ON true
 -- The latest failed apply, unless a later run that covers every resource has resolved it.
 LEFT JOIN LATERAL (

@@ -4,7 +4,7 @@ SELECT s.id, s.business_unit_id, s.source, s.account_id, s.region, s.is_keyless,
        s.requested_at IS NOT NULL OR (s.is_open AND t.id IS NOT NULL) AS is_scanning,
        s.is_open AND t.id IS NULL AS is_abandoned,
        coalesce(CASE WHEN s.is_open THEN t.last_error END, s.error) AS error,
-       extract(epoch FROM (SELECT plumbline_now()) - s.scanned_at)::bigint AS age_seconds
+       extract(epoch FROM (SELECT plumbline_now()) - coalesce(s.scanned_at, s.created_at))::bigint AS age_seconds
 FROM inventory_scopes s
 JOIN business_units u ON u.id = s.business_unit_id
 LEFT JOIN LATERAL (SELECT id, last_error FROM tasks WHERE subject_id = s.id ORDER BY id DESC LIMIT 1) t ON true

@@ -271,3 +271,22 @@ fn the_guide_lists_every_covered_type() {
         assert!(guide.contains(&format!("`{name}`")), "{name}");
     }
 }
+
+#[test]
+fn only_ignored_changes_of_access_make_a_resource_partly_checked() {
+    let policy = r#"{"Statement":{"Action":"s3:*","Principal":"*"}}"#;
+    let plan = plan(&[
+        ("aws_s3_bucket", json!({ "id": "site", "policy": policy })),
+        ("aws_s3_bucket_policy", json!({ "bucket": "site", "policy": policy })),
+    ]);
+    let partly_checked = |ignored: &str| {
+        let body = format!("{{\n lifecycle {{\n ignore_changes = {ignored}\n }}\n}}\n");
+        let source =
+            format!(r#"resource "aws_s3_bucket" "it" {body}resource "aws_s3_bucket_policy" "it" {body}"#);
+        find(&plan, &[("", source.as_str())]).partly_checked
+    };
+    assert_eq!(partly_checked("[tags]"), [""; 0]);
+    for ignored in ["[tags, policy]", "all"] {
+        assert_eq!(partly_checked(ignored), ["aws_s3_bucket_policy.it.policy"]);
+    }
+}

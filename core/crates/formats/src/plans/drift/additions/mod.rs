@@ -54,6 +54,14 @@ pub fn find_additions(
     for &resource in resources.iter().filter(|resource| resource["deposed_key"].is_null()) {
         let [address, resource_type] =
             ["address", "type"].map(|name| resource[name].as_str().unwrap_or_default());
+        // A policy resource explains every statement, and its own drift does not count if its changes are ignored.
+        if KINDS.iter().flat_map(|kind| kind.children).any(|child| child.0 == resource_type)
+            && resource_type.ends_with("_policy")
+            && resource["values"]["policy"].is_string()
+            && arguments.is_ignored(&without_keys(address), "policy")
+        {
+            all.partly_checked.push(format!("{}.policy", clean(address)));
+        }
         for kind in KINDS.iter().filter(|kind| kind.parents.contains(&resource_type)) {
             let parent = Parent {
                 kind,

@@ -43,7 +43,7 @@ pub struct PlanAdditions {
     pub found: Vec<Unexplained>,
     /// Fingerprints of members that may come from the configuration. They count only if an earlier plan found them.
     pub undecided: Vec<Sha256Digest>,
-    /// The first attributes with such members, as `ADDRESS.ATTRIBUTE`.
+    /// The first attributes with such members, and policies whose changes are ignored, as `ADDRESS.ATTRIBUTE`.
     pub partly_checked: Vec<String>,
     /// Whether `found` or `undecided` is incomplete.
     pub is_truncated: bool,
