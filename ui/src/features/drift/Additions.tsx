@@ -28,10 +28,10 @@ export function Additions(props: Props): ReactNode {
       {items.length > 0 && <Found {...props} />}
       {acceptances.length > 0 && <Acceptances {...props} />}
       {partlyChecked.length > 0 && (
-        <Folded title="Attributes checked only for new additions">
+        <Folded title="Partly checked attributes">
           <p>
-            The configuration may set these, so anything that they held before Plumbline first planned them is
-            not reported.
+            The configuration may set these or ignores changes to them, so access that was added there may not
+            be reported.
           </p>
           <LongText text={revealHidden(partlyChecked.join(", "))} />
         </Folded>

@@ -8,10 +8,11 @@ import { Time } from "@/components/Time";
 type Verdict = Schema<"DriftVerdict">;
 
 const isMatched = ({ code }: Verdict) => code === "matched_at_last_apply";
+const isPartlyChecked = ({ code }: Verdict) => code === "partly_checked";
 
 /** Whether the verdict's summary says more than `DriftStatus` does. */
 export function needsSummary(verdict: Verdict): boolean {
-  return verdict.outcome !== "confirmed" && !isMatched(verdict);
+  return isPartlyChecked(verdict) || (verdict.outcome !== "confirmed" && !isMatched(verdict));
 }
 
 /** A drift verdict in a few words. Its age links to the run that it is based on. */
@@ -21,7 +22,9 @@ export function DriftStatus({ verdict }: { verdict: Verdict }): ReactNode {
   const age = examined && (outcome !== "not_checked" || isMatched(verdict)) && <Time at={examined.at} />;
   return (
     <span title={summary}>
-      {outcome === "confirmed" && <Status tone="good">No drift</Status>}
+      {outcome === "confirmed" && (
+        <Status tone="good">{isPartlyChecked(verdict) ? "No drift (partly checked)" : "No drift"}</Status>
+      )}
       {outcome === "problem" && <Status tone="warning">Drifted</Status>}
       {outcome === "not_checked" && (
         <Status icon="dash">{isMatched(verdict) ? "Matched at the last apply" : "Not checked"}</Status>
