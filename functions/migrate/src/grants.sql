@@ -346,6 +346,12 @@ GRANT SELECT (business_unit_id, class), INSERT (business_unit_id, class) ON queu
 GRANT SELECT, INSERT ON inventories TO plumbline_drift, plumbline_api;
 GRANT SELECT, INSERT, DELETE, UPDATE (is_keyless, interval_seconds) ON inventory_scopes TO plumbline_drift, plumbline_api;
 
+-- Whether the shared outputs that a run read have changed. Indexing a state records the digest of its outputs.
+GRANT INSERT ON shared_reads TO plumbline_tfstate;
+GRANT SELECT ON shared_reads TO plumbline_api, plumbline_callback, plumbline_worker, plumbline_reconciler;
+GRANT SELECT ON state_consumers TO plumbline_worker, plumbline_reconciler;
+GRANT UPDATE (outputs_sha256) ON state_versions TO plumbline_worker, plumbline_reconciler;
+
 -- Drift reports are written by whichever function ends a run.
 GRANT SELECT, INSERT, UPDATE ON drift_reports TO plumbline_api, plumbline_callback, plumbline_worker, plumbline_reconciler;
 GRANT SELECT ON drift_findings TO plumbline_worker, plumbline_reconciler;

@@ -106,6 +106,39 @@ async fn a_failed_run_of_the_branch_needs_attention_until_a_later_one_has_a_plan
 }
 
 #[tokio::test]
+async fn a_failed_check_block_needs_attention_until_a_later_full_run_passes() {
+    let world = WorkspaceFixture::new().await;
+    let failing = async |command: &str, plan: &str| {
+        let (id, executor) = start(&world, json!({ "command": command })).await;
+        let notice = Notice::warning("check_failed", "Check block assertion failed").at("main.tf", 8);
+        executor.report_notices(&[notice.address("check.up").detail("service is down")]).await;
+        assert_eq!(executor.plan(plan).await.0, StatusCode::NO_CONTENT);
+        id
+    };
+    let check = failing("drift", NO_CHANGES).await;
+    let summary = "A check block failed: main.tf:8, check.up";
+    let reason = json!({ "code": "check_failed", "summary": summary, "run_id": check });
+    assert_eq!(health(&world).await["reasons"], json!([reason]));
+    for run in [
+        json!({ "command": "plan", "branch": "feature" }),
+        json!({ "command": "plan", "options": { "targets": ["a.b"] } }),
+    ] {
+        complete(&world, run, NO_CHANGES).await;
+        assert_eq!(codes(&world).await, "attention check_failed");
+    }
+    complete(&world, json!({ "command": "plan" }), NO_CHANGES).await;
+    assert_eq!(codes(&world).await, "ok");
+
+    let repair = failing("apply", ADDS_ONE).await;
+    assert_eq!(codes(&world).await, "attention check_failed");
+    assert_eq!(world.post(&format!("approvals/{repair}/approve"), json!({})).await.0, StatusCode::OK);
+    let executor = FakeExecutor::start(&world.plane).await;
+    assert_eq!(executor.begin_apply().await.0, StatusCode::NO_CONTENT);
+    assert_eq!(executor.apply_done().await.0, StatusCode::NO_CONTENT);
+    assert_eq!(codes(&world).await, "ok");
+}
+
+#[tokio::test]
 async fn unadopted_state_needs_attention_until_there_is_a_state() {
     let world = WorkspaceFixture::new().await;
     let (_, executor) = start(&world, json!({ "command": "plan" })).await;

@@ -13,7 +13,7 @@ use crate::executors::FakeExecutor;
 use crate::world::WorkspaceFixture;
 
 const CLEAN: &str = r#"{"format_version":"1.2","complete":true,"errored":false,"output_changes":{
-    "url":{"actions":["create"]}}}"#;
+    "now":{"actions":["update"],"before":"then","after_unknown":true}}}"#;
 const DRIFTED: &str = r#"{"format_version":"1.2","complete":true,"errored":false,"resource_drift":[
     {"address":"terraform_data.a","mode":"managed","change":{"actions":["update"]}}]}"#;
 

@@ -6,8 +6,9 @@ use http::{Request, StatusCode};
 use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
+use super::resources::bring_up_to_date;
 use super::state_client::{self, Backend, lock_info, state};
-use crate::executors::FakeExecutor;
+use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
 use crate::plane::slug;
 use crate::world::{WorkspaceFixture, post};
 
@@ -73,6 +74,47 @@ async fn a_run_reads_only_the_outputs_and_only_of_what_is_shared_with_its_worksp
     assert_eq!(sharing.read(password).await.0, StatusCode::FORBIDDEN, "from the next read on");
     let audited = sharing.backend.audited().await;
     assert_eq!(audited.iter().filter(|action| *action == "state.shared_read").count(), 2, "{audited:?}");
+}
+
+#[tokio::test]
+async fn changed_outputs_end_a_readers_confirmation_and_put_its_plan_in_doubt() {
+    let sharing = Sharing::start().await;
+    let (backend, plane) = (&sharing.backend, &sharing.backend.plane);
+    sharing.share(json!([sharing.consumer])).await;
+    let get = async |path: &str| plane.call("GET", path, backend.token.as_str(), None::<Value>).await.2;
+    let workspace = format!("/api/v1/workspaces/{}", sharing.consumer);
+    let write = async |serial: i64, value: &str| {
+        assert_eq!(backend.write(None, &state(serial, "l", value)).await.0, StatusCode::OK);
+        bring_up_to_date(backend).await;
+    };
+    let plan = async |command: &str, json: &str| {
+        let executor = sharing.executor(command).await;
+        assert_eq!(sharing.read(&executor.bundle.run_password).await.0, StatusCode::OK);
+        assert_eq!(executor.plan(json).await.0, StatusCode::NO_CONTENT);
+    };
+
+    plan("drift", NO_CHANGES).await;
+    write(4, "shared").await;
+    assert_eq!(get(&workspace).await["drift_verdict"]["code"], "no_drift");
+    write(5, "changed").await;
+    assert_eq!(get(&workspace).await["drift_verdict"]["code"], "inputs_changed");
+
+    plan("apply", ADDS_ONE).await;
+    let id = get(&workspace).await["last_run"]["id"].as_str().unwrap().to_owned();
+    let run = format!("/api/v1/runs/{id}");
+    write(6, "changed").await;
+    assert_eq!(get(&run).await["doubt_codes"], json!([]));
+    write(7, "changed again").await;
+    assert_eq!(get(&run).await["doubt_codes"], json!(["shared_outputs_changed"]));
+
+    let approve = format!("/api/v1/approvals/{id}/approve");
+    assert_eq!(post(plane, &backend.token, &approve, json!({})).await.0, StatusCode::OK);
+    let executor = FakeExecutor::start(plane).await;
+    assert_eq!(executor.begin_apply().await.0, StatusCode::NO_CONTENT);
+    assert_eq!(executor.apply_done().await.0, StatusCode::NO_CONTENT);
+    let health = get(&workspace).await["health"].take();
+    assert_eq!(health["status"], "not_checked");
+    assert!(health["summary"].as_str().unwrap().contains("The shared outputs of net changed"), "{health}");
 }
 
 #[tokio::test]

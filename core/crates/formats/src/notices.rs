@@ -11,13 +11,21 @@ pub const UNADOPTED_STATE: &str = "unadopted_state";
 pub const VARIABLES_CHANGED: &str = "variables_changed";
 /// The plan read an adopted workspace's old state, whose outputs have changed since.
 pub const OUTDATED_UPSTREAM_OUTPUTS: &str = "outdated_upstream_outputs";
+/// Another workspace's shared outputs are no longer those that the plan read.
+pub const SHARED_OUTPUTS_CHANGED: &str = "shared_outputs_changed";
 /// The plan would undo changes that its base commit lacks. As an error, it is the executor's refusal to continue.
 pub const OUTDATED_BASE_CODE: &str = "outdated_base";
 /// A warning in the step summary of an executor up to 0.2.0.
 pub const STEP_WARNING: &str = "step_warning";
 
 /// Codes that put the plan itself in doubt.
-const DOUBTS: &[&str] = &[UNADOPTED_STATE, OUTDATED_UPSTREAM_OUTPUTS, VARIABLES_CHANGED, OUTDATED_BASE_CODE];
+const DOUBTS: &[&str] = &[
+    UNADOPTED_STATE,
+    OUTDATED_UPSTREAM_OUTPUTS,
+    VARIABLES_CHANGED,
+    SHARED_OUTPUTS_CHANGED,
+    OUTDATED_BASE_CODE,
+];
 
 /// Codes that leave the plan's summary as reliable as it is without them.
 const ADVISORIES: &[&str] = &[

@@ -47,6 +47,7 @@ pub(super) enum ChangedInput {
     State,
     Code,
     Variables,
+    SharedOutputs,
     Plan,
 }
 
@@ -56,6 +57,7 @@ impl ChangedInput {
             "state" => Some(Self::State),
             "code" => Some(Self::Code),
             "variables" => Some(Self::Variables),
+            "shared_outputs" => Some(Self::SharedOutputs),
             "plan" => Some(Self::Plan),
             _ => None,
         }
@@ -192,6 +194,7 @@ fn doubt(evidence: &Evidence) -> Option<(&'static str, String)> {
             ChangedInput::State => "the state has changed",
             ChangedInput::Code => "the branch has new commits",
             ChangedInput::Variables => "the variables have changed",
+            ChangedInput::SharedOutputs => "the outputs that it reads from another workspace have changed",
             ChangedInput::Plan => "a later plan has changes",
         };
         return Some(("inputs_changed", why.to_owned()));

@@ -25,6 +25,9 @@ pub(super) struct Evidence {
     /// The run that found the state in another backend, while Plumbline still has none.
     pub(super) unadopted_in: Option<RunId>,
     pub(super) is_directory_missing: bool,
+    /// The latest full run of the workspace's branch, if a `check` block failed in it. Viewers can read the block's
+    /// location, but not its message.
+    pub(super) failed_check: Option<Failure>,
     /// The latest run of the workspace's branch, if it failed.
     pub(super) failed_latest: Option<Failure>,
 }
@@ -58,6 +61,9 @@ pub(super) fn evaluate(evidence: &Evidence, drift: &DriftVerdict) -> Health {
         && !explained.contains(&Some(*run_id))
     {
         add("run_failed", quoting("The latest run failed", error.as_deref()), Some(*run_id));
+    }
+    if let Some(Failure { run_id, error }) = &evidence.failed_check {
+        add("check_failed", quoting("A check block failed", error.as_deref()), Some(*run_id));
     }
     let has_matched = drift.outcome == DriftOutcome::Confirmed || drift.code == MATCHED_AT_LAST_APPLY;
     let (status, summary) = match reasons.first() {

@@ -1,11 +1,13 @@
 //! SQL of overviews. Units are selected as an array, so that a prepared plan uses an index for one unit and for all.
 
+use serde_json::Value;
 use uuid::Uuid;
 
 use super::rules::{Evidence, Failure};
 use super::{HaltedRollout, LastRun, OverviewCounts, Sample, WorkspaceView};
 use crate::delivery::runs::{EndReason, RunStatus};
 use crate::formats::ids::{BusinessUnitId, RunId, WorkspaceId};
+use crate::formats::notices::Notice;
 use crate::formats::protocol::RunCommand;
 use crate::platform::db::{DbError, Query, Row, word};
 use crate::targets::workspaces::Workspace;
@@ -72,7 +74,12 @@ fn evidence(row: &Row) -> Evidence {
         row.get::<_, Option<RunId>>(id).map(|run_id| Failure { run_id, error: row.get(error) })
     };
     let blocked_reason: Option<String> = row.get("blocked_reason");
+    let failed_check = row.get::<_, Option<Value>>("failed_check").map(|notice| Failure {
+        run_id: row.get("checked_id"),
+        error: serde_json::from_value::<Notice>(notice).ok().and_then(|notice| notice.location()),
+    });
     Evidence {
+        failed_check,
         blocked: blocked_reason.map(|reason| (reason, row.get("blocked_run_id"))),
         failed_apply: failure("failed_apply_id", "failed_apply_error"),
         unadopted_in: row.get::<_, Option<RunId>>("latest_id").filter(|_| row.get("is_unadopted")),

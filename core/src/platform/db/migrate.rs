@@ -86,6 +86,7 @@ migrations! {
     1111 "apply_progress";
     1112 "destroyed_assets";
     1113 "unmanaged_additions";
+    1114 "shared_reads";
 }
 
 const CREATE_TABLE: &str = "

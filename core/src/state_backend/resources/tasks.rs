@@ -65,6 +65,7 @@ async fn index_head(
         deps.db.transaction(async |tx| classification::request(tx, deps.ids, unit).await).await?;
         return Ok(Some(json!({ "indexed": true, "version_id": head.version_id })));
     }
+    tfstates::service::digest_shared(deps, workspace_id, head.version_id).await?;
     let seen = tfstates::service::look_into(deps, (unit, workspace_id), &head).await?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;

@@ -38,6 +38,7 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
                         WHERE s.business_unit_id = f.business_unit_id AND (s.all_workspaces OR a.workspace_id IS NOT NULL)
                        ) AS reaching
                   HAVING x.pinned_variables IS NOT NULL AND f.kind <> 'helm') THEN 'variables'
+            WHEN (SELECT true FROM outdated_reads o WHERE o.run_id = x.id LIMIT 1) THEN 'shared_outputs'
             WHEN (SELECT p.has_changes FROM runs p
                   WHERE p.workspace_id = f.id AND p.id > x.id AND p.started_at > x.completed_at AND p.has_changes
                     AND p.command IN ('plan', 'apply') AND p.branch = x.branch AND p.pull_request_id IS NULL

@@ -28,7 +28,12 @@ pub(crate) async fn listed(
     Ok(query.query(LISTED, &[&unit, &only, &has_archived]).await?.iter().map(|row| row.get(0)).collect())
 }
 
-const OF: &str = concat!(include_str!("../sql/facts.sql"), include_str!("../sql/evidence.sql"));
+const OF: &str = concat!(
+    include_str!("../sql/facts.sql"),
+    ",",
+    include_str!("../../runs/sql/outdated_reads.sql"),
+    include_str!("../sql/evidence.sql")
+);
 
 /// Omits workspaces that no longer exist.
 pub(in crate::delivery::drift) async fn of(

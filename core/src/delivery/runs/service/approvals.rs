@@ -85,7 +85,7 @@ pub(crate) async fn approve_in(
     {
         return Ok(());
     }
-    super::doubts::record_changed_variables(tx, deps, &run.run).await?;
+    super::doubts::record_changed_inputs(tx, deps, &run.run).await?;
     ending::enqueue(tx, deps.ids, TaskKind::RunApply, run.run.business_unit_id, id, ctx.traceparent.clone())
         .await?;
     if let Some(reason) = &approval.break_glass {

@@ -1,23 +1,45 @@
-//! Notices that put a plan in doubt: variables that changed since the plan, and what a doubt means for automatic approval.
+//! Notices that put a plan in doubt: inputs that changed since the plan, and what a doubt means for automatic approval.
 
 use super::{notices, variables};
 use crate::Deps;
 use crate::delivery::runs::Run;
-use crate::formats::notices::{Notice, VARIABLES_CHANGED};
+use crate::formats::notices::{Notice, SHARED_OUTPUTS_CHANGED, VARIABLES_CHANGED};
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query};
 use crate::targets::variables::pins;
 use crate::targets::workspaces::{self, WorkspaceKind};
 
-/// Variables that the notice names.
+/// Variables or workspaces that a notice names.
 const NAMES_MAX: usize = 10;
+const REMEDY: &str = "This run keeps the earlier values. Start a new run to use the current ones";
 
-/// The `variables_changed` notice that holds now. It names variables, never values.
-pub(super) async fn changed_variables(
+/// The codes of [`changed_inputs`].
+pub(super) const CHANGED_INPUTS: [&str; 2] = [VARIABLES_CHANGED, SHARED_OUTPUTS_CHANGED];
+
+const CHANGED_UPSTREAMS: &str = concat!(
+    "WITH\n",
+    include_str!("../sql/outdated_reads.sql"),
+    "SELECT w.name FROM outdated_reads o JOIN workspaces w ON w.id = o.workspace_id WHERE o.run_id = $1 ORDER BY w.name"
+);
+
+/// The notices about changed inputs that hold now.
+pub(super) async fn changed_inputs(
     query: &impl Query,
     deps: &Deps,
     run: &Run,
-) -> Result<Option<Notice>, DbError> {
+) -> Result<Vec<Notice>, DbError> {
+    let mut changed = Vec::from_iter(changed_variables(query, deps, run).await?);
+    let names: Vec<String> =
+        query.query(CHANGED_UPSTREAMS, &[&run.id]).await?.iter().map(|row| row.get(0)).collect();
+    if !names.is_empty() {
+        let summary = format!("The shared outputs of {} changed since the plan", listed(&names));
+        changed.push(Notice::warning(SHARED_OUTPUTS_CHANGED, summary).remedy(REMEDY));
+    }
+    Ok(changed)
+}
+
+/// The `variables_changed` notice that holds now. It names variables, never values.
+async fn changed_variables(query: &impl Query, deps: &Deps, run: &Run) -> Result<Option<Notice>, DbError> {
     let Some(started_at) = run.started_at else { return Ok(None) };
     let Some(pinned) = variables::pinned_variables(query, run.id).await? else { return Ok(None) };
     let ids = (run.business_unit_id, run.workspace_id, run.id);
@@ -30,28 +52,29 @@ pub(super) async fn changed_variables(
     if workspace.is_some_and(|workspace| workspace.kind == WorkspaceKind::Helm) {
         return Ok(None);
     }
-    let mut list = Vec::from_iter(names.iter().take(NAMES_MAX).map(String::as_str)).join(", ");
-    if names.len() > NAMES_MAX {
-        list += &format!(" and {} more", names.len() - NAMES_MAX);
-    }
-    let notice = Notice::warning(VARIABLES_CHANGED, format!("Variables changed since the plan: {list}"));
-    Ok(Some(notice.remedy("This run keeps the earlier values. Start a new run to use the current ones")))
+    let summary = format!("Variables changed since the plan: {}", listed(&Vec::from_iter(names)));
+    Ok(Some(Notice::warning(VARIABLES_CHANGED, summary).remedy(REMEDY)))
 }
 
-/// Stores the `variables_changed` notice that holds now in place of an earlier one. The caller has locked the run.
-pub(super) async fn record_changed_variables(
-    query: &impl Query,
-    deps: &Deps,
-    run: &Run,
-) -> Result<(), DbError> {
-    let changed = changed_variables(query, deps, run).await?;
-    notices::remove(query, run.id, VARIABLES_CHANGED).await?;
-    notices::add(query, run.id, changed.as_slice()).await
+fn listed(names: &[String]) -> String {
+    match names.split_at_checked(NAMES_MAX) {
+        Some((first, rest)) if !rest.is_empty() => format!("{} and {} more", first.join(", "), rest.len()),
+        _ => names.join(", "),
+    }
+}
+
+/// Stores [`changed_inputs`] in place of the earlier ones. The caller has locked the run.
+pub(super) async fn record_changed_inputs(query: &impl Query, deps: &Deps, run: &Run) -> Result<(), DbError> {
+    let changed = changed_inputs(query, deps, run).await?;
+    for code in CHANGED_INPUTS {
+        notices::remove(query, run.id, code).await?;
+    }
+    notices::add(query, run.id, &changed).await
 }
 
 /// Why only a user may approve the plan, if a notice puts it in doubt. The caller has locked the run's workspace.
 pub(super) async fn find(query: &impl Query, deps: &Deps, run: &Run) -> Result<Option<String>, DbError> {
-    record_changed_variables(query, deps, run).await?;
+    record_changed_inputs(query, deps, run).await?;
     let doubt = notices::of(query, run.id).await?.into_iter().find(Notice::doubts_plan);
     Ok(doubt.map(|doubt| format!("the plan is in doubt ({})", doubt.code.replace('_', " "))))
 }

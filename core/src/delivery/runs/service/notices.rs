@@ -11,7 +11,7 @@ use crate::Deps;
 use crate::delivery::runs::tasks::step_phase;
 use crate::delivery::runs::{Run, RunError, RunStatus};
 use crate::formats::ids::RunId;
-use crate::formats::notices::{Notice, Notices, STEP_WARNING, UNADOPTED_STATE, VARIABLES_CHANGED};
+use crate::formats::notices::{Notice, Notices, STEP_WARNING, UNADOPTED_STATE};
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::attempts::{self, ExecutorCaller};
 use crate::platform::db::{DbError, Query, Row};
@@ -135,8 +135,8 @@ pub struct RunNotices {
     pub one_off_variables: Vec<String>,
 }
 
-/// The notices of a run that the caller has read. While its plan can be approved, `variables_changed` reflects
-/// the current variables.
+/// The notices of a run that the caller has read. While its plan can be approved, those about changed inputs reflect
+/// the current variables and shared outputs.
 #[plumbline_macros::boxed]
 pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunError> {
     ctx.require(Permission::Read)?;
@@ -154,8 +154,8 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
         all.merge_step(found);
     }
     if run.status == RunStatus::AwaitingApproval || approvals::is_pull_request_plan(&conn, run).await? {
-        all.notices.retain(|notice| notice.code != VARIABLES_CHANGED);
-        all.merge(doubts::changed_variables(&conn, deps, run).await?.into_iter().collect());
+        all.notices.retain(|notice| !doubts::CHANGED_INPUTS.contains(&notice.code.as_str()));
+        all.merge(doubts::changed_inputs(&conn, deps, run).await?.into_iter().collect());
     }
     if ctx.require(Permission::ReadLogs).is_err() {
         all = all.without_details();

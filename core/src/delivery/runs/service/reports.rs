@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::approvals::{approve_as, check_not_stale};
-use super::doubts::{record_changed_variables, withhold_approval};
+use super::doubts::{record_changed_inputs, withhold_approval};
 use super::ending::{self, Ending};
 use super::{artifacts, bases, drift, followers, gates, helm_applies, ordered};
 use crate::Deps;
@@ -283,7 +283,7 @@ pub async fn begin_apply(deps: &Deps, caller: &ExecutorCaller, begun: &ApplyBegu
     {
         return Err(RunError::LeaseLost);
     }
-    record_changed_variables(&tx, deps, &run.run).await?;
+    record_changed_inputs(&tx, deps, &run.run).await?;
     // Last, so that a lease that was lost meanwhile undoes all of it.
     tasks::service::lock_held(&tx, caller.lease).await?;
     let details = json!({"plan_sha256": begun.plan_sha256, "executor_id": caller.executor_id});
@@ -330,7 +330,7 @@ pub async fn apply_done(deps: &Deps, caller: &ExecutorCaller, done: &ApplyDone) 
     if workspace.is_some_and(|workspace| workspace.kind == WorkspaceKind::Helm) {
         helm_applies::record(&tx, &run.run, done.summary.as_ref()).await?;
     }
-    record_changed_variables(&tx, deps, &run.run).await?;
+    record_changed_inputs(&tx, deps, &run.run).await?;
     // An apply that is over is not refused for what it tells about itself.
     let summary = done.summary.as_ref().filter(|summary| rules::fits_a_row(summary));
     tasks::service::finish(&tx, caller.lease, FinishedOutcome::Done, None, summary).await?;

@@ -4,6 +4,10 @@ SELECT w.id, w.blocked_reason, w.blocked_run_id, w.path_status = 'orphaned' AS i
        failed.id AS failed_apply_id, failed.error AS failed_apply_error,
        latest.id AS latest_id, latest.error AS latest_error,
        coalesce(latest.has_failed, false) AS has_latest_failed,
+       checked.id AS checked_id,
+       (SELECT found
+        FROM run_steps s, jsonb_path_query(s.notices, '$.notices[*] ? (@.code == "check_failed")') found
+        WHERE s.run_id = checked.id AND s.phase = checked.phase LIMIT 1) AS failed_check,
        CASE WHEN latest.id IS NULL OR w.kind = 'helm'
                  OR (SELECT t.head_version_id FROM tfstates t WHERE t.workspace_id = w.id) IS NOT NULL THEN false
             -- Executors up to 0.2.0 report no notices, only a warning in the step's summary.
@@ -21,6 +25,16 @@ LEFT JOIN LATERAL (
     WHERE workspace_id = w.id AND branch = w.repo_ref AND pull_request_id IS NULL
       AND (planned_at IS NOT NULL OR has_failed)
     ORDER BY id DESC LIMIT 1) latest ON true
+-- The latest run of the workspace's branch that evaluated every `check` block. An apply evaluates them again.
+LEFT JOIN LATERAL (
+    SELECT id, phase
+    FROM runs, LATERAL (SELECT CASE WHEN status = 'applied' AND apply_begun_at IS NOT NULL THEN 'apply' ELSE 'plan' END
+                       ) AS result (phase)
+    WHERE workspace_id = w.id AND branch = w.repo_ref AND pull_request_id IS NULL AND planned_at IS NOT NULL
+      AND (command <> 'destroy' OR phase = 'apply')
+      AND NOT options ?| '{targets,refresh_only}' AND NOT options @> '{"refresh": false}'
+      AND NOT coalesce(pinned_variables @> '[{"source": {"scope": "run"}}]', false)
+    ORDER BY id DESC LIMIT 1) checked ON true
 -- The latest failed apply, unless a later run that covers every resource has resolved it.
 LEFT JOIN LATERAL (
     SELECT f.id, f.error

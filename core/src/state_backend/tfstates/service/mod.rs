@@ -43,7 +43,7 @@ pub(crate) use reads::object_ids;
 pub use reads::{StateBody, addresses, download, download_link, read};
 pub(crate) use restores::{HeadCheck, check_head};
 pub use retention::sweep_versions;
-pub(crate) use sharing::pin_shared;
+pub(crate) use sharing::{digest_shared, pin_shared};
 pub use sharing::{list_consumers, read_shared, share};
 pub use uploads::{begin_upload, commit_upload, sweep_uploads};
 #[doc(hidden)]

@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use futures::StreamExt as _;
 use md5::Digest as _;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::bodies::stream;
 use super::reads::StateBody;
 use super::{Author, find_row};
 use crate::Deps;
+use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{BusinessUnitId, StateVersionId, WorkspaceId};
 use crate::formats::plans::secrets_in_state;
 use crate::platform::access::{Actor, Ctx, Permission};
@@ -107,7 +108,36 @@ pub async fn read_shared(
     if matches!(pinned, Pinned::Nothing) && secrets_in_state(&bytes).is_none_or(|found| !found.is_empty()) {
         return Err(StateError::HeadMoved);
     }
+    let digest = outputs_digest(&bytes);
+    store::add_shared_read(&deps.db.conn().await?, reader.run_id, (workspace_id, id), digest).await?;
     Ok(StateBody::Inline { md5: md5::Md5::digest(&bytes).into(), bytes: bytes.into() })
+}
+
+/// Records the digest of a version's outputs if its workspace shares them. Unreadable outputs get none, and count as changed.
+#[plumbline_macros::boxed]
+pub(crate) async fn digest_shared(
+    deps: &Deps,
+    workspace_id: WorkspaceId,
+    id: StateVersionId,
+) -> Result<(), StateError> {
+    let conn = deps.db.conn().await?;
+    if !store::has_consumers(&conn, workspace_id).await? {
+        return Ok(());
+    }
+    let Some(version) = store::find_version(&conn, None, id).await? else { return Ok(()) };
+    drop(conn);
+    if let Some(state) = readable_state(deps, &version).await? {
+        store::set_outputs_digest(&deps.db.conn().await?, id, outputs_digest(&state)).await?;
+    }
+    Ok(())
+}
+
+/// Independent of the state's serial and indentation.
+fn outputs_digest(state: &[u8]) -> Sha256Digest {
+    match serde_json::from_slice::<Value>(state) {
+        Ok(state) => Sha256Digest::of(state["outputs"].to_string().as_bytes()),
+        Err(_) => Sha256Digest::of(state),
+    }
 }
 
 /// Pins the versions whose outputs an attempt reads, and returns their sensitive values. Terraform reads them without
@@ -140,8 +170,13 @@ async fn secrets_of_version(
 ) -> Result<Option<(StateVersionId, BTreeSet<String>)>, StateError> {
     let version = store::find_version(&deps.db.conn().await?, Some(unit), id).await?;
     let Some(version) = version else { return Ok(None) };
-    match shared_state(deps, &version).await {
-        Ok(state) => Ok(secrets_in_state(&state).map(|found| (id, found))),
+    let state = readable_state(deps, &version).await?;
+    Ok(state.and_then(|state| secrets_in_state(&state)).map(|found| (id, found)))
+}
+
+async fn readable_state(deps: &Deps, version: &VersionRow) -> Result<Option<Vec<u8>>, StateError> {
+    match shared_state(deps, version).await {
+        Ok(state) => Ok(Some(state)),
         Err(StateError::Db(error)) => Err(error.into()),
         Err(error) => {
             tracing::warn!(workspace.id = %version.view.workspace_id, %error, "failed to read shared outputs");

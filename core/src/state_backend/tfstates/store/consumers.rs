@@ -1,6 +1,7 @@
 //! SQL of `state_consumers`, and of the shared versions that an attempt reads.
 
-use crate::formats::ids::{BusinessUnitId, ExecutorId, StateVersionId, UserId, WorkspaceId};
+use crate::formats::digest::Sha256Digest;
+use crate::formats::ids::{BusinessUnitId, ExecutorId, RunId, StateVersionId, UserId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::state_backend::tfstates::StateConsumer;
 
@@ -100,4 +101,37 @@ pub(in crate::state_backend::tfstates) async fn is_shared(
     consumer: WorkspaceId,
 ) -> Result<bool, DbError> {
     Ok(query.query_opt(IS_SHARED, &[&unit, &workspace, &consumer]).await?.is_some())
+}
+
+const ADD_READ: &str = "
+    INSERT INTO shared_reads (run_id, workspace_id, version_id, outputs_sha256) VALUES ($1, $2, $3, $4)
+    ON CONFLICT DO NOTHING";
+
+/// Keeps the first read, because a later one during the apply does not renew the plan.
+pub(in crate::state_backend::tfstates) async fn add_shared_read(
+    query: &impl Query,
+    run: RunId,
+    (workspace, version): (WorkspaceId, StateVersionId),
+    outputs: Sha256Digest,
+) -> Result<(), DbError> {
+    query.execute(ADD_READ, &[&run, &workspace, &version, &outputs.0.as_slice()]).await.map(drop)
+}
+
+const HAS_CONSUMERS: &str = "SELECT 1 FROM state_consumers WHERE workspace_id = $1 LIMIT 1";
+
+pub(in crate::state_backend::tfstates) async fn has_consumers(
+    query: &impl Query,
+    workspace: WorkspaceId,
+) -> Result<bool, DbError> {
+    Ok(query.query_opt(HAS_CONSUMERS, &[&workspace]).await?.is_some())
+}
+
+const SET_DIGEST: &str = "UPDATE state_versions SET outputs_sha256 = $2 WHERE id = $1";
+
+pub(in crate::state_backend::tfstates) async fn set_outputs_digest(
+    query: &impl Query,
+    version: StateVersionId,
+    outputs: Sha256Digest,
+) -> Result<(), DbError> {
+    query.execute(SET_DIGEST, &[&version, &outputs.0.as_slice()]).await.map(drop)
 }

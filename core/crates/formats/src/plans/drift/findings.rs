@@ -4,6 +4,7 @@
 //! differences is unknown until the apply, or repeats an outside change of an attribute that the plan uses. That needs a
 //! counted cause, so it never makes a workspace clean. What an unchanged Helm chart renders differently is always tolerated.
 //! So is a local file that is only missing from a new checkout, with the changes that follow from writing it again.
+//! Changed outputs are listed only if no resource counts, because they usually follow from one that does.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -12,7 +13,7 @@ use serde_json::Value;
 use super::additions::lists_members;
 use super::model::{DriftType, PlanDrift, ResourceDrift};
 use super::paths::{self, Difference, Path, Paths, differences, differences_from};
-use super::{list, local_files};
+use super::{list, local_files, outputs};
 use crate::plans::diff::paths::Step;
 use crate::plans::{
     PlanAction, PlanUnreadable, REASON_GENERATED, REASON_HOOK, REASON_HOOK_DELETES_DATA,
@@ -29,6 +30,12 @@ pub fn find_drift(json: &[u8], scrub: Scrub<'_>) -> Result<PlanDrift, PlanUnread
     let [drifted, planned] = ["resource_drift", "resource_changes"].map(|name| current(&plan[name]));
     let mut found = outside_changes(&plan, &drifted, &planned);
     add_planned_changes(&plan, &causes(&plan, &drifted), &mut found);
+    let changed_outputs = if found.values().any(|finding| finding.drift_type.is_counted()) {
+        Vec::new()
+    } else {
+        let refreshed = used_changes(&plan, &drifted, |_| true).into_iter().map(|cause| cause.difference);
+        outputs::mismatches(&plan, &Vec::from_iter(refreshed), scrub)
+    };
     let describe = |(address, finding): (&str, Finding<'_>)| {
         let entries = [drifted.get(address).copied(), planned.get(address).copied(), Some(finding.resource)];
         let changes: Vec<&Value> = entries.into_iter().flatten().map(|entry| &entry["change"]).collect();
@@ -54,7 +61,7 @@ pub fn find_drift(json: &[u8], scrub: Scrub<'_>) -> Result<PlanDrift, PlanUnread
             attributes: paths::describe(&changed, &changes, scrub),
         })
     };
-    Ok(PlanDrift::of(found.into_iter().filter_map(describe).collect()))
+    Ok(PlanDrift::of(found.into_iter().filter_map(describe).chain(changed_outputs).collect()))
 }
 
 /// For each entry of `resource_drift`, whether [`find_drift`] reports it as modified or deleted. The plan must not be
@@ -114,7 +121,7 @@ pub(super) fn current(resources: &Value) -> BTreeMap<&str, &Value> {
     managed(resources).filter(|(_, resource)| is_current(resource)).collect()
 }
 
-fn action_of(change: &Value) -> PlanAction {
+pub(super) fn action_of(change: &Value) -> PlanAction {
     PlanAction::of(None, list(&change["actions"]).iter().filter_map(Value::as_str))
 }
 
@@ -222,6 +229,15 @@ fn planned_differences(change: &Value) -> Vec<Difference<'_>> {
 }
 
 fn causes<'a>(plan: &'a Value, drifted: &BTreeMap<&'a str, &'a Value>) -> Vec<Cause<'a>> {
+    // Two booleans that flip are too often a coincidence.
+    used_changes(plan, drifted, |difference| !difference.before.is_boolean())
+}
+
+fn used_changes<'a>(
+    plan: &'a Value,
+    drifted: &BTreeMap<&'a str, &'a Value>,
+    is_wanted: fn(&Difference<'_>) -> bool,
+) -> Vec<Cause<'a>> {
     let mut used: HashMap<&str, Paths<'a>> = HashMap::new();
     for entry in list(&plan["relevant_attributes"]) {
         let address = entry["resource"].as_str().unwrap_or_default();
@@ -232,10 +248,9 @@ fn causes<'a>(plan: &'a Value, drifted: &BTreeMap<&'a str, &'a Value>) -> Vec<Ca
     let mut causes = Vec::new();
     for (&address, &resource) in drifted {
         let Some(used) = used.get(address) else { continue };
-        // Two booleans that flip are too often a coincidence.
         let changed = differences(&resource["change"])
             .into_iter()
-            .filter(|difference| !difference.before.is_boolean() && used.overlaps(&difference.path));
+            .filter(|difference| is_wanted(difference) && used.overlaps(&difference.path));
         causes.extend(changed.map(|difference| Cause { address, difference }));
         if causes.len() >= CAUSES_MAX {
             break;
@@ -308,7 +323,7 @@ fn origins<'a>(resource: &Value, changed: &[Difference<'_>], causes: &[Cause<'a>
 }
 
 /// Whether a planned difference is the outside change, or is a string that contains it.
-fn repeats(planned: &Difference<'_>, outside: &Difference<'_>) -> bool {
+pub(super) fn repeats(planned: &Difference<'_>, outside: &Difference<'_>) -> bool {
     let sides = [Some(planned.before), planned.after, Some(outside.before), outside.after];
     match sides.map(|side| side.and_then(Value::as_str)) {
         [Some(before), Some(after), Some(old), Some(new)] if !old.is_empty() => {

@@ -9,6 +9,7 @@ pub mod additions;
 mod findings;
 mod local_files;
 mod model;
+mod outputs;
 mod paths;
 
 pub(super) use findings::counted;

@@ -48,7 +48,7 @@ pub struct ResourceDrift {
     pub address: String,
     /// Resource type.
     pub resource_type: String,
-    /// Provider source address; empty for an object of a Helm release.
+    /// Provider source address; empty for an output, and for an object of a Helm release.
     pub provider: String,
     /// Kind of drift.
     pub drift_type: DriftType,

@@ -82,21 +82,23 @@ fn an_apply_leaves_no_drift_and_each_manual_change_counts_once() {
 }
 
 #[test]
-fn every_planned_resource_change_is_a_mismatch_but_data_sources_and_outputs_are_not() {
+fn every_planned_change_is_a_mismatch_but_reading_a_data_source_is_not() {
     for (name, expected) in [
         ("aws-tags", &["mismatch aws_sqs_queue.q update tags.Owner tags_all.Owner"][..]),
         ("aws-replace-table", &["mismatch aws_dynamodb_table.t replace name"]),
         ("sensitive", &["mismatch terraform_data.s update input.pass input.user"]),
         ("read-later", &["mismatch terraform_data.a update input"]),
         ("move", &["mismatch terraform_data.z no_op"]),
-        ("outputs-only", &[]),
+        ("outputs-only", &["mismatch output.o create"]),
     ] {
         assert_eq!(lines(&recorded(&format!("real/{name}.json"))), expected, "{name}");
     }
     for (name, bytes) in plans("real") {
         let found = find_drift(&bytes, Known::NOTHING.scrub).unwrap();
         let estimate = PlanDrift::from_summary(&summarise(&bytes).unwrap());
-        assert_eq!((found.check(), found.has_drift()), (Ok(()), estimate.has_drift()), "{name}");
+        // A summary cannot tell which outputs change in every plan, so the estimate counts none.
+        let has_drift = estimate.has_drift() || name.contains("outputs-only");
+        assert_eq!((found.check(), found.has_drift()), (Ok(()), has_drift), "{name}");
         assert!(!json!(found).to_string().contains("planted-secret"), "{name}");
     }
 }
@@ -191,4 +193,25 @@ fn a_large_report_keeps_exact_counts_and_an_inconsistent_one_is_refused() {
         fault(&mut report);
         assert!(report.check().is_err());
     }
+}
+
+#[test]
+fn a_changed_output_is_a_mismatch_unless_it_changes_in_every_plan() {
+    let update = |before: Value, after: Value, unknown: Value| json!({ "actions": ["update"], "before": before, "after": after, "after_unknown": unknown });
+    let found = find(json!({
+        "timestamp": "2026-01-02T00:00:00Z",
+        "output_changes": {
+            "idle": { "actions": ["no-op"], "before": 1, "after": 1 },
+            "marked": update(json!("a"), json!("a"), json!(false)),
+            "mixed": update(json!({ "at": "then", "n": 1 }), json!({ "n": 2 }), json!({ "at": true })),
+            "now": update(json!("then"), Value::Null, json!(true)),
+            "partly": update(json!({ "at": "then", "n": 1 }), json!({ "n": 1 }), json!({ "at": true })),
+            "planned": update(json!("at 2026-01-01T00:00:00Z"), json!("at 2026-01-02T00:00:00Z"), json!(false)),
+            "removed": { "actions": ["delete"], "before": 1 },
+            "rotated": update(json!("hunter1"), json!("hunter2"), json!(false)),
+        },
+    }));
+    let expected = ["marked update", "mixed update", "removed delete", "rotated update"];
+    assert_eq!(lines(&found), expected.map(|line| format!("mismatch output.{line}")));
+    assert!(!json!(found).to_string().contains("hunter"));
 }
