@@ -172,9 +172,10 @@ async fn apply(
     };
     reader.finish(&mut show);
     let summary;
-    (left.touched, summary) = reader.into_facts();
+    (left.touched, summary) = reader.facts();
     // Also when the child was lost: what it has written must arrive.
     let delivered = proxy.close().await;
+    Box::pin(report_end(session, reader, delivered.is_ok(), log)).await;
     if told.await.is_err() {
         tracing::error!("the task that reports changed resources crashed");
     }
@@ -199,6 +200,18 @@ async fn apply(
         ));
     }
     Ok(summary)
+}
+
+/// Shows the outputs once the sensitive values of the new state are redacted, and reports the end of the apply.
+async fn report_end(session: &Session, mut reader: ApplyLog, is_state_stored: bool, log: &Log) {
+    if !reader.has_output_values() || is_state_stored && redaction_set::add_applied(session).await.is_ok() {
+        reader.show_outputs(&mut |bytes| log.write(bytes));
+    } else {
+        log.line(
+            "plumbline: the outputs are not shown, because the new state could not be read to redact them",
+        );
+    }
+    reader.report_end();
 }
 
 /// What a failed apply touched, for the people who look at the step.

@@ -28,6 +28,8 @@ pub(crate) struct ApplyLog {
     news: Option<UnboundedSender<Event>>,
     secrets: Option<Arc<Secrets>>,
     summary: Option<Value>,
+    /// The message with the outputs. It is held back, because it may repeat values that only the new state marks.
+    outputs: Option<Value>,
 }
 
 impl ApplyLog {
@@ -69,27 +71,46 @@ impl ApplyLog {
         std::mem::take(&mut self.diagnostics)
     }
 
-    /// Reports the end of the output. Returns the resources that were, or may have been, changed, by address, and
-    /// Terraform's own counts.
-    pub(crate) fn into_facts(mut self) -> (Vec<TouchedResource>, Option<Value>) {
+    /// The resources that were, or may have been, changed, by address, and Terraform's own counts.
+    pub(crate) fn facts(&self) -> (Vec<TouchedResource>, Option<Value>) {
+        (self.touched.values().cloned().collect(), self.summary.clone())
+    }
+
+    /// Whether [`Self::show_outputs`] would show a value.
+    pub(crate) fn has_output_values(&self) -> bool {
+        let outputs = self.outputs.as_ref().and_then(|message| message["outputs"].as_object());
+        outputs.is_some_and(|outputs| outputs.values().any(|output| output["sensitive"] == false))
+    }
+
+    /// Shows the outputs and adds them to the result.
+    pub(crate) fn show_outputs(&mut self, show: &mut dyn FnMut(&[u8])) {
+        if let Some(message) = self.outputs.take() {
+            self.take_message(&message, show);
+        }
+    }
+
+    /// Reports the result.
+    pub(crate) fn report_end(mut self) {
         let result = std::mem::take(&mut self.progress).into_result();
         self.send(Event::Ended(result));
-        (self.touched.into_values().collect(), self.summary)
     }
 
     fn take_line(&mut self, line: &[u8], show: &mut dyn FnMut(&[u8])) {
         match serde_json::from_slice::<Value>(line) {
-            Ok(message) if message.get("@message").is_some() => {
-                self.remember(&message);
-                let secrets = self.secrets.as_deref();
-                if let Some(resource) = self.progress.take(&message, &|text| shown(secrets, text)) {
-                    self.send(Event::Progress(resource));
-                }
-                show(render(&message).as_bytes());
-            }
+            Ok(message) if message["type"] == "outputs" => self.outputs = Some(message),
+            Ok(message) if message.get("@message").is_some() => self.take_message(&message, show),
             // Not one of terraform's lines: a crash, a provider that prints.
             Ok(_) | Err(_) => show(line),
         }
+    }
+
+    fn take_message(&mut self, message: &Value, show: &mut dyn FnMut(&[u8])) {
+        self.remember(message);
+        let secrets = self.secrets.as_deref();
+        if let Some(resource) = self.progress.take(message, &|text| shown(secrets, text)) {
+            self.send(Event::Progress(resource));
+        }
+        show(render(message).as_bytes());
     }
 
     fn send(&self, event: Event) {
@@ -194,6 +215,7 @@ mod tests {
             log.push(chunk, &mut show);
         }
         log.finish(&mut show);
+        log.show_outputs(&mut show);
         (String::from_utf8(shown).unwrap(), log)
     }
 
@@ -209,7 +231,7 @@ mod tests {
             "panic: not json\n",
             r#"{"@message":"x","type":"diagnostic","diagnostic":{"severity":"error","summary":"No","detail":"Why"}}"#,
         ));
-        let (touched, _) = log.into_facts();
+        let (touched, _) = log.facts();
         let ids: Vec<_> = touched.into_iter().map(|touched| (touched.address, touched.id)).collect();
         assert_eq!(ids, [("a".into(), Some("i-1".into())), ("b".into(), None)]);
         assert!(
@@ -228,7 +250,7 @@ mod tests {
         ));
         let created =
             TouchedResource { address: "a".into(), action: "create".into(), id: Some("new".into()) };
-        assert_eq!(log.into_facts().0, [created]);
+        assert_eq!(log.facts().0, [created]);
     }
 
     #[test]

@@ -2,9 +2,13 @@
 //!
 //! It holds the checkout with `.git`, the downloaded modules and the files that the plan wrote. Providers are left out and
 //! installed again from the lock file. Credentials and variable files are never written inside the checkout.
+//!
+//! The plan's sensitive values, which the apply redacts, follow the end of the tar data as JSON. So they are never a file in
+//! the checkout, and executors of 0.2.0 ignore them.
 
+use std::collections::BTreeSet;
 use std::fs::{File, Metadata};
-use std::io::{self, BufReader, BufWriter, Write as _};
+use std::io::{self, BufReader, BufWriter, Read as _, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
@@ -34,6 +38,7 @@ pub(crate) async fn save(
     session: &Session,
     directory: &Path,
     modules: &[PathBuf],
+    sensitive: &BTreeSet<String>,
     log: &Log,
 ) -> Result<Sha256Digest, StepError> {
     let root = &session.layout.repo;
@@ -66,7 +71,8 @@ pub(crate) async fn save(
         return Err(too_large(&entries, root));
     }
     let file = session.layout.ours.join(FILE_NAME);
-    let bytes = pack(root, &entries, &file).map_err(StepError::machine("failed to archive the checkout"))?;
+    let bytes = pack(root, &entries, sensitive, &file)
+        .map_err(StepError::machine("failed to archive the checkout"))?;
     if bytes > ARCHIVE_BYTES_MAX {
         return Err(too_large(&entries, root));
     }
@@ -87,7 +93,12 @@ fn too_large(entries: &[(PathBuf, Metadata)], root: &Path) -> StepError {
 }
 
 /// Entries are named by their absolute path, which tells the apply where the plan ran. Returns the archive's size.
-fn pack(root: &Path, entries: &[(PathBuf, Metadata)], to: &Path) -> io::Result<u64> {
+fn pack(
+    root: &Path,
+    entries: &[(PathBuf, Metadata)],
+    sensitive: &BTreeSet<String>,
+    to: &Path,
+) -> io::Result<u64> {
     let mut builder =
         tar::Builder::new(GzEncoder::new(BufWriter::new(File::create(to)?), Compression::new(2)));
     builder.follow_symlinks(false);
@@ -95,24 +106,29 @@ fn pack(root: &Path, entries: &[(PathBuf, Metadata)], to: &Path) -> io::Result<u
     for path in [root].into_iter().chain(entries.iter().map(|(path, _)| path.as_path())) {
         builder.append_path_with_name(path, path.strip_prefix("/").unwrap_or(path))?;
     }
-    builder.into_inner()?.finish()?.flush()?;
+    let mut encoder = builder.into_inner()?;
+    if !sensitive.is_empty() {
+        encoder.write_all(&serde_json::to_vec(sensitive)?)?;
+    }
+    encoder.finish()?.flush()?;
     Ok(to.metadata()?.len())
 }
 
-/// Downloads the approved archive and unpacks it into the empty checkout directory.
+/// Downloads the approved archive, unpacks it into the empty checkout directory, and redacts the plan's sensitive values.
 pub(crate) async fn restore(session: &Session, sha256: Sha256Digest, log: &Log) -> Result<(), StepError> {
     let file = session.layout.ours.join(FILE_NAME);
     download(&session.callback, ArtifactKind::WorkingDirectory, &file, sha256).await?;
-    unpack(&file, &session.layout.repo).map_err(|error| {
+    let sensitive = unpack(&file, &session.layout.repo).map_err(|error| {
         let error = format!("the plan's working directory cannot be restored: {error}");
         StepError::Permanent(format!("{error}. Nothing was applied; start a new run"))
     })?;
+    session.secrets.add_many(&sensitive);
     std::fs::remove_file(&file).map_err(StepError::machine("failed to remove the archive"))?;
     log.line(&format!("Restored the plan's working directory, sha256 {sha256}"));
     Ok(())
 }
 
-fn unpack(file: &Path, root: &Path) -> io::Result<()> {
+fn unpack(file: &Path, root: &Path) -> io::Result<BTreeSet<String>> {
     let mut archive = tar::Archive::new(GzDecoder::new(BufReader::new(File::open(file)?)));
     for entry in archive.entries()? {
         let mut entry = entry?;
@@ -133,7 +149,11 @@ fn unpack(file: &Path, root: &Path) -> io::Result<()> {
         }
         entry.unpack(&path)?;
     }
-    Ok(())
+    let mut rest = Vec::new();
+    archive.into_inner().read_to_end(&mut rest)?;
+    // Tar data ends with NUL bytes, and JSON has none.
+    rest.retain(|byte| *byte != 0);
+    if rest.is_empty() { Ok(BTreeSet::new()) } else { Ok(serde_json::from_slice(&rest)?) }
 }
 
 #[cfg(test)]
@@ -158,12 +178,13 @@ mod tests {
             .unwrap();
         symlink(script.parent().unwrap(), root.join("link")).unwrap();
         let mut entries = links::walk(&root, &[]).unwrap();
-        pack(&root, &entries, &file).unwrap();
+        let sensitive = BTreeSet::from(["hunter2".to_owned()]);
+        pack(&root, &entries, &sensitive, &file).unwrap();
         entries.push((root.join("link/run.sh"), script.metadata().unwrap()));
-        pack(&root, &entries, &scratch.join("through")).unwrap();
+        pack(&root, &entries, &sensitive, &scratch.join("through")).unwrap();
 
         reset();
-        unpack(&file, &root).unwrap();
+        assert_eq!(unpack(&file, &root).unwrap(), sensitive);
         let restored = root.join("link/run.sh").metadata().unwrap();
         assert_eq!((restored.mode() & 0o777, restored.mtime(), restored.len()), (0o755, 9, 4));
         reset();

@@ -3,6 +3,7 @@
 //! A safety net against accidents, not a wall against code that wants to leak.
 
 mod gaps;
+mod numbers;
 
 use std::collections::{BTreeSet, HashSet, VecDeque};
 use std::iter;
@@ -274,6 +275,7 @@ fn forms(value: &str) -> Vec<Vec<u8>> {
         }
     }
     forms.push(Vec::from_iter(value.split_whitespace()).join(" ").into_bytes());
+    forms.extend(numbers::forms(value).into_iter().map(String::into_bytes));
     if value.contains('\n') {
         let lines = value.lines().map(str::trim).filter(|line| line.len() >= SECRET_LINE_BYTES_MIN);
         forms.extend(lines.map(|line| line.as_bytes().to_vec()));

@@ -1,14 +1,17 @@
 //! The plan phase: reads a pinned state, changes nothing, ends in a plan whose digests the approval binds.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use plumbline_formats::configurations::is_configuration_file;
-use plumbline_formats::plans::{Known, PlanDrift, PlanIndex, PlanUnreadable, find_drift, read_plan};
+use plumbline_formats::plans::{
+    Known, PlanDrift, PlanIndex, PlanUnreadable, find_drift, inspect_and_read_plan,
+};
 use plumbline_formats::protocol::{ArtifactKind, PlanDone, RunCommand};
 use plumbline_formats::runs::step_names as names;
 use plumbline_state_proxy::{Backing, Digests, ReadError, StateProxy, digests};
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::child::Output;
 use crate::configuration::Configuration;
@@ -97,7 +100,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
                     "{LOCK_FILE} changed while planning; the plan is not trusted"
                 )));
             }
-            let mut done = derive(session, &terraform, lock_file.as_deref(), log).await?;
+            let (mut done, sensitive) = derive(session, &terraform, lock_file.as_deref(), log).await?;
             gates.settle_scan(log).await?;
             done.effect =
                 effect.take().map(|effect| effect::finish_terraform(effect, session)).transpose()?;
@@ -107,7 +110,7 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
             // A plan-only run is never applied.
             if session.bundle.command.mutates() {
                 done.working_directory_sha256 =
-                    Some(archive::save(session, &directory, &modules, log).await?);
+                    Some(archive::save(session, &directory, &modules, &sensitive, log).await?);
             }
             Ok(done)
         })
@@ -239,13 +242,13 @@ async fn plan(
 }
 
 /// The child is gone. What it left as the plan is copied to where nobody else writes; digest, JSON and text are of
-/// that copy.
+/// that copy. Also returns the plan's sensitive values.
 async fn derive(
     session: &Session,
     terraform: &Terraform<'_>,
     lock_file: Option<&[u8]>,
     log: &Log,
-) -> Result<PlanDone, StepError> {
+) -> Result<(PlanDone, BTreeSet<String>), StepError> {
     let layout = &session.layout;
     let plan = layout.given.join(PLAN_NAME);
     let copied = copy_left_by_child(&layout.made.join(PLAN_NAME), &plan);
@@ -260,9 +263,11 @@ async fn derive(
     json.and(text)?;
     let json = std::fs::read(at(RAW_JSON)).map_err(StepError::machine("failed to read the plan"))?;
     let directory = terraform.path("");
+    let mut sensitive = BTreeSet::new();
+    let add_sensitive = |plan: &Value| sensitive = redaction_set::add_planned(session, plan);
     // Not `try_join`: the plan is published also if its upstream outputs fail the run.
     let (done, reported, lock_file, checked) = tokio::join!(
-        Box::pin(publish(session, &plan, &json, log)),
+        Box::pin(publish(session, &plan, &json, add_sensitive, log)),
         Box::pin(additions::report(session, terraform.tool_name(), &directory, &json)),
         Box::pin(upload_lock_file(session, lock_file)),
         Box::pin(upstreams::check(session, &json, log)),
@@ -270,18 +275,20 @@ async fn derive(
     let mut done = done?;
     done.lock_file_sha256 = lock_file?.map(|found| found.sha256);
     reported.and(checked)?;
-    Ok(done)
+    Ok((done, sensitive))
 }
 
 /// Uploads a plan of any kind, and what people may see of it. `json` is stored in [`RAW_JSON`], its text in [`RAW_TEXT`].
+/// `inspect` gets the plan before it is redacted.
 pub(crate) async fn publish(
     session: &Session,
     plan: &Path,
     json: &[u8],
+    inspect: impl FnOnce(&Value),
     log: &Log,
 ) -> Result<PlanDone, StepError> {
     let at = |name: &str| session.layout.ours.join(name);
-    let (views, drift) = redact(session, json, at)?;
+    let (views, drift) = redact(session, json, inspect, at)?;
     let callback = &session.callback;
     let send = async |kind, name| upload(callback, kind, &at(name)).await;
     let (plan_file, plan_json, ..) = tokio::try_join!(
@@ -321,6 +328,7 @@ async fn upload_lock_file(session: &Session, lock_file: Option<&[u8]>) -> Result
 fn redact(
     session: &Session,
     json: &[u8],
+    inspect: impl FnOnce(&Value),
     at: impl Fn(&str) -> PathBuf,
 ) -> Result<(PlanIndex, Option<PlanDrift>), StepError> {
     let failed = || StepError::machine("failed to redact the plan");
@@ -330,7 +338,8 @@ fn redact(
         secret.map(|variable| variable.key.as_str()).chain(inputs.map(|(name, _)| name)).collect();
     let scrub = |text: &str| session.secrets.redact_text(text);
     let unreadable = |error: PlanUnreadable| StepError::Permanent(format!("terraform show -json: {error}"));
-    let plan = read_plan(json, Known { variables: &variables, scrub: &scrub }).map_err(unreadable)?;
+    let plan = inspect_and_read_plan(json, Known { variables: &variables, scrub: &scrub }, inspect)
+        .map_err(unreadable)?;
     let is_drift_check = session.bundle.command == RunCommand::Drift;
     let drift = is_drift_check.then(|| find_drift(json, &scrub)).transpose().map_err(unreadable)?;
     std::fs::write(at(REDACTED_JSON), plan.json).map_err(failed())?;

@@ -1,14 +1,16 @@
-//! Completes the redaction set of a Terraform run with its state and with shared outputs.
+//! Completes the redaction set of a Terraform run with its states, its plan and shared outputs.
 //!
 //! The bundle supplies the secret variables and their earlier values (`session::secrets_of`). The server keeps an earlier
-//! value for as long as the state contains it, which this module reports.
+//! value for as long as the state contains it, which this module reports. `archive` carries the plan's sensitive values to
+//! the apply.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
 use plumbline_formats::digest::Sha256Digest;
-use plumbline_formats::plans::{secrets_in_state, secrets_in_variables};
+use plumbline_formats::plans::{secrets_in_plan, secrets_in_state, secrets_in_variables};
 use plumbline_formats::protocol::{DeployedSecrets, SharedSecrets};
+use serde_json::Value;
 
 use crate::error::StepError;
 use crate::log_redaction::occurring_in;
@@ -50,6 +52,13 @@ fn of_variables(session: &Session) -> BTreeSet<String> {
     secrets_in_variables(session.bundle.variables.iter().chain(&session.bundle.environment_variables))
 }
 
+/// Adds the sensitive values of the plan, and returns those that the apply does not get as secret variables.
+pub(crate) fn add_planned(session: &Session, plan: &Value) -> BTreeSet<String> {
+    let values = &secrets_in_plan(plan) - &of_variables(session);
+    session.secrets.add_many(&values);
+    values
+}
+
 /// [`add_own`] and [`add_shared`] for an apply, which has no pinned state.
 pub(crate) async fn complete_for_apply(session: &Session) -> Result<Tracked, StepError> {
     let file = temporary_file(session)?;
@@ -58,17 +67,29 @@ pub(crate) async fn complete_for_apply(session: &Session) -> Result<Tracked, Ste
     add_shared(session, state).await
 }
 
+/// Adds the sensitive values of the state that the apply stored.
+pub(crate) async fn add_applied(session: &Session) -> Result<(), StepError> {
+    let state = download_state(session).await?;
+    session.secrets.add_many(&state.as_deref().and_then(secrets_in_state).unwrap_or_default());
+    Ok(())
+}
+
+async fn download_state(session: &Session) -> Result<Option<Vec<u8>>, StepError> {
+    let file = temporary_file(session)?;
+    let exists = plumbline_state_proxy::download(&session.callback, &file).await.map_err(unread)?;
+    exists
+        .then(|| std::fs::read(&file))
+        .transpose()
+        .map_err(StepError::machine("failed to read the state file"))
+}
+
 impl Tracked {
     /// Reports which values the state still contains after a successful apply.
     pub(crate) async fn settle(&self, session: &Session) -> Result<(), StepError> {
         if self.0.is_empty() {
             return Ok(());
         }
-        let file = temporary_file(session)?;
-        if !plumbline_state_proxy::download(&session.callback, &file).await.map_err(unread)? {
-            return Ok(());
-        }
-        let state = std::fs::read(&file).map_err(StepError::machine("failed to read the state file"))?;
+        let Some(state) = download_state(session).await? else { return Ok(()) };
         // A resource that was not refreshed may hold a value that a failed apply deployed and did not record.
         let options = &session.bundle.options;
         let is_refreshed = options.targets.is_empty() && options.refresh != Some(false);

@@ -149,7 +149,7 @@ async fn compare(
         std::fs::write(at(POLICY_INPUT), compared.unmasked_document(&history)?.to_string())
             .map_err(failed())?;
     }
-    let mut done = publish(session, &at("package.zip"), document.as_bytes(), log).await?;
+    let mut done = publish(session, &at("package.zip"), document.as_bytes(), |_| {}, log).await?;
     if let Some(mut effect) = effect {
         effect.add("tool version", format!("helm {}", client.version()));
         add_package(&mut effect, &compared.contents, &reviewed);

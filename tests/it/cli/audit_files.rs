@@ -120,9 +120,11 @@ async fn an_export_is_whole_private_and_verifies_without_a_server() {
     assert_eq!(desk.verify_with(&desk.file("log.jsonl"), pem.to_str().unwrap()).await.code, 0);
     for encoding in super::saved_files::AS_ON_WINDOWS {
         let (log, key) = (desk.file("saved.jsonl"), desk.file("saved.pem"));
-        std::fs::write(&log, encoding(&lines.join("\n"))).unwrap();
         std::fs::write(&key, encoding(&std::fs::read_to_string(&pem).unwrap())).unwrap();
-        assert_eq!(desk.verify_with(&log, key.to_str().unwrap()).await.json(), verdict);
+        for text in [lines.join("\n"), format!("\n{}\n\n  \n", lines.join("\n\t\n"))] {
+            std::fs::write(&log, encoding(&text)).unwrap();
+            assert_eq!(desk.verify_with(&log, key.to_str().unwrap()).await.json(), verdict);
+        }
     }
 
     // One chain alone is whole, too.

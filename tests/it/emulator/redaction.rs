@@ -23,6 +23,8 @@ const POLICY: &str = "package main\nwarn contains sprintf(\"was: %v\", [change.c
                       some change in input.resource_changes\n}\n";
 /// Every canary contains this, in some case.
 const CANARY: &str = "canary-of";
+/// A secret that is set with leading zeros and used as a number.
+const PIN: &str = "73914628550";
 
 struct Stage {
     terminal: Terminal,
@@ -51,6 +53,8 @@ impl Stage {
             ("network/main.tf", Some(fixture!("network.tf"))),
             ("app/rotated.tf", Some(fixture!("rotated.tf"))),
             ("app/leaks.tf", Some(fixture!("leaks.tf"))),
+            ("app/first.tf", Some(fixture!("first.tf"))),
+            ("app/first.auto.tfvars", Some("committed = \"canary-of-tfvars\"\n")),
             ("app/reader.tf", Some(reader.as_str())),
         ];
         forge.commit(ALICE, MAIN, &files).await;
@@ -134,6 +138,10 @@ async fn no_current_earlier_shared_or_stored_secret_appears_in_any_output() {
     let (session, receiver) = (&stage.session, Receiver::start().await);
     session.put("integrations/notification", json!({ "webhook_url": receiver.url })).await;
     stage.set_secret("deleted", 1, "--workspace app").await;
+    stage
+        .terminal
+        .ok(&format!("printf %s 00{PIN} | plumb var set pin --secret --value-stdin --workspace app"))
+        .await;
     stage.rotate(1).await;
     session.apply(&stage.app).await;
 
@@ -161,7 +169,15 @@ async fn no_current_earlier_shared_or_stored_secret_appears_in_any_output() {
         receiver.wait_for(10).await.into_iter().map(|posted| ("notification".to_owned(), posted.body)),
     );
     for (name, text) in &outputs {
-        assert!(!text.to_lowercase().contains(CANARY), "{name}: {text}");
+        assert!(!text.to_lowercase().contains(CANARY) && !text.contains(PIN), "{name}: {text}");
+    }
+    for (path, expected) in [
+        ("/logs?", "(local-exec): committed: (secret)"),
+        ("/logs?", "db://(secret)"),
+        ("/progress", "db://(secret)"),
+    ] {
+        let is_shown = outputs.iter().any(|(name, text)| name.starts_with(path) && text.contains(expected));
+        assert!(is_shown, "{path} lacks {expected:?}");
     }
 
     // The search covered the places where the values would be, and those are still readable.

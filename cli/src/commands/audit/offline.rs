@@ -40,7 +40,9 @@ pub fn verify_file(global: &GlobalArgs, file: &Path, keys: &[String]) -> anyhow:
         let named = || format!("{}, line {number}", file.display());
         let line = encoding.read_line((&mut lines).take(LINE_BYTES_MAX)).with_context(named)?;
         let Some(line) = line else { break };
-        walk.line(&line).with_context(named)?;
+        if !line.trim().is_empty() {
+            walk.line(&line).with_context(named)?;
+        }
     }
     let unsigned_entries = walk.unsigned_entries();
     let mut found = walk.finish().with_context(|| file.display().to_string())?;

@@ -35,10 +35,12 @@ pub use redaction::MASK;
 pub use redaction::{Known, Scrub, SensitiveValues};
 pub(crate) use redaction::{MASK_CHANGED, is_secret_name};
 #[doc(hidden)]
-pub use redaction::{is_common_word, secrets_in_state, secrets_in_variables};
+pub use redaction::{is_common_word, secrets_in_plan, secrets_in_state, secrets_in_variables};
 pub(crate) use risk::is_stateful;
 pub use risk::{PlanRisk, RiskClass};
 pub use summary::{PlanSummary, summarise};
+#[doc(hidden)]
+pub use views::inspect_and_read_plan;
 pub use views::{ReadPlan, read_plan};
 
 /// The `action_reason` of an object of a Helm release that changes only in values that its chart generates on every render.

@@ -23,7 +23,18 @@ pub struct ReadPlan {
 
 /// Reads the output of `terraform show -json <plan>`, hides what is sensitive, and makes the views.
 pub fn read_plan(json: &[u8], known: Known<'_>) -> Result<ReadPlan, PlanUnreadable> {
-    let mut plan = serde_json::from_str(&decode(json)?).map_err(|error| PlanUnreadable::unfit(&error))?;
+    inspect_and_read_plan(json, known, |_| {})
+}
+
+/// [`read_plan`], which first passes the unredacted plan to `inspect`, so that it is parsed only once.
+pub fn inspect_and_read_plan(
+    json: &[u8],
+    known: Known<'_>,
+    inspect: impl FnOnce(&Value),
+) -> Result<ReadPlan, PlanUnreadable> {
+    let mut plan: Value =
+        serde_json::from_str(&decode(json)?).map_err(|error| PlanUnreadable::unfit(&error))?;
+    inspect(&plan);
     let drift = drift::counted(&plan);
     let hidden_by_name = redact_plan(&mut plan, known);
     let book = write(&plan, &drift, hidden_by_name)?;

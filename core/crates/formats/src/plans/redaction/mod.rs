@@ -19,7 +19,7 @@ pub(crate) use names::is_secret as is_secret_name;
 use repeats::Hidden;
 pub use sensitive::SensitiveValues;
 use serde_json::{Map, Value};
-pub use sources::{is_common_word, secrets_in_state, secrets_in_variables};
+pub use sources::{is_common_word, secrets_in_plan, secrets_in_state, secrets_in_variables};
 
 use super::format::Part;
 

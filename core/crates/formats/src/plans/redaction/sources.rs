@@ -1,4 +1,4 @@
-//! Finds the values that a run redacts in a state and in secret variables.
+//! Finds the values that a run redacts in a state, in a plan and in secret variables.
 //!
 //! Sensitive attributes often hold ordinary values, such as a user name or a region. Redacting those everywhere would
 //! make logs and plans unreadable, so only distinctive values are returned. Each of them is a single line.
@@ -11,8 +11,8 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use url::Url;
 
-use super::names;
 use super::repeats::REPEATED_BYTES_MIN;
+use super::{names, sensitive_variables};
 use crate::plans::diff::json_in;
 use crate::protocol::Variable;
 use crate::variables::environment::INPUT_PREFIX;
@@ -71,6 +71,41 @@ pub fn secrets_in_state(json: &[u8]) -> Option<BTreeSet<String>> {
     }
     found.named.append(&mut found.unnamed);
     Some(found.named)
+}
+
+/// The values of a plan's sensitive variables, and the sensitive values that its changes write.
+pub fn secrets_in_plan(plan: &Value) -> BTreeSet<String> {
+    let mut found = Found::default();
+    for name in sensitive_variables(plan.pointer("/configuration/root_module")) {
+        found.add_value(&plan["variables"][&name]["value"], says_secret(&name));
+    }
+    let resources = items(&plan["resource_changes"]);
+    let outputs = plan["output_changes"].as_object().into_iter().flatten();
+    let outputs = outputs.map(|(name, change)| (change, says_secret(name)));
+    for (change, is_named) in resources.iter().map(|resource| (&resource["change"], false)).chain(outputs) {
+        // The prior state has the values that do not change.
+        if change["actions"][0] != "no-op" {
+            found.add_marked(&change["after"], &change["after_sensitive"], is_named);
+        }
+    }
+    if !found.unnamed.is_empty() {
+        for resource in resources {
+            found.remove_planned_identifiers(resource, &resource["change"]["after"]);
+        }
+        let mut modules = vec![&plan["prior_state"]["values"]["root_module"]];
+        while let Some(module) = modules.pop() {
+            modules.extend(items(&module["child_modules"]));
+            for resource in items(&module["resources"]) {
+                found.remove_planned_identifiers(resource, &resource["values"]);
+            }
+        }
+    }
+    found.named.append(&mut found.unnamed);
+    found.named
+}
+
+fn items(list: &Value) -> &[Value] {
+    list.as_array().map_or(&[], Vec::as_slice)
 }
 
 /// The values by which secret variables can be recognized in a state, after the variables have changed.
@@ -161,6 +196,19 @@ impl Found {
         }
     }
 
+    fn add_marked(&mut self, value: &Value, mark: &Value, is_named: bool) {
+        match mark {
+            Value::Bool(true) => self.add_value(value, is_named),
+            Value::Object(marks) => {
+                marks.iter().for_each(|(name, mark)| self.add_marked(&value[name], mark, says_secret(name)));
+            }
+            Value::Array(marks) => {
+                items(value).iter().zip(marks).for_each(|(item, mark)| self.add_marked(item, mark, is_named));
+            }
+            Value::Null | Value::Bool(false) | Value::Number(_) | Value::String(_) => {}
+        }
+    }
+
     fn add_value(&mut self, value: &Value, is_named: bool) {
         match untyped(value) {
             Value::String(text) => self.add_text(text, is_named),
@@ -213,11 +261,7 @@ impl Found {
 
     /// Every log shows addresses and IDs. A sensitive copy of one, such as an SSM parameter, does not make it secret.
     fn remove_identifiers(&mut self, resource: &Resource<'_>) {
-        let mut remove = |text: &str| {
-            for part in text.split([':', '/']).chain(text.split(['.', '"'])).chain([text]) {
-                self.unnamed.remove(part);
-            }
-        };
+        let mut remove = |text: &str| self.remove_identifier(text);
         [&resource.module, &resource.kind, &resource.name].into_iter().for_each(|text| remove(text));
         for instance in &resource.instances {
             // The ID of a `random_string` is its result.
@@ -230,6 +274,20 @@ impl Found {
                 .chain(&instance.index_key)
                 .filter_map(Value::as_str)
                 .for_each(&mut remove);
+        }
+    }
+
+    /// The same for a resource of a plan.
+    fn remove_planned_identifiers(&mut self, resource: &Value, attributes: &Value) {
+        let is_random = resource["type"].as_str().is_some_and(|kind| kind.starts_with("random_"));
+        let ids = [&attributes["id"], &attributes["arn"]].into_iter().filter(|_| !is_random);
+        let names = [&resource["address"], &resource["name"], &resource["index"]];
+        ids.chain(names).filter_map(Value::as_str).for_each(|text| self.remove_identifier(text));
+    }
+
+    fn remove_identifier(&mut self, text: &str) {
+        for part in text.split([':', '/']).chain(text.split(['.', '"'])).chain([text]) {
+            self.unnamed.remove(part);
         }
     }
 }
@@ -322,6 +380,24 @@ mod tests {
         for unreadable in [r#"{"version": 3}"#, r#"{"version": 4, "encrypted_data": "x"}"#, "{"] {
             assert!(secrets_in_state(unreadable.as_bytes()).is_none(), "{unreadable}");
         }
+    }
+
+    #[test]
+    fn a_plan_yields_its_sensitive_variables_and_marked_values_without_ordinary_ones() {
+        let change = json!({
+            "actions": ["create"],
+            "after": { "a": ["open-1", "closed-1"], "b": ["admin", "orders", "orders_db", "eu-west-1"] },
+            "after_sensitive": { "a": [false, true], "b": true, "unknown": true },
+        });
+        let region = json!({ "address": "data.aws_region.this", "values": { "id": "eu-west-1" } });
+        let plan = json!({
+            "variables": { "a": { "value": "open-2" }, "b": { "value": "closed-2" } },
+            "configuration": { "root_module": { "variables": { "a": {}, "b": { "sensitive": true } } } },
+            "resource_changes": [{ "address": "aws_vpc.orders_db", "change": change }],
+            "output_changes": { "password": { "after": "swordfish", "after_sensitive": true } },
+            "prior_state": { "values": { "root_module": { "child_modules": [{ "resources": [region] }] } } },
+        });
+        assert_eq!(Vec::from_iter(secrets_in_plan(&plan)), ["closed-1", "closed-2", "swordfish"]);
     }
 
     #[test]
