@@ -13,4 +13,5 @@ ALTER TABLE workspaces
     ADD COLUMN same_inputs_commit text;
 
 -- The first scan of a scope is overdue relative to this time.
+-- squawk-ignore adding-field-with-default
 ALTER TABLE inventory_scopes ADD COLUMN created_at timestamptz NOT NULL DEFAULT plumbline_now();

@@ -522,7 +522,7 @@ CREATE TABLE drift_reports (
     attempted_at timestamp with time zone,
     requested_at timestamp with time zone,
     additions integer DEFAULT 0 NOT NULL,
-    partly_checked text[] DEFAULT '{}'::text[] NOT NULL,
+    partly_checked text[],
     CONSTRAINT drift_reports_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT drift_reports_pkey PRIMARY KEY (workspace_id),
     CONSTRAINT drift_reports_unit UNIQUE (business_unit_id, workspace_id)
@@ -840,6 +840,7 @@ CREATE TABLE inventory_scopes (
     page_cursor text,
     listed_count integer DEFAULT 0 NOT NULL,
     was_restarted boolean DEFAULT false NOT NULL,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     CONSTRAINT inventory_scopes_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES inventories(business_unit_id),
     CONSTRAINT inventory_scopes_once UNIQUE (business_unit_id, source, account_id, region),
     CONSTRAINT inventory_scopes_pkey PRIMARY KEY (id),
@@ -1516,6 +1517,15 @@ CREATE TABLE sessions (
     CONSTRAINT sessions_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
 );
 
+CREATE TABLE shared_reads (
+    run_id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    version_id uuid NOT NULL,
+    outputs_sha256 bytea NOT NULL,
+    CONSTRAINT shared_reads_pkey PRIMARY KEY (run_id, workspace_id),
+    CONSTRAINT shared_reads_run_id_fkey FOREIGN KEY (run_id) REFERENCES runs(id) ON DELETE CASCADE
+);
+
 CREATE TABLE state_consumers (
     business_unit_id uuid NOT NULL,
     workspace_id uuid NOT NULL,
@@ -1627,6 +1637,7 @@ CREATE TABLE state_versions (
     contradiction text,
     store_id uuid,
     expired_at timestamp with time zone,
+    outputs_sha256 bytea,
     CONSTRAINT state_versions_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES tfstates(business_unit_id, workspace_id) ON DELETE CASCADE,
     CONSTRAINT state_versions_md5_check CHECK ((length(md5) = 16)),
     CONSTRAINT state_versions_pkey PRIMARY KEY (id),
@@ -1928,6 +1939,9 @@ CREATE TABLE workspaces (
     push_run_id uuid,
     held_by_pull_request_id uuid,
     helm_release jsonb,
+    seen_commit text,
+    seen_fingerprint bytea,
+    same_inputs_commit text,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),

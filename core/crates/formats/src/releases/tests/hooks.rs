@@ -168,6 +168,7 @@ fn a_service_account_counts_unless_only_hooks_run_as_it() {
         let live = LiveRelease { history: &history, manifest: &nothing, hooks: &chart, objects };
         let wanted = Some(WantedRelease { chart: "web-1.0.0", manifest: &chart });
         let release = ReleaseName { namespace: "team".into(), name: "web".into() };
-        assert_eq!(outcome(&Evidence::default().plan(&release, wanted, live).unwrap()).1, deleted, "{more}");
+        let plan = Evidence::default().plan(&release, wanted, live).unwrap();
+        assert_eq!(summarise(plan.document().to_string().as_bytes()).unwrap().destroy, deleted, "{more}");
     }
 }
