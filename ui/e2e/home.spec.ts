@@ -48,6 +48,24 @@ test("home lists what needs attention, and a viewer can filter the runs", async 
   await expect(page.getByText("No run matches these filters")).toBeVisible();
 });
 
+test("the workspace picker keeps a choice that its unfiltered list lacks", async ({ page, seeded }) => {
+  // As with many workspaces, only a search finds this one.
+  await page.route(
+    ({ pathname, searchParams }) =>
+      pathname === "/api/v1/workspaces" && searchParams.has("order") && !searchParams.has("q"),
+    (route) => route.fulfill({ json: { items: [] } }),
+  );
+  await signIn(page, seeded.users.viewer);
+  await page.goto("/u/default/runs");
+  const workspace = page.getByRole("combobox", { name: "Workspace" });
+  await workspace.fill("cdn");
+  await page.getByRole("option", { name: "cdn-prod" }).click({ delay: 200 });
+  await page.getByLabel("Started by me").click();
+  await expect(page.getByText("No run matches these filters")).toBeVisible();
+  await expect(workspace).toHaveValue("cdn-prod");
+  await expect(page).toHaveURL(/workspace=/);
+});
+
 test("a new business unit shows a checklist until its first apply", async ({ page, pageAs, unit }) => {
   await signIn(page, unit.admin);
   await page.goto(unit.path("runs"));

@@ -76,7 +76,10 @@ function Search({ id, label, placeholder, required, control, onChange }: SearchP
   );
   const isPicked = picked?.id === id;
   const found = useWorkspaceName(id, id !== "" && !isPicked);
-  const items = matches.data?.items ?? [];
+  const listed = matches.data?.items ?? [];
+  // React Aria clears the field if the chosen item leaves the list.
+  const isMissing = isPicked && draft === undefined && !listed.some((item) => item.id === id);
+  const items = isMissing ? [picked, ...listed] : listed;
   const name = isPicked ? picked.name : (found.data ?? (found.isPending ? "" : id));
   return (
     <ComboBox
