@@ -250,10 +250,10 @@ async fn keys_that_are_no_plain_paths_are_refused() {
 async fn thirty_two_writers_of_one_key_leave_the_object_of_one() {
     for store in &object_stores::all().await {
         let Store { name, blobs, .. } = store;
-        if store.is("s3s-fs") {
-            // It checks the condition, then writes. Our keys name one body each, so nobody races for one: who races
-            // writes the same bytes, as the next test does.
-            eprintln!("SKIP: s3s-fs: If-None-Match is not atomic");
+        if let Some(server) = ["s3s-fs", "moto"].into_iter().find(|server| store.is(server)) {
+            // Unlike S3, both check the condition and then write, without a lock. Plumbline's writers of one key
+            // write the same bytes, which the next test covers.
+            eprintln!("SKIP: {server}: If-None-Match is not atomic");
             continue;
         }
         let writes = (0..32).map(|number: u8| {
