@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use serde::Deserialize;
 
-use super::sources::local_sources;
+use super::sources::{Code, terragrunt_source};
 use super::tree::{Entry, escape};
 use crate::releases::HelmBlock;
 use crate::text_files;
@@ -38,12 +38,14 @@ pub(super) enum Format {
     Settings,
     /// `.terraform-version` or `.opentofu-version`.
     Version,
+    Terragrunt,
 }
 
 #[derive(Debug)]
 pub(super) enum Parsed {
-    /// A symlink's target, local module sources or local chart dependencies.
+    /// A symlink's target, a Terragrunt source or local chart dependencies.
     Paths(Vec<String>),
+    Code(Code),
     Release(Box<HelmBlock>),
     /// The file specifies a tool version.
     Version,
@@ -85,7 +87,9 @@ fn parse(format: Format, bytes: &[u8]) -> Option<Parsed> {
     let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
     Some(match format {
         Format::Symlink => Parsed::Paths(vec![escape(bytes)]),
-        Format::Hcl | Format::Json => Parsed::Paths(local_sources(text, format == Format::Json)?),
+        Format::Hcl => Parsed::Code(Code::parse_native(text)?),
+        Format::Json => Parsed::Code(Code::parse_json(text)?),
+        Format::Terragrunt => Parsed::Paths(Vec::from_iter(terragrunt_source(text))),
         Format::Chart => {
             let chart: Chart = yaml::from_slice(bytes, Dialect::Helm).ok()?;
             let local = |one: Dependency| one.repository?.strip_prefix("file://").map(str::to_owned);

@@ -7,7 +7,7 @@ use super::tree::parent;
 use crate::repositories::check_working_dir;
 
 const GLOBS_MAX: usize = 50;
-const WILDCARDS: [char; 4] = ['*', '?', '[', '{'];
+pub(super) const WILDCARDS: [char; 4] = ['*', '?', '[', '{'];
 
 /// Refuses globs that are invalid, too many or too long. The error is the reason.
 pub fn check_trigger_paths(globs: &[String]) -> Result<(), String> {
@@ -25,6 +25,10 @@ pub(super) fn split(glob: &str) -> (&str, &str) {
     let Some(wildcard) = glob.find(WILDCARDS) else { return (glob, "") };
     let directory = parent(&glob[..wildcard]);
     (directory, glob[directory.len()..].trim_start_matches('/'))
+}
+
+pub(super) fn is_valid(pattern: &str) -> bool {
+    build(pattern).is_ok()
 }
 
 /// Matches the paths that a pattern includes. `None` if it is invalid.

@@ -6,7 +6,9 @@
 //! files cannot be read, the input is the whole repository.
 
 mod contents;
+mod expressions;
 mod globs;
+mod reads;
 mod references;
 mod resolved;
 mod resolver;
@@ -19,6 +21,8 @@ mod tree;
 pub use contents::{Contents, FILE_BYTES_MAX, Request};
 pub use globs::check_trigger_paths;
 pub use resolved::Inputs;
+#[doc(hidden)]
+pub use resolver::Reach;
 pub use resolver::{Progress, Resolver};
 pub use spec::InputSpec;
 pub use tree::{Entry, Tree};

@@ -6,6 +6,7 @@ use std::cell::LazyCell;
 use std::ops::Range;
 
 use super::contents::{Contents, Format, Parsed, Request};
+use super::reads::{Read, reads};
 use super::tree::{Tree, join, join_lexically, parent, relative};
 use super::{InputSpec, globs};
 use crate::configurations::is_configuration_file;
@@ -29,16 +30,34 @@ pub(super) enum Node {
     /// A file, or a directory with everything below it.
     Path(String),
     Glob(String),
+    /// The directory that the path is relative to.
+    Read(String, Read),
+}
+
+/// What is known about one node.
+#[derive(Default)]
+pub(super) struct Facts {
+    /// Positions in the tree.
+    pub ranges: Vec<Range<usize>>,
+    /// Paths that are relative to each workspace that reaches the node.
+    pub root_reads: Vec<Read>,
+    /// The directories that it uses as modules or charts.
+    pub uses: Vec<(WorkspaceKind, String)>,
+    /// The names and real positions of its configuration files. Only a survey records them.
+    pub files: Vec<(String, usize)>,
+    /// The real path of a workspace's working directory, if it exists.
+    pub directory: Option<String>,
+    pub has_release: bool,
+    /// Whether it may refer to any file of the repository.
+    pub is_opaque: bool,
 }
 
 /// The result of examining one node. It is incomplete while `requests` is not empty.
 pub(super) struct References<'a, 'c> {
-    /// Positions in the tree.
-    pub ranges: Vec<Range<usize>>,
+    pub facts: Facts,
     pub nodes: Vec<Node>,
     pub requests: Vec<Request<'a>>,
-    /// Whether the node is a workspace without a working directory.
-    pub is_missing: bool,
+    is_survey: bool,
     tree: &'a Tree,
     contents: &'c Contents,
 }
@@ -51,38 +70,36 @@ enum Location {
 }
 
 impl<'a, 'c> References<'a, 'c> {
-    pub(super) fn of(node: &Node, specs: &[InputSpec], tree: &'a Tree, contents: &'c Contents) -> Self {
-        let mut found = Self {
-            ranges: Vec::new(),
-            nodes: Vec::new(),
-            requests: Vec::new(),
-            is_missing: false,
-            tree,
-            contents,
-        };
+    pub(super) fn new(tree: &'a Tree, contents: &'c Contents, is_survey: bool) -> Self {
+        Self { facts: Facts::default(), nodes: Vec::new(), requests: Vec::new(), is_survey, tree, contents }
+    }
+
+    pub(super) fn add_node(&mut self, node: &Node, specs: &[InputSpec]) {
         match node {
-            Node::Workspace(at) => found.add_workspace(&specs[*at]),
-            Node::Glob(glob) => found.add_glob(glob),
-            Node::Path(path) => drop(found.add_path(path)),
+            Node::Workspace(at) => self.add_workspace(&specs[*at]),
+            Node::Glob(glob) => {
+                let (path, pattern) = globs::split(glob);
+                self.add_matches(path, pattern);
+            }
+            Node::Read(directory, read) => self.add_read(directory, read),
+            Node::Path(path) => drop(self.add_path(path)),
             Node::Module(path) => {
-                if let Some(directory) = found.add_path(path) {
-                    found.add_module_calls(&directory);
+                if let Some(directory) = self.add_path(path) {
+                    self.add_configuration(&directory, false);
+                    self.facts.uses.push((WorkspaceKind::Terraform, directory));
                 }
             }
             Node::Chart(path) => {
-                if let Some(directory) = found.add_path(path) {
-                    found.add_chart_dependencies(&directory);
+                if let Some(directory) = self.add_path(path) {
+                    self.add_chart_dependencies(&directory);
+                    self.facts.uses.push((WorkspaceKind::Helm, directory));
                 }
             }
         }
-        found
     }
 
     fn add_workspace(&mut self, spec: &InputSpec) {
-        let Location::Directory(directory) = self.locate("", &spec.working_dir) else {
-            self.is_missing = true;
-            return;
-        };
+        let Location::Directory(directory) = self.locate("", &spec.working_dir) else { return };
         let own = if spec.working_dir == "." { "" } else { spec.working_dir.as_str() };
         let nested = spec.nested.iter().filter_map(|nested| relative(own, nested));
         let mut gaps: Vec<_> = nested.map(|nested| self.tree.below(&join(&directory, nested))).collect();
@@ -101,27 +118,70 @@ impl<'a, 'c> References<'a, 'c> {
             .extend(spec.trigger_paths.iter().filter_map(|glob| join_lexically("", glob)).map(Node::Glob));
         match spec.kind {
             WorkspaceKind::Terraform => {
-                self.add_module_calls(&directory);
+                self.add_configuration(&directory, !spec.nested.is_empty());
                 for name in VERSION_FILES {
                     self.add_version_file(&directory, name);
                 }
             }
             WorkspaceKind::Helm => self.add_release(&directory, &spec.working_dir),
         }
+        if self.is_survey {
+            self.add_chart_dependencies(&directory);
+            self.add_terragrunt_unit(&directory);
+        }
+        self.facts.directory = Some(directory);
     }
 
     /// Reads both `x.tf` and `x.tofu`, and files that an override replaces, so the result holds for either tool.
-    fn add_module_calls(&mut self, directory: &str) {
+    /// `has_gaps` says that parts of the directory are not inputs yet.
+    fn add_configuration(&mut self, directory: &str, has_gaps: bool) {
+        let mut strings = Vec::new();
         let tree = self.tree;
         let names =
             tree.entries[tree.below(directory)].iter().filter_map(|entry| relative(directory, &entry.path));
         for name in names.filter(|name| !name.contains('/') && is_configuration_file(name)) {
             let format = if name.ends_with(".json") { Format::Json } else { Format::Hcl };
-            if let Some(Parsed::Paths(sources)) = self.read(directory, name, format) {
-                let modules = sources.iter().filter_map(|source| join_lexically(directory, source));
+            let Location::File(at) = self.locate(directory, name) else { continue };
+            self.facts.files.extend(self.is_survey.then(|| (name.to_owned(), at)));
+            if let Some(Parsed::Code(code)) = self.parsed(at, format) {
+                let modules = code.sources.iter().filter_map(|source| join_lexically(directory, source));
                 self.nodes.extend(modules.map(Node::Module));
+                strings.push(&code.strings);
             }
         }
+        for read in reads(&strings) {
+            if read.is_from_root {
+                self.facts.root_reads.push(read);
+            } else if has_gaps || read.leaves_directory() {
+                self.nodes.push(Node::Read(directory.to_owned(), read));
+            }
+        }
+    }
+
+    fn add_read(&mut self, directory: &str, read: &Read) {
+        self.add_matches(&join(directory, &read.path), &read.pattern);
+        if self.is_survey {
+            let entries = self.facts.ranges.iter().flat_map(|range| &self.tree.entries[range.clone()]);
+            let charts = entries.filter_map(|entry| entry.path.strip_suffix("/Chart.yaml"));
+            self.facts.uses.extend(charts.map(|chart| (WorkspaceKind::Helm, chart.to_owned())));
+        }
+    }
+
+    /// Nothing is evaluated: a computed source is tried from each parent, and all of their `.hcl` files count.
+    fn add_terragrunt_unit(&mut self, directory: &str) {
+        let Some(Parsed::Paths(sources)) = self.read(directory, "terragrunt.hcl", Format::Terragrunt) else {
+            return;
+        };
+        let ancestors =
+            std::iter::successors(Some(directory), |path| (!path.is_empty()).then(|| parent(path)));
+        for source in sources {
+            let starts = ancestors.clone().take(if source.starts_with('/') { usize::MAX } else { 1 });
+            let mut modules =
+                starts.filter_map(|start| join_lexically(start, source.trim_start_matches('/')));
+            self.nodes.extend(modules.find(|module| !self.tree.below(module).is_empty()).map(Node::Module));
+        }
+        let included = Read { is_from_root: false, path: String::new(), pattern: "[!.]*.hcl".into() };
+        self.nodes.extend(ancestors.skip(1).map(|path| Node::Read(path.to_owned(), included.clone())));
     }
 
     /// The executor uses the nearest file that specifies a version.
@@ -136,6 +196,7 @@ impl<'a, 'c> References<'a, 'c> {
     fn add_release(&mut self, directory: &str, working_dir: &str) {
         for name in SETTINGS_FILES {
             let Some(Parsed::Release(block)) = self.read(directory, name, Format::Settings) else { continue };
+            self.facts.has_release = true;
             let Ok(settings) = block.as_ref().clone().check(working_dir, None) else {
                 self.add_everything();
                 continue;
@@ -156,8 +217,7 @@ impl<'a, 'c> References<'a, 'c> {
         }
     }
 
-    fn add_glob(&mut self, glob: &str) {
-        let (path, pattern) = globs::split(glob);
+    fn add_matches(&mut self, path: &str, pattern: &str) {
         if pattern.is_empty() {
             self.add_path(path);
             return;
@@ -196,18 +256,19 @@ impl<'a, 'c> References<'a, 'c> {
         }
         let symlinks = self.tree.entries[range.clone()].iter().filter(|entry| entry.is_symlink());
         self.nodes.extend(symlinks.map(|entry| Node::Path(entry.path.clone())));
-        self.ranges.push(range);
+        self.facts.ranges.push(range);
     }
 
     fn add_everything(&mut self) {
-        self.ranges.push(0..self.tree.entries.len());
+        self.facts.is_opaque = true;
     }
 
     /// Adds nothing.
     fn is_directory(&mut self, path: &str) -> bool {
-        let count = self.ranges.len();
+        let (count, was_opaque) = (self.facts.ranges.len(), self.facts.is_opaque);
         let location = self.locate("", path);
-        self.ranges.truncate(count);
+        self.facts.ranges.truncate(count);
+        self.facts.is_opaque = was_opaque;
         matches!(location, Location::Directory(_))
     }
 
@@ -225,7 +286,7 @@ impl<'a, 'c> References<'a, 'c> {
             }
             let Some(at) = self.tree.find(&current) else { continue };
             let entry = &self.tree.entries[at];
-            self.ranges.push(at..at + 1);
+            self.facts.ranges.push(at..at + 1);
             if entry.is_submodule() {
                 submodule = Some(join(&current, ""));
                 continue;

@@ -14,11 +14,22 @@ pub struct Inputs<'a> {
     tree: &'a Tree,
     /// Sorted and disjoint; `None` where the working directory does not exist.
     workspaces: Vec<Option<Ranges>>,
+    directories: Vec<String>,
 }
 
 impl<'a> Inputs<'a> {
-    pub(super) fn new(tree: &'a Tree, workspaces: Vec<Option<Ranges>>) -> Self {
-        Self { tree, workspaces: workspaces.into_iter().map(|ranges| ranges.map(merge)).collect() }
+    pub(super) fn new(tree: &'a Tree, workspaces: Vec<Option<Ranges>>, directories: Vec<String>) -> Self {
+        Self {
+            tree,
+            workspaces: workspaces.into_iter().map(|ranges| ranges.map(merge)).collect(),
+            directories,
+        }
+    }
+
+    /// The working directories that exist, with symlinks resolved. The root is the empty string.
+    #[doc(hidden)]
+    pub fn real_directories(&self) -> &[String] {
+        &self.directories
     }
 
     /// Whether the working directory of the spec at this position exists.

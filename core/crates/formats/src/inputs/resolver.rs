@@ -1,11 +1,11 @@
 //! Builds the graph of references of many workspaces at once, so that a shared module is examined for all of them together.
 
 use std::collections::HashMap;
-use std::ops::Range;
 
 use super::contents::{Contents, Format, Request};
-use super::references::{Node, References};
-use super::{InputSpec, Inputs, Tree};
+use super::references::{Facts, Node, References};
+use super::{Entry, InputSpec, Inputs, Tree};
+use crate::workspaces::WorkspaceKind;
 
 /// Finds the inputs of workspaces in one tree.
 pub struct Resolver<'a, 's> {
@@ -16,6 +16,8 @@ pub struct Resolver<'a, 's> {
     positions: HashMap<Node, usize>,
     /// Nodes that have not been examined completely, with their positions in `vertices`.
     pending: Vec<(usize, Node)>,
+    has_root_reads: bool,
+    is_survey: bool,
 }
 
 /// The result of [`Resolver::advance`].
@@ -26,28 +28,70 @@ pub enum Progress<'a> {
     Done(Inputs<'a>),
 }
 
+/// What a survey found out about one directory.
+#[doc(hidden)]
+pub struct Reach<'a> {
+    /// The directories that it uses as modules or charts, also indirectly. The root is the empty string.
+    pub uses: Vec<(WorkspaceKind, String)>,
+    /// Its configuration files by name, with symlinks resolved.
+    pub files: Vec<(String, &'a Entry)>,
+    /// Whether it has a `helm` block.
+    pub has_release: bool,
+    /// Whether it may have further inputs, because a file is unreadable or a module source is computed.
+    pub is_opaque: bool,
+}
+
 #[derive(Default)]
 struct Vertex {
-    ranges: Vec<Range<usize>>,
+    facts: Facts,
     edges: Vec<usize>,
-    is_missing: bool,
 }
 
 impl<'a, 's> Resolver<'a, 's> {
     /// Starts with no file read.
     pub fn new(tree: &'a Tree, specs: &'s [InputSpec]) -> Self {
-        let mut resolver =
-            Self { tree, specs, vertices: Vec::new(), positions: HashMap::new(), pending: Vec::new() };
+        let mut resolver = Self {
+            tree,
+            specs,
+            vertices: Vec::new(),
+            positions: HashMap::new(),
+            pending: Vec::new(),
+            has_root_reads: false,
+            is_survey: false,
+        };
         for at in 0..specs.len() {
             resolver.ensure_vertex(Node::Workspace(at));
         }
         resolver
     }
 
+    /// For directories that need not be workspaces. It also follows Terragrunt units and charts without a release, and
+    /// reports [`Reach::is_opaque`] instead of making the whole repository an input. Do not store its fingerprints.
+    #[doc(hidden)]
+    pub fn survey(tree: &'a Tree, specs: &'s [InputSpec]) -> Self {
+        Self { is_survey: true, ..Self::new(tree, specs) }
+    }
+
+    /// One per spec, once a survey is done.
+    #[doc(hidden)]
+    pub fn reaches(&self) -> Vec<Reach<'a>> {
+        let tree = self.tree;
+        self.map_workspaces(|own, reached| Reach {
+            uses: reached.iter().flat_map(|facts| facts.uses.iter().cloned()).collect(),
+            files: own.files.iter().map(|(name, at)| (name.clone(), &tree.entries[*at])).collect(),
+            has_release: own.has_release,
+            is_opaque: reached.iter().any(|facts| facts.is_opaque),
+        })
+    }
+
     /// Follows references as far as `contents` allows. Takes one call for symlinks and one per level of module calls.
     pub fn advance(&mut self, contents: &Contents) -> Progress<'a> {
         let mut requests = self.unread_symlinks(contents);
         if requests.is_empty() {
+            requests = self.examine_pending(contents);
+        }
+        if requests.is_empty() && !std::mem::replace(&mut self.has_root_reads, true) {
+            self.add_root_reads();
             requests = self.examine_pending(contents);
         }
         if requests.is_empty() {
@@ -69,10 +113,11 @@ impl<'a, 's> Resolver<'a, 's> {
     fn examine_pending(&mut self, contents: &Contents) -> Vec<Request<'a>> {
         let (mut requests, mut waiting) = (Vec::new(), Vec::new());
         while let Some((at, node)) = self.pending.pop() {
-            let found = References::of(&node, self.specs, self.tree, contents);
+            let mut found = References::new(self.tree, contents, self.is_survey);
+            found.add_node(&node, self.specs);
             if found.requests.is_empty() {
                 let edges = found.nodes.into_iter().map(|node| self.ensure_vertex(node)).collect();
-                self.vertices[at] = Vertex { ranges: found.ranges, edges, is_missing: found.is_missing };
+                self.vertices[at] = Vertex { facts: found.facts, edges };
             } else {
                 requests.extend(found.requests);
                 waiting.push((at, node));
@@ -80,6 +125,21 @@ impl<'a, 's> Resolver<'a, 's> {
         }
         self.pending = waiting;
         requests
+    }
+
+    /// A shared module is examined once, but its relative paths differ for each workspace that calls it.
+    fn add_root_reads(&mut self) {
+        let reads = self.map_workspaces(|own, reached| {
+            let reads = reached.iter().flat_map(|facts| facts.root_reads.iter().cloned());
+            (own.directory.clone().unwrap_or_default(), Vec::from_iter(reads))
+        });
+        for (at, (directory, reads)) in reads.into_iter().enumerate() {
+            let has_gaps = !self.specs[at].nested.is_empty();
+            for read in reads.into_iter().filter(|read| has_gaps || read.leaves_directory()) {
+                let edge = self.ensure_vertex(Node::Read(directory.clone(), read));
+                self.vertices[at].edges.push(edge);
+            }
+        }
     }
 
     fn ensure_vertex(&mut self, node: Node) -> usize {
@@ -91,19 +151,32 @@ impl<'a, 's> Resolver<'a, 's> {
     }
 
     fn inputs(&self) -> Inputs<'a> {
+        let workspaces = self.map_workspaces(|own, reached| {
+            let mut ranges = Vec::from_iter(reached.iter().flat_map(|facts| facts.ranges.iter().cloned()));
+            if !self.is_survey && reached.iter().any(|facts| facts.is_opaque) {
+                ranges.push(0..self.tree.entries.len());
+            }
+            own.directory.is_some().then_some(ranges)
+        });
+        let directories = self.vertices.iter().filter_map(|vertex| vertex.facts.directory.clone());
+        Inputs::new(self.tree, workspaces, directories.collect())
+    }
+
+    /// Calls `map` with each workspace and everything that it reaches, including itself.
+    fn map_workspaces<T>(&self, map: impl Fn(&Facts, &[&Facts]) -> T) -> Vec<T> {
         // The last workspace that reached each vertex. This ends cycles without a new set per workspace.
         let mut reached_by = vec![usize::MAX; self.vertices.len()];
         let mut workspaces = Vec::with_capacity(self.specs.len());
         for workspace in 0..self.specs.len() {
-            let (mut ranges, mut stack) = (Vec::new(), vec![workspace]);
+            let (mut reached, mut stack) = (Vec::new(), vec![workspace]);
             while let Some(at) = stack.pop() {
                 if std::mem::replace(&mut reached_by[at], workspace) != workspace {
-                    ranges.extend_from_slice(&self.vertices[at].ranges);
+                    reached.push(&self.vertices[at].facts);
                     stack.extend_from_slice(&self.vertices[at].edges);
                 }
             }
-            workspaces.push((!self.vertices[workspace].is_missing).then_some(ranges));
+            workspaces.push(map(&self.vertices[workspace].facts, &reached));
         }
-        Inputs::new(self.tree, workspaces)
+        workspaces
     }
 }

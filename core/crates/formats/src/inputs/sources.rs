@@ -1,55 +1,111 @@
-//! The local module sources of one configuration file.
+//! The local module sources and the possible paths of one configuration file.
 //!
 //! `configurations::Module` does not fit here: it omits sources that are not literals, which must not go unnoticed.
 
 use hcl_edit::expr::Expression;
+use hcl_edit::parser::parse_body;
+use hcl_edit::structure::Body;
 use hcl_edit::template::Element;
 use serde_json::{Map, Value};
 
+use super::expressions::Strings;
 use crate::configurations::parse_literals;
 
-/// `None` if the file does not parse, or if a source is not a literal and might be local.
-pub(super) fn local_sources(bytes: &[u8], is_json: bool) -> Option<Vec<String>> {
-    let text = String::from_utf8_lossy(bytes);
-    if !is_json && !may_call_module(&text) {
-        return Some(Vec::new());
+/// A file without any of these cannot name a path, so it is not parsed for them.
+const PATH_HINTS: [&str; 7] = ["path.", "file", "..", "local", "source_", "chart", "context"];
+
+/// What a configuration file says about other files.
+#[derive(Debug, Default)]
+pub(super) struct Code {
+    /// Local module sources.
+    pub sources: Vec<String>,
+    pub strings: Strings,
+}
+
+impl Code {
+    /// `None` if the file may call a module and does not parse, or if a source is not a literal and might be local.
+    pub(super) fn parse_native(bytes: &[u8]) -> Option<Self> {
+        let text = String::from_utf8_lossy(bytes).replace("\r\n", "\n");
+        let (mut code, may_call) = (Self::default(), may_call_module(&text));
+        if !may_call && !PATH_HINTS.iter().any(|hint| text.contains(hint)) {
+            return Some(code);
+        }
+        if let Ok(file) = parse_body(&text) {
+            code.sources = native_sources(&file)?;
+            code.strings.scan_native(&file);
+            return Some(code);
+        }
+        // Terraform accepts some files that the parser rejects, such as those with a repeated object key.
+        if may_call {
+            code.sources = literal_sources(&parse_literals(".tf", bytes).ok()?)?;
+        }
+        let lines = text.lines().filter_map(|line| parse_body(line.trim_end_matches([',', ' '])).ok());
+        lines.for_each(|line| code.strings.scan_native(&line));
+        Some(code)
     }
-    let file = parse_literals(if is_json { ".tf.json" } else { ".tf" }, bytes).ok()?;
-    let labels = objects(&file).filter_map(|top| top.get("module")).flat_map(objects);
+
+    /// `None` if the file does not parse, or if a source is not a literal and might be local.
+    pub(super) fn parse_json(bytes: &[u8]) -> Option<Self> {
+        let file = parse_literals(".tf.json", bytes).ok()?;
+        let mut code = Self { sources: literal_sources(&file)?, ..Self::default() };
+        code.strings.scan_json(&mut Vec::new(), &file);
+        Some(code)
+    }
+}
+
+/// The local `terraform.source` of a Terragrunt unit. After a computed start, such as `${get_repo_root()}`, it is the
+/// literal rest, which begins with `/`.
+pub(super) fn terragrunt_source(bytes: &[u8]) -> Option<String> {
+    let file = parse_body(&String::from_utf8_lossy(bytes).replace("\r\n", "\n")).ok()?;
+    let source = file.get_blocks("terraform").find_map(|block| block.body.get_attribute("source"))?;
+    match &source.value {
+        Expression::String(source) if source.starts_with('.') => Some(source.as_str().to_owned()),
+        Expression::StringTemplate(template) => match template.iter().last()? {
+            Element::Literal(rest) if rest.starts_with('/') => Some(rest.as_str().to_owned()),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+fn native_sources(file: &Body) -> Option<Vec<String>> {
+    let mut local = Vec::new();
+    for source in file.get_blocks("module").filter_map(|block| block.body.get_attribute("source")) {
+        match &source.value {
+            Expression::String(source) => local.extend(local_path(source)),
+            // Such as OpenTofu's `"git::https://host/vpc?ref=${var.tag}"`.
+            Expression::StringTemplate(template) => match template.get(0) {
+                Some(Element::Literal(start)) if is_remote(start.as_str()) => {}
+                _ => return None,
+            },
+            _ => return None,
+        }
+    }
+    Some(local)
+}
+
+fn literal_sources(file: &Value) -> Option<Vec<String>> {
+    let labels = objects(file).filter_map(|top| top.get("module")).flat_map(objects);
     let bodies = labels.flat_map(Map::values).flat_map(objects);
-    let (mut local, mut has_expression) = (Vec::new(), false);
+    let mut local = Vec::new();
     for source in bodies.filter_map(|body| body.get("source")) {
-        let Some(source) = source.as_str().map(|source| source.replace('\\', "/")) else {
-            has_expression = true;
-            continue;
-        };
+        let source = source.as_str()?;
         // In the JSON syntax every string is a template.
-        if is_json && !is_remote(&source) && (source.contains("${") || source.contains("%{")) {
+        if !is_remote(source) && (source.contains("${") || source.contains("%{")) {
             return None;
         }
-        if source.starts_with("./") || source.starts_with("../") {
-            local.push(source);
-        }
+        local.extend(local_path(source));
     }
-    (!has_expression || (!is_json && expressions_are_remote(&text))).then_some(local)
+    Some(local)
+}
+
+fn local_path(source: &str) -> Option<String> {
+    Some(source.replace('\\', "/")).filter(|source| source.starts_with("./") || source.starts_with("../"))
 }
 
 /// Whether `module` occurs with room for a label after it, unlike in `module.vpc` or `${path.module}`.
 fn may_call_module(text: &str) -> bool {
     text.split("module").skip(1).any(|after| after.starts_with([' ', '\t', '"', '/']))
-}
-
-/// Whether every source is a literal or a template such as OpenTofu's `"git::https://host/vpc?ref=${var.tag}"`.
-fn expressions_are_remote(text: &str) -> bool {
-    let Ok(file) = hcl_edit::parser::parse_body(&text.replace("\r\n", "\n")) else { return false };
-    let mut sources = file.get_blocks("module").filter_map(|block| block.body.get_attribute("source"));
-    sources.all(|source| match &source.value {
-        Expression::String(_) => true,
-        Expression::StringTemplate(template) => {
-            matches!(template.get(0), Some(Element::Literal(start)) if is_remote(start.as_str()))
-        }
-        _ => false,
-    })
 }
 
 /// Whether a source that starts like this cannot be a local path.

@@ -1,3 +1,5 @@
+mod reads;
+
 use super::*;
 use crate::digest::Sha256Digest;
 use crate::workspaces::WorkspaceKind;

@@ -71,6 +71,18 @@ impl Tree {
         Self::new(kept.chain(paths.iter().filter_map(|path| other.entry(path))).cloned().collect())
     }
 
+    /// All entries below a directory, sorted. The root is the empty string.
+    #[doc(hidden)]
+    pub fn entries_below(&self, directory: &str) -> &[Entry] {
+        &self.entries[self.below(directory)]
+    }
+
+    /// Whether an entry has this path.
+    #[doc(hidden)]
+    pub fn contains(&self, path: &str) -> bool {
+        self.find(path).is_some()
+    }
+
     /// The position of the entry with this path.
     pub(super) fn find(&self, path: &str) -> Option<usize> {
         self.entries.binary_search_by(|entry| entry.path.as_str().cmp(path)).ok()
