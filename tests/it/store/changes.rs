@@ -1,5 +1,7 @@
 //! Matching branches and pull requests to workspaces, with real Git and local repositories.
 
+mod uncovered;
+
 use std::sync::Arc;
 
 use plumbline_core::formats::inputs::InputSpec;

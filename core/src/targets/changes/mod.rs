@@ -1,6 +1,10 @@
 //! Reads from Git which workspaces a branch or a pull request changes. Nothing is checked out or run.
 
-use std::collections::BTreeMap;
+mod directories;
+mod moves;
+mod uncovered;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -9,6 +13,9 @@ use crate::formats::digest::Sha256Digest;
 use crate::formats::inputs::{Contents, InputSpec, Inputs, Progress, Resolver, Tree};
 use crate::formats::repositories::RepoUrl;
 use crate::platform::adapters::{BareClone, Blob, Git, GitError, GitLogin};
+
+#[doc(hidden)]
+pub use uncovered::{Uncovered, UncoveredKind};
 
 /// Batches of files that are read for one tree. Each level of module calls takes one.
 const BATCHES_MAX: usize = 64;
@@ -40,6 +47,18 @@ pub struct Comparison {
     pub base_sha: String,
     /// One per spec, in order; `None` where the pull request changes no input.
     pub impacts: Vec<Option<Impact>>,
+}
+
+/// A [`Comparison`], and the changed code that no workspace covers.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Examined {
+    /// The affected workspaces.
+    pub comparison: Comparison,
+    /// One per spec, affected or not; `None` where the working directory does not exist on the base branch.
+    pub base_fingerprints: Vec<Option<Sha256Digest>>,
+    /// Sorted by directory.
+    pub uncovered: Vec<Uncovered>,
 }
 
 /// How a pull request affects one workspace.
@@ -75,6 +94,20 @@ impl Remote<'_> {
         head_sha: &str,
         specs: &[InputSpec],
     ) -> Result<Comparison, GitError> {
+        Ok(self.examine(base_branch, head_ref, head_sha, specs, &[]).await?.comparison)
+    }
+
+    /// [`Self::compare`], and the changed root modules and charts that are neither a spec's working directory nor one of
+    /// `known_dirs`.
+    #[doc(hidden)]
+    pub async fn examine(
+        &self,
+        base_branch: &str,
+        head_ref: &str,
+        head_sha: &str,
+        specs: &[InputSpec],
+        known_dirs: &[String],
+    ) -> Result<Examined, GitError> {
         let git = Git::new(self.deps);
         if git.find_ref(self.url, head_ref, self.login).await?.as_deref() != Some(head_sha) {
             return Err(GitError::Unavailable(format!("{head_ref} does not point to commit {head_sha} yet")));
@@ -102,8 +135,16 @@ impl Remote<'_> {
             let is_affected = is_relevant && matches.iter().any(|matched| matched[at]);
             is_affected.then_some(Impact { base_fingerprint, is_removed })
         };
-        let impacts = at_base.fingerprints().into_iter().enumerate().map(impact).collect();
-        Ok(Comparison { base_sha: clone.commit_sha.clone(), impacts })
+        let base_fingerprints = at_base.fingerprints();
+        let impacts = base_fingerprints.iter().copied().enumerate().map(impact).collect();
+        let comparison = Comparison { base_sha: clone.commit_sha.clone(), impacts };
+
+        let tracked: BTreeSet<&str> = specs.iter().map(|spec| directories::key(&spec.working_dir)).collect();
+        let others = known_dirs.iter().chain(after_merge.real_directories());
+        let known = others.map(|path| directories::key(path)).chain(tracked.clone()).collect();
+        let change = uncovered::Change { clone: &clone, base: &base, merged: &merged, tracked, known };
+        let uncovered = Box::pin(change.uncovered(&changed, &mut contents)).await?;
+        Ok(Examined { comparison, base_fingerprints, uncovered })
     }
 }
 
@@ -117,10 +158,21 @@ async fn resolve<'t>(
     specs: &[InputSpec],
     contents: &mut Contents,
 ) -> Result<Inputs<'t>, GitError> {
-    let mut resolver = Resolver::new(tree, specs);
+    let inputs = finish(clone, &mut Resolver::new(tree, specs), contents).await?;
+    inputs.ok_or_else(|| {
+        GitError::Refused("the repository's local modules are too large or too deeply nested".into())
+    })
+}
+
+/// `None` if it takes more than [`BATCHES_MAX`] batches.
+async fn finish<'t>(
+    clone: &BareClone<'_>,
+    resolver: &mut Resolver<'t, '_>,
+    contents: &mut Contents,
+) -> Result<Option<Inputs<'t>>, GitError> {
     for _ in 0..BATCHES_MAX {
         let requests = match resolver.advance(contents) {
-            Progress::Done(inputs) => return Ok(inputs),
+            Progress::Done(inputs) => return Ok(Some(inputs)),
             Progress::Needs(requests) => requests,
         };
         let ids: Vec<&str> = requests.iter().map(|request| request.entry.id.as_str()).collect();
@@ -134,5 +186,5 @@ async fn resolve<'t>(
             }
         }
     }
-    Err(GitError::Refused("the repository's local modules are too large or too deeply nested".into()))
+    Ok(None)
 }

@@ -1,0 +1,199 @@
+//! Finds the root modules and charts that a pull request changes and that no workspace covers.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::directories::{Directories, Usage, ancestors, is_sample, shown, split};
+use super::finish;
+use super::moves::{self, Signature};
+use crate::formats::configurations::{Module, is_configuration_file};
+use crate::formats::inputs::{Contents, Entry, Resolver, Tree};
+use crate::platform::adapters::{BareClone, Blob, GitError};
+
+/// Files outside workspaces that are parsed for one pull request.
+const FILES_MAX: usize = 10_000;
+/// Removed directories, and new directories, that are compared with each other.
+const MOVES_MAX: usize = 500;
+const DOCUMENTS: [&str; 6] = ["README.md", "README", "CHANGELOG.md", "LICENSE", "CODEOWNERS", ".gitignore"];
+
+/// A root module or chart that a pull request adds or changes, and that is no workspace's working directory.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Uncovered {
+    /// Relative to the repository root, which is `.`.
+    pub directory: String,
+    /// The tool that deploys it.
+    pub kind: UncoveredKind,
+    /// Whether the base branch has no code in the directory.
+    pub is_new: bool,
+    /// The working directory of the workspace whose code the pull request moves here.
+    pub moved_from: Option<String>,
+}
+
+/// The tool that deploys a directory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum UncoveredKind {
+    /// Terraform or OpenTofu.
+    Terraform,
+    /// A chart, or a directory with a `helm` block.
+    Helm,
+    /// Cannot be imported.
+    Terragrunt,
+}
+
+/// A pull request. In the sets of directories, the root is the empty string.
+pub(super) struct Change<'a> {
+    pub clone: &'a BareClone<'a>,
+    pub base: &'a Tree,
+    pub merged: &'a Tree,
+    /// The working directories of the workspaces that track the base branch.
+    pub tracked: BTreeSet<&'a str>,
+    /// The working directories of all workspaces.
+    pub known: BTreeSet<&'a str>,
+}
+
+type Files = Vec<(String, Vec<u8>)>;
+
+impl<'a> Change<'a> {
+    pub(super) async fn uncovered(
+        &self,
+        changed: &[String],
+        contents: &mut Contents,
+    ) -> Result<Vec<Uncovered>, GitError> {
+        let changed: Vec<String> =
+            changed.iter().filter(|path| !DOCUMENTS.contains(&split(path).1)).cloned().collect();
+        let directories = Directories::of(self.merged);
+        let owners: BTreeSet<Option<&str>> = changed.iter().map(|path| directories.owner(path)).collect();
+        if owners.iter().all(|owner| owner.is_some_and(|owner| self.known.contains(owner))) {
+            // Only workspaces changed. Other directories are not read unless they are likely to share those files.
+            let links = self.merged.entries_below("").iter().filter(|entry| entry.is_symlink());
+            let linking: BTreeSet<&str> = links.filter_map(|link| directories.owner(&link.path)).collect();
+            let is_near = |path: &&str| {
+                self.is_reportable(path)
+                    && (linking.contains(*path)
+                        || ancestors(path).any(|parent| owners.contains(&Some(parent))))
+            };
+            let near: Vec<&str> = directories.0.keys().copied().filter(is_near).collect();
+            if self
+                .changed_roots(&directories, &near, &changed, contents)
+                .await?
+                .is_some_and(|roots| roots.is_empty())
+            {
+                return Ok(Vec::new());
+            }
+        }
+        let all: Vec<&str> = directories.0.keys().copied().collect();
+        let roots = match self.changed_roots(&directories, &all, &changed, contents).await? {
+            Some(roots) => roots,
+            // Too much to read: any changed directory may be a root module, or be called by one.
+            None => owners.into_iter().flatten().filter(|path| self.is_reportable(path)).collect(),
+        };
+        self.describe(&directories, &roots).await
+    }
+
+    fn is_reportable(&self, path: &str) -> bool {
+        !self.known.contains(path) && !is_sample(path)
+    }
+
+    /// The reportable root modules among `paths` with a changed input. `None` if that exceeds a limit.
+    async fn changed_roots(
+        &self,
+        directories: &Directories<'a>,
+        paths: &[&'a str],
+        changed: &[String],
+        contents: &mut Contents,
+    ) -> Result<Option<Vec<&'a str>>, GitError> {
+        if !paths.iter().any(|path| self.is_reportable(path)) {
+            return Ok(Some(Vec::new()));
+        }
+        let unread = paths.iter().filter(|path| !self.tracked.contains(**path));
+        if unread.map(|path| directories.0[*path].files).sum::<usize>() > FILES_MAX {
+            return Ok(None);
+        }
+        let specs = directories.specs(paths);
+        let mut resolver = Resolver::survey(self.merged, &specs);
+        let Some(inputs) = finish(self.clone, &mut resolver, contents).await? else { return Ok(None) };
+        let mut is_changed = inputs.contain_any(changed);
+        if changed.iter().any(|path| !self.merged.contains(path)) {
+            let mut resolver = Resolver::survey(self.base, &specs);
+            let Some(before) = finish(self.clone, &mut resolver, contents).await? else { return Ok(None) };
+            is_changed.iter_mut().zip(before.contain_any(changed)).for_each(|(is, was)| *is |= was);
+        }
+
+        let reaches = resolver.reaches();
+        let usage = Usage::of(paths, &reaches);
+        // A directory with unknown module calls is not named in every pull request, only when a module changes.
+        let changes_module =
+            changed.iter().filter_map(|path| directories.owner(path)).any(|path| usage.is_module(path));
+        let affected: Vec<usize> = (0..paths.len())
+            .filter(|at| is_changed[*at] || (changes_module && reaches[*at].is_opaque))
+            .filter(|at| self.is_reportable(paths[*at]))
+            .collect();
+        let groups: Vec<_> = affected.iter().map(|at| reaches[*at].files.clone()).collect();
+        let mut roots = Vec::new();
+        for (at, files) in affected.into_iter().zip(self.read(groups).await?) {
+            let module = Module::parse(files.iter().map(|(name, bytes)| (name.as_str(), bytes.as_slice())));
+            if directories.is_root(paths[at], &reaches[at], &module, &usage) {
+                roots.push(paths[at]);
+            }
+        }
+        Ok(Some(roots))
+    }
+
+    async fn describe(
+        &self,
+        directories: &Directories<'a>,
+        roots: &[&'a str],
+    ) -> Result<Vec<Uncovered>, GitError> {
+        let before = Directories::of(self.base);
+        let added: Vec<&str> = roots.iter().copied().filter(|path| !before.0.contains_key(*path)).collect();
+        let is_removed = |path: &&str| before.0.contains_key(*path) && !directories.0.contains_key(*path);
+        let removed: Vec<&str> = self.tracked.iter().copied().filter(is_removed).collect();
+        let mut origins = Vec::new();
+        if [&added, &removed].iter().all(|paths| (1..=MOVES_MAX).contains(&paths.len())) {
+            let (new, old) =
+                (self.signatures(self.merged, &added).await?, self.signatures(self.base, &removed).await?);
+            origins = moves::pair(&new, &old);
+        }
+        let describe = |path: &&str| {
+            let position = added.binary_search(path).ok();
+            let origin = position.and_then(|at| *origins.get(at)?);
+            Uncovered {
+                directory: shown(path).replace('\0', "%"),
+                kind: directories.0[*path].kind(),
+                is_new: position.is_some(),
+                moved_from: origin.map(|at| shown(removed[at]).to_owned()),
+            }
+        };
+        Ok(roots.iter().map(describe).collect())
+    }
+
+    async fn signatures(&self, tree: &'a Tree, paths: &[&str]) -> Result<Vec<Signature<'a>>, GitError> {
+        let configuration = |path: &&str| {
+            let files = tree.entries_below(path).iter().filter_map(|entry| {
+                let (directory, name) = split(&entry.path);
+                (directory == *path && is_configuration_file(name)).then(|| (name.to_owned(), entry))
+            });
+            Vec::from_iter(files)
+        };
+        let groups: Vec<_> = paths.iter().map(configuration).collect();
+        let files = self.read(groups).await?;
+        Ok(paths
+            .iter()
+            .zip(files)
+            .map(|(path, files)| Signature::new(tree.entries_below(path), &files))
+            .collect())
+    }
+
+    /// Reads groups of named files in one batch. Files that do not fit are left out.
+    async fn read(&self, groups: Vec<Vec<(String, &Entry)>>) -> Result<Vec<Files>, GitError> {
+        let ids: Vec<&str> = groups.iter().flatten().map(|(_, entry)| entry.id.as_str()).collect();
+        let mut blobs = self.clone.read(&ids).await?.into_iter();
+        let mut content = |(name, _): (String, &Entry)| match blobs.next()? {
+            Blob::Content(bytes) => Some((name, bytes)),
+            Blob::TooLarge | Blob::Omitted => None,
+        };
+        Ok(groups.into_iter().map(|group| group.into_iter().filter_map(&mut content).collect()).collect())
+    }
+}
