@@ -30,6 +30,8 @@ pub mod workspaces;
 pub mod yaml;
 
 #[doc(hidden)]
+pub mod atlantis;
+#[doc(hidden)]
 pub mod git_access;
 #[doc(hidden)]
 pub mod notices;

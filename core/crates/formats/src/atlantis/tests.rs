@@ -1,0 +1,159 @@
+//! Files as Atlantis reads them.
+
+use super::{Config, Inputs};
+use crate::text_files::in_every_encoding;
+use crate::workspaces::Tool;
+
+fn parse(text: &str) -> Config {
+    Config::parse(text.as_bytes()).unwrap()
+}
+
+/// The inputs of a project in `stacks/app` with more keys, in a repository that has every file outside `env/`.
+fn inputs(keys: &str, rest: &str) -> Inputs {
+    let config = parse(&format!(
+        "version: 3\nprojects:\n- {{name: shop, dir: stacks/app, workspace: prod, {keys}}}\n{rest}"
+    ));
+    config.inputs(&config.projects[0], "stacks/app", "main", |file| !file.starts_with("env/"))
+}
+
+fn plan(steps: &str) -> Inputs {
+    inputs("workflow: w", &format!("workflows:\n  w:\n    plan:\n      steps: {steps}\n"))
+}
+
+#[test]
+fn anchors_and_merge_keys_give_the_same_projects_in_every_encoding() {
+    let text = "---\n# é\nversion: \"2\"\nprojects:\n  - &base\n    dir: ./app/ \n    terraform_version: 1.10\n    \
+                terraform_distribution: opentofu\n  - <<: *base\n    workspace: no\n    terraform_version: v1.5.7\n    \
+                autoplan: {enabled: off}";
+    for bytes in in_every_encoding(text) {
+        let config = Config::parse(&bytes).unwrap();
+        let projects = config.projects.iter();
+        let read = projects
+            .map(|it| (it.dir.as_str(), it.workspace(), it.tool_version(), it.is_autoplan_disabled()));
+        assert_eq!(
+            Vec::from_iter(read),
+            [("app", "default", Some("1.10.0"), false), ("app", "no", Some("1.5.7"), true)]
+        );
+        assert_eq!(config.projects[1].tool(), Some(Tool::Tofu));
+    }
+}
+
+#[test]
+fn a_malformed_file_is_an_error_with_its_line() {
+    let cases = [
+        ("version: 4\n", 1),
+        ("version: 3\nprojects:\n\t- dir: a\n", 3),
+        ("version: 3\nprojects:\n- dir: a\n- name: b\n", 4),
+        ("version: 3\nprojects:\n- dir: ../a\n", 3),
+        ("version: 3\nprojects:\n- dir: a\n  dir: b\n", 4),
+        ("version: 3\nprojects:\n- dir: a\n  terraform_version: ~> 1.5\n", 4),
+        ("version: 3\nprojects:\n- dir: a\n  branch: main\n", 4),
+        ("version: 3\nprojects:\n- dir: a\n  depends_on: b\n", 4),
+        ("version: 3\nworkflows:\n  w:\n    plan:\n      steps:\n      - init\n      - plna\n", 7),
+        (
+            "version: 3\nworkflows:\n  w:\n    plan:\n      steps:\n      - plan:\n        extra_args: [a]\n",
+            6,
+        ),
+    ];
+    for (text, line) in cases {
+        assert_eq!(Config::parse(text.as_bytes()).err().and_then(|error| error.line()), Some(line), "{text}");
+    }
+}
+
+#[test]
+fn var_files_are_found_in_arguments_scripts_and_variables() {
+    let cases = [
+        "[init, {plan: {extra_args: [-var-file=a.tfvars, --var-file, ./prod.tfvars]}}]",
+        "[{plan: {extra_args: ['-var-file a.tfvars', '-var-file=\"$DIR/${WORKSPACE}.tfvars\"']}}]",
+        "[{run: \"# it's first\\nterraform plan -var-file a.tfvars \\\\\\n -var-file=$WORKSPACE.tfvars | tee log\"}]",
+        "[{env: {name: E, value: prod}}, {run: {command: 'tofu plan -var-file=a.tfvars -var-file=$E.tfvars'}}]",
+        "[{env: {name: TF_CLI_ARGS_plan, value: -var-file=a.tfvars -var-file=prod.tfvars}}, plan]",
+    ];
+    for steps in cases {
+        assert_eq!(plan(steps).var_files, ["a.tfvars", "prod.tfvars"], "{steps}");
+    }
+    assert_eq!(plan(cases[0]).notes, [""; 0]);
+}
+
+#[test]
+fn only_the_built_in_plan_step_adds_the_file_of_the_workspace() {
+    let config = parse(
+        "version: 3\nprojects: [{dir: a, workspace: prod}, {dir: a, workspace: prod, workflow: w}]\n\
+         workflows: {w: {plan: {steps: [{run: make}]}}}",
+    );
+    let files = config.projects.iter().map(|project| config.inputs(project, "a", "main", |_| true).var_files);
+    assert_eq!(Vec::from_iter(files), [vec!["env/prod.tfvars"], vec![]]);
+}
+
+#[test]
+fn everything_else_in_a_workflow_is_named_without_its_values() {
+    let found = plan(
+        "[{env: {name: KEY, value: hush}}, {init: {extra_args: [-backend-config=key=hush, -no-color]}}, \
+         {run: 'A=hush terragrunt plan -var x=hush -var-file=$OTHER -var-file env/gone.tfvars'}]",
+    );
+    assert_eq!(
+        found.notes,
+        [
+            "workflow `w` replaces or omits the plan step; Plumbline runs a plain plan",
+            "workflow `w` runs `terragrunt`, which Plumbline does not run; see hooks",
+            "workflow `w` sets KEY, which is not translated; add environment variables",
+            "workflow `w` passes `-backend-config`, `-var`, which is not translated",
+            "workflow `w` passes a var file whose path is computed or absolute; add it with --var-file",
+            "the var file env/gone.tfvars is not in the repository; plans fail until it is added",
+        ]
+    );
+    assert!(inputs("workflow: central", "").notes[0].contains("defined on the Atlantis server"));
+}
+
+#[test]
+fn keys_with_an_effect_are_listed_and_the_others_are_not() {
+    let config =
+        parse("version: 3\nautomerge: false\nparallel_plan: false\nprojcts: []\nworkflows: {old: }\n");
+    assert_eq!(
+        config.notes,
+        [
+            "`parallel_plan` is not translated: workspaces plan in parallel",
+            "unknown key `projcts`; the nearest known key is `projects` (line 4)",
+            "workflow `old` is not translated: no project names it",
+        ]
+    );
+    let notes = inputs("plan_requirements: [], apply_requirements: [approved]", "").notes;
+    assert_eq!(notes, ["`apply_requirements` is not translated: use approval rules and branch protection"]);
+}
+
+#[test]
+fn when_modified_becomes_paths_from_the_root() {
+    let patterns =
+        "['*.tf', '**/*.tfvars', ./sql/*.sql, '../../modules/**.tf', ../x.json, '!../y', ../../../z]";
+    let found = inputs(&format!("autoplan: {{when_modified: {patterns}}}"), "");
+    assert_eq!(found.trigger_paths, ["stacks/app/sql/*.sql", "modules/**/*.tf", "stacks/x.json"]);
+    assert!(found.notes[0].contains("no exclusions") && found.notes[1].contains("outside the repository"));
+}
+
+#[test]
+fn branch_patterns_match_as_regular_expressions_or_are_reported() {
+    let cases = [
+        ("/main/", "domain-x", true),
+        ("/^main$/", "domain", false),
+        ("/^(dev|main)$/", "main", true),
+        ("/^dev$|^main$/", "develop", false),
+        (r"/^release\/.+/", "release/1", true),
+        ("/^main.+/", "main", false),
+        ("/.*/", "a/b", true),
+    ];
+    for (pattern, branch, is_match) in cases {
+        let config = parse(&format!("version: 3\nprojects: [{{dir: a, branch: '{pattern}'}}]"));
+        assert_eq!(config.projects[0].other_branches(branch).is_none(), is_match, "{pattern}");
+        assert_eq!(config.inputs(&config.projects[0], "a", branch, |_| false).notes, [""; 0], "{pattern}");
+    }
+    assert!(inputs(r"branch: '/v\d+/'", "").notes[0].contains("was not evaluated"));
+}
+
+#[test]
+fn unlisted_directories_follow_autodiscover() {
+    assert!(parse("version: 3").discovers("a"));
+    assert!(!parse("version: 3\nprojects: [{dir: b}]").discovers("a"));
+    let config =
+        parse("version: 3\nprojects: [{dir: b}]\nautodiscover: {mode: enabled, ignore_paths: [old/**]}");
+    assert_eq!(["a", "old", "old/x"].map(|path| config.discovers(path)), [true, false, false]);
+}

@@ -1,0 +1,199 @@
+//! Custom workflows: finds their var files, and describes everything else that they change.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::shell;
+
+/// Flags that do not change what is planned or applied.
+const NEUTRAL_FLAGS: [&str; 8] =
+    ["auto-approve", "compact-warnings", "input", "lock", "lock-timeout", "no-color", "out", "reconfigure"];
+
+/// The stages by name. A stage without `steps` has the built-in ones.
+#[derive(Deserialize)]
+pub(super) struct Workflow(BTreeMap<String, Stage>);
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Stage {
+    steps: Option<Vec<Step>>,
+}
+
+#[derive(Deserialize)]
+#[serde(try_from = "Value")]
+enum Step {
+    BuiltIn {
+        name: String,
+        extra_args: String,
+    },
+    Run(String),
+    /// `text` is absent if a command computes it.
+    Env {
+        name: String,
+        text: Option<String>,
+    },
+}
+
+/// What a workflow means for a workspace.
+#[derive(Default)]
+pub(super) struct Translation {
+    pub(super) var_files: Vec<String>,
+    /// Each continues a sentence that starts with the workflow's name.
+    pub(super) notes: Vec<String>,
+    environment: BTreeMap<String, String>,
+    flags: BTreeSet<String>,
+    has_computed_var_file: bool,
+}
+
+impl Workflow {
+    /// Whether it plans with Atlantis's built-in step.
+    pub(super) fn has_plan_step(&self) -> bool {
+        self.has_built_in("plan")
+    }
+
+    /// `environment` has the variables that Atlantis sets for every step.
+    pub(super) fn translate(&self, environment: &[(&str, &str)]) -> Translation {
+        let environment = environment.iter().map(|(name, text)| ((*name).into(), (*text).into())).collect();
+        let mut found = Translation { environment, ..Translation::default() };
+        let (mut programs, mut names) = (BTreeSet::new(), BTreeSet::new());
+        for stage in ["plan", "apply"] {
+            for step in self.steps(stage).unwrap_or_default() {
+                match step {
+                    Step::BuiltIn { name, extra_args } => {
+                        found.read_arguments(&shell::commands(extra_args).concat(), name == "plan");
+                    }
+                    Step::Run(script) => {
+                        let commands = shell::commands(script);
+                        let run = Vec::from_iter(commands.iter().filter_map(|words| shell::program(words)));
+                        programs.extend(run.is_empty().then(|| "a script".to_owned()));
+                        programs.extend(run.iter().map(|program| format!("`{program}`")));
+                        for words in commands.iter().filter(|words| words.iter().any(|word| word == "plan")) {
+                            found.read_arguments(words, stage == "plan");
+                        }
+                    }
+                    Step::Env { name, text } => {
+                        names.insert(name.clone());
+                        found.set(name, text.as_deref());
+                    }
+                }
+            }
+            if !self.has_built_in(stage) {
+                found
+                    .notes
+                    .push(format!("replaces or omits the {stage} step; Plumbline runs a plain {stage}"));
+            }
+        }
+        let others = self.0.keys().filter(|stage| !["plan", "apply"].contains(&stage.as_str())).cloned();
+        let lists = [
+            ("runs", programs, "which Plumbline does not run; see hooks"),
+            ("sets", names, "which is not translated; add environment variables"),
+            ("passes", std::mem::take(&mut found.flags), "which is not translated"),
+            ("has the stage", others.collect(), "which is not translated"),
+        ];
+        for (verb, items, advice) in lists.into_iter().filter(|(_, items, _)| !items.is_empty()) {
+            found.notes.push(format!("{verb} {}, {advice}", Vec::from_iter(items).join(", ")));
+        }
+        if found.has_computed_var_file {
+            found
+                .notes
+                .push("passes a var file whose path is computed or absolute; add it with --var-file".into());
+        }
+        found
+    }
+
+    fn steps(&self, stage: &str) -> Option<&[Step]> {
+        self.0.get(stage)?.steps.as_deref()
+    }
+
+    fn has_built_in(&self, stage: &str) -> bool {
+        let is_own = |step: &Step| matches!(step, Step::BuiltIn { name, .. } if name == stage);
+        self.steps(stage).is_none_or(|steps| steps.iter().any(is_own))
+    }
+}
+
+impl Translation {
+    fn set(&mut self, name: &str, text: Option<&str>) {
+        if matches!(name, "TF_CLI_ARGS" | "TF_CLI_ARGS_plan") {
+            self.read_arguments(&shell::commands(text.unwrap_or_default()).concat(), true);
+        }
+        match text.and_then(|text| shell::expand(text, &self.environment)) {
+            Some(text) => self.environment.insert(name.to_owned(), text),
+            None => self.environment.remove(name),
+        };
+    }
+
+    /// Only a plan reads var files: an apply uses the saved plan.
+    fn read_arguments(&mut self, words: &[String], is_plan: bool) {
+        let mut words = words.iter();
+        while let Some(word) = words.next() {
+            let Some(flag) = word.strip_prefix('-').map(|flag| flag.trim_start_matches('-')) else {
+                continue;
+            };
+            let (flag, argument) =
+                flag.split_once(['=', ' ']).map_or((flag, None), |(flag, rest)| (flag, Some(rest)));
+            if flag == "var-file" {
+                let file = argument.or_else(|| words.next().map(String::as_str));
+                if is_plan {
+                    self.add_var_file(file.unwrap_or_default());
+                }
+            } else if !NEUTRAL_FLAGS.contains(&flag) {
+                self.flags.insert(format!("`-{flag}`"));
+            }
+        }
+    }
+
+    fn add_var_file(&mut self, written: &str) {
+        let file = shell::expand(written, &self.environment);
+        let Some(file) = file.filter(|file| !file.is_empty() && !file.starts_with(['/', '~'])) else {
+            self.has_computed_var_file = true;
+            return;
+        };
+        let file = Vec::from_iter(file.split('/').filter(|part| !matches!(*part, "" | "."))).join("/");
+        self.var_files.retain(|earlier| *earlier != file);
+        self.var_files.push(file);
+    }
+}
+
+impl TryFrom<Value> for Step {
+    type Error = &'static str;
+
+    fn try_from(step: Value) -> Result<Self, Self::Error> {
+        let (name, body) = match &step {
+            Value::String(name) => (name, &Value::Null),
+            Value::Object(keys) if keys.len() == 1 => keys.iter().next().expect("there is one key"),
+            _ => return Err("a step must be a name or a mapping with one key; check the indentation"),
+        };
+        match name.as_str() {
+            "run" | "multienv" => scalar(body)
+                .or_else(|| scalar(&body["command"]))
+                .map(Self::Run)
+                .ok_or("the step needs a command"),
+            "env" => {
+                let name = scalar(&body["name"]).ok_or("an env step needs a name")?;
+                Ok(Self::Env { name, text: scalar(&body["value"]) })
+            }
+            "init" | "plan" | "show" | "policy_check" | "apply" | "import" | "state_rm" => {
+                let arguments: Option<Vec<String>> = match &body["extra_args"] {
+                    Value::Array(items) => items.iter().map(scalar).collect(),
+                    Value::Null if body.is_null() || body.get("extra_args").is_some() => Some(Vec::new()),
+                    _ => None,
+                };
+                // Atlantis joins the arguments and passes them to a shell.
+                let extra_args =
+                    arguments.ok_or("the step takes only extra_args, a list of arguments")?.join(" ");
+                Ok(Self::BuiltIn { name: name.clone(), extra_args })
+            }
+            _ => Err("unknown step; use a built-in step such as init, plan or apply, or run or env"),
+        }
+    }
+}
+
+fn scalar(node: &Value) -> Option<String> {
+    match node {
+        Value::String(text) => Some(text.clone()),
+        Value::Bool(_) | Value::Number(_) => Some(node.to_string()),
+        Value::Null | Value::Array(_) | Value::Object(_) => None,
+    }
+}
