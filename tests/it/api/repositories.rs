@@ -1,6 +1,7 @@
 //! Discovery, import and branches against real repositories.
 
 mod connections;
+mod imports;
 mod reach;
 mod settings;
 

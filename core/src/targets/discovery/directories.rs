@@ -40,7 +40,7 @@ pub(super) struct Directory<'t> {
     /// The chart of its `helm` block, or why its settings file is invalid.
     release: Option<Result<ChartSource, String>>,
     has_var_files: bool,
-    wrapper: Option<&'static str>,
+    pub wrapper: Option<&'static str>,
     /// The directories whose modules it calls.
     calls: BTreeSet<String>,
 }
@@ -86,7 +86,9 @@ pub(super) struct Directories<'t> {
 #[cfg(any(feature = "store", test))]
 pub(super) fn is_read(path: &str) -> bool {
     let (directory, name) = split(path);
-    let is_settings = name == TERRAGRUNT_FILE || SETTINGS_FILES.contains(&name);
+    let is_settings = name == TERRAGRUNT_FILE
+        || SETTINGS_FILES.contains(&name)
+        || crate::formats::atlantis::FILES.contains(&path);
     (is_configuration_file(name) || is_settings || var_files::stem(name).is_some())
         && below(directory, &TOOL_DIRECTORIES).is_none()
 }

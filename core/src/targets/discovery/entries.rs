@@ -1,86 +1,119 @@
-//! Reconciles candidates with the entries of a request and with the workspaces that exist. Pure.
+//! Completes the entries of a request with discovery's suggestions. Pure.
 
 use std::collections::BTreeSet;
 
 use super::directories::IGNORED_HELM_BLOCK;
+use super::listing::{self, Known};
 use super::rules::Survey;
-use super::{Candidate, ImportEntry, SkippedEntry};
-use crate::targets::workspaces::imports::Existing;
+use super::{Candidate, CandidateDetail, EntryBody, ImportEntry, SkippedEntry};
 use crate::targets::workspaces::{WorkspaceKind, check_var_files, check_working_dir};
 
-/// Flags the candidates that are imported, and gives the others names that are free in the business unit.
-///
-/// Account, region and environment are not compared: users correct them after an import, and a second workspace for the
-/// same code and inputs would manage the same resources.
-pub(super) fn mark_imported(survey: &Survey<'_>, candidates: &mut [Candidate], existing: &[Existing]) {
-    let all = candidates.to_vec();
-    for candidate in candidates.iter_mut() {
-        let has_siblings = all.iter().filter(|other| other.path == candidate.path).count() > 1;
-        let is_same = |workspace: &&Existing| {
-            let has_same_inputs = match candidate.var_files.last() {
-                Some(_) if !has_siblings => true,
-                Some(_) if workspace.var_files.is_empty() => workspace.environment == candidate.environment,
-                Some(own) => workspace.var_files.contains(own),
-                None => true,
-            };
-            workspace.is_of_repository && workspace.tf_working_dir == candidate.path && has_same_inputs
-        };
-        if let Some(workspace) = existing.iter().find(is_same) {
-            candidate.already_imported = true;
-            candidate.name.clone_from(&workspace.name);
-        }
-    }
-    // Only colliding names change, so that a partial import does not rename the remaining candidates.
-    let mut taken: BTreeSet<String> = existing.iter().map(|workspace| workspace.name.clone()).collect();
-    let new = candidates.iter_mut().filter(|candidate| !candidate.already_imported);
-    let colliding = new.filter(|candidate| !taken.insert(candidate.name.clone())).collect();
-    survey.rename(colliding, &taken);
-}
-
 pub(super) const NO_CODE: &str = "there is no Terraform code and no Helm chart in this directory";
+pub(super) const NO_PROJECT: &str =
+    "the entry's atlantis_project is not a project of this directory and branch";
 
-/// The workspaces that the entries ask for, completed with discovery's suggestions.
+/// The workspaces that the entries ask for. `listed` is what discovery shows, whose names they get.
 pub(super) fn complete(
     survey: &Survey<'_>,
-    entries: &[ImportEntry],
-    existing: &[Existing],
+    entries: &[EntryBody],
+    listed: &[CandidateDetail],
+    existing: &[Known],
     skipped: &mut Vec<SkippedEntry>,
-) -> Vec<Candidate> {
-    // Entries get the names that discovery shows for them.
-    let mut discovered = survey.found().candidates;
-    mark_imported(survey, &mut discovered, existing);
-    let mut taken: BTreeSet<String> = existing.iter().map(|workspace| workspace.name.clone()).collect();
+) -> Vec<CandidateDetail> {
+    let mut taken: BTreeSet<String> = existing.iter().map(|known| known.workspace.name.clone()).collect();
     taken.extend(entries.iter().filter_map(|entry| entry.name.clone()));
     let mut chosen = Vec::new();
     for entry in entries {
         // The request was validated; this gives the canonical spelling.
         let path = check_working_dir(&entry.path).unwrap_or_else(|_| entry.path.clone());
-        let suggested = suggestions(survey, entry, &path);
+        let here = Vec::from_iter(listed.iter().filter(|one| one.candidate.path == path));
+        let mut suggested = projects(entry, &here);
+        if suggested.is_empty() && entry.atlantis_project.is_none() {
+            suggested.extend(suggestions(survey, entry, &path).into_iter().map(|one| as_listed(one, &here)));
+        }
         if entry.already_imported || suggested.is_empty() {
-            let reason = match entry.already_imported {
-                true => "the entry is marked already_imported",
-                false => NO_CODE,
+            let reason = match (entry.already_imported, &entry.atlantis_project) {
+                (true, _) => "the entry is marked already_imported",
+                (false, Some(_)) => NO_PROJECT,
+                (false, None) => NO_CODE,
             };
             skipped.push(SkippedEntry { path, reason: reason.into() });
             continue;
         }
-        for mut candidate in suggested {
-            let shown =
-                discovered.iter().find(|one| one.path == path && one.var_files == candidate.var_files);
-            match shown.filter(|shown| !taken.contains(&shown.name)) {
-                Some(shown) => candidate.name.clone_from(&shown.name),
-                None => survey.rename(vec![&mut candidate], &taken),
+        for mut detail in suggested {
+            let is_free = !detail.listed_name.is_empty() && !taken.contains(&detail.listed_name);
+            if entry.name.is_none() && !is_free && !detail.candidate.already_imported {
+                listing::rename(survey, vec![&mut detail], &taken);
             }
-            let candidate = overridden(candidate, entry);
-            taken.insert(candidate.name.clone());
-            chosen.push(candidate);
+            let detail = with_settings(detail, entry);
+            taken.insert(detail.candidate.name.clone());
+            chosen.push(detail);
         }
     }
     chosen
 }
 
+/// The Atlantis projects that an entry means: the one that its fields identify, or all that match them.
+fn projects(entry: &EntryBody, here: &[&CandidateDetail]) -> Vec<CandidateDetail> {
+    let mut found = here.to_vec();
+    found.retain(|one| one.settings.atlantis_project.is_some());
+    if entry.atlantis_project.is_some() {
+        found.retain(|one| one.settings.atlantis_project == entry.atlantis_project);
+    }
+    let compare = |one: &Candidate| {
+        let workspace = one.terraform_workspace.as_deref().unwrap_or("default");
+        [
+            entry.name.as_ref().map(|name| *name == one.name),
+            entry.terraform_workspace.as_ref().map(|name| name == workspace),
+            entry.var_files.as_ref().map(|files| *files == one.var_files),
+            entry.environment.as_ref().map(|name| *name == one.environment),
+        ]
+    };
+    let best = found.iter().map(|one| compare(&one.candidate)).max().unwrap_or_default();
+    found.retain(|one| compare(&one.candidate) == best);
+    if found.len() > 1 && best.contains(&Some(false)) {
+        return Vec::new();
+    }
+    let mut found = Vec::from_iter(found.into_iter().cloned());
+    // An entry that differs from an imported project asks for another workspace.
+    for one in &mut found {
+        one.candidate.already_imported &= !best.contains(&Some(false));
+    }
+    found
+}
+
+/// Adds what discovery shows for the same directory and var files.
+fn as_listed(candidate: Candidate, here: &[&CandidateDetail]) -> CandidateDetail {
+    let mut detail = CandidateDetail::from(candidate);
+    let is_same = |one: &&&CandidateDetail| {
+        one.settings.atlantis_project.is_none() && one.candidate.var_files == detail.candidate.var_files
+    };
+    if let Some(same) = here.iter().find(is_same) {
+        detail.candidate.name.clone_from(&same.listed_name);
+        detail.listed_name.clone_from(&same.listed_name);
+        detail.moved_from.clone_from(&same.moved_from);
+    } else {
+        detail.moved_from = here.iter().find_map(|one| one.moved_from.clone());
+    }
+    detail
+}
+
+fn with_settings(mut detail: CandidateDetail, entry: &EntryBody) -> CandidateDetail {
+    let (tool, kind) = (detail.candidate.tool, detail.candidate.kind);
+    detail.candidate = overridden(detail.candidate, entry);
+    // The suggested version is one of the suggested tool.
+    let is_same_tool = (tool, kind) == (detail.candidate.tool, detail.candidate.kind);
+    let (settings, entry) = (&mut detail.settings, entry.clone());
+    settings.tool_version = entry.tool_version.or(settings.tool_version.take().filter(|_| is_same_tool));
+    settings.trigger_paths = entry.trigger_paths.unwrap_or(std::mem::take(&mut settings.trigger_paths));
+    settings.depends_on = entry.depends_on.unwrap_or(std::mem::take(&mut settings.depends_on));
+    settings.autoplan_disabled = entry.autoplan_disabled.unwrap_or(settings.autoplan_disabled);
+    detail.moved_from.take_if(|_| entry.ignore_move);
+    detail
+}
+
 /// Without `var_files`, an entry means each deployment of its directory, or those of the environment that it specifies.
-fn suggestions(survey: &Survey<'_>, entry: &ImportEntry, path: &str) -> Vec<Candidate> {
+fn suggestions(survey: &Survey<'_>, entry: &EntryBody, path: &str) -> Vec<Candidate> {
     if let Some(files) = &entry.var_files {
         let files = check_var_files(files, path).unwrap_or_else(|_| files.clone());
         return survey.candidate(path, &survey.deployment(path, &files)).into_iter().collect();
@@ -101,7 +134,7 @@ fn suggestions(survey: &Survey<'_>, entry: &ImportEntry, path: &str) -> Vec<Cand
         .collect()
 }
 
-fn overridden(suggested: Candidate, entry: &ImportEntry) -> Candidate {
+fn overridden(suggested: Candidate, entry: &EntryBody) -> Candidate {
     let entry = entry.clone();
     let is_confirmed = entry
         .environment
@@ -124,6 +157,10 @@ fn overridden(suggested: Candidate, entry: &ImportEntry) -> Candidate {
         kind: entry.kind.unwrap_or(suggested.kind),
         tool: entry.tool.unwrap_or(suggested.tool),
         terraform_workspace: entry.terraform_workspace.or(suggested.terraform_workspace),
+        var_files: entry
+            .var_files
+            .and_then(|files| check_var_files(&files, &suggested.path).ok())
+            .unwrap_or(suggested.var_files),
         warnings,
         ..suggested
     }

@@ -4,17 +4,31 @@
 //! code is a candidate or is listed with a reason. An environment that the path does not state is flagged as a guess. A
 //! credential that comes with a request is encrypted into its task and never reaches a log, URL or command line.
 
+#[cfg(feature = "store")]
+mod atlantis;
+#[cfg(feature = "store")]
+mod dependencies;
+#[cfg(feature = "store")]
+mod details;
 mod directories;
 #[cfg(feature = "store")]
 mod entries;
 mod environments;
+#[cfg(feature = "store")]
+mod listing;
 mod model;
+#[cfg(feature = "store")]
+mod moves;
 mod names;
 mod places;
 mod releases;
+#[cfg(feature = "store")]
+mod requests;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;
+#[cfg(feature = "store")]
+mod store;
 #[cfg(feature = "store")]
 pub mod tasks;
 #[cfg(test)]
@@ -22,12 +36,19 @@ mod tests;
 mod tree;
 mod var_files;
 
+#[cfg(feature = "store")]
 #[doc(hidden)]
-pub use model::ImportOutcome;
+pub use details::{
+    AtlantisFile, CandidateDetail, DiscoveryOutcome, ImportOutcome, ImportedWorkspaceDetail, MovedWorkspace,
+    ProjectSettings,
+};
 pub use model::{
     Candidate, DeclaredBackend, DiscoverRequest, Discovered, ImportEntry, ImportRequest, ImportResult,
     ImportedWorkspace, Oddity, SkippedEntry,
 };
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub use requests::{DiscoverBody, EntryBody, ImportBody};
 #[allow(deprecated)]
 pub use rules::candidate_at;
 pub use rules::{CANDIDATES_MAX, Found, discover, repository_name};

@@ -9,6 +9,7 @@ use crate::targets::workspaces::{Tool, WorkspaceKind};
 /// Request to scan a repository for workspaces.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(as = DiscoverRequestRecord)]
 pub struct DiscoverRequest {
     /// Repository URL (`https`, `http` or `ssh`). Must not contain a password.
     pub repo_url: String,
@@ -27,6 +28,7 @@ pub struct DiscoverRequest {
 /// Request to import workspaces from a repository.
 #[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(as = ImportRequestRecord)]
 pub struct ImportRequest {
     /// Repository URL (`https`, `http` or `ssh`). Must not contain a password.
     pub repo_url: String,
@@ -52,6 +54,7 @@ pub struct ImportRequest {
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(missing_docs, reason = "the fields are those of a workspace")]
+#[schema(as = ImportEntryRecord)]
 pub struct ImportEntry {
     /// The directory in the repository.
     pub path: String,
@@ -176,17 +179,6 @@ pub struct ImportResult {
     pub created: Vec<ImportedWorkspace>,
     /// Entries that were skipped, with the reasons.
     pub skipped: Vec<SkippedEntry>,
-}
-
-/// Result of an import task, with the number of failures.
-#[doc(hidden)]
-#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
-pub struct ImportOutcome {
-    /// Created workspaces and skipped entries.
-    #[serde(flatten)]
-    pub result: ImportResult,
-    /// Number of skipped entries that should have become a workspace: their directory has no code, or a setting is invalid.
-    pub failed: usize,
 }
 
 /// A workspace created by an import.

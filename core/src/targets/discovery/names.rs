@@ -86,7 +86,7 @@ pub(super) fn unique(choices: &[Vec<String>], taken: &BTreeSet<String>) -> Vec<S
 }
 
 /// Replaces `_` and the characters that a name cannot have with dashes.
-fn sanitize(text: &str) -> String {
+pub(super) fn sanitize(text: &str) -> String {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '.').filter(|word| !word.is_empty());
     let name = truncate(&words.collect::<Vec<_>>().join("-"), NAME_CHARS_MAX);
     let name = name.trim_matches(['-', '.']);

@@ -14,6 +14,8 @@ use crate::targets::workspaces::{WorkspaceKind, check_working_dir};
 pub const CANDIDATES_MAX: usize = 1000;
 /// Errors, and skipped paths, that one discovery returns at most.
 const REPORTED_MAX: usize = 2000;
+pub(super) const SHARED_BACKEND: &str = "several workspaces share this backend block; each needs its own Terraform \
+                                         workspace or backend settings to adopt the right state";
 
 /// What is in a repository.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -49,8 +51,8 @@ pub fn repository_name(repo_url: &str) -> &str {
 
 /// The analysis of one commit.
 pub(super) struct Survey<'t> {
-    repository: &'t str,
-    directories: Directories<'t>,
+    pub repository: &'t str,
+    pub directories: Directories<'t>,
     /// The directories that are candidates.
     roots: BTreeSet<&'t str>,
     deployments: BTreeMap<&'t str, Vec<Deployment>>,
@@ -201,11 +203,7 @@ impl<'t> Survey<'t> {
                 "the code uses terraform.workspace; set --terraform-workspace unless it is `default`".into(),
             );
         } else if has_siblings && directory.module.backend.is_some() {
-            warnings.push(
-                "several workspaces share this backend block; each needs its own Terraform workspace or backend \
-                 settings to adopt the right state"
-                    .into(),
-            );
+            warnings.push(SHARED_BACKEND.into());
         }
         if !directory.module.unreadable.is_empty() {
             warnings
@@ -222,7 +220,7 @@ fn workspace_name(deployment: &Deployment) -> String {
     named.next().map_or_else(|| deployment.label.join("-"), str::to_owned)
 }
 
-fn key(path: &str) -> &str {
+pub(super) fn key(path: &str) -> &str {
     if path == "." { "" } else { path }
 }
 

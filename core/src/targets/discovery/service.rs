@@ -4,10 +4,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use uuid::Uuid;
 
+use super::dependencies::UPSTREAM_MAX;
 use super::places::clouds_of;
-use super::{DiscoverRequest, ImportEntry, ImportRequest};
+use super::{DiscoverBody, DiscoverRequest, EntryBody, ImportBody, ImportRequest};
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, ClusterId, TaskId};
+use crate::formats::inputs::check_trigger_paths;
 use crate::formats::text_files::trim_token;
 use crate::platform::access::{Actor, Ctx, Permission};
 use crate::platform::adapters::GitLogin;
@@ -38,7 +40,9 @@ pub(super) struct Payload {
     /// The login was removed, some time after the task had finished: its replay fails and says so.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub login_removed: bool,
-    pub entries: Option<Vec<ImportEntry>>,
+    pub entries: Option<Vec<EntryBody>>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub ignore_atlantis: bool,
     /// For the Helm workspaces whose entries specify no cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<ClusterId>,
@@ -54,42 +58,57 @@ struct SealedLogin {
 }
 
 /// Asks for the candidates of a repository.
-#[plumbline_macros::boxed]
 pub async fn request_discovery(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
     request: DiscoverRequest,
 ) -> Result<TaskId, WorkspaceError> {
-    let DiscoverRequest { repo_url, reference, username, token } = request;
-    enqueue(
-        tx,
-        deps,
-        ctx,
-        TaskKind::RepositoryDiscover,
-        Asked { repo_url, reference, username, token, entries: None, cluster_id: None },
-    )
-    .await
+    start_discovery(tx, deps, ctx, request.into()).await
 }
 
 /// Asks for workspaces for the named directories, or for all candidates.
-#[plumbline_macros::boxed]
 pub async fn request_import(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
     request: ImportRequest,
 ) -> Result<TaskId, WorkspaceError> {
-    let ImportRequest { repo_url, reference, username, token, entries, cluster_id } = request;
-    if let Some(entries) = &entries {
-        check_entries(entries, &repo_url, deps)?;
+    start_import(tx, deps, ctx, request.into()).await
+}
+
+/// Like [`request_discovery`], with every field of the API.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn start_discovery(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    request: DiscoverBody,
+) -> Result<TaskId, WorkspaceError> {
+    let DiscoverBody { repo_url, reference, username, token, ignore_atlantis } = request;
+    let asked =
+        ImportBody { repo_url, reference, username, token, entries: None, cluster_id: None, ignore_atlantis };
+    enqueue(tx, deps, ctx, TaskKind::RepositoryDiscover, asked).await
+}
+
+/// Like [`request_import`], with every field of the API.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn start_import(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    ctx: &Ctx,
+    request: ImportBody,
+) -> Result<TaskId, WorkspaceError> {
+    if let Some(entries) = &request.entries {
+        check_entries(entries, &request.repo_url, deps)?;
     }
-    let asked = Asked { repo_url, reference, username, token, entries, cluster_id };
-    enqueue(tx, deps, ctx, TaskKind::WorkspaceImport, asked).await
+    enqueue(tx, deps, ctx, TaskKind::WorkspaceImport, request).await
 }
 
 /// The settings that an entry or a candidate asks for, before they are checked.
-pub(super) fn settings_for(entry: ImportEntry, repo_url: &str, repo_ref: &str) -> NewWorkspace {
+pub(super) fn settings_for(entry: EntryBody, repo_url: &str, repo_ref: &str) -> NewWorkspace {
     let global = || "global".to_owned();
     // Taken only if they are registered, when the workspace is stored.
     let (azure_subscription_id, gcp_project_id) = clouds_of(&entry.path);
@@ -105,7 +124,7 @@ pub(super) fn settings_for(entry: ImportEntry, repo_url: &str, repo_ref: &str) -
         var_files: entry.var_files.unwrap_or_default(),
         terraform_workspace: entry.terraform_workspace,
         tool: entry.tool.unwrap_or(Tool::Terraform),
-        tool_version: None,
+        tool_version: entry.tool_version,
         tags: std::collections::BTreeMap::new(),
         state_writes: StateWrites::RunsOnly,
         state_backend: StateBackend::default(),
@@ -133,21 +152,12 @@ impl Payload {
     }
 }
 
-struct Asked {
-    repo_url: String,
-    reference: Option<String>,
-    username: Option<String>,
-    token: Option<SecretText>,
-    entries: Option<Vec<ImportEntry>>,
-    cluster_id: Option<ClusterId>,
-}
-
 async fn enqueue(
     tx: &Tx<'_>,
     deps: &Deps,
     ctx: &Ctx,
     kind: TaskKind,
-    asked: Asked,
+    asked: ImportBody,
 ) -> Result<TaskId, WorkspaceError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     let unit = ctx.unit()?;
@@ -173,6 +183,7 @@ async fn enqueue(
         login_sealed,
         login_removed: false,
         entries: asked.entries,
+        ignore_atlantis: asked.ignore_atlantis,
         cluster_id: asked.cluster_id,
         actor: ctx.actor.clone(),
     };
@@ -190,7 +201,7 @@ async fn enqueue(
     Ok(task_id)
 }
 
-async fn check_clusters(tx: &Tx<'_>, unit: BusinessUnitId, asked: &Asked) -> Result<(), WorkspaceError> {
+async fn check_clusters(tx: &Tx<'_>, unit: BusinessUnitId, asked: &ImportBody) -> Result<(), WorkspaceError> {
     const REASON: &str = "is not registered in this business unit";
     let entries = asked.entries.as_deref().unwrap_or_default();
     let ids: Vec<ClusterId> =
@@ -250,7 +261,7 @@ fn login(
 }
 
 /// Every field as strictly as when a workspace is made.
-fn check_entries(entries: &[ImportEntry], repo_url: &str, deps: &Deps) -> Result<(), InvalidField> {
+fn check_entries(entries: &[EntryBody], repo_url: &str, deps: &Deps) -> Result<(), InvalidField> {
     if entries.is_empty() || entries.len() > ENTRIES_MAX {
         return Err(InvalidField::new("entries", "must have 1 to 1,000 entries; omit it to import all"));
     }
@@ -262,6 +273,12 @@ fn check_entries(entries: &[ImportEntry], repo_url: &str, deps: &Deps) -> Result
                 field => InvalidField::new("entries", format!("{at}.{field}: {}", wrong.reason)),
             },
         )?;
+        let invalid = |reason: String| InvalidField::new("entries", format!("{at}.{reason}"));
+        check_trigger_paths(entry.trigger_paths.as_deref().unwrap_or_default())
+            .map_err(|reason| invalid(format!("trigger_paths: {reason}")))?;
+        if entry.depends_on.as_ref().is_some_and(|names| names.len() > UPSTREAM_MAX) {
+            return Err(invalid(format!("depends_on: must list at most {UPSTREAM_MAX} workspaces")));
+        }
     }
     Ok(())
 }

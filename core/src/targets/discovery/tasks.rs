@@ -4,18 +4,23 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
+use super::listing::{self, Known};
 use super::rules::Survey;
 use super::service::{Payload, settings_for};
 use super::tree::Tree;
 use super::{
-    Candidate, Discovered, ImportOutcome, ImportResult, ImportedWorkspace, SkippedEntry, directories,
-    entries, repository_name,
+    Candidate, CandidateDetail, DiscoveryOutcome, EntryBody, ImportEntry, ImportOutcome, ImportedWorkspace,
+    ImportedWorkspaceDetail, SkippedEntry, atlantis, dependencies, directories, entries, repository_name,
+    store,
 };
 use crate::Deps;
+use crate::formats::forges::repository_key;
 use crate::formats::ids::WorkspaceId;
 use crate::platform::adapters::{EntryKind, Git, GitError, Snapshot};
+use crate::platform::audit::{self, Action, Entry};
+use crate::platform::db::Tx;
 use crate::platform::tasks::service::database;
-use crate::platform::tasks::{ClaimedTask, FailedAttempt};
+use crate::platform::tasks::{self, ClaimedTask, FailedAttempt};
 use crate::targets::git_credentials;
 use crate::targets::workspaces::imports::{self, BATCH_MAX, Batch, Existing, ImportError};
 use crate::targets::workspaces::tasks::git;
@@ -24,117 +29,201 @@ use crate::targets::workspaces::{RepoUrl, Settings, WorkspaceKind};
 const MISSING_CLUSTER: &str =
     "runs need a cluster; set it with plumb workspace update NAME --cluster CLUSTER";
 
-/// Discovers the candidates of a repository: a [`Discovered`].
+/// Discovers the candidates of a repository: a [`Discovered`](super::Discovered) with additional fields.
 #[plumbline_macros::boxed]
 pub async fn look(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
-    Ok(json!(discover(deps, task, &payload(task)?).await?))
+    Ok(json!(discover(deps, task, &payload(task)?).await?.0))
 }
 
-/// Creates workspaces for the request's entries, or for every candidate: an [`ImportResult`]. A repeated attempt gives the
-/// same result and no second workspace.
+/// Creates workspaces for the request's entries, or for every candidate: an [`ImportResult`](super::ImportResult) with
+/// additional fields. A repeated attempt gives the same result and no second workspace.
 #[plumbline_macros::boxed]
 pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     let payload = payload(task)?;
-    let found = discover(deps, task, &payload).await?;
+    let (found, existing) = discover(deps, task, &payload).await?;
+    let key = repository_key(&repository(deps, &payload)?);
+    let conn = deps.db.conn().await.map_err(database)?;
+    let is_connected = store::is_connected(&conn, task.business_unit_id, &key).await.map_err(database)?;
+    drop(conn);
     let errors =
         found.errors.into_iter().map(|error| SkippedEntry { path: error.path, reason: error.reason });
-    let mut result = ImportResult { created: Vec::new(), skipped: errors.chain(found.skipped).collect() };
-    let mut failed = result.skipped.iter().filter(|entry| entry.reason == entries::NO_CODE).count();
-    let (mut valid, mut candidates, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
-    for mut candidate in found.candidates {
-        if candidate.kind == WorkspaceKind::Helm {
-            candidate.cluster_id = candidate.cluster_id.or(payload.cluster_id);
-            candidate.warnings.extend(candidate.cluster_id.is_none().then(|| MISSING_CLUSTER.to_owned()));
-        }
-        let new = settings_for(candidate.clone().into(), &payload.repo_url, &found.reference);
-        let reason = match Settings::validate(new, deps.local_repos()) {
-            _ if candidate.already_imported => format!("already imported as {}", candidate.name),
-            Ok(settings) => {
-                let id = derived_id(deps, task, &payload.repo_url, &Existing::from(&settings));
-                if seen.insert(id) {
-                    valid.push((id, settings));
-                    candidates.push(candidate);
-                    continue;
-                }
-                "listed more than once".into()
-            }
-            Err(wrong) => {
-                failed += 1;
-                wrong.to_string()
-            }
-        };
-        result.skipped.push(SkippedEntry { path: candidate.path, reason });
-    }
+    let skipped: Vec<SkippedEntry> = errors.chain(found.skipped).collect();
+    let is_failure =
+        |entry: &&SkippedEntry| [entries::NO_CODE, entries::NO_PROJECT].contains(&entry.reason.as_str());
+    let failed = skipped.iter().filter(is_failure).count();
+    let mut outcome =
+        ImportOutcome { created: Vec::new(), skipped, failed, is_connected, atlantis: found.atlantis };
+    let (valid, details) = validate(deps, task, &payload, &found.reference, found.candidates, &mut outcome);
     let mut made = BTreeSet::new();
     for workspaces in valid.chunks(BATCH_MAX) {
         let batch =
             Batch { unit: task.business_unit_id, actor: &payload.actor, lease: task.lease, workspaces };
-        let stored = deps.db.transaction(async |tx| imports::import(tx, &batch).await).await;
-        made.extend(stored.map_err(|error| match error {
-            ImportError::Db(error) => database(error),
-            ImportError::Task(error) => FailedAttempt::Retry(error.to_string()),
-        })?);
+        made.extend(
+            deps.db.transaction(async |tx| imports::import(tx, &batch).await).await.map_err(not_stored)?,
+        );
     }
-    for ((id, _), candidate) in valid.into_iter().zip(candidates) {
-        let Candidate { path, name, environment, environment_guessed, var_files, backend, warnings, .. } =
-            candidate;
+    let mut created = Vec::new();
+    for ((id, _), detail) in valid.into_iter().zip(details) {
         if made.contains(&id) {
-            let created = ImportedWorkspace {
-                id,
-                path,
-                name,
-                environment,
-                environment_guessed,
-                var_files,
-                backend,
-                warnings,
-            };
-            result.created.push(created);
+            created.push((id, detail));
         } else {
-            let reason =
-                "a workspace already exists for this directory, account, region and environment".into();
-            result.skipped.push(SkippedEntry { path, reason });
+            let reason = "a workspace already exists for this directory, account, region and environment";
+            outcome.skipped.push(skipped_entry(detail, reason));
         }
     }
-    Ok(json!(ImportOutcome { result, failed }))
+    // Dependencies can cross batches, so they are stored last.
+    let upstream = dependencies::resolve(&mut created, &existing);
+    let stored =
+        deps.db.transaction(async |tx| store_settings(tx, task, &payload, &created, &upstream).await);
+    stored.await.map_err(not_stored)?;
+    outcome.created = created.into_iter().map(|(id, detail)| imported(id, detail)).collect();
+    Ok(json!(outcome))
 }
 
-/// The candidates of the repository, or the completed entries if the request has any.
-async fn discover(deps: &Deps, task: &ClaimedTask, payload: &Payload) -> Result<Discovered, FailedAttempt> {
+/// The workspaces to create and their candidates, in the same order. The others are added to `outcome`.
+fn validate(
+    deps: &Deps,
+    task: &ClaimedTask,
+    payload: &Payload,
+    reference: &str,
+    candidates: Vec<CandidateDetail>,
+    outcome: &mut ImportOutcome,
+) -> (Vec<(WorkspaceId, Settings)>, Vec<CandidateDetail>) {
+    let (mut valid, mut details) = (Vec::<(WorkspaceId, Settings)>::new(), Vec::<CandidateDetail>::new());
+    for mut detail in candidates {
+        let candidate = &mut detail.candidate;
+        if candidate.kind == WorkspaceKind::Helm {
+            candidate.cluster_id = candidate.cluster_id.or(payload.cluster_id);
+            candidate.warnings.extend(candidate.cluster_id.is_none().then(|| MISSING_CLUSTER.to_owned()));
+        }
+        let tool_version = detail.settings.tool_version.clone();
+        let entry = EntryBody { tool_version, ..ImportEntry::from(candidate.clone()).into() };
+        let settings =
+            Settings::validate(settings_for(entry, &payload.repo_url, reference), deps.local_repos());
+        let reason = match (settings, &detail.moved_from) {
+            _ if candidate.already_imported => format!("already imported as {}", candidate.name),
+            (_, Some(moved)) => moved.to_string(),
+            (Ok(settings), None) => {
+                let id = derived_id(deps, task, &payload.repo_url, &Existing::from(&settings));
+                match valid.iter().position(|(other, _)| *other == id).map(|at| &details[at]) {
+                    None => {
+                        valid.push((id, settings));
+                        details.push(detail);
+                        continue;
+                    }
+                    Some(first) if first.settings.atlantis_project != detail.settings.atlantis_project => {
+                        outcome.failed += 1;
+                        atlantis::same_as(&first.candidate.name)
+                    }
+                    Some(_) => "listed more than once".into(),
+                }
+            }
+            (Err(wrong), None) => {
+                outcome.failed += 1;
+                wrong.to_string()
+            }
+        };
+        outcome.skipped.push(skipped_entry(detail, &reason));
+    }
+    (valid, details)
+}
+
+/// Stores and audits the settings that the insert does not cover. `upstream` is in the order of `created`.
+async fn store_settings(
+    tx: &Tx<'_>,
+    task: &ClaimedTask,
+    payload: &Payload,
+    created: &[(WorkspaceId, CandidateDetail)],
+    upstream: &[Vec<WorkspaceId>],
+) -> Result<(), ImportError> {
+    let rows = created.iter().zip(upstream).map(|((id, CandidateDetail { settings, .. }), upstream)| {
+        store::Initial {
+            id: *id,
+            tool_version: settings.tool_version.as_deref(),
+            trigger_paths: &settings.trigger_paths,
+            depends_on: upstream,
+        }
+    });
+    let rows = Vec::from_iter(rows);
+    let changed = store::set_initial(tx, task.business_unit_id, &rows).await?;
+    tasks::service::lock_held(tx, task.lease).await?;
+    for row in rows.iter().filter(|row| changed.contains(&row.id)) {
+        let (unit, actor) = (Some(task.business_unit_id), payload.actor.clone());
+        let entry = Entry::new(unit, actor, Action::WorkspaceUpdate, "workspace", row.id, json!(row));
+        audit::service::record(tx, &entry.in_workspace(row.id)).await?;
+    }
+    Ok(())
+}
+
+fn not_stored(error: ImportError) -> FailedAttempt {
+    match error {
+        ImportError::Db(error) => database(error),
+        ImportError::Task(error) => FailedAttempt::Retry(error.to_string()),
+    }
+}
+
+fn skipped_entry(detail: CandidateDetail, reason: &str) -> SkippedEntry {
+    let project =
+        detail.settings.atlantis_project.map(|name| format!("project {name}: ")).unwrap_or_default();
+    SkippedEntry { path: detail.candidate.path, reason: format!("{project}{reason}") }
+}
+
+fn imported(
+    id: WorkspaceId,
+    CandidateDetail { candidate, settings, .. }: CandidateDetail,
+) -> ImportedWorkspaceDetail {
+    let Candidate { path, name, environment, environment_guessed, var_files, backend, warnings, .. } =
+        candidate;
+    let workspace =
+        ImportedWorkspace { id, path, name, environment, environment_guessed, var_files, backend, warnings };
+    let terraform_workspace = candidate.terraform_workspace.filter(|name| name != "default");
+    ImportedWorkspaceDetail { workspace, settings, terraform_workspace }
+}
+
+/// The candidates of the repository, or the completed entries if the request has any; and the unit's workspaces.
+async fn discover(
+    deps: &Deps,
+    task: &ClaimedTask,
+    payload: &Payload,
+) -> Result<(DiscoveryOutcome, Vec<Known>), FailedAttempt> {
     let (reference, commit_sha, tree) = read_repository(deps, task, payload).await?;
     let conn = deps.db.conn().await.map_err(database)?;
-    let existing =
-        imports::existing(&conn, task.business_unit_id, &payload.repo_url).await.map_err(database)?;
+    let unit = task.business_unit_id;
+    let existing = imports::existing(&conn, unit, &payload.repo_url).await.map_err(database)?;
+    let kinds = store::kinds_on_branch(&conn, unit, &payload.repo_url, &reference).await.map_err(database)?;
     drop(conn);
     // What an earlier attempt of this task stored must not change the names or the result of this one.
-    let existing: Vec<Existing> = existing
+    let existing: Vec<Known> = existing
         .into_iter()
         .filter(|(id, workspace)| *id != derived_id(deps, task, &payload.repo_url, workspace))
-        .map(|(_, workspace)| workspace)
+        .map(|(id, workspace)| Known { id, workspace, kind_on_branch: kinds.get(&id).copied() })
         .collect();
     let (repo_url, requested) = (payload.repo_url.clone(), payload.entries.clone());
+    let ignore_atlantis = payload.ignore_atlantis;
     // Parsing a large repository takes seconds, in which the runtime must keep serving.
     let parsing = tokio::task::spawn_blocking(move || {
+        let file = if ignore_atlantis { None } else { atlantis::read(&tree)? };
         let survey = Survey::new(&tree, repository_name(&repo_url));
-        let mut found = super::Found::default();
+        let mut listed = listing::list(&survey, &tree, file.as_ref(), &reference, &existing);
         if let Some(requested) = requested {
-            found.candidates = entries::complete(&survey, &requested, &existing, &mut found.skipped);
-        } else {
-            found = survey.found();
-            entries::mark_imported(&survey, &mut found.candidates, &existing);
+            (listed.errors, listed.skipped) = (Vec::new(), Vec::new());
+            listed.candidates =
+                entries::complete(&survey, &requested, &listed.candidates, &existing, &mut listed.skipped);
         }
-        found
+        let listing::Listing { candidates, errors, skipped } = listed;
+        let atlantis = file.map(|file| file.summary);
+        Ok((
+            DiscoveryOutcome { repo_url, reference, commit_sha, candidates, errors, skipped, atlantis },
+            existing,
+        ))
     });
-    let found =
-        parsing.await.map_err(|_| FailedAttempt::Permanent("the repository could not be parsed".into()))?;
-    Ok(Discovered {
-        repo_url: payload.repo_url.clone(),
-        reference,
-        commit_sha,
-        candidates: found.candidates,
-        errors: found.oddities,
-        skipped: found.skipped,
-    })
+    let parsed = parsing.await.unwrap_or_else(|_| Err("the repository could not be parsed".to_owned()));
+    parsed.map_err(FailedAttempt::Permanent)
+}
+
+fn repository(deps: &Deps, payload: &Payload) -> Result<RepoUrl, FailedAttempt> {
+    RepoUrl::parse(&payload.repo_url, deps.local_repos())
+        .map_err(|reason| FailedAttempt::Permanent(format!("repo_url: {reason}")))
 }
 
 /// The same in every attempt, so that what an earlier one stored is recognised.
@@ -158,8 +247,7 @@ async fn read_repository(
     task: &ClaimedTask,
     payload: &Payload,
 ) -> Result<(String, String, Tree), FailedAttempt> {
-    let repository = RepoUrl::parse(&payload.repo_url, deps.local_repos())
-        .map_err(|reason| FailedAttempt::Permanent(format!("repo_url: {reason}")))?;
+    let repository = repository(deps, payload)?;
     let sent = payload
         .open_login(deps, task.subject_id)
         .map_err(|error| FailedAttempt::Permanent(format!("cannot read the Git login: {error}")))?;

@@ -1,6 +1,8 @@
 //! The algorithm, as tables.
 
 mod layouts;
+#[cfg(feature = "store")]
+mod listings;
 
 use super::rules::Survey;
 use super::tree::Tree;

@@ -13,7 +13,7 @@ use plumbline_core::orchestration::overviews::{
     self, AssessedWorkspace, HealthStatus, WorkspaceView, health,
 };
 use plumbline_core::platform::page::{Page, PageRequest};
-use plumbline_core::targets::discovery::{self, DiscoverRequest, ImportRequest};
+use plumbline_core::targets::discovery::{self, DiscoverBody, ImportBody};
 use plumbline_core::targets::workspaces::facets::{self, WorkspaceFacets};
 use plumbline_core::targets::workspaces::{
     self, DriftStatus, NewWorkspace, TagFilter, Workspace, WorkspaceChange, WorkspaceFilter, WorkspaceKind,
@@ -225,31 +225,31 @@ impl TaskAccepted {
 }
 
 /// Scan a repository for directories that can be imported as workspaces.
-#[utoipa::path(post, path = "/workspaces/discover", tag = "workspaces", request_body = DiscoverRequest,
+#[utoipa::path(post, path = "/workspaces/discover", tag = "workspaces", request_body = DiscoverBody,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses((status = 202, body = TaskAccepted, description = "A task is queued. Its result lists the candidates.")))]
 async fn discover_workspaces(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    once: Once<DiscoverRequest>,
+    once: Once<DiscoverBody>,
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, request| {
-        Ok(TaskAccepted::later(discovery::service::request_discovery(tx, &deps, &ctx, request).await?))
+        Ok(TaskAccepted::later(discovery::service::start_discovery(tx, &deps, &ctx, request).await?))
     })
     .await
 }
 
 /// Import a repository's directories as workspaces.
-#[utoipa::path(post, path = "/workspaces/import", tag = "workspaces", request_body = ImportRequest,
+#[utoipa::path(post, path = "/workspaces/import", tag = "workspaces", request_body = ImportBody,
     params(("Idempotency-Key" = Option<String>, Header)),
     responses((status = 202, body = TaskAccepted, description = "A task is queued. Its result covers each directory.")))]
 async fn import_workspaces(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    once: Once<ImportRequest>,
+    once: Once<ImportBody>,
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, request| {
-        Ok(TaskAccepted::later(discovery::service::request_import(tx, &deps, &ctx, request).await?))
+        Ok(TaskAccepted::later(discovery::service::start_import(tx, &deps, &ctx, request).await?))
     })
     .await
 }

@@ -11,8 +11,12 @@ const ZONE: &str = "zone = \"a\"\n";
 const BACKEND: &str =
     "terraform {\n backend \"s3\" {\n key = \"prod/a.tfstate\"\n secret_key = \"hush\"\n }\n}\n";
 
-/// A content that starts with `->` is the target of a symlink.
 fn survey(files: &[(&str, &str)]) -> Found {
+    Survey::new(&tree(files), "infra").found()
+}
+
+/// A content that starts with `->` is the target of a symlink.
+pub(super) fn tree(files: &[(&str, &str)]) -> Tree {
     let mut tree = Tree::default();
     for (path, content) in files {
         tree.paths.insert((*path).into());
@@ -23,7 +27,7 @@ fn survey(files: &[(&str, &str)]) -> Found {
         tree.contents
             .insert((*path).into(), target.map(|(_, content)| content.as_bytes().to_vec()).ok_or("broken"));
     }
-    Survey::new(&tree, "infra").found()
+    tree
 }
 
 /// Name, environment and var files of each candidate.

@@ -1,0 +1,135 @@
+//! The results of discovery and import, with the settings that [`Candidate`] and [`ImportedWorkspace`] lack.
+
+use std::fmt;
+
+use serde::Serialize;
+
+use super::{Candidate, ImportedWorkspace, Oddity, SkippedEntry};
+
+/// Result of a discovery task.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct DiscoveryOutcome {
+    /// Normalized repository URL.
+    pub repo_url: String,
+    /// Branch or tag that was scanned.
+    #[serde(rename = "ref")]
+    pub reference: String,
+    /// Commit that was scanned.
+    pub commit_sha: String,
+    /// Directories that can be imported, sorted by path.
+    pub candidates: Vec<CandidateDetail>,
+    /// Paths that could not be interpreted, sorted by path.
+    pub errors: Vec<Oddity>,
+    /// Modules, examples, Terragrunt units, unused var files and unreadable files, by path.
+    pub skipped: Vec<SkippedEntry>,
+    /// The Atlantis configuration that was used, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub atlantis: Option<AtlantisFile>,
+}
+
+/// Result of an import task, with the number of failures.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct ImportOutcome {
+    /// Workspaces that were created.
+    pub created: Vec<ImportedWorkspaceDetail>,
+    /// Entries that were skipped, with the reasons.
+    pub skipped: Vec<SkippedEntry>,
+    /// Number of skipped entries that should have become a workspace: their directory has no code, or a setting is invalid.
+    pub failed: usize,
+    /// Whether the repository is connected. Pushes and pull requests start no runs in a new workspace until it is opted in.
+    pub is_connected: bool,
+    /// The Atlantis configuration that was used, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub atlantis: Option<AtlantisFile>,
+}
+
+/// A directory that could become a workspace, with all of its settings.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct CandidateDetail {
+    #[serde(flatten)]
+    pub candidate: Candidate,
+    #[serde(flatten)]
+    pub settings: ProjectSettings,
+    /// The workspace whose directory may have moved here. The import skips the candidate unless its entry sets `ignore_move`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub moved_from: Option<MovedWorkspace>,
+    /// The name that discovery shows, by which dependents refer to it even if its entry renames it.
+    #[serde(skip)]
+    pub(super) listed_name: String,
+}
+
+impl From<Candidate> for CandidateDetail {
+    fn from(candidate: Candidate) -> Self {
+        Self { candidate, settings: ProjectSettings::default(), moved_from: None, listed_name: String::new() }
+    }
+}
+
+/// A workspace created by an import, with all of its settings.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct ImportedWorkspaceDetail {
+    #[serde(flatten)]
+    pub workspace: ImportedWorkspace,
+    #[serde(flatten)]
+    pub settings: ProjectSettings,
+    /// Terraform workspace, unless it is `default`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub terraform_workspace: Option<String>,
+}
+
+/// Settings from an Atlantis project or an import entry.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, Serialize, utoipa::ToSchema)]
+pub struct ProjectSettings {
+    /// The project's name in `atlantis.yaml`, or `DIR:WORKSPACE` if it has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub atlantis_project: Option<String>,
+    /// Exact version of the tool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tool_version: Option<String>,
+    /// Globs of additional files whose changes start runs, relative to the repository root.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub trigger_paths: Vec<String>,
+    /// Names of the upstream workspaces.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub depends_on: Vec<String>,
+    /// Whether the CLI and the console leave the workspace out when they opt the imported workspaces in.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub autoplan_disabled: bool,
+}
+
+/// An Atlantis configuration file.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+pub struct AtlantisFile {
+    /// Path in the repository.
+    pub path: String,
+    /// What is not translated outside the projects. Each candidate lists the rest in its `warnings`.
+    pub warnings: Vec<String>,
+}
+
+/// An existing workspace whose directory is missing on its branch.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, serde::Deserialize, utoipa::ToSchema)]
+pub struct MovedWorkspace {
+    /// Name of the workspace.
+    pub name: String,
+    /// The missing directory.
+    pub path: String,
+    /// The command that points the workspace to the new directory and keeps its state.
+    pub command: String,
+}
+
+impl fmt::Display for MovedWorkspace {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { name, path, command } = self;
+        write!(
+            f,
+            "workspace {name} may have moved here from {path}, and a new workspace would create its resources again; to \
+             keep its state, run `{command}`; if it is unrelated, import an entry with \"ignore_move\": true"
+        )
+    }
+}

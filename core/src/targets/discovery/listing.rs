@@ -1,0 +1,146 @@
+//! What discovery shows: the candidates of a commit, reconciled with `atlantis.yaml` and the existing workspaces. Pure.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::rules::Survey;
+use super::tree::Tree;
+use super::{Candidate, CandidateDetail, Found, Oddity, SkippedEntry, atlantis, moves, names};
+use crate::formats::ids::WorkspaceId;
+use crate::targets::workspaces::WorkspaceKind;
+use crate::targets::workspaces::imports::Existing;
+
+/// A workspace of the business unit.
+pub(super) struct Known {
+    pub id: WorkspaceId,
+    pub workspace: Existing,
+    /// `None` unless it tracks the scanned repository and branch.
+    pub kind_on_branch: Option<WorkspaceKind>,
+}
+
+pub(super) struct Listing {
+    pub candidates: Vec<CandidateDetail>,
+    pub errors: Vec<Oddity>,
+    pub skipped: Vec<SkippedEntry>,
+}
+
+pub(super) fn list(
+    survey: &Survey<'_>,
+    tree: &Tree,
+    file: Option<&atlantis::File>,
+    branch: &str,
+    existing: &[Known],
+) -> Listing {
+    let Found { candidates, oddities, skipped } = survey.found();
+    let candidates = candidates.into_iter().map(CandidateDetail::from).collect();
+    let mut listing = Listing { candidates, errors: oddities, skipped };
+    if let Some(file) = file {
+        atlantis::apply(survey, tree, file, branch, &mut listing);
+    }
+    mark_imported(&mut listing.candidates, existing);
+    // Only colliding names change, so that a partial import does not rename the remaining candidates. Projects come first.
+    let mut taken: BTreeSet<String> = existing.iter().map(|known| known.workspace.name.clone()).collect();
+    let new = listing.candidates.iter_mut().filter(|one| !one.candidate.already_imported);
+    let colliding = new.filter(|one| !taken.insert(one.candidate.name.clone())).collect();
+    rename(survey, colliding, &taken);
+    set_listed_names(&mut listing.candidates);
+    moves::mark(survey, tree, existing, &mut listing);
+    listing.candidates.sort_by(|one, other| one.candidate.path.cmp(&other.candidate.path));
+    listing
+}
+
+/// Gives the candidates names that differ from each other and from `taken`.
+pub(super) fn rename(survey: &Survey<'_>, candidates: Vec<&mut CandidateDetail>, taken: &BTreeSet<String>) {
+    let (mut taken, mut others) = (taken.clone(), Vec::new());
+    for CandidateDetail { candidate, settings, .. } in candidates {
+        if settings.atlantis_project.is_none() {
+            others.push(candidate);
+            continue;
+        }
+        let longer = names::sanitize(&format!("{}-{}", survey.repository, candidate.name));
+        let name = names::unique(&[vec![longer]], &taken).remove(0);
+        let wanted = std::mem::replace(&mut candidate.name, name.clone());
+        candidate.warnings.push(format!("another workspace is already named {wanted}"));
+        taken.insert(name);
+    }
+    survey.rename(others, &taken);
+}
+
+/// Records the final names, and replaces the project names in `depends_on` with them.
+fn set_listed_names(candidates: &mut [CandidateDetail]) {
+    let name =
+        |one: &CandidateDetail| Some((one.settings.atlantis_project.clone()?, one.candidate.name.clone()));
+    let names: BTreeMap<String, String> = candidates.iter().filter_map(name).collect();
+    for one in candidates {
+        one.listed_name.clone_from(&one.candidate.name);
+        one.settings.depends_on =
+            one.settings.depends_on.iter().filter_map(|project| names.get(project).cloned()).collect();
+    }
+}
+
+/// Flags the candidates that are imported, and gives them their workspaces' names.
+///
+/// Account, region and environment are not compared: users correct them after an import, and a second workspace for the
+/// same code and inputs would manage the same resources.
+fn mark_imported(candidates: &mut [CandidateDetail], existing: &[Known]) {
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for one in candidates.iter() {
+        *counts.entry(one.candidate.path.clone()).or_default() += 1;
+    }
+    let mut unclaimed = Vec::from_iter(existing.iter().filter(|known| known.workspace.is_of_repository));
+    // The projects of one directory can be similar, so the closest matches claim their workspaces first.
+    for wanted in [Likeness::SameName, Likeness::SameInputs, Likeness::Compatible] {
+        for one in candidates.iter_mut().filter(|one| !one.candidate.already_imported) {
+            let (candidate, is_project) = (&mut one.candidate, one.settings.atlantis_project.is_some());
+            let has_siblings = counts[&candidate.path] > 1;
+            let is_same = |known: &&Known| {
+                known.workspace.tf_working_dir == candidate.path
+                    && match is_project {
+                        true => likeness(candidate, known, has_siblings) == Some(wanted),
+                        false => has_same_inputs(candidate, &known.workspace, has_siblings),
+                    }
+            };
+            let Some(at) = unclaimed.iter().position(is_same) else { continue };
+            candidate.already_imported = true;
+            candidate.name.clone_from(&unclaimed[at].workspace.name);
+            if is_project {
+                unclaimed.remove(at);
+            }
+        }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Likeness {
+    SameName,
+    SameInputs,
+    /// Imported without `atlantis.yaml`, or edited since.
+    Compatible,
+}
+
+/// How a project resembles a workspace of its directory.
+fn likeness(project: &Candidate, known: &Known, has_siblings: bool) -> Option<Likeness> {
+    let workspace = &known.workspace;
+    if workspace.name == project.name {
+        return Some(Likeness::SameName);
+    }
+    let has_same_workspace = workspace.terraform_workspace == project.terraform_workspace;
+    if has_same_workspace && workspace.var_files == project.var_files {
+        return Some(Likeness::SameInputs);
+    }
+    let is_compatible = match (workspace.var_files.last(), project.var_files.last()) {
+        _ if !has_siblings => true,
+        _ if workspace.terraform_workspace.is_some() => has_same_workspace,
+        (Some(theirs), Some(own)) => theirs == own,
+        _ => workspace.environment == project.environment,
+    };
+    (is_compatible && known.kind_on_branch.is_some()).then_some(Likeness::Compatible)
+}
+
+fn has_same_inputs(candidate: &Candidate, workspace: &Existing, has_siblings: bool) -> bool {
+    match candidate.var_files.last() {
+        Some(_) if !has_siblings => true,
+        Some(_) if workspace.var_files.is_empty() => workspace.environment == candidate.environment,
+        Some(own) => workspace.var_files.contains(own),
+        None => true,
+    }
+}

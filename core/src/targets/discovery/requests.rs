@@ -1,0 +1,157 @@
+//! The request bodies of discovery and import. They extend the types in `model`, which cannot get more fields.
+
+use serde::{Deserialize, Serialize};
+
+use super::details::MovedWorkspace;
+use super::{DeclaredBackend, DiscoverRequest, ImportEntry, ImportRequest};
+use crate::formats::ids::ClusterId;
+use crate::platform::secrets::SecretText;
+use crate::targets::workspaces::{Tool, WorkspaceKind};
+
+/// Request to scan a repository for workspaces.
+#[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+#[doc(hidden)]
+#[schema(as = DiscoverRequest)]
+pub struct DiscoverBody {
+    /// Repository URL (`https`, `http` or `ssh`). Must not contain a password.
+    pub repo_url: String,
+    /// Branch or tag; the repository's default branch if absent.
+    #[serde(default, rename = "ref")]
+    pub reference: Option<String>,
+    /// Username for `token`. Default: `x-access-token`. Only for `https` URLs.
+    #[serde(default)]
+    pub username: Option<String>,
+    /// Token or password for this request only. It is stored encrypted with the task and never returned.
+    #[serde(default)]
+    #[schema(value_type = Option<String>, format = Password)]
+    pub token: Option<SecretText>,
+    /// Ignores `atlantis.yaml`, such as when it is malformed.
+    #[serde(default)]
+    pub ignore_atlantis: bool,
+}
+
+/// Request to import workspaces from a repository.
+#[derive(Clone, Debug, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+#[doc(hidden)]
+#[schema(as = ImportRequest)]
+pub struct ImportBody {
+    /// Repository URL (`https`, `http` or `ssh`). Must not contain a password.
+    pub repo_url: String,
+    /// Branch or tag; the repository's default branch if absent.
+    #[serde(default, rename = "ref")]
+    pub reference: Option<String>,
+    /// Username for `token`. Default: `x-access-token`. Only for `https` URLs.
+    #[serde(default)]
+    pub username: Option<String>,
+    /// Token or password for this request only. It is stored encrypted with the task and never returned.
+    #[serde(default)]
+    #[schema(value_type = Option<String>, format = Password)]
+    pub token: Option<SecretText>,
+    /// Directories to import. Default: all candidates that discovery finds.
+    #[serde(default)]
+    pub entries: Option<Vec<EntryBody>>,
+    /// Registered Kubernetes cluster for the Helm workspaces whose entries specify none.
+    #[serde(default)]
+    pub cluster_id: Option<ClusterId>,
+    /// Ignores `atlantis.yaml`, such as when it is malformed.
+    #[serde(default)]
+    pub ignore_atlantis: bool,
+}
+
+/// One directory to import. Absent fields get the values that discovery suggests. Every candidate is a valid entry.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+#[doc(hidden)]
+#[schema(as = ImportEntry)]
+pub struct EntryBody {
+    /// The directory in the repository.
+    pub path: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub aws_account_id: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub region: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub environment: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kind: Option<WorkspaceKind>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub var_files: Option<Vec<String>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub terraform_workspace: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tool: Option<Tool>,
+    /// Registered Kubernetes cluster that runs connect to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_id: Option<ClusterId>,
+    /// Reports the environment as a guess in the result, if it is still the suggested one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub environment_guessed: bool,
+    /// Skips the entry.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub already_imported: bool,
+    /// Ignored.
+    #[serde(default, skip_serializing)]
+    pub backend: Option<DeclaredBackend>,
+    /// Ignored.
+    #[serde(default, skip_serializing)]
+    pub warnings: Vec<String>,
+    /// Selects one of the directory's projects in `atlantis.yaml`, as discovery shows it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub atlantis_project: Option<String>,
+    /// Exact version of the tool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tool_version: Option<String>,
+    /// Globs of additional files whose changes start runs, relative to the repository root.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trigger_paths: Option<Vec<String>>,
+    /// Names of upstream workspaces, in this import or in the business unit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub depends_on: Option<Vec<String>>,
+    /// Whether the CLI and the console leave the workspace out when they opt the imported workspaces in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub autoplan_disabled: Option<bool>,
+    /// Creates the workspace even if an existing workspace may have moved to its directory.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub ignore_move: bool,
+    /// Ignored.
+    #[serde(default, skip_serializing)]
+    pub moved_from: Option<MovedWorkspace>,
+}
+
+impl From<DiscoverRequest> for DiscoverBody {
+    fn from(DiscoverRequest { repo_url, reference, username, token }: DiscoverRequest) -> Self {
+        Self { repo_url, reference, username, token, ignore_atlantis: false }
+    }
+}
+
+impl From<ImportRequest> for ImportBody {
+    fn from(request: ImportRequest) -> Self {
+        let ImportRequest { repo_url, reference, username, token, entries, cluster_id } = request;
+        let entries = entries.map(|entries| entries.into_iter().map(EntryBody::from).collect());
+        Self { repo_url, reference, username, token, entries, cluster_id, ignore_atlantis: false }
+    }
+}
+
+impl From<ImportEntry> for EntryBody {
+    fn from(entry: ImportEntry) -> Self {
+        Self {
+            path: entry.path,
+            name: entry.name,
+            aws_account_id: entry.aws_account_id,
+            region: entry.region,
+            environment: entry.environment,
+            kind: entry.kind,
+            var_files: entry.var_files,
+            terraform_workspace: entry.terraform_workspace,
+            tool: entry.tool,
+            cluster_id: entry.cluster_id,
+            environment_guessed: entry.environment_guessed,
+            already_imported: entry.already_imported,
+            ..Self::default()
+        }
+    }
+}
