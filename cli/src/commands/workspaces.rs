@@ -7,6 +7,7 @@ mod default_branch;
 mod find;
 mod git;
 mod import;
+mod opt_in;
 mod promote;
 mod share;
 mod view;

@@ -119,6 +119,55 @@ async fn import_waits_for_its_task_and_prints_what_came_of_it() {
 }
 
 #[tokio::test]
+async fn an_import_into_a_connected_repository_offers_the_opt_in_and_lists_what_is_not_translated() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    server.on("POST", "/workspaces/import", [Reply::status(202, &json!({ "task_id": TASK }))]);
+    let created = json!([{ "id": ID, "name": "web", "tool_version": "1.5.7", "depends_on": ["db"] },
+                         { "id": OTHER, "name": "db", "autoplan_disabled": true }]);
+    let atlantis = json!({ "path": "atlantis.yaml", "warnings": ["`automerge` is not translated"] });
+    let result = json!({ "created": created, "is_connected": true, "atlantis": atlantis });
+    let task = json!({ "id": TASK, "kind": "workspace_import", "status": "done", "result": result });
+    server.on("GET", &format!("/tasks/{TASK}"), [Reply::json(&task)]);
+    let settings = format!("/workspaces/{ID}/git");
+    server.on("PATCH", &settings, [Reply::json(&json!({ "warnings": ["no separate plan role"] }))]);
+    let url = "https://git.example.com/infra.git";
+
+    let offered = plumb.run(&["workspace", "import", url]).await;
+    let accepted = plumb.run(&["workspace", "import", url, "--opt-in"]).await;
+
+    assert!(offered.stdout.contains("1.5.7"), "{offered:?}");
+    for text in ["plumb workspace git web --enable", "atlantis.yaml: `automerge`", "web depends on db"] {
+        assert!(offered.stderr.contains(text), "{offered:?}");
+    }
+    assert_eq!(accepted.code, 0, "{accepted:?}");
+    assert!(
+        accepted.stderr.contains("disabled: db") && accepted.stderr.contains("plan role"),
+        "{accepted:?}"
+    );
+    let bodies = Vec::from_iter(server.asked("PATCH", &settings).into_iter().map(|asked| asked.body));
+    assert_eq!(bodies, [json!({ "webhook_enabled": true })]);
+}
+
+#[tokio::test]
+async fn discovery_prints_the_command_for_a_moved_workspace() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    server.on("POST", "/workspaces/discover", [Reply::status(202, &json!({ "task_id": TASK }))]);
+    let command = "plumb workspace update cache --dir prod/redis";
+    let moved = json!({ "name": "cache", "path": "prod/cache", "command": command });
+    let result = json!({ "candidates": [{ "path": "prod/redis", "name": "redis", "moved_from": moved }] });
+    let task = json!({ "id": TASK, "kind": "repository_discover", "status": "done", "result": result });
+    server.on("GET", &format!("/tasks/{TASK}"), [Reply::json(&task)]);
+
+    let ran =
+        plumb.run(&["workspace", "discover", "https://git.example.com/infra.git", "--ignore-atlantis"]).await;
+
+    assert!(ran.stderr.contains(command), "{ran:?}");
+    assert_eq!(server.asked("POST", "/workspaces/discover")[0].body["ignore_atlantis"], true);
+}
+
+#[tokio::test]
 async fn a_cluster_without_a_kind_takes_the_kind_from_the_repository_or_warns() {
     let server = FakeServer::start().await;
     let plumb = Plumb::signed_in(&server).await;

@@ -18,10 +18,15 @@ const ENVIRONMENT: Column = ("ENVIRONMENT", |row| {
 });
 const VAR_FILES: Column = ("VAR FILES", |row| texts(row, "var_files").collect::<Vec<_>>().join(","));
 const BACKEND: Column = ("BACKEND", |row| text(&row["backend"], "location"));
+const WORKSPACE: Column = ("TF WORKSPACE", |row| match row["atlantis_project"].is_string() {
+    true => text(row, "terraform_workspace"),
+    false => String::new(),
+});
+const VERSION: Column = ("VERSION", |row| text(row, "tool_version"));
 
 pub(super) fn print_discovered(screen: &Screen, result: &Value) -> anyhow::Result<()> {
     let candidates = rows(result, &["entries", "items", "workspaces", "candidates"]);
-    let columns: [Column; 9] = [
+    let columns: [Column; 11] = [
         PATH,
         NAME,
         ENVIRONMENT,
@@ -29,6 +34,8 @@ pub(super) fn print_discovered(screen: &Screen, result: &Value) -> anyhow::Resul
         ("ACCOUNT", |row| text(row, "aws_account_id")),
         ("KIND", |row| text(row, "kind")),
         ("IMPORTED", |row| if row["already_imported"] == true { "yes".into() } else { String::new() }),
+        WORKSPACE,
+        VERSION,
         VAR_FILES,
         BACKEND,
     ];
@@ -38,7 +45,18 @@ pub(super) fn print_discovered(screen: &Screen, result: &Value) -> anyhow::Resul
         None,
     )?;
     note_skipped(screen, rows(result, &["errors"]).iter().chain(rows(result, &["skipped"])));
+    note_settings(screen, result, candidates);
     note_warnings(screen, candidates);
+    for (row, moved) in candidates.iter().filter_map(|row| Some((row, row.get("moved_from")?))) {
+        screen.note(&format!(
+            "warning: workspace {} may have moved from {} to {}, which the import therefore skips. To keep its state:\n  {}\n\
+             If the directory is unrelated, import it with an entry that sets \"ignore_move\": true.",
+            text(moved, "name"),
+            text(moved, "path"),
+            text(row, "path"),
+            text(moved, "command")
+        ));
+    }
     if candidates.iter().any(is_guess) {
         screen.note(
             "Check each environment marked (guess): approval rules depend on it. To correct it before the import, see \
@@ -50,9 +68,11 @@ pub(super) fn print_discovered(screen: &Screen, result: &Value) -> anyhow::Resul
 
 pub(super) fn print_imported(screen: &Screen, result: &Value) -> anyhow::Result<()> {
     let created = rows(result, &["created"]);
-    let columns: [Column; 6] = [("ID", |row| text(row, "id")), NAME, ENVIRONMENT, PATH, VAR_FILES, BACKEND];
+    let columns: [Column; 8] =
+        [("ID", |row| text(row, "id")), NAME, ENVIRONMENT, PATH, WORKSPACE, VERSION, VAR_FILES, BACKEND];
     table(created, &columns).print(screen, "Nothing was imported.", None)?;
     note_skipped(screen, rows(result, &["skipped"]).iter());
+    note_settings(screen, result, created);
     note_warnings(screen, created);
     let guessed: Vec<String> =
         created.iter().filter(|row| is_guess(row)).map(|row| text(row, "name")).collect();
@@ -109,6 +129,26 @@ fn note_skipped<'v>(screen: &Screen, skipped: impl Iterator<Item = &'v Value>) {
     screen.note(
         "To import a skipped directory anyway, list it in a file for plumb workspace import --entries.",
     );
+}
+
+/// Prints the Atlantis file with its warnings, and the settings that are too long for a column.
+fn note_settings(screen: &Screen, result: &Value, items: &[Value]) {
+    if let Some(file) = result.get("atlantis") {
+        let path = text(file, "path");
+        screen
+            .note(&format!("Project settings are from {path}. To ignore the file, pass --ignore-atlantis."));
+        for warning in texts(file, "warnings") {
+            screen.note(&format!("warning: {path}: {warning}"));
+        }
+    }
+    for row in items {
+        for (field, label) in [("trigger_paths", "also runs on changes to"), ("depends_on", "depends on")] {
+            let list = Vec::from_iter(texts(row, field));
+            if !list.is_empty() {
+                screen.note(&format!("{} {label} {}", text(row, "name"), list.join(", ")));
+            }
+        }
+    }
 }
 
 /// Prints each warning once, with the workspaces that it applies to.

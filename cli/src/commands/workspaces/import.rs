@@ -8,6 +8,7 @@ use serde_json::{Map, Value, json};
 
 use super::candidates::{print_discovered, print_imported};
 use super::find::find_id;
+use super::opt_in;
 use crate::api::{Document, given, routes};
 use crate::app::App;
 use crate::commands::cloud_accounts::find_cluster_id;
@@ -31,6 +32,9 @@ pub(super) struct Repository {
     /// Read the token for a private repository from the first line of stdin (or set PLUMB_GIT_TOKEN).
     #[arg(long)]
     token_stdin: bool,
+    /// Do not read atlantis.yaml; derive all settings from the directories.
+    #[arg(long)]
+    ignore_atlantis: bool,
     /// Print the task ID and exit without waiting for the result.
     #[arg(long)]
     no_wait: bool,
@@ -50,8 +54,8 @@ pub struct DiscoverArgs {
   (edit result.candidates in found.json)
   plumb workspace import URL --entries found.json
 
-An entry needs a path. It can set name, environment, aws_account_id, region, kind, tool, cluster_id, var_files
-and terraform_workspace.")]
+An entry needs a path. It can set name, environment, aws_account_id, region, kind, tool, tool_version, cluster_id,
+var_files, terraform_workspace, trigger_paths, depends_on, atlantis_project and ignore_move.")]
 pub struct ImportArgs {
     #[command(flatten)]
     repository: Repository,
@@ -61,6 +65,9 @@ pub struct ImportArgs {
     /// Name or ID of the Kubernetes cluster for the Helm workspaces whose entries specify none.
     #[arg(long)]
     cluster: Option<String>,
+    /// Let pushes and pull requests start runs in the new workspaces.
+    #[arg(long, conflicts_with = "no_wait")]
+    opt_in: bool,
 }
 
 /// Lists what could be imported.
@@ -85,7 +92,16 @@ pub(super) async fn import(app: &App, args: &ImportArgs) -> anyhow::Result<Outco
     }
     let call = app.client.call(routes::IMPORT_WORKSPACES, []).body(body.into()).creates(None);
     let started = call.send().await?;
-    finish(app, started, args.repository.no_wait, "importing workspaces", print_imported).await
+    if args.repository.no_wait {
+        return tasks::show_started(app, &started);
+    }
+    let result = wait(app, &started, "importing workspaces", print_imported).await?;
+    if args.opt_in {
+        opt_in::run(app, &result).await?;
+    } else if !app.screen.json {
+        opt_in::offer(&app.screen, &result);
+    }
+    Ok(Outcome::of(result["failed"].as_u64().unwrap_or(0) == 0))
 }
 
 /// Lists branches.
@@ -117,7 +133,10 @@ fn body(repository: &Repository) -> anyhow::Result<Map<String, Value>> {
         token_from_environment("PLUMB_GIT_TOKEN")
     };
     let Repository { repo_url, reference, username, .. } = repository;
-    Ok(given(json!({ "repo_url": repo_url, "ref": reference, "username": username, "token": token })))
+    Ok(given(json!({
+        "repo_url": repo_url, "ref": reference, "username": username, "token": token,
+        "ignore_atlantis": repository.ignore_atlantis.then_some(true),
+    })))
 }
 
 async fn finish(
@@ -130,14 +149,25 @@ async fn finish(
     if no_wait {
         return tasks::show_started(app, &started);
     }
-    let (document, task) = tasks::wait(app, &started, doing).await?;
+    wait(app, &started, doing, print).await?;
+    Ok(Outcome::Done)
+}
+
+/// Prints and returns the task's result.
+async fn wait(
+    app: &App,
+    started: &Document,
+    doing: &str,
+    print: fn(&Screen, &Value) -> anyhow::Result<()>,
+) -> anyhow::Result<Value> {
+    let (document, task) = tasks::wait(app, started, doing).await?;
     let result = task.result.unwrap_or_default();
     if app.screen.json {
         app.screen.document(&document)?;
     } else {
         print(&app.screen, &result)?;
     }
-    Ok(Outcome::of(result["failed"].as_u64().unwrap_or(0) == 0))
+    Ok(result)
 }
 
 fn print_branches(screen: &Screen, result: &Value) -> anyhow::Result<()> {

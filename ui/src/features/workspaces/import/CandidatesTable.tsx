@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import type { Schema } from "@/api/types";
 import { Empty } from "@/components/Await";
+import { Command } from "@/components/Code";
 import { DialogButton } from "@/components/Dialog";
 import formStyles from "@/components/Form.module.css";
 import { Status } from "@/components/Status";
@@ -8,9 +9,9 @@ import { LongTable } from "@/components/Table";
 import { KINDS, TOOLS } from "../WorkspaceFields";
 import { EditDialog } from "./EditDialog";
 import styles from "./Import.module.css";
-import { Directory, Environment, Notes } from "./parts";
+import { Directory, Environment, hasNotes, Notes } from "./parts";
 
-export type Row = Schema<"Candidate"> & { key: number; isSelected: boolean };
+export type Row = Schema<"CandidateDetail"> & { key: number; isSelected: boolean };
 export type Change = (rows: Row[], changes: Partial<Row>) => void;
 
 export function lacksCluster({ kind, cluster_id }: Row): boolean {
@@ -67,7 +68,10 @@ export function CandidatesTable({ rows, onChange }: { rows: Row[]; onChange: Cha
             row.already_imported ? (
               <Status icon="check">Already imported</Status>
             ) : (
-              <Notes root={withClusterWarning(row)} />
+              <div className="stack tight">
+                {row.moved_from && <Move from={row.moved_from} />}
+                {(!row.moved_from || hasNotes(row)) && <Notes root={withClusterWarning(row)} />}
+              </div>
             ),
         },
         {
@@ -81,6 +85,18 @@ export function CandidatesTable({ rows, onChange }: { rows: Row[]; onChange: Cha
         },
       ]}
     />
+  );
+}
+
+function Move({ from: { name, path, command } }: { from: Schema<"MovedWorkspace"> }): ReactNode {
+  return (
+    <div className={`stack tight ${styles.notes}`}>
+      <div>
+        <Status tone="warning">Possible move</Status> The directory {path} of workspace {name} is gone. If it
+        moved here, a new workspace would create its resources again. To keep its state, run this instead:
+      </div>
+      <Command text={command} />
+    </div>
   );
 }
 

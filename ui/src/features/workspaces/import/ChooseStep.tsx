@@ -15,23 +15,30 @@ import { count, number, shortSha } from "@/text/format";
 import { CandidatesTable, type Change, lacksCluster, type Row } from "./CandidatesTable";
 import { EditDialog } from "./EditDialog";
 import styles from "./Import.module.css";
-import { hasNotes, SkippedTable } from "./parts";
+import { AtlantisNotice, hasNotes, SkippedTable } from "./parts";
 import type { Login } from "./types";
 
 const SUBSETS: Record<string, [label: string, test: (row: Row) => boolean]> = {
   review: [
     "To review",
-    (row) => !row.already_imported && (row.environment_guessed || hasNotes(row) || lacksCluster(row)),
+    (row) =>
+      !row.already_imported &&
+      (row.environment_guessed || hasNotes(row) || lacksCluster(row) || Boolean(row.moved_from)),
   ],
   selected: ["Selected", (row) => row.isSelected],
   imported: ["Already imported", (row) => row.already_imported],
 };
 
-export function ChooseStep({ found, login }: { found: Schema<"Discovered">; login: Login }): ReactNode {
+interface Props {
+  found: Schema<"DiscoveryOutcome">;
+  login: Login;
+}
+
+export function ChooseStep({ found, login }: Props): ReactNode {
   const [api, { path }, [search, setSearch]] = [useApi(), useUnit(), useSearch()];
-  const { repo_url, ref, candidates, errors, skipped = [] } = found;
+  const { repo_url, ref, candidates, errors, skipped, atlantis } = found;
   const [rows, setRows] = useState<Row[]>(() =>
-    candidates.map((candidate, key) => ({ ...candidate, key, isSelected: !candidate.already_imported })),
+    candidates.map((candidate, key) => ({ ...candidate, key, isSelected: isNew(candidate) })),
   );
   const change: Change = (targets, changes) => {
     const keys = new Set(targets.map(({ key }) => key));
@@ -44,7 +51,7 @@ export function ChooseStep({ found, login }: { found: Schema<"Discovered">; logi
     (row) => `${row.name}\n${row.path}`.toLowerCase().includes(text) && (isInSubset?.(row) ?? true),
   );
   const selected = rows.filter((row) => row.isSelected);
-  const available = matching.filter((row) => !row.already_imported);
+  const available = matching.filter(isNew);
   const editable = matching.filter((row) => row.isSelected);
   const hidden = selected.length - editable.length;
 
@@ -52,7 +59,7 @@ export function ChooseStep({ found, login }: { found: Schema<"Discovered">; logi
     const page = location.pathname;
     const task = await api
       .post("/api/v1/workspaces/import", {
-        body: { repo_url, ref, ...login, entries: selected.map(entryOf) },
+        body: { repo_url, ref, ...login, ignore_atlantis: !atlantis, entries: selected.map(entryOf) },
       })
       .catch((error: unknown) => Promise.reject(withPath(error, selected)));
     await taskResult(api, task);
@@ -67,6 +74,7 @@ export function ChooseStep({ found, login }: { found: Schema<"Discovered">; logi
         <code>{ref}</code> at <code>{shortSha(found.commit_sha)}</code>.{" "}
         <Link href={path("workspaces/import", { repo_url, ref })}>Change repository</Link>
       </p>
+      {atlantis && <AtlantisNotice file={atlantis} />}
       {errors.length > 0 && (
         <Folded title={`${count(errors.length, "problem")} in the repository`} open={errors.length <= 5}>
           <SkippedTable label="Problems" rows={errors} />
@@ -95,7 +103,7 @@ export function ChooseStep({ found, login }: { found: Schema<"Discovered">; logi
               <Button variant="quiet" onPress={() => change(available, { isSelected: true })}>
                 Select all {number(available.length)}
               </Button>
-              <Button variant="quiet" onPress={() => change(available, { isSelected: false })}>
+              <Button variant="quiet" onPress={() => change(matching, { isSelected: false })}>
                 Deselect all
               </Button>
               <DialogButton
@@ -136,10 +144,17 @@ export function ChooseStep({ found, login }: { found: Schema<"Discovered">; logi
   );
 }
 
+/** A possible move must be selected individually. */
+function isNew({ already_imported, moved_from }: Schema<"CandidateDetail">): boolean {
+  return !already_imported && !moved_from;
+}
+
 function entryOf(row: Row): Schema<"ImportEntry"> {
   const { path, name, environment, environment_guessed, aws_account_id, region, kind, var_files } = row;
   return {
     ...{ path, name, environment, environment_guessed, aws_account_id, region, kind, var_files },
+    atlantis_project: row.atlantis_project,
+    ignore_move: Boolean(row.moved_from),
     ...(kind === "helm" && { cluster_id: row.cluster_id }),
     ...(kind === "terraform" && { tool: row.tool, terraform_workspace: row.terraform_workspace }),
   };

@@ -26,6 +26,8 @@ export function EditDialog({ rows, onChange, onClose }: Props): ReactNode {
     }
     if (changes.environment) changes.environment_guessed = false;
     if (values.optional("tool")) changes.tool = values.text<Schema<"Tool">>("tool");
+    // The import drops a project's version together with its tool.
+    if (only && changes.tool && changes.tool !== only.tool) changes.tool_version = undefined;
     if (only || values.optional("cluster_id")) changes.cluster_id = values.optional("cluster_id");
     if (only && hasTerraform) {
       changes.var_files = values.lines("var_files");

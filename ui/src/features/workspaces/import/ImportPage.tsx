@@ -33,7 +33,7 @@ export default function ImportPage(): ReactNode {
       {result ? (
         <Task<Schema<"ImportOutcome">> id={result}>{(imported) => <ResultStep imported={imported} />}</Task>
       ) : discovery ? (
-        <Task<Schema<"Discovered">> id={discovery}>
+        <Task<Schema<"DiscoveryOutcome">> id={discovery}>
           {(found) => <ChooseStep key={discovery} found={found} login={login} />}
         </Task>
       ) : (

@@ -9,12 +9,13 @@ import { Notice } from "@/components/Status";
 import { LongTable } from "@/components/Table";
 import { count, shellWord } from "@/text/format";
 import { WorkspaceLink } from "../WorkspaceLink";
-import { Directory, Environment, Notes, SkippedTable } from "./parts";
+import { OptIn } from "./OptIn";
+import { AtlantisNotice, Directory, Environment, Notes, SkippedTable } from "./parts";
 
 const NAMES_IN_COMMAND_MAX = 10;
 
 export function ResultStep({
-  imported: { created, skipped, failed },
+  imported: { created, skipped, failed, is_connected, atlantis },
 }: {
   imported: Schema<"ImportOutcome">;
 }): ReactNode {
@@ -31,13 +32,15 @@ export function ResultStep({
         {failed > 0 && (
           <p>{count(failed, "entry", "entries")} could not be imported. The reasons are below.</p>
         )}
-        {created.length > 0 && (
+        {created.length > 0 && !is_connected && (
           <p>
             Open a workspace to start its first run. For runs on pushes and pull requests,{" "}
             <Link href={path("repositories")}>connect the repository</Link>.
           </p>
         )}
       </Notice>
+      {created.length > 0 && is_connected && <OptIn created={created} />}
+      {atlantis && <AtlantisNotice file={atlantis} />}
       {toAdopt.length > 0 && (
         <Notice tone="warning" title={`Adopt the existing state of ${count(toAdopt.length, "workspace")}`}>
           <div className="stack tight">

@@ -3,7 +3,7 @@ import { taskResult } from "@/api/actions";
 import { useApi, useRead } from "@/api/queries";
 import { useSearch } from "@/app/location";
 import { useUnit } from "@/app/user";
-import { TextField } from "@/components/Fields";
+import { Checkbox, TextField } from "@/components/Fields";
 import { FieldRow, Folded } from "@/components/Folded";
 import { Form } from "@/components/Form";
 import type { FormValues } from "@/components/formValues";
@@ -19,7 +19,12 @@ export function SourceStep({ onLogin }: { onLogin(login: Login): void }): ReactN
     const page = location.pathname;
     const login = { username: values.optional("username"), token: values.optional("token") };
     const task = await api.post("/api/v1/workspaces/discover", {
-      body: { repo_url: values.text("repo_url"), ref: values.optional("ref"), ...login },
+      body: {
+        repo_url: values.text("repo_url"),
+        ref: values.optional("ref"),
+        ignore_atlantis: values.flag("ignore_atlantis"),
+        ...login,
+      },
     });
     // A repository that cannot be read is reported here, where its URL can be corrected.
     await taskResult(api, task).catch((error: Error) => {
@@ -49,6 +54,11 @@ export function SourceStep({ onLogin }: { onLogin(login: Login): void }): ReactN
         placeholder="The default branch"
         defaultValue={search.ref}
         mono
+      />
+      <Checkbox
+        name="ignore_atlantis"
+        label="Ignore atlantis.yaml"
+        hint="By default, its projects provide the names and settings."
       />
       <Folded title="Private repository">
         <p className="muted">

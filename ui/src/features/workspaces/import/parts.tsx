@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import type { Schema } from "@/api/types";
-import { Status } from "@/components/Status";
+import { Notice, Status } from "@/components/Status";
 import { LongTable } from "@/components/Table";
 import { None } from "@/components/Time";
 import styles from "./Import.module.css";
@@ -26,11 +26,27 @@ export function SkippedTable({
   );
 }
 
-export function Directory({ root: { path, var_files = [] } }: { root: Root }): ReactNode {
+export function AtlantisNotice({ file }: { file: Schema<"AtlantisFile"> }): ReactNode {
+  const { path, warnings } = file;
+  return (
+    <Notice tone={warnings.length > 0 ? "warning" : "info"} title={`Project settings are from ${path}`}>
+      {warnings.length > 0 && warnings.map((warning) => <p key={warning}>{warning}</p>)}
+    </Notice>
+  );
+}
+
+export function Directory({ root }: { root: Root }): ReactNode {
+  const { path, var_files = [], trigger_paths = [], depends_on = [] } = root;
   return (
     <div className={`muted small ${styles.directory}`}>
       {path === "." ? "Top of the repository" : path}
       {var_files.length > 0 && ` with ${var_files.join(", ")}`}
+      {root.atlantis_project && root.terraform_workspace && (
+        <div>Terraform workspace {root.terraform_workspace}</div>
+      )}
+      {root.tool_version && <div>Version {root.tool_version}</div>}
+      {trigger_paths.length > 0 && <div>Also runs on changes to {trigger_paths.join(", ")}</div>}
+      {depends_on.length > 0 && <div>Depends on {depends_on.join(", ")}</div>}
     </div>
   );
 }

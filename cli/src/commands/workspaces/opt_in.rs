@@ -1,0 +1,65 @@
+//! Opts imported workspaces in to runs from pushes and pull requests.
+
+use std::collections::BTreeSet;
+
+use anyhow::Context as _;
+use serde_json::{Value, json};
+
+use super::import::{rows, text};
+use crate::api::routes;
+use crate::app::App;
+use crate::output::Screen;
+
+/// Opts in the new workspaces, except those of projects that disable autoplan.
+pub(super) async fn run(app: &App, result: &Value) -> anyhow::Result<()> {
+    let (manual, wanted): (Vec<&Value>, Vec<&Value>) =
+        rows(result, &["created"]).iter().partition(|row| row["autoplan_disabled"] == true);
+    let mut warnings = BTreeSet::new();
+    for (at, row) in wanted.iter().enumerate() {
+        let id = text(row, "id");
+        let call =
+            app.client.call(routes::UPDATE_WORKSPACE_GIT, [&id]).body(json!({ "webhook_enabled": true }));
+        let settings = call.send().await.with_context(|| {
+            format!("the import succeeded, but these workspaces are not opted in: {}", names(&wanted[at..]))
+        })?;
+        let settings: Value = settings.read()?;
+        warnings.extend(
+            settings["warnings"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .filter_map(Value::as_str)
+                .map(str::to_owned),
+        );
+    }
+    if !wanted.is_empty() {
+        app.screen.note(&format!("Pushes and pull requests now start runs in: {}", names(&wanted)));
+    }
+    if !manual.is_empty() {
+        app.screen.note(&format!("Not opted in, because autoplan is disabled: {}", names(&manual)));
+    }
+    for warning in warnings {
+        app.screen.note(&format!("warning: {warning}"));
+    }
+    Ok(())
+}
+
+/// Reports the new workspaces of a connected repository, which are not opted in.
+pub(super) fn offer(screen: &Screen, result: &Value) {
+    let created = Vec::from_iter(rows(result, &["created"]));
+    if result["is_connected"] != true || created.is_empty() {
+        return;
+    }
+    let wanted = created.iter().filter(|row| row["autoplan_disabled"] != true);
+    let commands = wanted.map(|row| format!("\n  plumb workspace git {} --enable", text(row, "name")));
+    screen.note(&format!(
+        "The repository is connected, but these workspaces are not opted in, so pushes and pull requests start no runs in \
+         them: {}. Import with --opt-in, or opt them in now:{}",
+        names(&created),
+        commands.collect::<String>()
+    ));
+}
+
+fn names(workspaces: &[&Value]) -> String {
+    Vec::from_iter(workspaces.iter().map(|row| text(row, "name"))).join(", ")
+}
