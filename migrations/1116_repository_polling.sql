@@ -1,0 +1,12 @@
+-- Conditional and adaptive polling of repositories, and the default of show_diffs.
+
+ALTER TABLE repositories
+    -- The ETag of the last listing of pull requests that was handled completely.
+    ADD COLUMN pull_requests_etag text,
+    -- When a sync last found a change that no webhook delivery had announced.
+    ADD COLUMN unannounced_at timestamptz,
+    -- The repository is newly connected: show_diffs is set once the forge reports whether it is private.
+    ADD COLUMN awaits_visibility boolean NOT NULL DEFAULT false;
+
+-- Polls leave the rest of the credential's quota to pull requests until this time.
+ALTER TABLE git_credentials ADD COLUMN polls_held_until timestamptz;
