@@ -61,6 +61,22 @@ async fn connect_generates_a_missing_secret_once_and_never_prints_it() {
 }
 
 #[tokio::test]
+async fn connect_says_whether_comments_show_diffs() {
+    for (is_private, show_diffs, expected) in [
+        (true, true, "To hide them: plumb repo edit https://github.com/acme/infra --show-diffs false"),
+        (true, false, "--show-diffs true"),
+        (false, true, "The repository is public"),
+    ] {
+        let result = json!({ "runs_started": 0, "is_private": is_private, "show_diffs": show_diffs });
+        let (_server, plumb) = server_with(result).await;
+
+        let ran = plumb.run(&["repo", "connect", URL]).await;
+
+        assert!(ran.stderr.contains(expected), "{ran:?}");
+    }
+}
+
+#[tokio::test]
 async fn connect_sets_no_secret_without_a_webhook() {
     let (server, plumb) = server_with(json!({ "runs_started": 0 })).await;
     for arguments in [

@@ -19,6 +19,7 @@ async fn a_comment_shows_as_much_of_an_error_as_its_readers_may_know() {
         flow.comment(number).await.body
     };
 
+    flow.ok("PATCH", &flow.repository, json!({ "show_diffs": false })).await;
     let private = fail("private").await;
     assert_says(&private, "- `net` **Error:** Reference to undeclared input variable (`main.tf:3`)\n");
     assert_says(&private, "- `net` **Warning:** Deprecated attribute\n");

@@ -20,6 +20,7 @@ async fn a_pull_request_is_planned_without_a_lock_and_keeps_one_comment() {
     flow.approve("net").await;
     flow.settle().await;
 
+    flow.ok("PATCH", &flow.repository, json!({ "show_diffs": false })).await;
     let number = flow.forge.open(NewPull::of("vpc")).await;
     flow.forge.set_fault(Some(Fault::LostResponse));
     flow.receive().await;
@@ -37,7 +38,7 @@ async fn a_pull_request_is_planned_without_a_lock_and_keeps_one_comment() {
     assert_says(&edited.body, &second[..7]);
     assert_says(&edited.body, "terraform_data.net_vpc");
     assert_says(&edited.body, "Planned in total: 1 to add.");
-    assert!(!edited.body.contains("size = 2"), "values are hidden by default: {}", edited.body);
+    assert!(!edited.body.contains("size = 2"), "values are hidden: {}", edited.body);
 
     let plan = flow.latest("net").await;
     let pulls = flow.list("pull-requests").await;

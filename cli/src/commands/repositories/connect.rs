@@ -6,6 +6,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use clap::Args;
 use plumbline_core::formats::forges::{ForgeKind, host_of_key, repository_key};
 use plumbline_core::formats::repositories::{RepoUrl, Transport};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{Forge, counted, credential_id, find, wait_for_sync};
@@ -45,6 +46,13 @@ pub struct ConnectArgs {
     workspaces: Vec<String>,
 }
 
+/// What the first sync found out about diffs in comments. Older servers report neither field.
+#[derive(Debug, Default, Deserialize)]
+struct Diffs {
+    show_diffs: Option<bool>,
+    is_private: Option<bool>,
+}
+
 pub(super) async fn run(app: &App, args: &ConnectArgs) -> anyhow::Result<Outcome> {
     let url = find::parse_url(&args.url)?;
     let credential = credential_id(app, args.api_credential.as_deref()).await?;
@@ -75,6 +83,10 @@ pub(super) async fn run(app: &App, args: &ConnectArgs) -> anyhow::Result<Outcome
         "{STILL_CONNECTED}, but:\n{}\nFix the cause, then run this command again.",
         failures.join("\n")
     );
+    if connected.repository.forge != "none" {
+        let diffs = serde_json::from_value(task.read::<Value>()?["result"].take()).unwrap_or_default();
+        app.screen.note(&diffs_note(&connected, &diffs, url.as_str()));
+    }
     app.screen.note(&next_step(&connected, &args.url));
     Ok(Outcome::Done)
 }
@@ -136,14 +148,19 @@ fn next_step(connected: &ConnectedRepository, url: &str) -> String {
         "Next: push a change, then see plumb run list".into()
     } else {
         let host = host_of_key(&repository.key);
-        let next =
-            format!("Next: open a pull request. To use comment commands: plumb forge link {host} LOGIN");
-        if repository.show_diffs {
-            return next;
+        format!("Next: open a pull request. To use comment commands: plumb forge link {host} LOGIN")
+    }
+}
+
+fn diffs_note(connected: &ConnectedRepository, diffs: &Diffs, url: &str) -> String {
+    let edit = format!("plumb repo edit {url} --show-diffs");
+    match (diffs.is_private, diffs.show_diffs.unwrap_or(connected.repository.show_diffs)) {
+        (Some(false), _) => "The repository is public, so comments show counts only.".into(),
+        (_, true) => {
+            format!("Comments show redacted attribute diffs and error details. To hide them: {edit} false")
         }
-        format!(
-            "{next}\nComments omit attribute values and error details. To show them in a private repository: \
-             plumb repo edit {url} --show-diffs true"
-        )
+        (_, false) => format!(
+            "Comments omit attribute values and error details. To show them in a private repository: {edit} true"
+        ),
     }
 }

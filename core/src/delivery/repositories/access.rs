@@ -24,7 +24,7 @@ pub(crate) struct Access<'a> {
 /// A forge's API and the credential that it is called with.
 pub(crate) struct Client {
     pub(crate) forge: Box<dyn Forge>,
-    credential: GitCredentialId,
+    pub(super) credential: GitCredentialId,
 }
 
 impl Access<'_> {
@@ -48,8 +48,13 @@ impl Access<'_> {
 
     /// The forge's API, unless its credential is paused for a rate limit.
     pub(crate) async fn forge(&self) -> Result<Client, ForgeError> {
-        let Repository { business_unit_id: unit, api_credential_id: named, forge: kind, .. } =
-            *self.repository;
+        let (credential, url) = self.api_credential().await?;
+        self.connect(&credential, &url).await
+    }
+
+    /// The credential for the forge's API, and the repository's HTTP(S) URL at its host.
+    pub(super) async fn api_credential(&self) -> Result<(Opened, RepoUrl), ForgeError> {
+        let Repository { business_unit_id: unit, api_credential_id: named, .. } = *self.repository;
         let url = self.url().map_err(ForgeError::Refused)?;
         let found = async {
             let conn = self.deps.db.conn().await?;
@@ -68,12 +73,14 @@ impl Access<'_> {
                 "no Git credential can call the forge's API; add a token or a GitHub App for the repository's host".into(),
             )),
             Some((_, _, Some(pause))) => Err(ForgeError::RateLimited(pause)),
-            Some((opened, url, None)) => {
-                let connected = forges::connect(self.deps, kind, &url, &opened.secret).await;
-                let forge = pause_if_limited(self.deps, opened.shown.id, connected).await?;
-                Ok(Client { forge, credential: opened.shown.id })
-            }
+            Some((opened, url, None)) => Ok((opened, url)),
         }
+    }
+
+    pub(super) async fn connect(&self, credential: &Opened, url: &RepoUrl) -> Result<Client, ForgeError> {
+        let connected = forges::connect(self.deps, self.repository.forge, url, &credential.secret).await;
+        let forge = pause_if_limited(self.deps, credential.shown.id, connected).await?;
+        Ok(Client { forge, credential: credential.shown.id })
     }
 
     fn url(&self) -> Result<RepoUrl, String> {

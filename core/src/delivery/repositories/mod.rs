@@ -15,9 +15,15 @@ pub mod dependencies;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
+mod listing;
+#[cfg(feature = "store")]
+mod moves;
+#[cfg(feature = "store")]
 pub mod observation;
 #[cfg(feature = "store")]
 pub(crate) mod push_runs;
+#[cfg(feature = "store")]
+mod quotas;
 #[cfg(feature = "store")]
 pub(crate) mod requests;
 #[cfg(feature = "store")]

@@ -57,7 +57,8 @@ pub struct Repository {
     pub allow_forks: bool,
     /// Logins of bots whose pull requests are planned automatically.
     pub trusted_bots: Vec<String>,
-    /// Whether comments include redacted attribute diffs. Has no effect while the repository is public.
+    /// Whether comments include redacted attribute diffs. Has no effect while the repository is public. The first sync of a
+    /// newly connected private repository turns it on.
     pub show_diffs: bool,
     /// Start time of the last successful sync.
     pub synced_at: Option<DateTime<Utc>>,

@@ -3,25 +3,29 @@
 //! Their failures are part of the result, because the next poll is the retry.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use chrono::{DateTime, DurationRound as _, TimeDelta, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::access::{Access, interrupted};
+use super::access::Access;
+use super::listing::{self, NO_PULL_REQUESTS, Origin, Reported};
+use super::moves::{self, MOVED, Move};
 use super::store::{self, SeenBranch, Stored};
 use super::tracked::{self, Tracked};
 use crate::Deps;
-use crate::delivery::pull_requests::landing::{self, Listed};
+use crate::delivery::pull_requests::landing;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::forges::{ForgeKind, queued_pull_request};
 use crate::formats::ids::{PullRequestId, WorkspaceId};
 use crate::platform::adapters::GitError;
-use crate::platform::config::{self, registry};
 use crate::platform::tasks::service::database;
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 use crate::targets::changes::Remote;
-use crate::targets::forges::{Forge, ForgeError};
+
+/// How long Gitea may need to offer pull requests after a repository's first push.
+const FIRST_PUSH_DELAY: Duration = Duration::from_secs(5);
 
 /// What one sync saw.
 #[derive(Debug, Serialize, Deserialize)]
@@ -31,9 +35,10 @@ pub(super) struct Observation {
     /// Pull requests that were known to be merged before Git was read, with their base branches.
     pub(super) merged: Vec<(PullRequestId, String)>,
     pub(super) git: Result<Branches, String>,
-    /// Recently updated pull requests; `None` if the repository has no forge or no opted-in workspace.
-    pub(super) listing: Option<Result<Vec<Listed>, String>>,
-    pub(super) webhook_error: Option<String>,
+    #[serde(flatten)]
+    pub(super) forge: Reported,
+    #[serde(default)]
+    pub(super) moved: Option<Move>,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -44,6 +49,16 @@ pub(super) struct Branches {
     pub(super) failed: BTreeMap<String, String>,
     /// The commits in GitHub's merge queue, by pull request number.
     pub(super) queued: Vec<(i64, String)>,
+}
+
+impl Branches {
+    /// The new tips of the branches that an earlier sync has read.
+    pub(super) fn new_tips(&self, stored: &Stored) -> Vec<&str> {
+        let tips = self.read.iter().map(|(name, branch)| (stored.branches.get(name), &branch.seen.commit));
+        tips.filter(|(old, new)| old.is_some_and(|old| old.commit != **new))
+            .map(|(_, new)| new.as_str())
+            .collect()
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -67,12 +82,35 @@ pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
     let is_audited = task.requested_by.is_some() || is_first_of_the_hour(&stored);
     let access = Access { deps, task, repository, is_audited };
     let lists = repository.forge != ForgeKind::None && workspaces.iter().any(|one| one.is_opted_in);
-    let webhook_url = task.payload["webhook_url"].as_str();
-    let (git, (listing, webhook_error)) =
-        tokio::join!(read_git(access, &stored, &workspaces), read_forge(access, &stored, lists, webhook_url));
-    let (git, sync_version, started_at) =
-        (git.map_err(|error| error.to_string()), stored.sync_version, stored.now);
-    Ok(json!(Observation { sync_version, started_at, merged, git, listing, webhook_error }))
+    let (git, (forge, client)) =
+        tokio::join!(read_git(access, &stored, &workspaces), listing::read(access, &stored, lists));
+    let (git, origin) = (git.map_err(|error| error.to_string()), Origin::of(task));
+    let moved = match client.filter(|_| may_have_moved(origin, &stored, &git, &forge)) {
+        Some(client) => moves::find(access, &client).await,
+        None => None,
+    };
+    // A user is waiting for this result, and would not see that of the next poll.
+    let can_retry = origin == Origin::Request && task.attempts < task.attempts_max;
+    if can_retry && forge.lacks_pull_requests && moved.is_none() {
+        return Err(FailedAttempt::RetryAfter(NO_PULL_REQUESTS.into(), FIRST_PUSH_DELAY));
+    }
+    let (sync_version, started_at) = (stored.sync_version, stored.now);
+    Ok(json!(Observation { sync_version, started_at, merged, git, forge, moved }))
+}
+
+/// Whether the repository's current path is worth a request. It never is for an idle repository that works.
+fn may_have_moved(origin: Origin, stored: &Stored, git: &Result<Branches, String>, forge: &Reported) -> bool {
+    let last_error = stored.shown.last_error.as_deref();
+    // A forge may keep serving the old path, but its deliveries name the new path, so only polls find changes.
+    let has_news = git.as_ref().is_ok_and(|git| !git.new_tips(stored).is_empty())
+        || (stored.pull_requests_etag.is_some()
+            && forge.etag.is_some()
+            && forge.etag != stored.pull_requests_etag);
+    origin == Origin::Request
+        || (origin == Origin::Poll && has_news)
+        || forge.is_rejected
+        || (git.is_err() && (last_error.is_none() || is_first_of_the_hour(stored)))
+        || last_error.is_some_and(|error| error.starts_with(MOVED))
 }
 
 /// An audit entry for every poll would bury all others.
@@ -117,44 +155,4 @@ async fn read_git(access: Access<'_>, stored: &Stored, workspaces: &[Tracked]) -
         }
     }
     Ok(branches)
-}
-
-/// The listing, and why the webhook could not be registered.
-async fn read_forge(
-    access: Access<'_>,
-    stored: &Stored,
-    lists: bool,
-    webhook_url: Option<&str>,
-) -> (Option<Result<Vec<Listed>, String>>, Option<String>) {
-    if !lists && webhook_url.is_none() {
-        return (None, None);
-    }
-    let client = match access.forge().await {
-        Ok(client) => client,
-        Err(error) => return (lists.then(|| Err(error.to_string())), webhook_url.map(|_| error.to_string())),
-    };
-    let mut webhook_error = None;
-    if let Some(url) = webhook_url {
-        let registered = register(access, &*client.forge, url).await;
-        webhook_error = client.settle(access.deps, registered).await.err().map(|error| error.to_string());
-    }
-    if !lists {
-        return (None, webhook_error);
-    }
-    let listed = client.forge.pull_requests(stored.pull_requests_since).await;
-    let listed = client.settle(access.deps, listed).await.map_err(|error| error.to_string());
-    (Some(listed.map(|all| all.iter().map(Listed::of).collect())), webhook_error)
-}
-
-async fn register(access: Access<'_>, forge: &dyn Forge, url: &str) -> Result<(), ForgeError> {
-    let (deps, setting) = (access.deps, &registry::WEBHOOK_SECRET);
-    let conn = deps.db.conn().await.map_err(interrupted)?;
-    let values = config::service::of_unit(&conn, access.repository.business_unit_id, &[setting]).await;
-    drop(conn);
-    match values.map_err(interrupted)?.secret(setting, &deps.keys) {
-        Ok(Some(secret)) => forge.ensure_webhook(url, secret.expose()).await,
-        Ok(None) | Err(_) => {
-            Err(ForgeError::Refused("the business unit has no usable webhook secret".into()))
-        }
-    }
 }

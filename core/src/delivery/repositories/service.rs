@@ -53,6 +53,9 @@ pub async fn connect(
     let unknown = || InvalidField::new("forge", "is required for this host: github, forgejo, gitlab or none");
     let forge = request.forge.or(implied).ok_or_else(unknown)?;
     let api_credential_id = request.api_credential_id.or(known.api_credential_id);
+    if known.version == 1 && forge != ForgeKind::None {
+        store::set_awaits_visibility(tx, id, true).await?;
+    }
     let wanted = Repository { url: url.as_str().to_owned(), forge, api_credential_id, ..known };
     let repository = save(tx, deps, &wanted, request.api_credential_id.is_some()).await?;
 
@@ -118,6 +121,9 @@ pub async fn update(
         show_diffs: change.show_diffs.unwrap_or(old.show_diffs),
         ..old
     };
+    if change.show_diffs.is_some() {
+        store::set_awaits_visibility(&tx, id, false).await?;
+    }
     let repository = save(&tx, deps, &wanted, change.api_credential_id.is_some()).await?;
     record(&tx, ctx, &repository, Action::RepositoryUpdate, json!({ "repository": repository })).await?;
     tx.commit().await?;

@@ -19,6 +19,9 @@ pub(crate) struct Stored {
     pub(crate) shown: Repository,
     pub(crate) branches: BTreeMap<String, SeenBranch>,
     pub(crate) pull_requests_since: Option<DateTime<Utc>>,
+    pub(super) pull_requests_etag: Option<String>,
+    /// `show_diffs` is yet to be set from the repository's visibility.
+    pub(super) awaits_visibility: bool,
     pub(crate) sync_version: i64,
     /// When the last sync started, whether or not it succeeded.
     pub(crate) attempted_at: Option<DateTime<Utc>>,
@@ -37,7 +40,8 @@ macro_rules! select {
     ($rest:literal) => {
         concat!(
             "SELECT id, business_unit_id, key, url, forge, api_credential_id, allow_forks, trusted_bots, show_diffs, branches,
-                    pull_requests_since, sync_version, attempted_at, synced_at, last_error, version, created_at, plumbline_now() AS now
+                    pull_requests_since, pull_requests_etag, awaits_visibility, sync_version, attempted_at, synced_at, last_error,
+                    version, created_at, plumbline_now() AS now
              FROM repositories WHERE ($1::uuid IS NULL OR business_unit_id = $1) ",
             $rest
         )
@@ -65,6 +69,8 @@ fn stored(row: &Row) -> Result<Stored, DbError> {
         shown,
         branches: serde_json::from_value(row.get("branches")).map_err(|_| invalid("branches"))?,
         pull_requests_since: row.get("pull_requests_since"),
+        pull_requests_etag: row.get("pull_requests_etag"),
+        awaits_visibility: row.get("awaits_visibility"),
         sync_version: row.get("sync_version"),
         attempted_at: row.get("attempted_at"),
         now: row.get("now"),
@@ -123,6 +129,8 @@ const UPDATE: &str = "
     UPDATE repositories
     SET url = $2, forge = $3, api_credential_id = $4, allow_forks = $5, trusted_bots = $6, show_diffs = $7,
         pull_requests_since = CASE WHEN forge = $3 THEN pull_requests_since END,
+        pull_requests_etag = CASE WHEN forge = $3 THEN pull_requests_etag END,
+        awaits_visibility = awaits_visibility AND $3 <> 'none',
         version = version + 1, sync_version = sync_version + 1
     WHERE id = $1";
 
@@ -136,24 +144,53 @@ pub(super) async fn update(tx: &Tx<'_>, new: &Repository) -> Result<(), DbError>
     .map(drop)
 }
 
-const SYNCED: &str = "
-    UPDATE repositories
-    SET branches = $2, pull_requests_since = $3, attempted_at = $4, synced_at = CASE WHEN $6 THEN $4 ELSE synced_at END,
-        last_error = $5, sync_version = sync_version + 1
+const AWAIT_VISIBILITY: &str = "UPDATE repositories SET awaits_visibility = $2 WHERE id = $1";
+
+pub(super) async fn set_awaits_visibility(
+    tx: &Tx<'_>,
+    id: RepositoryId,
+    awaits: bool,
+) -> Result<(), DbError> {
+    tx.execute(AWAIT_VISIBILITY, &[&id, &awaits]).await.map(drop)
+}
+
+const DEFAULT_DIFFS: &str = "
+    UPDATE repositories SET show_diffs = $2, awaits_visibility = false, version = version + (show_diffs <> $2)::int
     WHERE id = $1";
 
-/// Stores the progress of a sync.
-pub(super) async fn synced(
-    tx: &Tx<'_>,
-    repository: &Stored,
-    started_at: DateTime<Utc>,
-    has_read_git: bool,
-    error: Option<&str>,
-) -> Result<(), DbError> {
-    let (id, branches) = (repository.shown.id, json!(repository.branches));
-    tx.execute(SYNCED, &[&id, &branches, &repository.pull_requests_since, &started_at, &error, &has_read_git])
-        .await
-        .map(drop)
+/// Sets `show_diffs` of a newly connected repository.
+pub(super) async fn default_diffs(tx: &Tx<'_>, id: RepositoryId, is_private: bool) -> Result<(), DbError> {
+    tx.execute(DEFAULT_DIFFS, &[&id, &is_private]).await.map(drop)
+}
+
+/// What a sync found.
+pub(super) struct Progress<'a> {
+    pub(super) started_at: DateTime<Utc>,
+    pub(super) has_read_git: bool,
+    pub(super) has_listed_pulls: bool,
+    /// The new tips of branches that were read before.
+    pub(super) new_tips: Vec<&'a str>,
+    pub(super) error: Option<&'a str>,
+}
+
+/// Stores the progress of a sync, after its listing was noted.
+pub(super) async fn synced(tx: &Tx<'_>, repository: &Stored, progress: &Progress<'_>) -> Result<(), DbError> {
+    tx.execute(
+        include_str!("sql/synced.sql"),
+        &[
+            &repository.shown.id,
+            &json!(repository.branches),
+            &repository.pull_requests_since,
+            &progress.started_at,
+            &progress.error,
+            &progress.has_read_git,
+            &repository.pull_requests_etag,
+            &progress.has_listed_pulls,
+            &progress.new_tips,
+        ],
+    )
+    .await
+    .map(drop)
 }
 
 /// Marks the repositories whose poll is due as polled, and returns them.

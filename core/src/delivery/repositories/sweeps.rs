@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use serde_json::json;
+
 use super::{deliveries, requests, store};
 use crate::Deps;
 use crate::platform::db::DbError;
@@ -21,8 +23,11 @@ pub async fn enqueue_due(deps: &Deps) -> Result<usize, DbError> {
     if due.is_empty() {
         return Ok(0);
     }
-    let polls =
-        due.iter().map(|(unit, id)| NewTask { priority: POLL_PRIORITY, ..requests::sync_task(*unit, *id) });
+    let polls = due.iter().map(|(unit, id)| NewTask {
+        priority: POLL_PRIORITY,
+        payload: json!({ "is_poll": true }),
+        ..requests::sync_task(*unit, *id)
+    });
     tasks::service::enqueue_all(&tx, deps.ids, &Vec::from_iter(polls)).await?;
     tx.commit().await?;
     deps.waker.wake(Duration::ZERO).await;

@@ -8,14 +8,16 @@ use serde_json::{Value, json};
 use super::deliveries::{self, Subject};
 use super::observation::{Branches, Observation};
 use super::push_runs::{self, Wanted};
+use super::store::{self, Progress, Stored};
 use super::tracked::{self, Tracked};
-use super::{DeliveryVerdict, RepositoryError, store};
+use super::{DeliveryVerdict, RepositoryError, moves};
 use crate::Deps;
 use crate::delivery::pull_requests::landing;
 use crate::delivery::runs::bases;
 use crate::delivery::runs::batches::{Batch, PUSH};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::RepositoryId;
+use crate::platform::audit;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
 use crate::targets::workspaces::PathStatus;
@@ -35,19 +37,22 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Resul
         tasks::service::park(&tx, task.lease, Duration::ZERO).await?;
         return Ok(tx.commit().await?);
     }
-    let git = observed.git.as_ref();
-    let listing = observed.listing.as_ref().map(Result::as_ref);
-    let failures = git.into_iter().flat_map(|git| git.failed.values());
-    let errors =
-        Vec::from_iter(git.err().into_iter().chain(failures).chain(listing.and_then(Result::err)).cloned());
-    let error = (!errors.is_empty()).then(|| errors.join("; "));
+    let refused_move = match &observed.moved {
+        Some(moved) => match moves::follow(&tx, &stored.shown, moved).await? {
+            Ok(entry) => {
+                // Everything is read again at the new URL.
+                tasks::service::park(&tx, task.lease, Duration::ZERO).await?;
+                audit::service::record_named(&tx, &entry).await?;
+                return Ok(tx.commit().await?);
+            }
+            Err(why) => Some(why),
+        },
+        None => None,
+    };
+    let (git, forge) = (observed.git.as_ref(), &observed.forge);
+    let error = refused_move.or_else(|| error_of(&observed));
     let mut batch = Batch::new(deps.ids, unit);
-    if let Some(Ok(listed)) = listing {
-        stored.pull_requests_since = Some(landing::note_listing(&tx, &mut batch, &stored, listed).await?);
-    }
-    let read = git.into_iter().flat_map(|git| &git.read);
-    stored.branches.extend(read.map(|(name, branch)| (name.clone(), branch.seen.clone())));
-    store::synced(&tx, &stored, observed.started_at, git.is_ok(), error.as_deref()).await?;
+    note(&tx, &mut batch, &mut stored, &observed, error.as_deref()).await?;
     match git {
         Ok(git) => follow(&tx, &mut batch, &stored.shown, &observed, git).await?,
         Err(why) => {
@@ -55,8 +60,10 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Resul
             deliveries::resolve(&tx, id, observed.started_at, Subject::Repository(&[]), failed).await?;
         }
     }
-    let result =
-        json!({"runs_started": batch.created(), "error": error, "webhook_error": observed.webhook_error});
+    let result = json!({
+        "runs_started": batch.created(), "error": error, "webhook_error": forge.webhook_error,
+        "show_diffs": stored.shown.show_diffs, "is_private": forge.is_private,
+    });
     tasks::service::finish(&tx, task.lease, FinishedOutcome::Done, None, Some(&result)).await?;
     batch.finish(&tx).await?;
     tx.commit().await?;
@@ -68,6 +75,47 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Resul
     }
     deps.waker.wake(Duration::ZERO).await;
     Ok(())
+}
+
+fn error_of(observed: &Observation) -> Option<String> {
+    let git = observed.git.as_ref();
+    let failures = git.into_iter().flat_map(|git| git.failed.values());
+    let listing = observed.forge.listing.as_ref().and_then(|listing| listing.as_ref().err());
+    let errors = Vec::from_iter(git.err().into_iter().chain(failures).chain(listing).cloned());
+    (!errors.is_empty()).then(|| errors.join("; "))
+}
+
+/// Stores what was seen on the repository, and queues the syncs of updated pull requests.
+async fn note(
+    tx: &Tx<'_>,
+    batch: &mut Batch,
+    stored: &mut Stored,
+    observed: &Observation,
+    error: Option<&str>,
+) -> Result<(), DbError> {
+    let (git, forge) = (observed.git.as_ref().ok(), &observed.forge);
+    let listed = forge.listing.as_ref().and_then(|listing| listing.as_ref().ok());
+    if let Some(listed) = listed {
+        stored.pull_requests_since = Some(landing::note_listing(tx, batch, stored, listed).await?);
+        stored.pull_requests_etag.clone_from(&forge.etag);
+    } else if forge.is_held {
+        // Failed syncs and reports of pull requests are still retried.
+        landing::note_listing(tx, batch, stored, &[]).await?;
+    }
+    if let Some(is_private) = forge.is_private.filter(|_| stored.awaits_visibility) {
+        store::default_diffs(tx, stored.shown.id, is_private).await?;
+        stored.shown.show_diffs = is_private;
+    }
+    let progress = Progress {
+        started_at: observed.started_at,
+        has_read_git: git.is_some(),
+        has_listed_pulls: listed.is_some_and(|listed| !listed.is_empty()),
+        new_tips: git.map(|git| git.new_tips(stored)).unwrap_or_default(),
+        error,
+    };
+    let read = git.into_iter().flat_map(|git| &git.read);
+    stored.branches.extend(read.map(|(name, branch)| (name.clone(), branch.seen.clone())));
+    store::synced(tx, stored, &progress).await
 }
 
 async fn follow(

@@ -167,6 +167,7 @@ function Connected({
       ))}
       <SyncOutcome
         taskId={taskId}
+        explainsDiffs
         manualSetup={
           url &&
           forge !== "none" && (

@@ -12,6 +12,8 @@ interface SyncResult {
   runs_started: number;
   error?: string | null;
   webhook_error?: string | null;
+  show_diffs?: boolean;
+  is_private?: boolean | null;
 }
 
 const isFinished = (task?: Schema<"TaskView">) =>
@@ -21,10 +23,12 @@ interface Props {
   taskId: string;
   /** If the task also registers a webhook: how to add it manually, should that fail. */
   manualSetup?: ReactNode;
+  /** Whether to say what pull request comments show. */
+  explainsDiffs?: boolean;
 }
 
 /** Follows a sync task, and shows what it did. */
-export function SyncOutcome({ taskId, manualSetup }: Props): ReactNode {
+export function SyncOutcome({ taskId, manualSetup, explainsDiffs }: Props): ReactNode {
   const query = useRead(
     "/api/v1/tasks/{id}",
     { path: { id: taskId } },
@@ -39,7 +43,10 @@ export function SyncOutcome({ taskId, manualSetup }: Props): ReactNode {
       <Await query={query}>
         {(task) =>
           task.status === "done" ? (
-            <Result result={task.result as SyncResult} manualSetup={manualSetup} />
+            <>
+              <Result result={task.result as SyncResult} manualSetup={manualSetup} />
+              {explainsDiffs && <Diffs {...(task.result as SyncResult)} />}
+            </>
           ) : hasFinished ? (
             <Notice tone="danger" title="The sync did not finish">
               {task.last_error ?? `The task ended as ${task.status}.`}
@@ -55,6 +62,17 @@ export function SyncOutcome({ taskId, manualSetup }: Props): ReactNode {
         }
       </Await>
     </div>
+  );
+}
+
+function Diffs({ is_private: isPrivate, show_diffs: showsDiffs }: SyncResult): ReactNode {
+  if (typeof isPrivate !== "boolean") return null;
+  if (!isPrivate) return <p className="muted">The repository is public, so comments show counts only.</p>;
+  return (
+    <p className="muted">
+      Comments {showsDiffs ? "show" : "omit"} attribute diffs and error details. You can change this in the
+      repository’s settings.
+    </p>
   );
 }
 

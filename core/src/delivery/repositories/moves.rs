@@ -1,0 +1,190 @@
+//! Follows a repository that was renamed or transferred on its forge.
+//!
+//! `outbound` checks that every URL keeps its credential; the worker then changes the repository and its workspaces in one
+//! transaction. Their IDs, fingerprints and pull requests stay, so no run starts.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::Repository;
+use super::access::{Access, Client};
+use crate::formats::forges::{ForgeKind, repository_key};
+use crate::formats::ids::WorkspaceId;
+use crate::formats::repositories::{LocalRepos, RepoUrl};
+use crate::platform::access::Actor;
+use crate::platform::audit::{ActionName, Entry};
+use crate::platform::db::{DbError, Query, Tx};
+use crate::targets::git_credentials::{GitCredentialError, forge_apis, uses};
+
+const MOVE: ActionName = ActionName("repository.move");
+/// The start of the error of a move that was not followed.
+pub(super) const MOVED: &str = "the repository has moved to";
+/// Workspaces for which that error has a command.
+const COMMANDS_MAX: usize = 5;
+
+/// Where a repository is now.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Move {
+    key: String,
+    /// The new form of the repository's URL and of each URL of its workspaces.
+    urls: BTreeMap<String, String>,
+    keeps_credentials: bool,
+}
+
+/// Requests the repository's current path. `None` if it is unchanged or unknown; the sync's own error then stands.
+pub(super) async fn find(access: Access<'_>, client: &Client) -> Option<Move> {
+    let path = client.forge.moved_to().await;
+    let path = client.settle(access.deps, path).await.ok()??;
+    check(access, &path).await.unwrap_or_else(|error| {
+        tracing::warn!(repository.id = %access.repository.id, %error, "failed to check a moved repository");
+        None
+    })
+}
+
+/// Moves a locked repository. Returns the audit entry to record, or the error to show on the repository.
+pub(super) async fn follow(
+    tx: &Tx<'_>,
+    repository: &Repository,
+    moved: &Move,
+) -> Result<Result<Entry<ActionName>, String>, DbError> {
+    let (id, unit) = (repository.id, repository.business_unit_id);
+    let members = members(tx, repository).await?;
+    let (old, new): (Vec<String>, Vec<String>) = moved.urls.clone().into_iter().unzip();
+    let obstacle = if !moved.keeps_credentials {
+        Some("different Git credentials apply there")
+    } else if members.iter().any(|(_, url)| !moved.urls.contains_key(url)) {
+        Some("a workspace changed during the sync")
+    } else if tx.query_one(IS_TAKEN, &[&unit, &moved.key, &new]).await?.get(0) {
+        Some("the business unit already uses that repository")
+    } else {
+        None
+    };
+    if let Some(why) = obstacle {
+        return Ok(Err(refusal(repository, moved, &members, why)));
+    }
+    let url = moved.url_for(&repository.url);
+    tx.execute(MOVE_REPOSITORY, &[&id, &moved.key, &url]).await?;
+    let count = tx.execute(MOVE_WORKSPACES, &[&id, &old, &new]).await?;
+    let details = json!({ "from": repository.key, "to": moved.key, "url": url, "workspaces": count });
+    Ok(Ok(Entry::new(Some(unit), Actor::System, MOVE, "repository", id, details)))
+}
+
+impl Move {
+    fn url_for<'a>(&'a self, old: &'a str) -> &'a str {
+        self.urls.get(old).map_or(old, String::as_str)
+    }
+}
+
+const MEMBERS: &str =
+    "SELECT id, repo_url FROM workspaces WHERE repository_id = $1 AND linked_url = repo_url ORDER BY id";
+const IS_TAKEN: &str = "
+    SELECT EXISTS (SELECT 1 FROM repositories WHERE business_unit_id = $1 AND key = $2)
+        OR EXISTS (SELECT 1 FROM workspaces WHERE business_unit_id = $1 AND repo_url = ANY ($3) AND instance_id IS NULL)";
+const MOVE_REPOSITORY: &str = "
+    UPDATE repositories
+    SET key = $2, url = $3, pull_requests_etag = NULL, version = version + 1, sync_version = sync_version + 1
+    WHERE id = $1";
+// `linked_url` changes too: linking the workspace again is not needed, and until then it would belong to no repository.
+const MOVE_WORKSPACES: &str = "
+    UPDATE workspaces w
+    SET repo_url = moved.new_url, linked_url = moved.new_url, version = w.version + 1, updated_at = plumbline_now()
+    FROM unnest($2::text[], $3::text[]) AS moved (old_url, new_url)
+    WHERE w.repo_url = moved.old_url
+      AND w.id IN (SELECT id FROM workspaces WHERE repository_id = $1 ORDER BY id FOR NO KEY UPDATE)";
+
+async fn members(query: &impl Query, repository: &Repository) -> Result<Vec<(WorkspaceId, String)>, DbError> {
+    Ok(query.query(MEMBERS, &[&repository.id]).await?.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
+
+async fn check(access: Access<'_>, path: &str) -> Result<Option<Move>, GitCredentialError> {
+    let (deps, repository) = (access.deps, access.repository);
+    let (unit, named) = (repository.business_unit_id, repository.api_credential_id);
+    let conn = deps.db.conn().await?;
+    let mut all: BTreeSet<String> =
+        members(&conn, repository).await?.into_iter().map(|(_, url)| url).collect();
+    all.insert(repository.url.clone());
+    let mut moved = Move { key: String::new(), urls: BTreeMap::new(), keeps_credentials: true };
+    for text in all {
+        let Ok(old) = RepoUrl::parse(&text, LocalRepos::Refused) else { return Ok(None) };
+        let Some(new) = with_path(&old, repository.forge, path) else { return Ok(None) };
+        let mut credentials = Vec::new();
+        for url in [&old, &new] {
+            let git = uses::find(&conn, deps, unit, url).await?;
+            let api = forge_apis::find(&conn, deps, unit, url, named).await?;
+            credentials.push((git.map(|opened| opened.shown.id), api.map(|(opened, _)| opened.shown.id)));
+        }
+        moved.keeps_credentials &= credentials[0] == credentials[1];
+        moved.key = repository_key(&new);
+        moved.urls.insert(text, new.as_str().to_owned());
+    }
+    Ok((moved.key != repository.key).then_some(moved))
+}
+
+/// The URL with another repository path, in the same form. `None` if the path is not plain: it comes from a response.
+fn with_path(url: &RepoUrl, forge: ForgeKind, path: &str) -> Option<RepoUrl> {
+    let is_name = |segment: &str| {
+        !matches!(segment, "" | "." | "..")
+            && segment.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._+~".contains(&byte))
+    };
+    let mut old = url.path();
+    if forge == ForgeKind::Forgejo {
+        // Segments before the owner are the sub-path of the installation.
+        old = old.rmatch_indices('/').nth(1).map_or(old, |(slash, _)| &old[slash + 1..]);
+    }
+    let start = url.as_str().strip_suffix(old).filter(|_| path.split('/').all(is_name))?;
+    let end = old.strip_suffix(".git").map_or("", |_| ".git");
+    RepoUrl::parse(&format!("{start}{path}{end}"), LocalRepos::Refused).ok()
+}
+
+fn refusal(repository: &Repository, moved: &Move, members: &[(WorkspaceId, String)], why: &str) -> String {
+    let update = |(id, url): &(WorkspaceId, String)| {
+        format!("`plumb workspace update {id} --repo-url {}`", moved.url_for(url))
+    };
+    let updates = Vec::from_iter(members.iter().take(COMMANDS_MAX).map(update)).join(", ");
+    let more = match members.len().saturating_sub(COMMANDS_MAX) {
+        0 => String::new(),
+        count => format!(" and the same for {count} more"),
+    };
+    format!(
+        "{MOVED} {}, and was not followed because {why}; to follow it, run {updates}{more}, then \
+         `plumb repo connect {} --forge {}`",
+        moved.key,
+        moved.url_for(&repository.url),
+        repository.forge
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn moved(url: &str, forge: ForgeKind, path: &str) -> Option<String> {
+        with_path(&RepoUrl::parse(url, LocalRepos::Refused).unwrap(), forge, path)
+            .map(|url| url.as_str().into())
+    }
+
+    #[test]
+    fn a_moved_url_keeps_its_form() {
+        for (forge, old, new) in [
+            (ForgeKind::Github, "https://git.example/a/b", "https://git.example/c/d"),
+            (ForgeKind::Github, "git@git.example:a/b.git", "git@git.example:c/d.git"),
+            (
+                ForgeKind::Gitlab,
+                "ssh://git@git.example:2222/a/sub/b.git",
+                "ssh://git@git.example:2222/c/d.git",
+            ),
+            (ForgeKind::Forgejo, "https://git.example/gitea/a/b.git", "https://git.example/gitea/c/d.git"),
+        ] {
+            assert_eq!(moved(old, forge, "c/d").as_deref(), Some(new));
+        }
+    }
+
+    #[test]
+    fn a_path_that_is_not_plain_is_not_followed() {
+        for path in ["", "../d", "c//d", "c/d?x", "c/d;x", "c/%2e%2e"] {
+            assert_eq!(moved("https://git.example/a/b", ForgeKind::Github, path), None, "{path}");
+        }
+    }
+}
