@@ -254,7 +254,7 @@ async fn show(app: &App, id: &str, plan: bool) -> anyhow::Result<Outcome> {
         return Ok(Outcome::Done);
     }
     let run: Run = document.read()?;
-    app.screen.print(&view::describe(app, &run))?;
+    app.screen.print(&view::describe(app, &run, &document.read()?))?;
     if run.plan_summary.is_some() {
         app.screen.print("")?;
         let text = if plan { plans::plan_text(app, &run).await? } else { plans::plan(app, &run).await? };

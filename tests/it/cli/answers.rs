@@ -181,7 +181,7 @@ fn runs() -> Vec<Row> {
             "run show R",
             "GET /runs/R",
             Get("GET /runs/R"),
-            "run R\nworkspace W\ncommand apply\nstatus awaiting_approval\nbranch main\nmessage more\nurl SERVER/runs/R\n\n\
+            "run R\nworkspace web@prod\ncommand apply\nstatus awaiting_approval\nbranch main\nmessage more\nurl SERVER/runs/R\n\n\
              Plan: 2 to add, 1 to change, 0 to destroy.\n+ terraform_data.web (iam widening)",
         ),
         (
@@ -196,7 +196,7 @@ fn runs() -> Vec<Row> {
             "run list --workspace W --status awaiting_approval --command list",
             "GET /runs?workspace_id=W&status=awaiting_approval&command=list",
             Get("GET /runs"),
-            "ID COMMAND STATUS CHANGES CREATED BRANCH MESSAGE\nR list awaiting_approval +2 ~1 -0 - main more",
+            "ID WORKSPACE COMMAND STATUS CHANGES CREATED BRANCH MESSAGE\nR web@prod list awaiting_approval +2 ~1 -0 - main more",
         ),
         (
             "run cancel R --reason late",

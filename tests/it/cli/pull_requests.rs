@@ -56,6 +56,19 @@ async fn a_superseded_run_says_what_replaced_it() {
 }
 
 #[tokio::test]
+async fn a_run_names_its_pull_request() {
+    let fields = json!({ "pull_request_id": RUN, "pull_request": { "number": 7, "title": "Add a cache", "url": null } });
+    let (_server, plumb) = server_with_run("plan", "planned", fields).await;
+
+    let shown = plumb.run(&["run", "show", RUN]).await.stdout;
+
+    assert!(
+        shown.lines().any(|line| line.starts_with("pull request") && line.ends_with("#7 Add a cache")),
+        "{shown}"
+    );
+}
+
+#[tokio::test]
 async fn a_run_shows_whether_its_approval_carried_over() {
     for (is_approved, differences, reason, end) in [
         (true, vec![], None, "\n"),

@@ -1,6 +1,7 @@
 //! How runs, plans and steps look.
 
 use chrono::Utc;
+use serde::Deserialize;
 
 use super::failed_gate;
 use super::plans::plan;
@@ -9,14 +10,48 @@ use crate::api::views::{Artifact, CarryOver, PlanSummary, Run, RunCredential, St
 use crate::app::App;
 use crate::output::{Screen, Table, Tone, ago, bytes, facts, seconds};
 
-pub(super) fn table(screen: &Screen, page: Page<Run>) -> anyhow::Result<()> {
-    let mut table = Table::new(&["ID", "COMMAND", "STATUS", "CHANGES", "CREATED", "BRANCH", "MESSAGE"])
-        .shrinking("MESSAGE");
+/// The names of what a run refers to. Older servers send only IDs.
+#[derive(Deserialize)]
+pub(super) struct Names {
+    workspace_name: Option<String>,
+    workspace_environment: Option<String>,
+    pull_request: Option<Pull>,
+}
+
+#[derive(Deserialize)]
+struct Pull {
+    number: i64,
+    title: String,
+}
+
+impl Names {
+    /// As commands take it. Names are not unique across environments.
+    fn workspace(&self, run: &Run) -> String {
+        match (&self.workspace_name, &self.workspace_environment) {
+            (Some(name), Some(environment)) => format!("{name}@{environment}"),
+            _ => run.workspace_id.clone(),
+        }
+    }
+}
+
+#[derive(Deserialize)]
+pub(super) struct ListedRun {
+    #[serde(flatten)]
+    run: Run,
+    #[serde(flatten)]
+    names: Names,
+}
+
+pub(super) fn table(screen: &Screen, page: Page<ListedRun>) -> anyhow::Result<()> {
+    let columns = ["ID", "WORKSPACE", "COMMAND", "STATUS", "CHANGES", "CREATED", "BRANCH", "MESSAGE"];
+    let mut table = Table::new(&columns).shrinking("MESSAGE");
     let now = Utc::now();
-    for run in page.items {
+    for ListedRun { run, names } in page.items {
+        let workspace = names.workspace(&run);
         let changes = run.plan_summary.as_ref().map(short).unwrap_or_default();
         table.row([
             run.id,
+            workspace,
             run.command,
             screen.status(&run.status),
             changes,
@@ -75,7 +110,7 @@ pub(super) fn unrecorded(screen: &Screen, found: Unrecorded) -> anyhow::Result<(
     Ok(())
 }
 
-pub(super) fn describe(app: &App, run: &Run) -> String {
+pub(super) fn describe(app: &App, run: &Run, names: &Names) -> String {
     let screen = &app.screen;
     let now = Utc::now();
     let at = |at| Some(ago(Some(at), now));
@@ -83,9 +118,10 @@ pub(super) fn describe(app: &App, run: &Run) -> String {
         run.tool.as_ref().map(|tool| format!("{tool} {}", run.tool_version.as_deref().unwrap_or_default()));
     let credentials: Vec<String> = run.credentials.iter().map(credential).collect();
     let error = run.error.as_ref().map(|error| screen.paint(Tone::Bad, error));
+    let pull = names.pull_request.as_ref().map(|pull| format!("#{} {}", pull.number, pull.title));
     facts(&[
         ("run", Some(run.id.clone())),
-        ("workspace", Some(run.workspace_id.clone())),
+        ("workspace", Some(names.workspace(run))),
         ("command", Some(run.command.clone())),
         ("status", Some(screen.status(&run.status))),
         ("reason", run.status_reason.clone()),
@@ -93,7 +129,7 @@ pub(super) fn describe(app: &App, run: &Run) -> String {
         ("waiting", run.waiting.as_ref().map(waiting)),
         ("branch", run.branch.clone()),
         ("commit", run.commit_sha.clone()),
-        ("pull request", run.pull_request_id.clone()),
+        ("pull request", pull.or_else(|| run.pull_request_id.clone())),
         ("base commit", run.base_sha.clone()),
         ("approval", run.carry_over.as_ref().map(carry_over)),
         ("tool", tool),

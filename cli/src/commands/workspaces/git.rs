@@ -2,11 +2,12 @@
 
 use clap::{Args, ValueEnum};
 use serde::Serialize;
+use serde::de::IgnoredAny;
 use serde_json::json;
 
 use super::{find_id, find_ids};
-use crate::api::views::WorkspaceGit;
-use crate::api::{given, routes};
+use crate::api::views::{PullRequest, Repository, Workspace, WorkspaceGit};
+use crate::api::{Page, given, routes};
 use crate::app::App;
 use crate::commands::{replacement, runs};
 use crate::outcome::Outcome;
@@ -73,7 +74,38 @@ pub(super) async fn run(app: &App, args: &GitArgs) -> anyhow::Result<Outcome> {
     } else {
         app.client.call(routes::UPDATE_WORKSPACE_GIT, [&id]).body(fields.into())
     };
-    app.show(&call.send().await?, describe)
+    let document = call.send().await?;
+    let mut git = document.read()?;
+    if !app.screen.json {
+        replace_ids(app, &mut git).await;
+    }
+    app.show(&document, |screen, _: IgnoredAny| describe(screen, git))
+}
+
+/// Replaces IDs with names, in at most three requests. An ID stays if the caller cannot read its object.
+async fn replace_ids(app: &App, git: &mut WorkspaceGit) {
+    if let Some(id) = &mut git.repository_id {
+        let found = app.client.call(routes::GET_REPOSITORY, [id.as_str()]).send().await;
+        if let Ok(repository) = found.and_then(|found| found.read::<Repository>()) {
+            *id = repository.key;
+        }
+    }
+    if let Some(id) = &mut git.held_by_pull_request_id {
+        let found = app.client.call(routes::GET_PULL_REQUEST, [id.as_str()]).send().await;
+        if let Ok(pull) = found.and_then(|found| found.read::<PullRequest>()) {
+            *id = format!("#{} {}", pull.number, pull.title);
+        }
+    }
+    if !git.depends_on.is_empty() {
+        let call = app.client.call(routes::LIST_WORKSPACES, []).query("ids", Some(git.depends_on.join(",")));
+        let found = call.query("limit", Some(git.depends_on.len())).send().await;
+        let found = found.and_then(|found| found.read::<Page<Workspace>>());
+        for workspace in found.map(|page| page.items).unwrap_or_default() {
+            if let Some(id) = git.depends_on.iter_mut().find(|id| **id == workspace.id) {
+                *id = format!("{}@{}", workspace.name, workspace.environment);
+            }
+        }
+    }
 }
 
 fn describe(screen: &Screen, git: WorkspaceGit) -> anyhow::Result<()> {

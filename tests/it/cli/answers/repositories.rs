@@ -22,7 +22,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
         "base_branch": "main",
         "workspaces": [{ "name": "web", "environment": "prod", "plan_run_id": id('R'), "is_outdated": true }] });
     let git = json!({ "repository_id": id('O'), "webhook_enabled": true, "apply_mode": "before_merge",
-        "trigger_paths": ["scripts/**"], "depends_on": [] });
+        "trigger_paths": ["scripts/**"], "depends_on": [id('W')], "held_by_pull_request_id": id('M') });
     let link = json!({ "id": id('F'), "user_id": id('P'), "host": "github.com", "login": "ada", "is_confirmed": false });
     let entry = json!({ "id": id('C'), "source": "manual", "title": "Moved", "author": "ada",
         "date": "2026-01-31T00:00:00Z" });
@@ -100,7 +100,8 @@ fn repositories() -> Vec<Row> {
 }
 
 fn workspaces_and_runs() -> Vec<Row> {
-    let git = "enabled true\nrepository O\napply mode before-merge\ntrigger paths scripts/**";
+    let git = "enabled true\nrepository github.com/acme/infra\napply mode before-merge\ntrigger paths scripts/**\n\
+        depends on web@prod\nheld by pull request #7 Add a cache";
     vec![
         ("workspace git W", "GET /workspaces/W/git", Get("GET /workspaces/W/git"), git),
         (

@@ -41,6 +41,7 @@ pub(super) fn path(text: &str) -> String {
 
 fn run(command: &str, status: &str) -> Value {
     json!({ "id": id('R'), "workspace_id": id('W'), "command": command, "status": status, "branch": "main",
+            "workspace_name": "web", "workspace_environment": "prod",
             "message": "more", "plan_summary": { "add": 2, "change": 1, "destroy": 0 }, "has_changes": true,
             "approval_digest": "ab".repeat(32) })
 }
