@@ -1,0 +1,34 @@
+ALTER TABLE pull_requests
+    -- The root modules and charts that it changes and that no opted-in workspace plans.
+    ADD COLUMN unplanned_directories jsonb NOT NULL DEFAULT '[]',
+    -- Why a workspace's plan lost its approvals, by workspace ID.
+    ADD COLUMN dropped_approvals jsonb NOT NULL DEFAULT '{}',
+    -- The commit whose statuses the report in reporting_task_id writes.
+    ADD COLUMN reporting_sha text,
+    -- Consecutive reports that only showed the progress of runs.
+    ADD COLUMN progress_reports integer NOT NULL DEFAULT 0,
+    -- The forge has no place for a status, so polls do not repeat the report.
+    ADD COLUMN is_status_rejected boolean NOT NULL DEFAULT false;
+CREATE INDEX pull_requests_by_head ON pull_requests (repository_id, head_sha);
+
+-- When the hold of an applied pull request ended without a merge.
+ALTER TABLE pull_request_workspaces ADD COLUMN released_at timestamptz;
+
+ALTER TABLE pull_request_commands
+    -- The sync that executed it. Comment IDs of different kinds have no common order.
+    ADD COLUMN sync_version bigint NOT NULL DEFAULT 0,
+    ADD COLUMN is_refused boolean NOT NULL DEFAULT false;
+-- A reply is now shown for as long as it is stored.
+UPDATE pull_request_commands c SET reply = NULL
+WHERE reply IS NOT NULL AND EXISTS (
+    SELECT 1 FROM pull_request_commands later
+    WHERE later.pull_request_id = c.pull_request_id AND later.login = c.login AND later.comment_id > c.comment_id);
+
+-- Directories, with everything below them, that need no plan.
+CREATE TABLE ignored_directories (
+    business_unit_id uuid NOT NULL,
+    repository_id    uuid NOT NULL,
+    directory        text NOT NULL,
+    PRIMARY KEY (repository_id, directory),
+    FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories (business_unit_id, id) ON DELETE CASCADE
+);
