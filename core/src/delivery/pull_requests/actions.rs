@@ -1,10 +1,12 @@
 //! What a sync does to the runs of a pull request, by itself or for a comment command.
 
+mod targets;
+
 use serde_json::json;
 
-use super::model::{Command, Verb};
-use super::observation::{Posted, Seen};
-use super::{PullRequestWorkspace, commands, identities, rules, store};
+use super::model::Verb;
+use super::observation::{Changes, Posted, Seen};
+use super::{PullRequestWorkspace, commands, dropped_approvals, identities, replies, reverts, rules, store};
 use crate::Deps;
 use crate::delivery::repositories::push_runs::{self, Wanted};
 use crate::delivery::repositories::tracked::{self, Tracked};
@@ -21,6 +23,8 @@ use crate::platform::db::{DbError, Tx};
 
 /// Refusals that one reply lists.
 const REFUSALS_MAX: usize = 3;
+
+const ONLY_FIRST: &str = "Only the first line was executed. Post each command as a separate comment.";
 
 /// One sync's transaction, with the pull request, its workspaces and its runs locked.
 pub(super) struct Session<'a, 't> {
@@ -65,14 +69,18 @@ fn refuse<T>(reply: impl Into<String>) -> Result<T, Stop> {
 impl Session<'_, '_> {
     /// Executes a command and records it. Returns the reply, if there is one.
     pub(super) async fn execute(&mut self, posted: &Posted) -> Result<Option<String>, DbError> {
-        let (reply, is_accepted) = match self.dispatch(posted).await {
-            Ok(reply) => (reply, true),
-            Err(Stop::Refused(reply)) => (Some(reply), false),
+        let (reply, is_refused) = match self.dispatch(posted).await {
+            Ok(reply) => (reply.or_else(|| posted.has_more.then(|| ONLY_FIRST.to_owned())), false),
+            Err(Stop::Refused(reply)) => (Some(reply), true),
             Err(Stop::Db(error)) => return Err(error),
         };
-        let (pull, comment) =
-            ((self.repository.business_unit_id, self.id), (posted.comment_id, &*posted.author.login));
-        store::add_command(self.tx, pull, comment, reply.as_deref(), is_accepted).await?;
+        // New plans or approvals outdate the replies to other users too.
+        let is_progress = !is_refused
+            && posted.command.as_ref().is_ok_and(|command| {
+                matches!(command.verb, Verb::Plan { .. } | Verb::Approve { .. } | Verb::Apply { .. })
+            });
+        replies::retire(self.tx, self.id, (!is_progress).then_some(posted.author.login.as_str())).await?;
+        replies::add(self.tx, self.id, posted, reply.as_deref(), is_refused).await?;
         Ok(reply)
     }
 
@@ -90,7 +98,7 @@ impl Session<'_, '_> {
         allow_destroy: bool,
     ) -> Result<usize, DbError> {
         let (mut runs, mut plans, mut older) = (Vec::new(), Vec::new(), Vec::new());
-        for (id, impact) in self.seen.changes.iter().flat_map(|changes| &changes.impacts) {
+        for (id, impact) in self.seen.changes.iter().flat_map(Changes::plannable) {
             let Some(row) = rows.iter().find(|row| row.workspace_id == *id && !impact.is_removed) else {
                 continue;
             };
@@ -100,6 +108,8 @@ impl Session<'_, '_> {
             older.extend(run_ids(std::slice::from_ref(row)));
         }
         if !runs.is_empty() {
+            let replaced = Vec::from_iter(plans.iter().map(|(id, ..)| *id));
+            dropped_approvals::record(self.tx, self.id, Some(replaced), "it was planned again").await?;
             self.batch.supersede(self.tx, older, "the pull request was planned again").await?;
             self.batch.create(self.tx, actor, &runs).await?;
             store::set_plans(self.tx, self.id, &plans).await?;
@@ -119,6 +129,7 @@ impl Session<'_, '_> {
         let mut wanted = Vec::new();
         for workspace in &held {
             store::forget_apply(self.tx, self.id, workspace.id).await?;
+            reverts::mark(self.tx, self.id, workspace.id).await?;
             self.batch.include(workspace.id);
             let details = json!({ "repository": self.repository.key, "number": self.seen.pull.number });
             let unit = Some(self.repository.business_unit_id);
@@ -140,8 +151,8 @@ impl Session<'_, '_> {
     }
 
     async fn dispatch(&mut self, posted: &Posted) -> Result<Option<String>, Stop> {
-        let Command { verb, workspace } =
-            posted.command.as_ref().map_err(|reply| Stop::Refused(reply.clone()))?;
+        let command = posted.command.as_ref().map_err(|reply| Stop::Refused(reply.clone()))?;
+        let verb = &command.verb;
         let permission = match verb {
             Verb::Help => return Ok(Some(commands::HELP.into())),
             Verb::Link { code } => {
@@ -151,33 +162,28 @@ impl Session<'_, '_> {
             }
             Verb::Plan { .. } | Verb::Cancel => Permission::PlanRuns,
             Verb::Approve { .. } | Verb::Apply { .. } | Verb::Unlock => Permission::ApplyRuns,
+            Verb::Ignore | Verb::Unignore => Permission::AdministerWorkspaces,
         };
         let ctx =
             identities::caller(self.tx, self.repository, &posted.author).await?.map_err(Stop::Refused)?;
         ctx.require(permission).map_err(RunError::from)?;
-        let all = store::workspaces_of(self.tx, self.id).await?;
-        let is_named = |row: &&PullRequestWorkspace| {
-            workspace.as_ref().is_none_or(|name| row.name == *name || row.workspace_id.to_string() == *name)
-        };
-        let rows = Vec::from_iter(all.iter().filter(is_named).cloned());
-        if rows.is_empty() && (workspace.is_some() || *verb != Verb::Unlock) {
-            return refuse("This pull request affects no such workspace.");
+        match verb {
+            Verb::Ignore | Verb::Unignore => return self.ignore(&ctx, command).await.map(Some),
+            Verb::Plan { .. } if !self.is_open() => {
+                return refuse(
+                    "Only an open pull request can be planned. To retry a run, use `plumb run repeat` in the CLI.",
+                );
+            }
+            Verb::Plan { commit_sha, .. } => {
+                rules::plan_refusal(self.repository, &self.seen.pull, commit_sha.as_deref())
+                    .map_or(Ok(()), refuse)?;
+            }
+            _ => {}
         }
+        let (all, rows) = self.select(command).await?;
         let runs = runs::service::find_all(self.tx, run_ids(&all)).await?;
         let done = match verb {
-            Verb::Plan { commit_sha, allow_destroy } => {
-                if !self.is_open() {
-                    return refuse(
-                        "Only an open pull request can be planned. To retry a run, use `plumb run repeat` in the CLI.",
-                    );
-                }
-                if let Some(reply) =
-                    rules::plan_refusal(self.repository, &self.seen.pull, commit_sha.as_deref())
-                {
-                    return refuse(reply);
-                }
-                self.plan(&ctx.actor, &rows, *allow_destroy).await?
-            }
+            Verb::Plan { allow_destroy, .. } => self.plan(&ctx.actor, &rows, *allow_destroy).await?,
             Verb::Approve { code } | Verb::Apply { code } => {
                 match rules::code(&all, &runs, self.takes_votes) {
                     None => return refuse("There is no plan to approve or apply."),
@@ -194,10 +200,10 @@ impl Session<'_, '_> {
             Verb::Cancel => self.cancel(&ctx, &rows, &runs).await?,
             Verb::Unlock => {
                 let only =
-                    workspace.as_ref().map(|_| Vec::from_iter(rows.iter().map(|row| row.workspace_id)));
+                    command.is_narrowed().then(|| Vec::from_iter(rows.iter().map(|row| row.workspace_id)));
                 self.release(&ctx.actor, only.as_deref()).await?
             }
-            Verb::Help | Verb::Link { .. } => 0,
+            Verb::Help | Verb::Link { .. } | Verb::Ignore | Verb::Unignore => 0,
         };
         if done == 0 { refuse("There is nothing for that command to do.") } else { Ok(None) }
     }
@@ -268,7 +274,7 @@ impl Session<'_, '_> {
     fn has_missed_a_push(&self, id: WorkspaceId) -> bool {
         let workspace = self.workspaces.iter().find(|one| one.id == id);
         let Some((workspace, changes)) = workspace.zip(self.seen.changes.as_ref()) else { return false };
-        let impact = changes.impacts.iter().find(|(affected, _)| *affected == id);
+        let impact = changes.plannable().find(|(affected, _)| *affected == id);
         let at_base = impact.and_then(|(_, impact)| impact.base_fingerprint).map(|digest| digest.0.to_vec());
         workspace.tip != changes.synced_sha
             && workspace.fingerprint.as_ref().is_some_and(|now| *now != at_base.unwrap_or_default())

@@ -8,12 +8,14 @@ pub(super) const HELP: &str = "Put a command in the first line of a new comment.
     `plumb plan` plans the affected workspaces: add the full commit SHA for a fork, or `--allow-destroy` if \
     the change is meant to destroy resources. `plumb approve CODE` approves the plans shown here, and \
     `plumb apply CODE` applies them in workspaces that apply before merging. `plumb cancel` cancels \
-    unfinished runs, and `plumb unlock` releases held workspaces. Add `-w NAME` to limit any of these to one \
-    workspace. To link your account first, run `plumb forge link HOST LOGIN` in a terminal and post \
+    unfinished runs, and `plumb unlock` releases held workspaces. Add `-w NAME`, `-p NAME` or `-d DIR` to select \
+    workspaces. An admin can exempt a directory without a workspace with `plumb ignore -d DIR`, and undo that \
+    with `plumb unignore -d DIR`. To link your account first, run `plumb forge link HOST LOGIN` in a terminal and post \
     `plumb link CODE` here.";
 
 const CODE_CHARS_MAX: usize = 64;
 const WORKSPACE_CHARS_MAX: usize = 255;
+const DIRECTORY_BYTES_MAX: usize = 1024;
 /// How much of the input an error repeats.
 const ECHO_CHARS_MAX: usize = 40;
 
@@ -24,6 +26,11 @@ pub(super) fn parse(comment: &str) -> Option<Result<Command, String>> {
     let line = if line.starts_with('`') && line.ends_with('`') { line.trim_matches('`') } else { line };
     let mut words = line.split_whitespace();
     words.next()?.eq_ignore_ascii_case("plumb").then(|| command(words))
+}
+
+/// Whether a line after the first is a command too.
+pub(super) fn has_more(comment: &str) -> bool {
+    comment.lines().skip(1).any(|line| matches!(parse(line), Some(Ok(_))))
 }
 
 fn command<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<Command, String> {
@@ -39,6 +46,8 @@ fn command<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<Command, Stri
         "link" => Verb::Link { code: arguments.code("link")? },
         "cancel" => Verb::Cancel,
         "unlock" => Verb::Unlock,
+        "ignore" => Verb::Ignore,
+        "unignore" => Verb::Unignore,
         "help" => Verb::Help,
         _ => {
             return Err(format!(
@@ -47,20 +56,39 @@ fn command<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<Command, Stri
             ));
         }
     };
-    let workspace =
-        if matches!(verb, Verb::Link { .. } | Verb::Help) { None } else { arguments.workspace()? };
+    let mut command = Command { verb, workspace: None, directory: None, terraform_workspace: None };
+    match command.verb {
+        Verb::Link { .. } | Verb::Help => {}
+        Verb::Ignore | Verb::Unignore => {
+            command.directory = Some(arguments.directory()?.ok_or("Name the directory with `-d DIR`.")?);
+        }
+        Verb::Plan { .. } | Verb::Approve { .. } | Verb::Apply { .. } | Verb::Cancel | Verb::Unlock => {
+            command.directory = arguments.directory()?;
+            command.workspace = arguments.name("-p")?;
+            match arguments.name("-w")? {
+                Some(_) if command.workspace.is_some() => return Err("Use either `-p` or `-w`.".to_owned()),
+                Some(name) if command.directory.is_some() => command.terraform_workspace = Some(name),
+                Some(name) => command.workspace = Some(name),
+                None => {}
+            }
+        }
+    }
     match arguments.first_unused() {
         Some(word) => Err(format!("Unexpected argument {}. Comment `plumb help` for usage.", echo(word))),
-        None => Ok(Command { verb, workspace }),
+        None => Ok(command),
     }
 }
+
+/// The short and long names of the options that take a value.
+const OPTIONS: [(&str, &str); 3] = [("-w", "--workspace"), ("-p", "--project"), ("-d", "--dir")];
 
 /// The words after the verb. A command takes those it understands; any that remain are an error.
 #[derive(Default)]
 struct Arguments<'a> {
     values: Vec<&'a str>,
     flags: Vec<String>,
-    workspaces: Vec<String>,
+    /// Short names and values.
+    options: Vec<(&'static str, String)>,
 }
 
 impl<'a> Arguments<'a> {
@@ -70,10 +98,13 @@ impl<'a> Arguments<'a> {
             // Phones replace two hyphens with an em dash or an en dash.
             let flag =
                 word.strip_prefix(['—', '–']).map_or_else(|| word.to_owned(), |rest| format!("--{rest}"));
-            if flag == "-w" || flag == "--workspace" {
-                arguments.workspaces.push(words.next().unwrap_or_default().to_owned());
-            } else if let Some(name) = flag.strip_prefix("--workspace=") {
-                arguments.workspaces.push(name.to_owned());
+            let (name, value) =
+                flag.split_once('=').map_or((&*flag, None), |(name, value)| (name, Some(value)));
+            if let Some((short, _)) =
+                OPTIONS.into_iter().find(|(short, long)| name == *short || name == *long)
+            {
+                let value = value.unwrap_or_else(|| words.next().unwrap_or_default());
+                arguments.options.push((short, value.to_owned()));
             } else if flag.starts_with('-') {
                 arguments.flags.push(flag);
             } else {
@@ -92,7 +123,10 @@ impl<'a> Arguments<'a> {
         if is_commit_id(sha) {
             return Ok(Some(sha.to_ascii_lowercase()));
         }
-        Err(format!("{} is not a full commit SHA. To plan one workspace, use `-w NAME`.", echo(sha)))
+        Err(format!(
+            "{} is not a full commit SHA. To plan one workspace, use `-w NAME` or `-d DIR`.",
+            echo(sha)
+        ))
     }
 
     fn allow_destroy(&mut self) -> bool {
@@ -112,20 +146,41 @@ impl<'a> Arguments<'a> {
             })
     }
 
-    fn workspace(&mut self) -> Result<Option<String>, String> {
-        let Some(name) = self.workspaces.pop() else { return Ok(None) };
-        if !self.workspaces.is_empty() {
-            return Err("Use `-w` only once. Post a separate comment for each workspace.".to_owned());
+    fn option(&mut self, short: &str) -> Result<Option<String>, String> {
+        let Some(at) = self.options.iter().position(|(name, _)| *name == short) else { return Ok(None) };
+        let (_, value) = self.options.remove(at);
+        if self.options.iter().any(|(name, _)| *name == short) {
+            return Err(format!("Use `{short}` only once. Post a separate comment for each value."));
         }
+        Ok(Some(value))
+    }
+
+    fn name(&mut self, short: &str) -> Result<Option<String>, String> {
+        let Some(name) = self.option(short)? else { return Ok(None) };
         let is_name = name.len() <= WORKSPACE_CHARS_MAX
             && name.starts_with(|first: char| first.is_ascii_alphanumeric())
             && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_./-".contains(&byte));
-        if is_name { Ok(Some(name)) } else { Err("`-w` needs a workspace name or ID.".to_owned()) }
+        if is_name { Ok(Some(name)) } else { Err(format!("`{short}` needs a workspace name or ID.")) }
+    }
+
+    fn directory(&mut self) -> Result<Option<String>, String> {
+        let Some(path) = self.option("-d")? else { return Ok(None) };
+        let parts = Vec::from_iter(path.split('/').filter(|part| !matches!(*part, "" | ".")));
+        let is_path = (1..=DIRECTORY_BYTES_MAX).contains(&path.len())
+            && !path.starts_with(['-', '/'])
+            && !path.contains(|c: char| c.is_control() || c == '*')
+            && !parts.contains(&"..");
+        if !is_path {
+            return Err(
+                "`-d` needs a directory relative to the repository root, without wildcards.".to_owned()
+            );
+        }
+        Ok(Some(if parts.is_empty() { ".".to_owned() } else { parts.join("/") }))
     }
 
     fn first_unused(&self) -> Option<&str> {
         let flag = self.flags.first().map(String::as_str);
-        flag.or(self.values.first().copied()).or((!self.workspaces.is_empty()).then_some("-w"))
+        flag.or(self.values.first().copied()).or(self.options.first().map(|(short, _)| *short))
     }
 }
 

@@ -3,25 +3,36 @@
 //! A sync reads the pull request from the forge in `outbound` (`observation`) and acts on it in the worker (`sync`). `landing` is
 //! the part of a repository sync that concerns pull requests, and `publishing` writes to the forge. Invariants: code from a fork
 //! runs only after an operator has named its commit; a comment is executed once, as the user linked to its author; a pull request
-//! has one comment per business unit; no run waits for the forge to accept a report.
+//! has one comment per business unit; a commit's status is the worst of the open pull requests with that head; no run
+//! waits for the forge to accept a report.
 
 mod actions;
 pub mod carry_over;
 mod commands;
 mod comment;
+mod deferrals;
+mod directories;
+mod dropped_approvals;
+mod heads;
 pub mod identities;
 pub(crate) mod landing;
 mod model;
 pub mod observation;
 pub mod publishing;
+mod replies;
 mod reports;
 pub(crate) mod requests;
+mod reverts;
 mod rules;
+mod selection;
 pub mod service;
 mod statuses;
 mod store;
 pub mod sync;
 #[cfg(test)]
 mod tests;
+mod turns;
 
+#[doc(hidden)]
+pub use model::{DirectoryKind, PullRequestView, UnplannedDirectory};
 pub use model::{ForgeIdentity, ForgeLinkCode, NewForgeIdentity, PullRequest, PullRequestWorkspace};

@@ -11,9 +11,11 @@ use crate::formats::ids::{
     BusinessUnitId, ForgeIdentityId, PullRequestId, RepositoryId, RunId, UserId, WorkspaceId,
 };
 use crate::formats::plans::PlanChange;
+use crate::formats::text::words;
 
 /// A pull request or merge request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = PullRequestRecord)]
 pub struct PullRequest {
     /// Pull request ID.
     pub id: PullRequestId,
@@ -49,6 +51,50 @@ pub struct PullRequest {
     pub report_error: Option<String>,
     /// The workspaces that it affects.
     pub workspaces: Vec<PullRequestWorkspace>,
+}
+
+/// A pull request or merge request.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = PullRequest)]
+pub struct PullRequestView {
+    /// The pull request's own fields.
+    #[serde(flatten)]
+    pub pull: PullRequest,
+    /// The root modules and charts that it changes and that no opted-in workspace plans.
+    pub unplanned_directories: Vec<UnplannedDirectory>,
+}
+
+words! {
+    /// The kind of code in a directory.
+    DirectoryKind {
+        /// A Terraform or OpenTofu root module.
+        Terraform => "terraform",
+        /// A Helm chart or release.
+        Helm => "helm",
+        /// A Terragrunt unit, which Plumbline cannot run.
+        Terragrunt => "terragrunt",
+    }
+}
+
+/// A changed root module or chart without a plan. Unless it is ignored, it keeps the `plan` status pending.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct UnplannedDirectory {
+    /// Path from the repository root.
+    pub directory: String,
+    /// The kind of code in it.
+    pub kind: DirectoryKind,
+    /// Whether the pull request adds it.
+    pub is_new: bool,
+    /// The working directory that the pull request moves here.
+    pub moved_from: Option<String>,
+    /// The workspace that is moved here, or else the directory's workspace, which is not opted in.
+    pub workspace_id: Option<WorkspaceId>,
+    /// Name of that workspace.
+    pub workspace_name: Option<String>,
+    /// The CLI commands after which the comment `plumb plan` plans it. Upper-case words are placeholders.
+    pub commands: Vec<String>,
+    /// The directory, this one or a parent, that an admin has ignored with the comment `plumb ignore`.
+    pub ignored_by: Option<String>,
 }
 
 /// A workspace that a pull request affects.
@@ -116,8 +162,14 @@ pub struct ForgeLinkCode {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Command {
     pub(crate) verb: Verb,
-    /// The value of `-w`: a workspace name or ID.
+    /// The value of `-p`, or of `-w` without `-d`: a workspace name or ID.
     pub(crate) workspace: Option<String>,
+    /// The value of `-d`, without leading `./` or trailing `/`.
+    #[serde(default)]
+    pub(crate) directory: Option<String>,
+    /// The value of `-w` together with `-d`.
+    #[serde(default)]
+    pub(crate) terraform_workspace: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -127,6 +179,8 @@ pub(crate) enum Verb {
     Apply { code: String },
     Cancel,
     Unlock,
+    Ignore,
+    Unignore,
     Link { code: String },
     Help,
 }
@@ -160,6 +214,32 @@ pub(crate) struct Report {
     pub(crate) code: Option<String>,
     /// Replies to the latest commands as login and plain text, oldest first.
     pub(crate) replies: Vec<(String, String)>,
+    pub(crate) unplanned: Vec<UnplannedDirectory>,
+    /// Names of the workspaces that lost their approvals and have none since, each with the reason.
+    pub(crate) dropped_approvals: Vec<(String, String)>,
+}
+
+impl Report {
+    /// Whether the pull request moves the workspace's directory.
+    pub(crate) fn moves(&self, row: &ReportRow) -> bool {
+        let id = Some(row.workspace.workspace_id);
+        self.unplanned.iter().any(|one| one.moved_from.is_some() && one.workspace_id == id)
+    }
+
+    /// The number of changed directories that need a plan and cannot have one yet.
+    pub(crate) fn unchecked(&self) -> usize {
+        let needed = self.unplanned.iter().filter(|one| one.ignored_by.is_none());
+        needed.map(|one| &one.directory).collect::<std::collections::BTreeSet<_>>().len()
+    }
+}
+
+/// The result of an apply whose pull request was then closed or unlocked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Revert {
+    /// The change is still deployed. The run follows the target branch.
+    Outstanding(Option<RunId>),
+    /// This run has replaced the change.
+    Done(RunId),
 }
 
 /// One workspace of a report.
@@ -170,6 +250,9 @@ pub(crate) struct ReportRow {
     pub(crate) apply: Option<Run>,
     /// The number of another pull request that holds the workspace, while this one is open.
     pub(crate) held_by: Option<i64>,
+    /// Whether the plan failed only for lack of outputs that this pull request changes upstream.
+    pub(crate) is_deferred: bool,
+    pub(crate) revert: Option<Revert>,
     /// The remaining fields describe the apply run if there is one, and otherwise the plan.
     pub(crate) approvals: usize,
     /// Names of unmet approval rules, each with what is missing.

@@ -4,9 +4,9 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::model::{Command, Verb};
+use super::model::{Command, DirectoryKind, UnplannedDirectory, Verb};
 use super::statuses::CONTEXT_PREFIX;
-use super::{commands, store};
+use super::{PullRequestWorkspace, commands, directories, replies, selection, store};
 use crate::Deps;
 use crate::delivery::changelog;
 use crate::delivery::repositories::access::{self, Access, interrupted};
@@ -18,6 +18,7 @@ use crate::platform::tasks::service::database;
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 use crate::targets::changes::{Impact, Remote};
 use crate::targets::forges::{Account, Forge, ForgeError, ForgePullRequest};
+use crate::targets::workspaces::WorkspaceKind;
 
 /// Commands that one sync executes; the rest wait for the next.
 pub(super) const COMMANDS_MAX: usize = 50;
@@ -48,6 +49,9 @@ pub(super) struct Posted {
     pub(super) author: Account,
     /// The error is the reply.
     pub(super) command: Result<Command, String>,
+    /// Whether later lines have commands too, which are not executed.
+    #[serde(default)]
+    pub(super) has_more: bool,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -57,6 +61,18 @@ pub(super) struct Changes {
     #[serde(default)]
     pub(super) synced_sha: Option<String>,
     pub(super) impacts: Vec<(WorkspaceId, Impact)>,
+    /// Unaffected workspaces that a command asks to plan, now or earlier for this head.
+    #[serde(default)]
+    pub(super) requested: Vec<(WorkspaceId, Impact)>,
+    #[serde(default)]
+    pub(super) unplanned: Vec<UnplannedDirectory>,
+}
+
+impl Changes {
+    /// The affected and the requested workspaces.
+    pub(super) fn plannable(&self) -> impl Iterator<Item = &(WorkspaceId, Impact)> {
+        self.impacts.iter().chain(&self.requested)
+    }
 }
 
 /// Reads the pull request of a `pull_request_sync` task. The result is for [`super::sync::complete`].
@@ -68,9 +84,8 @@ pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
     let stored = store::find(&conn, unit, id).await.map_err(database)?.ok_or_else(deleted)?;
     let repository = repositories::store::find(&conn, unit, stored.repository_id).await.map_err(database)?;
     let repository = repository.ok_or_else(deleted)?.shown;
-    let executed = store::executed_commands(&conn, id).await.map_err(database)?;
-    let has_apply_run =
-        store::workspaces_of(&conn, id).await.map_err(database)?.iter().any(|row| row.apply_run_id.is_some());
+    let executed = replies::executed(&conn, id).await.map_err(database)?;
+    let rows = store::workspaces_of(&conn, id).await.map_err(database)?;
     drop(conn);
 
     let access = Access { deps, task, repository: &repository, is_audited: true };
@@ -79,7 +94,7 @@ pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
             return Err(ForgeError::NotFound("the repository is not connected to a forge".into()));
         }
         let client = access.forge().await?;
-        client.settle(deps, read(access, &*client.forge, &stored, &executed, has_apply_run).await).await
+        client.settle(deps, read(access, &*client.forge, &stored, &executed, &rows).await).await
     };
     let seen = match seen.await {
         Ok(seen) => Ok(seen),
@@ -95,7 +110,7 @@ async fn read(
     forge: &dyn Forge,
     stored: &store::Stored,
     executed: &[i64],
-    has_apply_run: bool,
+    rows: &[PullRequestWorkspace],
 ) -> Result<Seen, ForgeError> {
     // Comments first: a command must never be judged by a head that is older than the comment.
     let comments = forge.comments(stored.number).await?;
@@ -110,7 +125,12 @@ async fn read(
             } else {
                 command
             };
-            Some(Posted { comment_id: comment.id, author: comment.author, command })
+            Some(Posted {
+                comment_id: comment.id,
+                author: comment.author,
+                command,
+                has_more: commands::has_more(&comment.body),
+            })
         });
     let commands = Vec::from_iter(posted.take(COMMANDS_MAX));
     let verbs =
@@ -118,6 +138,7 @@ async fn read(
     let plans = verbs().any(|verb| matches!(verb, Verb::Plan { .. }));
     let applies = verbs().any(|verb| matches!(verb, Verb::Apply { .. }));
     let approves = verbs().any(|verb| matches!(verb, Verb::Approve { .. }));
+    let has_apply_run = rows.iter().any(|row| row.apply_run_id.is_some());
     let is_open = pull.status == PullRequestStatus::Open;
     let is_unchanged = stored
         .shown
@@ -128,7 +149,7 @@ async fn read(
         seen.obstacles = forge.obstacles(&seen.pull, CONTEXT_PREFIX).await?;
     }
     if is_open && (!is_unchanged || plans || applies) {
-        seen.changes = Some(compare(access, &seen.pull).await?);
+        seen.changes = Some(compare(access, &seen, rows).await?);
     }
     Ok(seen)
 }
@@ -140,32 +161,68 @@ pub(super) fn has_same_code(known: &super::PullRequest, now: &ForgePullRequest) 
         && known.base_branch == now.base_branch
 }
 
-async fn compare(access: Access<'_>, pull: &ForgePullRequest) -> Result<Changes, ForgeError> {
+async fn compare(
+    access: Access<'_>,
+    seen: &Seen,
+    rows: &[PullRequestWorkspace],
+) -> Result<Changes, ForgeError> {
+    let (pull, repository) = (&seen.pull, access.repository);
     let conn = access.deps.db.conn().await.map_err(interrupted)?;
-    let mut workspaces = tracked::of_repository(&conn, access.repository.id).await.map_err(interrupted)?;
+    let all = tracked::of_repository(&conn, repository.id).await.map_err(interrupted)?;
+    let named = selection::of_repository(&conn, repository.id).await.map_err(interrupted)?;
     drop(conn);
-    workspaces.retain(|one| one.is_opted_in && one.branch == pull.base_branch);
+    let (workspaces, others): (Vec<_>, Vec<_>) =
+        all.into_iter().partition(|one| one.branch == pull.base_branch);
     if workspaces.is_empty() {
         return Ok(Changes::default());
     }
     let specs = Vec::from_iter(workspaces.iter().map(|one| one.spec.clone()));
-    let compared = async {
+    let known = Vec::from_iter(others.into_iter().map(|one| one.spec.working_dir));
+    let examined = async {
         let (url, login) = access.git().await?;
         let remote = Remote { deps: access.deps, url: &url, login: login.as_ref() };
-        remote
-            .compare(
-                &pull.base_branch,
-                &access.repository.forge.head_ref(pull.number),
-                &pull.head_sha,
-                &specs,
-            )
-            .await
+        let head_ref = repository.forge.head_ref(pull.number);
+        remote.examine(&pull.base_branch, &head_ref, &pull.head_sha, &specs, &known).await
     };
-    let compared = compared.await.map_err(|error| match error {
+    let examined = examined.await.map_err(|error| match error {
         GitError::Unavailable(why) => ForgeError::Unavailable(why),
         GitError::Refused(why) | GitError::HostKey(why) => ForgeError::Refused(why),
     })?;
-    let impacts = workspaces.iter().zip(compared.impacts).filter_map(|(one, impact)| Some((one.id, impact?)));
+
+    let commands = seen.commands.iter().filter_map(|posted| posted.command.as_ref().ok());
+    let plans =
+        Vec::from_iter(commands.filter(|one| matches!(one.verb, Verb::Plan { .. }) && one.is_narrowed()));
+    let named = std::collections::BTreeMap::from_iter(named.iter().map(|one| (one.id, one)));
     let synced_sha = workspaces.first().and_then(|one| one.tip.clone());
-    Ok(Changes { base_sha: compared.base_sha, synced_sha, impacts: impacts.collect() })
+    let mut changes = Changes { base_sha: examined.comparison.base_sha, synced_sha, ..Changes::default() };
+    let results = examined.comparison.impacts.into_iter().zip(examined.base_fingerprints);
+    let mut tracking = Vec::new();
+    for (one, (impact, base_fingerprint)) in workspaces.iter().zip(results) {
+        let Some(&name) = named.get(&one.id) else { continue };
+        tracking.push(name);
+        let is_requested = || {
+            plans.iter().any(|plan| plan.selects(name)) || rows.iter().any(|row| row.workspace_id == one.id)
+        };
+        match impact {
+            Some(impact) if one.is_opted_in => changes.impacts.push((one.id, impact)),
+            Some(impact) if !impact.is_removed => {
+                let is_helm = one.spec.kind == WorkspaceKind::Helm;
+                let kind = if is_helm { DirectoryKind::Helm } else { DirectoryKind::Terraform };
+                changes.unplanned.push(directories::not_opted_in(name, kind));
+            }
+            None if one.is_opted_in && base_fingerprint.is_some() && is_requested() => {
+                changes.requested.push((one.id, Impact { base_fingerprint, is_removed: false }));
+            }
+            _ => {}
+        }
+    }
+    for found in &examined.uncovered {
+        changes.unplanned.extend(directories::uncovered(
+            found,
+            &tracking,
+            &repository.url,
+            &pull.base_branch,
+        ));
+    }
+    Ok(changes)
 }

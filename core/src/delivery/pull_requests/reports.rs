@@ -2,7 +2,7 @@
 
 use super::actions::run_ids;
 use super::model::{Detail, Report, ReportRow};
-use super::{PullRequest, rules, store};
+use super::{PullRequest, deferrals, directories, dropped_approvals, replies, reverts, rules, store};
 use crate::Deps;
 use crate::delivery::runs::pipeline::names;
 use crate::delivery::runs::{self, Run, RunError, approvals, plans};
@@ -17,12 +17,6 @@ use crate::targets::workspaces;
 /// Workspaces whose changes are read. A comment has no room for more.
 const DETAILED_ROWS_MAX: usize = 30;
 
-// Each user's latest command, so that a refusal disappears once they have succeeded.
-const REPLIES: &str = "
-    SELECT login, reply FROM (
-        SELECT DISTINCT ON (login) login, reply, comment_id FROM pull_request_commands WHERE pull_request_id = $1
-        ORDER BY login, comment_id DESC) latest
-    WHERE reply IS NOT NULL ORDER BY comment_id DESC LIMIT 3";
 const COSTS: &str =
     "SELECT run_id, summary FROM run_steps WHERE run_id = ANY ($1) AND name = $2 AND summary IS NOT NULL";
 const HAS_BEFORE_MERGE: &str = "SELECT 1 FROM workspaces WHERE repository_id = $1 AND webhook_enabled AND apply_mode = 'before_merge' LIMIT 1";
@@ -42,6 +36,8 @@ pub(super) async fn gather(
     let holders =
         runs::bases::other_holders(&conn, open.map(|one| one.workspace_id).collect(), pull.id).await?;
     let mut notices = runs::notices::of_all(&conn, &ids).await?;
+    let mut reverts = reverts::of(&conn, pull.id).await?;
+    reverts.retain(|_| pull.status != PullRequestStatus::Merged);
     let takes_votes = rules::takes_votes(pull.status, stored.is_landed);
     let code = rules::code(&affected, &runs, takes_votes);
     let find = |id: Option<RunId>| runs.iter().find(|run| Some(run.id) == id).cloned();
@@ -53,6 +49,8 @@ pub(super) async fn gather(
             plan: find(workspace.plan_run_id),
             apply: find(workspace.apply_run_id),
             held_by: holders.iter().find(|(id, _)| *id == workspace.workspace_id).map(|(_, number)| *number),
+            is_deferred: false,
+            revert: reverts.iter().find(|(id, _)| *id == workspace.workspace_id).map(|(_, revert)| *revert),
             approvals: 0,
             missing_approvals: Vec::new(),
             cost: costs.iter().find(|cost| cost.get::<_, Option<RunId>>(0) == shown).map(|cost| cost.get(1)),
@@ -76,12 +74,15 @@ pub(super) async fn gather(
         }
         rows.push(row);
     }
-    let replies =
-        conn.query(REPLIES, &[&pull.id]).await?.iter().rev().map(|row| (row.get(0), row.get(1))).collect();
+    let replies = replies::current(&conn, pull.id).await?;
+    let unplanned =
+        directories::of_all(&conn, vec![pull.id]).await?.into_iter().map(|(_, one)| one).collect();
+    let dropped_approvals = dropped_approvals::current(&conn, pull.id).await?;
     let has_before_merge = conn.query_opt(HAS_BEFORE_MERGE, &[&pull.repository_id]).await?.is_some();
     let unit_slug =
         business_units::service::find_slug(&conn, pull.business_unit_id).await?.unwrap_or_default();
     drop(conn);
+    deferrals::mark(deps, pull.id, &mut rows, &notices).await?;
     if detail != Detail::Counts {
         add_changes(deps, &mut rows).await?;
     }
@@ -96,6 +97,8 @@ pub(super) async fn gather(
         rows,
         code,
         replies,
+        unplanned,
+        dropped_approvals,
     })
 }
 

@@ -1,6 +1,6 @@
 //! Use cases of pull requests in the API.
 
-use super::{PullRequest, store};
+use super::{PullRequest, PullRequestView, directories, store};
 use crate::Deps;
 use crate::delivery::repositories::RepositoryError;
 use crate::formats::forges::PullRequestStatus;
@@ -34,4 +34,20 @@ pub async fn list(
         }
     }
     Ok(Page::from_rows(all, page.limit, |pull| pull.id.0))
+}
+
+/// Adds the unplanned directories to pull requests that the caller has read.
+#[doc(hidden)]
+pub async fn views(deps: &Deps, pulls: Vec<PullRequest>) -> Result<Vec<PullRequestView>, RepositoryError> {
+    let found =
+        directories::of_all(&deps.db.conn().await?, pulls.iter().map(|pull| pull.id).collect()).await?;
+    let view = |pull: PullRequest| PullRequestView {
+        unplanned_directories: found
+            .iter()
+            .filter(|(id, _)| *id == pull.id)
+            .map(|(_, one)| one.clone())
+            .collect(),
+        pull,
+    };
+    Ok(pulls.into_iter().map(view).collect())
 }

@@ -1,7 +1,7 @@
 //! Decides the commit statuses of a pull request.
 
 use super::comment::pull_request_url;
-use super::model::{Report, ReportRow};
+use super::model::{Report, ReportRow, Revert};
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::batches::PUSH;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
@@ -11,6 +11,8 @@ use crate::targets::forges::{CommitStatus, StatusState};
 /// Every status name starts with this.
 pub(super) const CONTEXT_PREFIX: &str = "plumbline/";
 
+const DESCRIPTION_CHARS_MAX: usize = 140;
+
 /// What one workspace contributes to a status.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Outcome {
@@ -18,11 +20,41 @@ enum Outcome {
     Unfinished,
     /// No run exists, or it was superseded.
     Missing,
+    Deferred,
     Done,
+    Moved,
+    Removed,
     Unchanged,
 }
 
-/// The statuses that the pull request's commits should have now.
+/// [`decide`] for a head that `others` share: the worst result of the open pull requests, or else of the merged or the closed
+/// ones.
+pub(super) fn combine(own: &Report, others: &[Report]) -> Vec<CommitStatus> {
+    let all = others.iter().chain([own]);
+    let all = Vec::from_iter(all.flat_map(|report| decide(report).into_iter().map(move |one| (report, one))));
+    let rank = |(report, status): &&(&Report, CommitStatus)| {
+        let standing = match report.pull.status {
+            PullRequestStatus::Open => 2,
+            PullRequestStatus::Merged => 1,
+            PullRequestStatus::Closed => 0,
+        };
+        let severity = match status.state {
+            StatusState::Failure => 2,
+            StatusState::Pending => 1,
+            StatusState::Success => 0,
+        };
+        (standing, severity, report.rows.len(), report.pull.number)
+    };
+    let worst = |status: CommitStatus| {
+        let rivals = all
+            .iter()
+            .filter(|(_, one)| one.context == status.context && one.commit_sha == status.commit_sha);
+        rivals.max_by_key(rank).map_or(status, |(_, one)| one.clone())
+    };
+    decide(own).into_iter().map(worst).collect()
+}
+
+/// The statuses that the pull request's commits should have, if no other has its head.
 pub(super) fn decide(report: &Report) -> Vec<CommitStatus> {
     let pull = &report.pull;
     let status =
@@ -42,13 +74,15 @@ pub(super) fn decide(report: &Report) -> Vec<CommitStatus> {
     let merge_sha = (pull.status == PullRequestStatus::Merged)
         .then_some(pull.merge_commit_sha.as_ref().unwrap_or(&pull.head_sha));
 
-    let plans: Vec<Outcome> = report.rows.iter().map(plan_outcome).collect();
-    let mut statuses = vec![status("plan", &pull.head_sha, head_branch, on_head(report, &plans, "planned"))];
+    let mut statuses = vec![status("plan", &pull.head_sha, head_branch, plan_status(report))];
     // Also once merged or closed, to replace a status that would otherwise stay pending.
     if report.has_before_merge && merge_sha != Some(&pull.head_sha) {
         let rows = report.rows.iter().filter(|row| row.workspace.apply_mode == ApplyMode::BeforeMerge);
         let applies: Vec<Outcome> = rows.map(|row| early_apply_outcome(row, &pull.head_sha)).collect();
-        let result = if applies.is_empty() {
+        let is_deployed = report.rows.iter().any(|row| matches!(row.revert, Some(Revert::Outstanding(_))));
+        let result = if is_deployed && pull.status == PullRequestStatus::Closed {
+            (StatusState::Failure, "Closed, but the applied change is still deployed".to_owned())
+        } else if applies.is_empty() {
             (StatusState::Success, "Nothing to apply before merging".to_owned())
         } else {
             on_head(report, &applies, "applied")
@@ -63,6 +97,26 @@ pub(super) fn decide(report: &Report) -> Vec<CommitStatus> {
         statuses.push(status("apply", sha, Some(&pull.base_branch), on_merge_commit(report)));
     }
     statuses
+}
+
+fn plan_status(report: &Report) -> (StatusState, String) {
+    let plan = |row: &ReportRow| if report.moves(row) { Outcome::Moved } else { plan_outcome(row) };
+    let plans = Vec::from_iter(report.rows.iter().map(plan));
+    let (state, counts) = on_head(report, &plans, "planned");
+    let unchecked = match report.unchecked() {
+        0 if plans.is_empty() && !report.unplanned.is_empty() => {
+            return (state, "Only ignored directories are affected".to_owned());
+        }
+        0 => return (state, counts),
+        1 => "1 changed directory is not planned".to_owned(),
+        count => format!("{count} changed directories are not planned"),
+    };
+    let waits = state == StatusState::Success && report.pull.status == PullRequestStatus::Open;
+    let description = if plans.is_empty() { unchecked } else { format!("{unchecked}. {counts}") };
+    (
+        if waits { StatusState::Pending } else { state },
+        description.chars().take(DESCRIPTION_CHARS_MAX).collect(),
+    )
 }
 
 fn outcome(run: &Run) -> Outcome {
@@ -81,9 +135,10 @@ fn outcome(run: &Run) -> Outcome {
 
 fn plan_outcome(row: &ReportRow) -> Outcome {
     match &row.plan {
+        Some(_) if row.is_deferred => Outcome::Deferred,
         Some(plan) => outcome(plan),
         // A removed directory cannot be planned, so waiting for its plan would block the merge forever.
-        None if row.workspace.is_removed => Outcome::Unchanged,
+        None if row.workspace.is_removed => Outcome::Removed,
         None => Outcome::Missing,
     }
 }
@@ -98,6 +153,7 @@ fn early_apply_outcome(row: &ReportRow, head_sha: &str) -> Outcome {
     }
     match apply.map_or(Outcome::Missing, outcome) {
         Outcome::Missing | Outcome::Failed if plan_outcome(row) == Outcome::Unchanged => Outcome::Unchanged,
+        Outcome::Missing if plan_outcome(row) == Outcome::Removed => Outcome::Removed,
         other => other,
     }
 }
@@ -122,8 +178,19 @@ fn on_merge_commit(report: &Report) -> (StatusState, String) {
     if !report.is_landed {
         return (StatusState::Pending, "Waiting for the runs to start".to_owned());
     }
-    let outcomes: Vec<Outcome> =
-        report.rows.iter().map(|row| row.apply.as_ref().map_or(Outcome::Unchanged, outcome)).collect();
+    let applied = |row: &ReportRow| match &row.apply {
+        Some(run) => outcome(run),
+        None if report.moves(row) => Outcome::Moved,
+        None if row.workspace.is_removed => Outcome::Removed,
+        None => Outcome::Unchanged,
+    };
+    let outcomes = Vec::from_iter(report.rows.iter().map(applied));
+    if outcomes.is_empty() && report.unchecked() > 0 {
+        return (
+            StatusState::Success,
+            "Nothing was applied: no opted-in workspace has the changed code".to_owned(),
+        );
+    }
     let state =
         if outcomes.contains(&Outcome::Unfinished) { StatusState::Pending } else { final_state(&outcomes) };
     // Not "applied": the run of a plan-only workspace ends with its plan.
@@ -139,7 +206,10 @@ fn describe(outcomes: &[Outcome], done: &str, missing: &str) -> String {
         (Outcome::Failed, "failed or cancelled"),
         (Outcome::Unfinished, "unfinished"),
         (Outcome::Missing, missing),
+        (Outcome::Deferred, "deferred"),
         (Outcome::Done, done),
+        (Outcome::Moved, "moved"),
+        (Outcome::Removed, "removed"),
         (Outcome::Unchanged, "unchanged"),
     ];
     let parts: Vec<String> = labels

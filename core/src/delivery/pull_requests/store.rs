@@ -25,6 +25,7 @@ pub(super) struct Stored {
     pub(super) comment_id: Option<i64>,
     pub(super) published: Value,
     pub(super) reported_at: Option<DateTime<Utc>>,
+    pub(super) progress_reports: i32,
     /// The database's time when the row was read.
     pub(super) now: DateTime<Utc>,
 }
@@ -33,7 +34,7 @@ macro_rules! select {
     ($rest:literal) => {
         concat!("SELECT id, business_unit_id, repository_id, number, status, title, url, author, is_draft, is_fork, head_branch, head_sha,
                     base_branch, merge_commit_sha, queue_commit_sha, notice, is_landed, sync_version, comment_id, published,
-                    reported_at, report_error, plumbline_now() AS now
+                    reported_at, report_error, progress_reports, plumbline_now() AS now
              FROM pull_requests WHERE ($1::uuid IS NULL OR business_unit_id = $1) ", $rest)
     };
 }
@@ -69,6 +70,7 @@ fn stored(row: &Row) -> Stored {
         comment_id: row.get("comment_id"),
         published: row.get("published"),
         reported_at: row.get("reported_at"),
+        progress_reports: row.get("progress_reports"),
         now: row.get("now"),
     }
 }
@@ -235,8 +237,7 @@ pub(super) async fn set_plans(
     tx.execute(SET_PLANS, &[&id, &workspaces, &runs, &bases]).await.map(drop)
 }
 
-const SET_APPLY: &str =
-    "UPDATE pull_request_workspaces SET apply_run_id = $3 WHERE pull_request_id = $1 AND workspace_id = $2";
+const SET_APPLY: &str = "UPDATE pull_request_workspaces SET apply_run_id = $3, released_at = NULL WHERE pull_request_id = $1 AND workspace_id = $2";
 
 pub(super) async fn set_apply(
     tx: &Tx<'_>,
@@ -282,27 +283,6 @@ const LOCK_RUNS: &str = "
 /// Locks the runs that a pull request shows, and returns those with `allow_destroy`.
 pub(super) async fn lock_runs(tx: &Tx<'_>, id: PullRequestId) -> Result<Vec<RunId>, DbError> {
     Ok(tx.query(LOCK_RUNS, &[&id]).await?.iter().filter(|row| row.get(1)).map(|row| row.get(0)).collect())
-}
-
-const EXECUTED: &str = "SELECT comment_id FROM pull_request_commands WHERE pull_request_id = $1";
-
-pub(super) async fn executed_commands(query: &impl Query, id: PullRequestId) -> Result<Vec<i64>, DbError> {
-    Ok(query.query(EXECUTED, &[&id]).await?.iter().map(|row| row.get(0)).collect())
-}
-
-const ADD_COMMAND: &str = "
-    INSERT INTO pull_request_commands (business_unit_id, pull_request_id, comment_id, login, reply, is_acknowledged)
-    VALUES ($1, $2, $3, $4, $5, NOT $6)";
-
-/// Records a command as executed. With `wants_reaction`, the next report reacts to its comment.
-pub(super) async fn add_command(
-    tx: &Tx<'_>,
-    (unit, id): (BusinessUnitId, PullRequestId),
-    (comment_id, login): (i64, &str),
-    reply: Option<&str>,
-    wants_reaction: bool,
-) -> Result<(), DbError> {
-    tx.execute(ADD_COMMAND, &[&unit, &id, &comment_id, &login, &reply, &wants_reaction]).await.map(drop)
 }
 
 const HAS_VOTES: &str = "SELECT 1 FROM run_approvals WHERE run_id = $1 LIMIT 1";

@@ -5,18 +5,20 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::actions::Session;
-use super::observation::{Observation, Seen, has_same_code};
-use super::{requests, rules, store};
+use super::model::Verb;
+use super::observation::{Changes, Observation, Seen, has_same_code};
+use super::{PullRequest, directories, dropped_approvals, heads, replies, requests, rules, store, turns};
 use crate::Deps;
 use crate::delivery::changelog;
 use crate::delivery::repositories::deliveries::{self, Subject};
 use crate::delivery::repositories::{self, DeliveryVerdict, Repository, RepositoryError, tracked};
 use crate::delivery::runs::batches::Batch;
-use crate::formats::forges::{PullRequestStatus, account_key};
+use crate::formats::forges::{ForgeKind, PullRequestStatus, account_key};
 use crate::formats::ids::PullRequestId;
 use crate::platform::access::Actor;
 use crate::platform::db::{DbError, Tx};
 use crate::platform::tasks::{self, ClaimedTask, FinishedOutcome};
+use crate::targets::forges::ForgePullRequest;
 
 /// Applies the result of [`super::observation::observe`] and finishes the task, in one transaction.
 #[plumbline_macros::boxed]
@@ -62,7 +64,6 @@ async fn follow(
     seen: &Seen,
 ) -> Result<(DeliveryVerdict, String), RepositoryError> {
     let (unit, pull, known) = (repository.business_unit_id, &seen.pull, stored.shown.as_ref());
-    let impacts = seen.changes.iter().flat_map(|changes| &changes.impacts);
     let notice = match &seen.changes {
         Some(changes) => {
             rules::notice(repository, pull, changes.impacts.len()).filter(|_| !changes.impacts.is_empty())
@@ -75,41 +76,32 @@ async fn follow(
     if has_new_status && pull.status == PullRequestStatus::Merged {
         changelog::service::add_merged(tx, deps.ids, repository, pull).await?;
     }
+    let mut commands = seen.commands.iter().filter_map(|posted| posted.command.as_ref().ok());
+    if commands.any(|command| command.verb == Verb::Ignore) {
+        directories::prepare(tx, repository.id).await?;
+    }
     let mut involved = store::involved(tx, vec![id]).await?;
-    involved.extend(impacts.clone().map(|(id, _)| *id));
+    involved.extend(seen.changes.iter().flat_map(Changes::plannable).map(|(id, _)| *id));
     let workspaces = tracked::lock(tx, involved).await?;
     // Approvals lock the audit chain, so every run that a later command may change is locked now.
     let destroying = store::lock_runs(tx, id).await?;
     let takes_votes = rules::takes_votes(pull.status, stored.is_landed);
     let mut session = Session { tx, deps, batch, repository, id, seen, workspaces, destroying, takes_votes };
 
-    match pull.status {
-        PullRequestStatus::Open if !known.is_some_and(|known| has_same_code(known, pull)) => {
-            session.supersede("the pull request has a new head or target").await?;
-            store::clear_workspaces(tx, id).await?;
-        }
-        PullRequestStatus::Merged if has_new_status => {
-            session.supersede("the pull request was merged").await?;
-            if !known.is_some_and(|known| has_same_code(known, pull)) {
-                store::forget_plans(tx, id).await?;
-            }
-            repositories::requests::sync(tx, deps.ids, unit, repository.id).await?;
-        }
-        PullRequestStatus::Closed if has_new_status => {
-            session.supersede("the pull request was closed").await?;
-            session.release(&Actor::System, None).await?;
-        }
-        _ => {}
+    let has_moved = has_new_status
+        || known
+            .is_some_and(|known| known.head_sha != pull.head_sha || known.base_branch != pull.base_branch);
+    if has_moved {
+        transition(&mut session, known, has_new_status).await?;
+        session
+            .batch
+            .report(heads::related(tx, id, known.map_or(&pull.head_sha, |known| &known.head_sha)).await?);
     }
-    if seen.changes.is_some() {
-        // A workspace may have been deleted since it was compared.
-        let existing = impacts.filter(|(id, _)| session.workspaces.iter().any(|one| one.id == *id));
-        store::put_workspaces(tx, unit, id, &Vec::from_iter(existing.copied())).await?;
-        if notice.is_none() {
-            let mut unplanned = store::workspaces_of(tx, id).await?;
-            unplanned.retain(|one| one.plan_run_id.is_none());
-            session.plan(&Actor::System, &unplanned, false).await?;
-        }
+    if has_moved || known.is_some_and(|known| known.is_draft != pull.is_draft) {
+        replies::retire(tx, id, None).await?;
+    }
+    if let Some(changes) = &seen.changes {
+        record(&mut session, changes, notice.is_none()).await?;
     }
     // Before the commands, whose audit entries must be locked after the queue.
     tasks::service::finish(tx, task.lease, FinishedOutcome::Done, None, None).await?;
@@ -120,10 +112,14 @@ async fn follow(
     if seen.commands.len() >= super::observation::COMMANDS_MAX {
         tasks::service::enqueue(tx, deps.ids, &requests::sync_task(unit, id)).await?;
     }
-    if has_new_status
-        || seen.changes.is_some()
-        || !seen.commands.is_empty()
-        || known.is_some_and(|known| known.report_error.is_some())
+    let is_open = pull.status == PullRequestStatus::Open;
+    if has_moved || seen.changes.is_some() || !seen.commands.is_empty() {
+        turns::hasten(tx, id, has_moved && is_open).await?;
+        batch.report([id]);
+    }
+    // On GitLab a new pipeline hides the statuses, and changes nothing that a sync reads.
+    if known.is_some_and(|known| known.report_error.is_some())
+        || (is_open && repository.forge == ForgeKind::Gitlab)
     {
         batch.report([id]);
     }
@@ -134,6 +130,63 @@ async fn follow(
     })
 }
 
+/// Ends the runs, approvals and holds that a new status, head or target makes obsolete.
+async fn transition(
+    session: &mut Session<'_, '_>,
+    known: Option<&PullRequest>,
+    has_new_status: bool,
+) -> Result<(), RepositoryError> {
+    let (tx, id, repository, seen) = (session.tx, session.id, session.repository, session.seen);
+    let pull = &seen.pull;
+    match pull.status {
+        PullRequestStatus::Open => {
+            dropped_approvals::record(tx, id, None, difference(known, pull)).await?;
+            session.supersede("the pull request has a new head or target").await?;
+            store::clear_workspaces(tx, id).await?;
+        }
+        PullRequestStatus::Merged if has_new_status => {
+            session.supersede("the pull request was merged").await?;
+            if !known.is_some_and(|known| has_same_code(known, pull)) {
+                dropped_approvals::record(tx, id, None, difference(known, pull)).await?;
+                store::forget_plans(tx, id).await?;
+            }
+            repositories::requests::sync(tx, session.deps.ids, repository.business_unit_id, repository.id)
+                .await?;
+        }
+        PullRequestStatus::Closed if has_new_status => {
+            session.supersede("the pull request was closed").await?;
+            session.release(&Actor::System, None).await?;
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Why the stored plans are not about the pull request as it is now.
+fn difference(known: Option<&PullRequest>, now: &ForgePullRequest) -> &'static str {
+    match known {
+        Some(known) if known.head_sha != now.head_sha => "a new commit was pushed",
+        Some(known) if known.base_branch != now.base_branch => "the target branch was changed",
+        _ => "the pull request was closed and reopened",
+    }
+}
+
+/// Stores what the pull request changes. With `plans`, also plans the affected workspaces that have no plan.
+async fn record(session: &mut Session<'_, '_>, changes: &Changes, plans: bool) -> Result<(), DbError> {
+    let (tx, id) = (session.tx, session.id);
+    let mut impacts = changes.impacts.clone();
+    // A workspace may have been deleted since it was compared.
+    impacts.retain(|(id, _)| session.workspaces.iter().any(|one| one.id == *id));
+    store::put_workspaces(tx, session.repository.business_unit_id, id, &impacts).await?;
+    directories::set(tx, id, &changes.unplanned).await?;
+    if plans {
+        let mut rows = store::workspaces_of(tx, id).await?;
+        rows.retain(|row| row.plan_run_id.is_none() && impacts.iter().any(|(id, _)| *id == row.workspace_id));
+        session.plan(&Actor::System, &rows, false).await?;
+    }
+    Ok(())
+}
+
 fn why_no_run(seen: &Seen, notice: Option<String>) -> String {
     match (seen.pull.status, &seen.changes) {
         _ if !seen.commands.is_empty() => "the command was executed".into(),
@@ -141,6 +194,11 @@ fn why_no_run(seen: &Seen, notice: Option<String>) -> String {
             "the pull request is merged; the push to its base branch starts the runs".into()
         }
         (PullRequestStatus::Closed, _) => "the pull request is closed".into(),
+        (PullRequestStatus::Open, Some(changes))
+            if changes.impacts.is_empty() && !changes.unplanned.is_empty() =>
+        {
+            "the pull request changes only directories without an opted-in workspace".into()
+        }
         (PullRequestStatus::Open, Some(changes)) if changes.impacts.is_empty() => {
             "the pull request changes no input of an opted-in workspace that tracks its base branch".into()
         }

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use plumbline_core::Deps;
-use plumbline_core::delivery::pull_requests::{self, PullRequest};
+use plumbline_core::delivery::pull_requests::{self, PullRequestView};
 use plumbline_core::formats::forges::PullRequestStatus;
 use plumbline_core::formats::ids::{PullRequestId, RepositoryId};
 use plumbline_core::platform::page::{Page, PageRequest};
@@ -37,24 +37,27 @@ struct ListPullRequests {
 
 /// List pull requests, newest first.
 #[utoipa::path(get, path = "/pull-requests", tag = "pull-requests", params(ListPullRequests),
-    responses((status = 200, body = Page<PullRequest>)))]
+    responses((status = 200, body = Page<PullRequestView>)))]
 async fn list_pull_requests(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<ListPullRequests>,
-) -> Result<Json<Page<PullRequest>>, Problem> {
+) -> Result<Json<Page<PullRequestView>>, Problem> {
     let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
     let repository = query.repository_id.map(RepositoryId);
-    Ok(Json(pull_requests::service::list(&deps, &ctx, repository, query.status, page).await?))
+    let Page { items, next_cursor } =
+        pull_requests::service::list(&deps, &ctx, repository, query.status, page).await?;
+    Ok(Json(Page { items: pull_requests::service::views(&deps, items).await?, next_cursor }))
 }
 
 /// Get a pull request. Includes the workspaces that it affects and their runs.
 #[utoipa::path(get, path = "/pull-requests/{id}", tag = "pull-requests", params(("id" = Uuid, Path)),
-    responses((status = 200, body = PullRequest)))]
+    responses((status = 200, body = PullRequestView)))]
 async fn get_pull_request(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<PullRequestId>,
-) -> Result<Json<PullRequest>, Problem> {
-    Ok(Json(pull_requests::service::get(&deps, &ctx, id).await?))
+) -> Result<Json<PullRequestView>, Problem> {
+    let pull = pull_requests::service::get(&deps, &ctx, id).await?;
+    Ok(Json(pull_requests::service::views(&deps, vec![pull]).await?.remove(0)))
 }

@@ -18,6 +18,7 @@ import { PullRequestStatus } from "./PullRequests";
 
 type PullRequest = Schema<"PullRequest">;
 type Affected = Schema<"PullRequestWorkspace">;
+type Unplanned = Schema<"UnplannedDirectory">;
 
 const RUNS_MAX = 200;
 
@@ -80,9 +81,51 @@ function Details({ pull }: { pull: PullRequest }): ReactNode {
           ["Merge commit", commit(pull.merge_commit_sha)],
         ]}
       />
+      {pull.unplanned_directories.length > 0 && <UnplannedDirectories pull={pull} />}
       <Workspaces pull={pull} />
     </>
   );
+}
+
+function UnplannedDirectories({ pull }: { pull: PullRequest }): ReactNode {
+  return (
+    <Section
+      title="Directories without a plan"
+      description={
+        pull.status === "open" &&
+        "Unless they are ignored, these keep the plan status pending. Run the commands, then comment “plumb plan”. An admin can instead comment “plumb ignore -d DIR”."
+      }
+    >
+      <LongTable
+        label="Directories without a plan"
+        rows={pull.unplanned_directories}
+        rowKey={(one) => `${one.directory} ${one.workspace_id ?? ""}`}
+        empty={<Empty title="Every changed directory is planned" />}
+        columns={[
+          { header: "Directory", cell: (one) => <code>{one.directory}</code> },
+          { header: "Reason", cell: reason },
+          {
+            header: "Commands",
+            cell: (one) => (
+              <div className="stack tight">
+                {one.commands.map((command) => (
+                  <code key={command}>{command}</code>
+                ))}
+              </div>
+            ),
+          },
+        ]}
+      />
+    </Section>
+  );
+}
+
+function reason(one: Unplanned): string {
+  if (one.moved_from) return `Moved from ${one.moved_from}`;
+  if (one.ignored_by) return `Ignored by an admin (${one.ignored_by})`;
+  if (one.workspace_name) return `Workspace ${one.workspace_name} is not opted in`;
+  if (one.kind === "terragrunt") return "Terragrunt is not supported";
+  return one.is_new ? "New, without a workspace" : "No workspace";
 }
 
 function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
@@ -99,6 +142,9 @@ function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
     />
   );
   const isOpen = pull.status === "open";
+  const moved = new Set(pull.unplanned_directories.flatMap((one) => (one.moved_from ? [one.workspace_id] : [])));
+  const notes = (workspace: Affected) =>
+    NOTES.filter(([flag]) => workspace[flag] && !(flag === "is_removed" && moved.has(workspace.workspace_id)));
   return (
     <Section
       title="Affected workspaces"
@@ -122,7 +168,7 @@ function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
                   <WorkspaceLink id={workspace.workspace_id} name={workspace.name} />{" "}
                   <span className="muted">{workspace.environment}</span>
                 </div>
-                {NOTES.filter(([flag]) => workspace[flag]).map(([flag, label, meaning]) => (
+                {notes(workspace).map(([flag, label, meaning]) => (
                   <p key={flag} className="muted small">
                     <Tag tone="warning">{label}</Tag> {meaning}
                   </p>

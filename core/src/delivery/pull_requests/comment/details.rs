@@ -98,15 +98,18 @@ fn heading(change: &PlanChange) -> String {
 }
 
 fn attributes(change: &PlanChange) -> String {
-    let mut text: String = change.attributes.iter().map(attribute).collect();
+    // The value of an output has no path of its own.
+    let name = change.address.strip_prefix("output.").unwrap_or(&change.address);
+    let mut text: String = change.attributes.iter().map(|one| attribute(name, one)).collect();
     if change.attributes_left_out > 0 {
         text += &format!("#     {} more in the run\n", change.attributes_left_out);
     }
     text
 }
 
-fn attribute(attribute: &AttributeChange) -> String {
-    let path = line(&attribute.path, LINE_CHARS_MAX);
+fn attribute(name: &str, attribute: &AttributeChange) -> String {
+    let is_unnamed = attribute.path.is_empty() || attribute.path.starts_with('[');
+    let path = line(&format!("{}{}", if is_unnamed { name } else { "" }, attribute.path), LINE_CHARS_MAX);
     let remark = if attribute.forces_replacement { " (forces replacement)" } else { "" };
     if attribute.sensitive {
         return format!("!     {path} = {MASK}{remark}\n");

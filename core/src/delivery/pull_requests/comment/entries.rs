@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::delivery::pull_requests::model::{Report, ReportRow};
+use crate::delivery::pull_requests::model::{Report, ReportRow, Revert};
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::plans::RiskClass;
@@ -14,6 +14,7 @@ const ENVIRONMENT_CHARS_MAX: usize = 40;
 /// How far a workspace has come, in the order of the headline.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Stage {
+    StillDeployed,
     Failed,
     Rejected,
     Cancelled,
@@ -23,8 +24,11 @@ pub(super) enum Stage {
     Waiting,
     NotPlanned,
     Superseded,
+    Deferred,
     Planned,
     Applied,
+    Reverted,
+    Moved,
     Removed,
     Unchanged,
 }
@@ -32,6 +36,10 @@ pub(super) enum Stage {
 impl Stage {
     pub(super) fn label(self) -> &'static str {
         match self {
+            Self::StillDeployed => "still deployed",
+            Self::Deferred => "deferred",
+            Self::Reverted => "reverted",
+            Self::Moved => "moved",
             Self::Failed => "failed",
             Self::Rejected => "rejected",
             Self::Cancelled => "cancelled",
@@ -121,7 +129,10 @@ impl<'a> Entry<'a> {
             (self.is_outdated, "outdated"),
             (self.is_provisional, "provisional"),
             (self.row.workspace.is_held, "held"),
-            (self.row.workspace.is_removed && self.stage != Stage::Removed, "removed"),
+            (
+                self.row.workspace.is_removed && !matches!(self.stage, Stage::Removed | Stage::Moved),
+                "removed",
+            ),
         ];
         let labels: Vec<&str> =
             labels.into_iter().filter_map(|(is_set, label)| is_set.then_some(label)).collect();
@@ -142,11 +153,16 @@ impl<'a> Entry<'a> {
         let is_merged = report.pull.status == PullRequestStatus::Merged;
         let is_landed = is_merged && report.is_landed;
         let run = row.apply.as_ref().or(row.plan.as_ref().filter(|_| !is_landed));
+        let revert = row.revert.filter(|_| report.pull.status == PullRequestStatus::Closed);
         let stage = match run.map(Stage::of) {
+            _ if matches!(revert, Some(Revert::Outstanding(_))) => Stage::StillDeployed,
+            _ if revert.is_some() => Stage::Reverted,
+            None | Some(Stage::Unchanged) if report.moves(row) => Stage::Moved,
             None | Some(Stage::Unchanged) if row.workspace.is_removed => Stage::Removed,
             None if is_landed => Stage::Unchanged,
             _ if is_merged && row.apply.is_none() => Stage::Waiting,
             None => Stage::NotPlanned,
+            Some(Stage::Failed) if row.is_deferred && row.apply.is_none() => Stage::Deferred,
             Some(stage) => stage,
         };
         let is_preview =
@@ -156,7 +172,7 @@ impl<'a> Entry<'a> {
             run,
             stage,
             is_outdated: is_preview && row.workspace.is_outdated,
-            is_provisional: is_preview && row.workspace.is_provisional,
+            is_provisional: is_preview && row.workspace.is_provisional && stage != Stage::Deferred,
             has_namesake,
         }
     }

@@ -4,6 +4,7 @@
 //! `markdown`. The opening and the ending have a bounded size; the table and then the details get the remaining room.
 
 mod details;
+mod directories;
 mod entries;
 mod markdown;
 mod next_step;
@@ -26,7 +27,8 @@ const COMMENT_BYTES_MAX: usize = 60_000;
 /// Room for the sentence about omitted content, without its URL.
 const OMISSION_BYTES_MAX: usize = 120;
 const UNCHANGED_NAMES_MAX: usize = 20;
-const REPLIES_MAX: usize = 5;
+const REPLIES_MAX: usize = 10;
+const DROPPED_APPROVALS_MAX: usize = 10;
 /// Longest notice or reply.
 const MESSAGE_CHARS_MAX: usize = 800;
 /// Longest login or business unit slug.
@@ -45,7 +47,10 @@ pub(super) fn render(report: &Report) -> String {
     let (unchanged, listed): (Vec<&Entry<'_>>, Vec<&Entry<'_>>) =
         entries.iter().partition(|entry| entry.stage == Stage::Unchanged);
     let opening = opening(report, &entries);
-    let remarks = unchanged_line(report, &unchanged) + &legend(&entries);
+    let remarks = unchanged_line(report, &unchanged)
+        + &legend(&entries)
+        + &directories::render(report)
+        + &dropped_approvals(report);
     let ending = replies(report) + &next_step::render(report, &entries);
     let url = pull_request_url(report);
 
@@ -78,8 +83,13 @@ fn opening(report: &Report, entries: &[Entry<'_>]) -> String {
     for entry in entries {
         *stages.entry(entry.stage).or_default() += 1;
     }
-    let stages: Vec<String> =
+    let mut stages: Vec<String> =
         stages.iter().map(|(stage, count)| format!("{count} {}", stage.label())).collect();
+    match report.unchecked() {
+        0 => {}
+        1 => stages.push("1 directory not planned".to_owned()),
+        count => stages.push(format!("{count} directories not planned")),
+    }
     let headline = if stages.is_empty() { "no workspace is affected".to_owned() } else { stages.join(", ") };
 
     let short = |sha: &str| code(&truncate(sha, SHORT_SHA_CHARS), SHORT_SHA_CHARS);
@@ -121,6 +131,11 @@ fn unchanged_line(report: &Report, unchanged: &[&Entry<'_>]) -> String {
 fn legend(entries: &[Entry<'_>]) -> String {
     let explanations = [
         (
+            entries.iter().any(|entry| entry.stage == Stage::Deferred),
+            "**Deferred:** the plan needs an output that this pull request changes in an upstream workspace. It is \
+             planned once that workspace is applied, and then needs its own approval.\n\n",
+        ),
+        (
             entries.iter().any(|entry| entry.is_outdated),
             "**Outdated:** the target branch or the state has changed since the plan.\n\n",
         ),
@@ -134,12 +149,28 @@ fn legend(entries: &[Entry<'_>]) -> String {
              `plumb unlock`.\n\n",
         ),
         (
-            entries.iter().any(|entry| entry.row.workspace.is_removed),
+            entries.iter().any(|entry| entry.row.workspace.is_removed && entry.stage != Stage::Moved),
             "**Removed:** the working directory is deleted. Nothing is destroyed; to remove the resources, \
              start a destroy run while the directory exists.\n\n",
         ),
     ];
     explanations.into_iter().filter_map(|(is_used, text)| is_used.then_some(text)).collect()
+}
+
+fn dropped_approvals(report: &Report) -> String {
+    let dropped = &report.dropped_approvals;
+    if dropped.is_empty() || report.pull.status == PullRequestStatus::Closed {
+        return String::new();
+    }
+    let shown = dropped.iter().take(DROPPED_APPROVALS_MAX);
+    let mut items =
+        Vec::from_iter(shown.map(|(name, why)| {
+            format!("{} ({})", code(name, NAME_CHARS_MAX), prose(why, MESSAGE_CHARS_MAX))
+        }));
+    if dropped.len() > items.len() {
+        items.push(counted(dropped.len() - items.len(), "more workspace"));
+    }
+    format!("**Approvals dropped:** {}.\n\n", items.join(", "))
 }
 
 fn replies(report: &Report) -> String {

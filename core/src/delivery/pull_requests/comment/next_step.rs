@@ -13,6 +13,9 @@ pub(super) fn render(report: &Report, entries: &[Entry<'_>]) -> String {
     let step = match report.pull.status {
         PullRequestStatus::Open => while_open(report, entries),
         PullRequestStatus::Merged => after_merge(report, entries),
+        PullRequestStatus::Closed if entries.iter().any(|entry| entry.stage == Stage::StillDeployed) => {
+            "Approve the revert run to remove the change, or reopen the pull request to keep it.".to_owned()
+        }
         PullRequestStatus::Closed if entries.iter().any(|entry| entry.stage == Stage::Applied) => {
             "Applied changes are still in place. To revert them, approve the run of the target branch."
                 .to_owned()
@@ -75,6 +78,8 @@ fn plan_step(report: &Report, entries: &[Entry<'_>]) -> Option<String> {
     } else if let Some(number) = entries.iter().find_map(|entry| entry.row.held_by).filter(|_| !is_unplanned)
     {
         Some(format!("Wait until pull request {number} is merged or closed, then comment {plan}."))
+    } else if report.unchecked() > 0 {
+        Some(format!("Run the commands for the directories that are not planned, then comment {plan}."))
     } else if is_unplanned && pull.is_fork {
         Some(format!(
             "If forks are allowed, an operator can review this commit and comment {plan} to plan it."
@@ -83,6 +88,11 @@ fn plan_step(report: &Report, entries: &[Entry<'_>]) -> Option<String> {
         Some(format!("Comment {plan} to start planning."))
     } else if entries.iter().any(|entry| entry.is_outdated) {
         Some(format!("Comment {plan} to refresh the outdated plans."))
+    } else if entries.iter().any(|entry| entry.stage == Stage::Applied)
+        && let Some(deferred) = entries.iter().find(|entry| entry.stage == Stage::Deferred)
+    {
+        let command = command("plan -w", &deferred.row.workspace.name);
+        Some(format!("Once its upstream workspaces are applied, comment {command}."))
     } else {
         None
     }
@@ -105,6 +115,9 @@ fn after_merge(report: &Report, entries: &[Entry<'_>]) -> String {
         steps.push(
             "Follow the newer run of each superseded workspace, which includes this change.".to_owned(),
         );
+    }
+    if report.unchecked() > 0 {
+        steps.push("Run the commands for the directories that are not planned, then start a run.".to_owned());
     }
     if !report.is_landed || entries.iter().any(|entry| entry.stage.is_in_progress()) {
         steps.push(WAIT.to_owned());

@@ -2,8 +2,9 @@
 
 use super::entries::{Entry, Stage};
 use super::markdown::{code, counted, prose};
-use crate::delivery::pull_requests::model::Detail;
+use crate::delivery::pull_requests::model::{Detail, Report, Revert};
 use crate::delivery::runs::{CarryOver, EndReason, Run};
+use crate::formats::links;
 use crate::formats::protocol::OUTDATED_BASE;
 
 const REASON_CHARS_MAX: usize = 300;
@@ -12,8 +13,28 @@ const DIFFERENCES_MAX: usize = 10;
 const RULES_MAX: usize = 5;
 
 /// One list item per note, each ending in a line break.
-pub(super) fn render(detail: Detail, entry: &Entry<'_>) -> String {
-    let Some(run) = entry.run else { return String::new() };
+pub(super) fn render(report: &Report, entry: &Entry<'_>) -> String {
+    let mut notes = Vec::from_iter(entry.row.revert.map(|revert| reverted(&report.public_url, revert)));
+    notes.extend(entry.run.into_iter().flat_map(|run| of_run(report.detail, entry, run)));
+    let name = entry.name(code);
+    notes.iter().fold(String::new(), |list, note| list + "- " + &name + " " + note + "\n")
+}
+
+fn reverted(public_url: &str, revert: Revert) -> String {
+    let link = |run| links::run(public_url, run);
+    let rest = match revert {
+        Revert::Outstanding(Some(run)) => {
+            format!("the change is still deployed: see the [revert run]({})", link(run))
+        }
+        Revert::Outstanding(None) => {
+            "the change is still deployed: apply the target branch to revert it".to_owned()
+        }
+        Revert::Done(run) => format!("a [later run]({}) has reverted it", link(run)),
+    };
+    format!("was applied from this pull request, and {rest}")
+}
+
+fn of_run(detail: Detail, entry: &Entry<'_>, run: &Run) -> Vec<String> {
     let mut notes = Vec::new();
     // The list of notices has the cause.
     let is_explained = detail != Detail::Counts
@@ -47,8 +68,7 @@ pub(super) fn render(detail: Detail, entry: &Entry<'_>) -> String {
         };
         notes.push(format!("does not meet {rule}: {}", prose(missing, ITEM_CHARS_MAX)));
     }
-    let name = entry.name(code);
-    notes.iter().fold(String::new(), |list, note| list + "- " + &name + " " + note + "\n")
+    notes
 }
 
 /// The unmet approval rules, while the plan can still be approved.
@@ -94,7 +114,13 @@ fn comparison(detail: Detail, carry_over: &CarryOver) -> Option<String> {
     if carry_over.is_approved {
         return None;
     }
-    let reason = carry_over.reason.as_deref().filter(|_| detail != Detail::Counts);
+    // The other reasons name rules, policies and users.
+    let is_public =
+        |why: &str| why.starts_with("the approvals are over") || why.starts_with("the plan is in doubt");
+    let reason = carry_over.reason.as_deref().map(|why| match detail {
+        Detail::Counts if !is_public(why) => "the state, a gate, an approval rule or a lock prevents it",
+        _ => why,
+    });
     let reason = reason.map(|reason| prose(reason, REASON_CHARS_MAX));
     if carry_over.differences.is_empty() {
         return Some(format!(

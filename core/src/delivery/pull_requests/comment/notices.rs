@@ -18,7 +18,11 @@ const CUT: &str = "- Further errors and warnings did not fit. Open the runs to s
 pub(super) fn render(detail: Detail, entries: &[Entry<'_>], bytes_max: usize) -> String {
     let Some(room) = bytes_max.checked_sub(CUT.len() + 1) else { return String::new() };
     let is_current = |entry: &&Entry<'_>| {
-        entry.run.is_some() && !matches!(entry.stage, Stage::Superseded | Stage::Cancelled | Stage::Rejected)
+        entry.run.is_some()
+            && !matches!(
+                entry.stage,
+                Stage::Superseded | Stage::Cancelled | Stage::Rejected | Stage::Deferred
+            )
     };
     let mut text = String::new();
     for item in entries.iter().filter(is_current).flat_map(|entry| items(detail, entry)) {

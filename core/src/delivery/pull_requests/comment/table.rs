@@ -20,7 +20,7 @@ const CURRENCY_CHARS_MAX: usize = 8;
 pub(super) fn render(report: &Report, entries: &[&Entry<'_>], bytes_max: usize) -> (String, usize) {
     let (mut rows, mut list, mut bytes) = (Vec::new(), String::new(), HEADER_BYTES_MAX);
     for entry in entries {
-        let (row, note) = (cells(report, entry), notes::render(report.detail, entry));
+        let (row, note) = (cells(report, entry), notes::render(report, entry));
         bytes += row.iter().map(|cell| cell.len() + " | ".len()).sum::<usize>() + "|\n".len() + note.len();
         if bytes > bytes_max {
             break;

@@ -22,7 +22,12 @@ fn commands_are_parsed_as_users_type_and_paste_them() {
         ("plumb unlock", Verb::Unlock, None),
         ("```plumb help```", Verb::Help, None),
     ] {
-        let expected = Command { verb, workspace: workspace.map(str::to_owned) };
+        let expected = Command {
+            verb,
+            workspace: workspace.map(str::to_owned),
+            directory: None,
+            terraform_workspace: None,
+        };
         assert_eq!(parse(comment), Some(Ok(expected)), "{comment}");
     }
 }
@@ -56,5 +61,31 @@ fn a_malformed_command_gets_a_short_error() {
     ] {
         let error = parse(&format!("plumb {arguments}")).unwrap().unwrap_err();
         assert!(error.contains(expected) && !error.contains(&long[..41]), "{arguments}: {error}");
+    }
+}
+
+#[test]
+fn directories_and_projects_are_selected_as_in_atlantis() {
+    for (arguments, expected) in [
+        ("plan -d ./prod//queue/", [None, Some("prod/queue"), None]),
+        ("plan --dir=.", [None, Some("."), None]),
+        ("plan -p billing", [Some("billing"), None, None]),
+        ("cancel -w prod -d terraform", [None, Some("terraform"), Some("prod")]),
+        ("ignore -d examples", [None, Some("examples"), None]),
+    ] {
+        let command = parse(&format!("plumb {arguments}")).unwrap().unwrap();
+        let selected = [&command.workspace, &command.directory, &command.terraform_workspace];
+        assert_eq!(selected.map(Option::as_deref), expected, "{arguments}");
+    }
+    for (arguments, expected) in [
+        ("plan -d", "needs a directory"),
+        ("plan -d a/../b", "needs a directory"),
+        ("plan -d prod/*", "without wildcards"),
+        ("plan -p a -w b", "either"),
+        ("ignore", "`-d DIR`"),
+        ("ignore -d a -w b", "Unexpected argument `-w`"),
+    ] {
+        let error = parse(&format!("plumb {arguments}")).unwrap().unwrap_err();
+        assert!(error.contains(expected), "{arguments}: {error}");
     }
 }

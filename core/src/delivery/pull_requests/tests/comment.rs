@@ -5,12 +5,14 @@ use serde_json::json;
 use super::{HEAD, change, empty_plan, ended, landed, open, row, run};
 use crate::delivery::pull_requests::commands::HELP;
 use crate::delivery::pull_requests::comment::{marker, render};
+use crate::delivery::pull_requests::directories;
 use crate::delivery::pull_requests::model::{Detail, Report, ReportRow};
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::{CarryOver, EndReason, PlanSummary, Run, RunStatus, Waiting};
 use crate::formats::forges::PullRequestStatus;
 use crate::formats::gates::{FindingCounts, GateKind, GateMode, GateResult, Verdict};
 use crate::formats::plans::{AttributeChange, RiskClass};
+use crate::targets::changes::{Uncovered, UncoveredKind};
 
 const TYPICAL: &str = "<!-- plumbline:default -->
 ### Plumbline `default`: 2 planned, 1 unchanged
@@ -272,4 +274,22 @@ fn the_next_step_matches_the_pull_request() {
 fn the_help_text_is_shown_whole_and_unchanged() {
     let report = Report { replies: vec![("ada".to_owned(), HELP.to_owned())], ..open(Vec::new()) };
     assert_contains(&report, &["no workspace is affected", HELP]);
+}
+
+#[test]
+fn the_diff_of_an_output_has_its_name() {
+    let mut net = row("net", Some(run(RunStatus::Planned)));
+    net.changes = vec![change("create", "output.subnet")];
+    net.changes[0].attributes = vec![AttributeChange { after: Some(json!("s-1")), ..Default::default() }];
+    assert_contains(&Report { detail: Detail::Diffs, ..open(vec![net]) }, &["+     subnet = \"s-1\"\n"]);
+}
+
+#[test]
+fn a_suggested_command_repeats_no_shell_syntax_from_a_path() {
+    let directory = "prod/a'; touch b #`c`".to_owned();
+    let found = Uncovered { directory, kind: UncoveredKind::Terraform, is_new: true, moved_from: None };
+    let unplanned = directories::uncovered(&found, &[], "https://forge.test/acme/infra.git", "main");
+    let report = Report { unplanned, ..open(Vec::new()) };
+    assert_contains(&report, &["create NAME ", "--dir DIRECTORY`", "`plumb ignore -d DIRECTORY`"]);
+    assert_eq!(render(&report).matches("touch").count(), 1);
 }

@@ -2,6 +2,7 @@
 
 mod commands;
 mod comment;
+mod deferrals;
 mod statuses;
 
 use serde_json::json;
@@ -67,6 +68,8 @@ fn row(name: &str, plan: Option<Run>) -> ReportRow {
         plan,
         apply: None,
         held_by: None,
+        is_deferred: false,
+        revert: None,
         approvals: 0,
         missing_approvals: Vec::new(),
         cost: None,
@@ -107,6 +110,8 @@ fn open(rows: Vec<ReportRow>) -> Report {
         rows,
         code: None,
         replies: Vec::new(),
+        unplanned: Vec::new(),
+        dropped_approvals: Vec::new(),
     }
 }
 

@@ -1,8 +1,11 @@
 //! Commit statuses.
 
+use std::time::Duration;
+
 use super::{HEAD, empty_plan, ended, landed, open, row, run};
 use crate::delivery::pull_requests::model::Report;
-use crate::delivery::pull_requests::statuses::decide;
+use crate::delivery::pull_requests::statuses::{combine, decide};
+use crate::delivery::pull_requests::turns::delay;
 use crate::delivery::repositories::ApplyMode;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::forges::PullRequestStatus;
@@ -101,4 +104,32 @@ fn the_apply_status_of_the_merge_commit_follows_the_apply_runs() {
         report.is_landed = false;
         assert_eq!(state(&report, HEAD, "apply"), Some(Pending));
     }
+}
+
+#[test]
+fn a_shared_head_has_the_worst_status_of_its_open_pull_requests() {
+    use PullRequestStatus::{Closed, Merged, Open};
+    for (plan, status, expected) in [
+        (RunStatus::Failed, Open, Failure),
+        (RunStatus::Planning, Open, Pending),
+        (RunStatus::Planned, Open, Success),
+        (RunStatus::Failed, Closed, Success),
+        (RunStatus::Failed, Merged, Success),
+    ] {
+        let mut pair = [open(Vec::new()), open(vec![row("a", Some(run(plan)))])];
+        (pair[1].pull.number, pair[1].pull.status) = (8, status);
+        let [first, second] =
+            [(0, 1), (1, 0)].map(|(own, other)| combine(&pair[own], &pair[other..=other]).remove(0));
+        assert_eq!(first.state, expected, "{plan:?} {status:?}");
+        assert_eq!(first, second);
+    }
+}
+
+#[test]
+fn reports_of_progress_back_off_but_look_for_a_result_after_every_gap() {
+    let wait = |age, streak| {
+        delay(Duration::from_secs(10), Duration::from_secs(age), streak).map(|rest| rest.as_secs())
+    };
+    assert_eq!([wait(4, 0), wait(10, 2), wait(14, 3)], [Some(6), None, Some(6)]);
+    assert_eq!([wait(0, 1_000), wait(59, 1_000), wait(60, 1_000)], [Some(10), Some(1), None]);
 }

@@ -163,6 +163,23 @@ pub(crate) async fn first_changes(deps: &Deps, id: RunId) -> Result<(Vec<PlanCha
     Ok((changes, left_out))
 }
 
+/// The names of the outputs that a plan creates or updates.
+pub(crate) async fn written_outputs(deps: &Deps, id: RunId) -> Result<Vec<String>, RunError> {
+    let found = artifacts::find(&deps.db.conn().await?, id, ArtifactKind::PlanViews).await?;
+    let Some(found) = found else { return Ok(Vec::new()) };
+    let views = Views::open(deps, found.key).await?;
+    let (mut names, mut cursor) = (Vec::new(), Some(0));
+    while cursor.is_some() {
+        let page = views.index.page(None, cursor, SEARCHED);
+        let changes = page.read(&views.read(deps, &page.range).await?).map_err(unreadable)?;
+        let written =
+            changes.iter().filter(|change| change.action != crate::formats::plans::PlanAction::Delete);
+        names.extend(written.filter_map(|change| change.address.strip_prefix("output.")).map(str::to_owned));
+        cursor = page.next_cursor;
+    }
+    Ok(names)
+}
+
 /// A run with every entry of its plan, without their attributes.
 pub(in crate::delivery::runs) async fn all_changes(
     deps: &Deps,

@@ -1,0 +1,36 @@
+//! SQL of changes that were applied from a pull request whose hold then ended without a merge.
+
+use super::model::Revert;
+use crate::formats::ids::{PullRequestId, RunId, WorkspaceId};
+use crate::platform::db::{DbError, Query, Tx};
+
+// The last head may no longer affect the workspace. An open pull request gets no row for it, which would wait for a plan.
+const MARK: &str = "
+    INSERT INTO pull_request_workspaces (business_unit_id, pull_request_id, workspace_id, released_at)
+    SELECT p.business_unit_id, p.id, $2, plumbline_now() FROM pull_requests p
+    WHERE p.id = $1 AND (p.status = 'closed' OR EXISTS (
+        SELECT 1 FROM pull_request_workspaces WHERE pull_request_id = $1 AND workspace_id = $2))
+    ON CONFLICT (pull_request_id, workspace_id) DO UPDATE SET released_at = excluded.released_at";
+
+/// Call this before the run that offers the revert is created.
+pub(super) async fn mark(tx: &Tx<'_>, id: PullRequestId, workspace: WorkspaceId) -> Result<(), DbError> {
+    tx.execute(MARK, &[&id, &workspace]).await.map(drop)
+}
+
+const OF: &str = "
+    SELECT l.workspace_id, w.push_run_id, (
+        SELECT r.id FROM runs r
+        WHERE r.workspace_id = w.id AND r.created_at >= l.released_at
+          AND (r.status = 'applied' OR (r.command = 'apply' AND r.status_reason = 'no_changes'))
+        ORDER BY r.id LIMIT 1)
+    FROM pull_request_workspaces l JOIN workspaces w ON w.id = l.workspace_id
+    WHERE l.pull_request_id = $1 AND l.released_at IS NOT NULL";
+
+pub(super) async fn of(query: &impl Query, id: PullRequestId) -> Result<Vec<(WorkspaceId, Revert)>, DbError> {
+    let rows = query.query(OF, &[&id]).await?;
+    let reverts = rows.iter().map(|row| {
+        let done: Option<RunId> = row.get(2);
+        (row.get(0), done.map_or(Revert::Outstanding(row.get(1)), Revert::Done))
+    });
+    Ok(reverts.collect())
+}
