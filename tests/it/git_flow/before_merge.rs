@@ -9,7 +9,7 @@ use crate::forges::{BOB, Host as _, Verdict};
 
 impl Flow {
     /// Opens and applies a pull request that adds `NAME/new.tf`. Bob must be linked.
-    async fn apply_before_merge(&self, name: &str) -> i64 {
+    pub(super) async fn apply_before_merge(&self, name: &str) -> i64 {
         self.configure(name, json!({ "apply_mode": "before_merge" })).await;
         let number = self.open(name, &format!("{name}/new.tf")).await;
         self.forge.review(BOB, number, Verdict::Approve).await;

@@ -1,4 +1,4 @@
-//! One story under seeded schedules: deliveries are repeated, delayed, shuffled and dropped, syncs overlap, and workers die.
+//! Stories under seeded schedules: deliveries are repeated, delayed, shuffled and dropped, syncs overlap, and workers die.
 
 use std::ops::Range;
 use std::panic::AssertUnwindSafe;
@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use plumbline_core::platform::access::Role;
 use plumbline_core::platform::tasks::{ClaimedTask, TaskKind};
+use plumbline_core::targets::forges::StatusState;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::{Value, json};
@@ -14,8 +15,9 @@ use serde_json::{Value, json};
 use super::forge::code_in;
 use super::functions::POLL_PERIOD;
 use super::harness::{Flow, WORKSPACES};
+use super::terraform::BROKEN;
 use crate::forges::hosted::{Delivery, Fault};
-use crate::forges::{BOB, Host as _, MAIN, MergeStyle};
+use crate::forges::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict};
 use crate::plane::ADMIN_EMAIL;
 
 /// Fewer than the attempts of a report, which may give up after those.
@@ -36,6 +38,49 @@ async fn five_more_schedules_end_like_the_undisturbed_story() {
     Box::pin(compare(5..10)).await;
 }
 
+#[tokio::test]
+async fn no_schedule_lets_a_pull_request_undo_another_or_hide_its_failure() {
+    for seed in 0..4 {
+        let played = AssertUnwindSafe(Box::pin(play_rivals(seed))).catch_unwind().await;
+        played.unwrap_or_else(|_| panic!("seed {seed} failed with the panic above"));
+    }
+}
+
+/// Two pull requests apply to one workspace, and two others share their heads. [`Schedule::check`] has the invariants.
+async fn play_rivals(seed: u64) {
+    let flow = Flow::github().await;
+    let forge = &flow.forge;
+    flow.link(BOB, Role::Operator).await;
+    flow.configure("net", json!({ "apply_mode": "before_merge" })).await;
+    flow.push("release", "docs/release.md", 1).await;
+    let mut schedule = Schedule::new(&flow, Some(StdRng::seed_from_u64(seed)));
+
+    schedule.failing.push(forge.commit(ALICE, "x", &[("db/x.tf", Some(BROKEN))]).await);
+    forge.open(NewPull::of("x")).await;
+    schedule.pass().await;
+    let unrelated = forge.open(NewPull { base: "release", ..NewPull::of("x") }).await;
+    schedule.pass().await;
+
+    let first = flow.open("a", "net/a.tf").await;
+    forge.review(BOB, first, Verdict::Approve).await;
+    schedule.command(first, "1 planned", "apply").await;
+    schedule.wait(first, |comment| comment.contains("applied (held)").then_some(())).await;
+
+    let head = flow.push("x", "db/y.tf", 1).await;
+    schedule.failing.push(head.clone());
+    let second = flow.open("b", "net/b.tf").await;
+    forge.review(BOB, second, Verdict::Approve).await;
+    schedule.command(second, "1 to destroy", "apply").await;
+    forge.merge(BOB, first, MergeStyle::Commit).await;
+    schedule.pass().await;
+    forge.close(unrelated).await;
+    schedule.pass().await;
+    schedule.quiesce().await;
+
+    assert_eq!(flow.applied(), ["net/a.tf=1"]);
+    assert_eq!(flow.status(&head, "plan").await, Some(StatusState::Failure));
+}
+
 async fn compare(seeds: Range<u64>) {
     let expected = Box::pin(play(None)).await;
     assert_eq!(expected["applied"], json!(["db/main.tf=2", "db/users.tf=1", "net/vpc.tf=2"]));
@@ -52,7 +97,7 @@ async fn play(seed: Option<u64>) -> Value {
     let mut flow = Flow::github().await;
     flow.link(BOB, Role::Operator).await;
     let random = seed.map(StdRng::seed_from_u64);
-    let mut schedule = Schedule { flow: &flow, random, inbox: Vec::new(), stalled: Vec::new(), failures: 0 };
+    let mut schedule = Schedule::new(&flow, random);
     let commits = Box::pin(story(&flow, &mut schedule)).await;
     schedule.quiesce().await;
 
@@ -72,18 +117,18 @@ async fn story(flow: &Flow, schedule: &mut Schedule<'_>) -> Vec<String> {
     let head = flow.push("vpc", "net/vpc.tf", 2).await;
     schedule.pass().await;
 
-    schedule.approve(equivalent, &head[..7]).await;
+    schedule.command(equivalent, &head[..7], "approve").await;
     let merged = forge.merge(BOB, equivalent, MergeStyle::Commit).await;
     schedule.pass().await;
 
-    schedule.approve(overtaken, "1 planned").await;
+    schedule.command(overtaken, "1 planned", "approve").await;
     flow.push(MAIN, "db/main.tf", 2).await;
     schedule.pass().await;
     let squashed = forge.merge(BOB, overtaken, MergeStyle::Squash).await;
     schedule.pass().await;
-    schedule.approve(overtaken, "differs from the approved plan").await;
+    schedule.command(overtaken, "differs from the approved plan", "approve").await;
 
-    schedule.approve(abandoned, "1 planned").await;
+    schedule.command(abandoned, "1 planned", "approve").await;
     forge.close(abandoned).await;
     schedule.pass().await;
     flow.push(MAIN, "app/notes.md", 1).await;
@@ -127,6 +172,8 @@ struct Schedule<'f> {
     inbox: Vec<Delivery>,
     stalled: Vec<Stalled>,
     failures: usize,
+    /// Commits whose plan fails in a pull request that stays open.
+    failing: Vec<String>,
 }
 
 /// A sync whose worker has its observation but has not acted on it yet.
@@ -136,7 +183,20 @@ struct Stalled {
     has_lease: bool,
 }
 
-impl Schedule<'_> {
+impl<'f> Schedule<'f> {
+    fn new(flow: &'f Flow, random: Option<StdRng>) -> Self {
+        Self { flow, random, inbox: Vec::new(), stalled: Vec::new(), failures: 0, failing: Vec::new() }
+    }
+
+    /// No story removes a file from the target branch, so an apply that removes a resource has undone a commit.
+    async fn check(&self) {
+        let applied = self.flow.applied();
+        assert!(applied.iter().all(|change| !change.ends_with('=')), "an apply undid a commit: {applied:?}");
+        for commit in &self.failing {
+            assert_ne!(self.flow.status(commit, "plan").await, Some(StatusState::Success), "{commit}");
+        }
+    }
+
     /// What happens between two actions of users.
     async fn pass(&mut self) {
         self.flow.forge.next_second().await;
@@ -149,26 +209,34 @@ impl Schedule<'_> {
         }
         for _ in 0..self.pick(STEPS_MAX + 1) {
             Box::pin(self.step()).await;
+            self.check().await;
         }
     }
 
-    /// Bob waits until the comment has the phrase and a code, and approves with that code.
-    async fn approve(&mut self, number: i64, phrase: &str) {
+    /// Bob waits until the comment has the phrase and a code, and posts a command with that code.
+    async fn command(&mut self, number: i64, phrase: &str, verb: &str) {
+        let code = self.wait(number, |comment| code_in(comment).filter(|_| comment.contains(phrase))).await;
+        self.flow.forge.next_second().await;
+        self.flow.forge.comment(BOB, number, &format!("plumb {verb} {code}")).await;
+        self.pass().await;
+    }
+
+    /// Waits until `find` finds something in Plumbline's comment.
+    async fn wait<T>(&mut self, number: i64, find: impl Fn(&str) -> Option<T>) -> T {
         for round in 0..=2 * POLLS_MAX {
-            let comments = self.flow.own_comments(number).await;
-            let shown = comments.iter().find(|comment| comment.body.contains(phrase));
-            if let Some(code) = shown.and_then(|comment| code_in(&comment.body)) {
-                self.flow.forge.next_second().await;
-                self.flow.forge.comment(BOB, number, &format!("plumb approve {code}")).await;
-                return self.pass().await;
+            if let Some(found) =
+                self.flow.own_comments(number).await.iter().find_map(|comment| find(&comment.body))
+            {
+                return found;
             }
             if round % 2 == 1 {
                 self.poll().await;
             }
             self.pass().await;
             self.flow.drain().await;
+            self.check().await;
         }
-        panic!("no {phrase:?} with a code in {:#?}", self.flow.own_comments(number).await);
+        panic!("the comment never became the expected one: {:#?}", self.flow.own_comments(number).await);
     }
 
     /// Lets late deliveries and stalled workers finish, and polls until no task is left.
@@ -187,6 +255,7 @@ impl Schedule<'_> {
             }
         }
         self.flow.assert_idle().await;
+        self.check().await;
     }
 
     async fn step(&mut self) {

@@ -5,12 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use http::{Method, StatusCode};
 use plumbline_core::formats::digest::Sha256Digest;
 use plumbline_core::formats::ids::RunId;
+use plumbline_core::formats::notices::Notice;
 use plumbline_core::formats::protocol::{Effect, RunPhase};
 use serde_json::{Value, json};
 
 use super::harness::{Flow, WORKSPACES};
 use crate::executors::{FakeExecutor, NO_CHANGES};
 use crate::store::state_client::{lock_info, state};
+
+/// A file that fails to plan.
+pub const BROKEN: &str = "resource \"terraform_data\" \"x\" { input = var.sizee }\n";
+pub const NET_OUTPUTS: &str = "data.terraform_remote_state.net.outputs";
 
 /// Contents by path.
 type Files = BTreeMap<String, String>;
@@ -32,8 +37,23 @@ impl Cloud {
         Self { resources, ..Self::default() }
     }
 
+    /// No variable is declared, and the only output is `id` of `net`, once `net/outputs.tf` is applied.
+    fn error(&self, wanted: &Files) -> Option<Notice> {
+        let error = |summary| Notice::error("terraform_error", summary);
+        if let Some((path, _)) = wanted.iter().find(|(_, text)| text.as_str() == BROKEN) {
+            return Some(error("Reference to undeclared input variable").at(path.clone(), 1));
+        }
+        let (_, read) = wanted.values().find_map(|text| text.split_once(NET_OUTPUTS))?;
+        let name = read.split(' ').next().unwrap().trim_start_matches('.');
+        let detail = format!(
+            "This object does not have an attribute named \"{name}\".\n\n    │ {NET_OUTPUTS} is object"
+        );
+        (name != "id" || !self.resources["net"].contains_key("net/outputs.tf"))
+            .then(|| error("Unsupported attribute").detail(detail))
+    }
+
     fn plan(&mut self, run: RunId, directory: &str, wanted: Files) -> (String, Effect) {
-        let existing = &self.resources[directory];
+        let existing = &*self.resources.entry(directory.to_owned()).or_default();
         let paths: BTreeSet<&String> = existing.keys().chain(wanted.keys()).collect();
         let paths = Vec::from_iter(
             paths.into_iter().filter(|path| existing.get(*path) != wanted.get(*path)).cloned(),
@@ -98,6 +118,11 @@ impl Flow {
         let base = bundle.merge.as_ref().map(|merge| merge.base_commit.as_str());
         let files = self.forge.files(source.commit.as_deref().unwrap_or(&source.branch), base);
         let wanted = configuration(&files, &source.working_dir);
+        let error = self.cloud.lock().unwrap().error(&wanted);
+        if let Some(error) = error {
+            executor.report_notices(&[error]).await;
+            return accepted(executor.fail("permanent", "terraform plan failed").await);
+        }
         let (plan, effect) = self.cloud.lock().unwrap().plan(bundle.run_id, &source.working_dir, wanted);
         executor.effect = bundle.effect.is_some().then_some(effect);
         accepted(executor.plan(&plan).await);

@@ -1,0 +1,103 @@
+//! New, moved and removed directories, and workspaces that are not opted in.
+
+use plumbline_core::platform::access::Role;
+use plumbline_core::targets::forges::StatusState::{Pending, Success};
+use serde_json::json;
+
+use super::resource;
+use crate::forges::{ALICE, BOB, Host as _, MAIN, NewPull};
+use crate::git_flow::harness::{Flow, assert_says, sized};
+
+impl Flow {
+    /// Opens a pull request that adds a root module.
+    async fn open_module(&self, branch: &str, directory: &str) -> i64 {
+        let path = format!("{directory}/main.tf");
+        self.forge.commit(ALICE, branch, &[(path.as_str(), Some(resource("new").as_str()))]).await;
+        let number = self.forge.open(NewPull::of(branch)).await;
+        self.settle().await;
+        number
+    }
+}
+
+#[tokio::test]
+async fn a_new_root_module_blocks_the_merge_until_it_is_planned() {
+    let mut flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
+    let number = flow.open_module("new", "queue").await;
+    assert_eq!(flow.verdict("new", "plan").await, (Pending, "1 changed directory is not planned".to_owned()));
+    let comment = flow.comment(number).await.body;
+    assert_says(
+        &comment,
+        "`queue` is a new root module without a workspace. Run `plumb workspace create queue ",
+    );
+    assert_says(&comment, "--repo-ref main --dir queue` and `plumb workspace git queue --enable`");
+    let shown = flow.list("pull-requests").await[0]["unplanned_directories"][0].clone();
+    assert_eq!([&shown["directory"], &shown["is_new"]], [&json!("queue"), &json!(true)]);
+
+    flow.add_workspace("queue", MAIN).await;
+    flow.configure("queue", json!({ "webhook_enabled": true })).await;
+    let comment = flow.say(BOB, number, "plumb plan -d queue").await;
+    assert!(comment.contains("1 planned") && !comment.contains("not planned"), "{comment}");
+    assert_eq!(flow.verdict("new", "plan").await.0, Success);
+}
+
+#[tokio::test]
+async fn only_an_admin_exempts_a_directory_and_that_holds_for_every_pull_request() {
+    let flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
+    flow.link("erin", Role::Admin).await;
+    let number = flow.open_module("one", "sandbox/one").await;
+    flow.open_module("two", "sandbox/two").await;
+    flow.open_module("similar", "sandboxes").await;
+
+    assert_says(flow.say(BOB, number, "plumb ignore -d sandbox").await, "Reply to `bob`");
+    assert_eq!(flow.verdict("one", "plan").await.0, Pending);
+
+    assert_says(flow.say("erin", number, "plumb ignore -d sandbox").await, "`sandbox/one` is ignored");
+    assert_eq!(
+        flow.verdict("two", "plan").await,
+        (Success, "Only ignored directories are affected".to_owned())
+    );
+    assert_eq!(flow.verdict("similar", "plan").await.0, Pending);
+    assert_eq!(flow.audited("repository.update").await[0]["details"]["directory"], "sandbox");
+
+    flow.say("erin", number, "plumb unignore -d sandbox").await;
+    assert_eq!(flow.verdict("two", "plan").await.0, Pending);
+}
+
+#[tokio::test]
+async fn a_workspace_that_is_not_opted_in_is_named() {
+    let flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
+    flow.configure("db", json!({ "webhook_enabled": false })).await;
+    let number = flow.open("users", "db/users.tf").await;
+    flow.settle().await;
+    assert_eq!(flow.verdict("users", "plan").await.0, Pending);
+    assert_says(flow.comment(number).await.body, "not opted in. Run `plumb workspace git db --enable`");
+    assert_says(flow.say(BOB, number, "plumb plan -w db").await, "That workspace is not opted in");
+    assert!(flow.runs("db").await.is_empty());
+
+    flow.configure("db", json!({ "webhook_enabled": true })).await;
+    let comment = flow.say(BOB, number, "plumb plan").await;
+    assert!(comment.contains("1 planned") && !comment.contains("opted in"), "{comment}");
+}
+
+#[tokio::test]
+async fn a_move_is_reported_with_the_command_that_keeps_the_state() {
+    let flow = Flow::github().await;
+    let code = sized(1);
+    flow.forge
+        .commit(ALICE, "move", &[("db/main.tf", None), ("postgres/main.tf", Some(code.as_str()))])
+        .await;
+    let number = flow.forge.open(NewPull::of("move")).await;
+    flow.forge.commit(ALICE, "remove", &[("app/main.tf", None)]).await;
+    flow.forge.open(NewPull::of("remove")).await;
+    flow.settle().await;
+
+    let comment = flow.comment(number).await.body;
+    assert_says(&comment, "To keep the state of `db`, run `plumb workspace update db --dir postgres`");
+    assert!(!comment.contains("destroy") && !comment.contains("removed"), "{comment}");
+    let description = "1 changed directory is not planned. Workspaces: 1 moved".to_owned();
+    assert_eq!(flow.verdict("move", "plan").await, (Pending, description));
+    assert_eq!(flow.verdict("remove", "plan").await, (Success, "Workspaces: 1 removed".to_owned()));
+}

@@ -1,0 +1,65 @@
+//! Several pull requests with one head commit.
+
+use plumbline_core::targets::forges::StatusState::{Failure, Success};
+use serde_json::Value;
+
+use crate::forges::{ALICE, Host as _, MergeStyle, NewPull};
+use crate::git_flow::harness::{Flow, assert_says};
+use crate::git_flow::terraform::BROKEN;
+
+impl Flow {
+    /// Opens a pull request whose plan fails, and another from its branch to a branch that no workspace tracks.
+    async fn open_pair(&self, branch: &str) -> (i64, i64) {
+        self.forge.commit(ALICE, branch, &[("net/x.tf", Some(BROKEN))]).await;
+        let failing = self.forge.open(NewPull::of(branch)).await;
+        (failing, self.forge.open(NewPull { base: "release", ..NewPull::of(branch) }).await)
+    }
+}
+
+#[tokio::test]
+async fn a_head_fails_for_as_long_as_an_open_pull_request_with_it_fails() {
+    let flow = Flow::github().await;
+    flow.push("release", "docs/release.md", 1).await;
+    flow.push("other", "docs/other.md", 1).await;
+    let (failing, unrelated) = flow.open_pair("x").await;
+    flow.settle().await;
+    assert_eq!(flow.verdict("x", "plan").await.0, Failure);
+
+    flow.forge.close(unrelated).await;
+    flow.settle().await;
+    assert_eq!(flow.verdict("x", "plan").await.0, Failure);
+    flow.forge.reopen(unrelated);
+    flow.settle().await;
+    assert_eq!(flow.verdict("x", "plan").await.0, Failure);
+
+    for (base, expected) in [("other", Success), ("main", Failure)] {
+        flow.forge.retarget(failing, base);
+        flow.settle().await;
+        assert_eq!(flow.verdict("x", "plan").await.0, expected, "{base}");
+    }
+
+    flow.forge.merge(ALICE, unrelated, MergeStyle::Commit).await;
+    flow.settle().await;
+    assert_eq!(flow.verdict("x", "plan").await.0, Failure);
+}
+
+#[tokio::test]
+async fn a_head_does_not_succeed_before_every_pull_request_with_it_is_synced() {
+    let flow = Flow::github().await;
+    flow.push("release", "docs/release.md", 1).await;
+    let head = flow.forge.commit(ALICE, "x", &[("net/x.tf", Some(BROKEN))]).await;
+    let failing = flow.forge.open(NewPull::of("x")).await;
+    flow.outbox();
+    flow.forge.open(NewPull { base: "release", ..NewPull::of("x") }).await;
+    flow.settle().await;
+    assert_eq!(flow.status(&head, "plan").await, None);
+    assert_says(&flow.list("pull-requests").await[0]["report_error"], &format!("pull request {failing}"));
+
+    flow.poll().await;
+    assert_eq!(flow.status(&head, "plan").await, Some(Failure));
+
+    flow.forge.close(failing).await;
+    flow.settle().await;
+    assert_eq!(flow.verdict("x", "plan").await, (Success, "No workspace is affected".to_owned()));
+    assert!(flow.list("pull-requests").await.iter().all(|pull| pull["report_error"] == Value::Null));
+}
