@@ -11,7 +11,7 @@ use super::{ALICE, BOB, Host as _, MAIN, MergeStyle, NewPull, Verdict};
 const KINDS: [ForgeKind; 2] = [ForgeKind::Github, ForgeKind::Gitlab];
 
 /// Opens a pull request that adds one file.
-async fn open(fake: &Hosted, branch: &str) -> i64 {
+pub(super) async fn open(fake: &Hosted, branch: &str) -> i64 {
     fake.commit(ALICE, branch, &[(branch, Some("# new\n"))]).await;
     fake.open(NewPull::of(branch)).await
 }

@@ -10,7 +10,9 @@ use plumbline_core::targets::forges::{self, Account, CommitStatus, Forge, ForgeE
 
 use super::gitea::Gitea;
 use super::hosted::Hosted;
-use super::{ALICE, BOB, Host, MAIN, MergeStyle, NewPull, POLL_INTERVAL, SeenStatus, Verdict, WAIT_MAX};
+use super::{
+    ALICE, BOB, Host, MAIN, MergeStyle, NewPull, NewReview, POLL_INTERVAL, SeenStatus, Verdict, WAIT_MAX,
+};
 use crate::plane::TestPlane;
 use crate::polling::poll;
 
@@ -21,27 +23,27 @@ const BRANCH: &str = "feature/logs";
 #[tokio::test]
 async fn the_fake_github_conforms_with_a_token() {
     let github = Hosted::start(ForgeKind::Github).await;
-    conforms(&github, &github.secret().await).await;
+    conforms_with_reviews_and_moves(&github, &github.secret().await).await;
 }
 
 #[tokio::test]
 async fn the_fake_github_conforms_with_an_app() {
     let github = Hosted::start(ForgeKind::Github).await;
     let app = github.install_app();
-    conforms(&github, &app).await;
+    conforms_with_reviews_and_moves(&github, &app).await;
 }
 
 #[tokio::test]
 async fn the_fake_gitlab_conforms() {
     let gitlab = Hosted::start(ForgeKind::Gitlab).await;
-    conforms(&gitlab, &gitlab.secret().await).await;
+    conforms_with_reviews_and_moves(&gitlab, &gitlab.secret().await).await;
 }
 
 #[tokio::test]
 async fn a_real_gitea_conforms() {
     let Some(gitea) = Gitea::start().await else { return };
     let repository = gitea.repository("infra").await;
-    conforms(&repository, &repository.secret().await).await;
+    conforms_with_reviews_and_moves(&repository, &repository.secret().await).await;
 }
 
 /// A control plane that may reach loopback.
@@ -87,6 +89,43 @@ pub async fn conforms(host: &dyn Host, secret: &GitSecret) {
 
     host.set_private(false).await;
     assert_eq!(forge.is_private().await, Ok(false));
+}
+
+/// [`conforms`], and the parts whose responses the fake GitHub abbreviates.
+async fn conforms_with_reviews_and_moves(host: &dyn Host, secret: &GitSecret) {
+    conforms(host, secret).await;
+    let plane = plane().await;
+    let forge = connect(&plane, host, secret).await;
+    reads_commands_in_reviews(host, forge.as_ref()).await;
+
+    assert_eq!(forge.moved_to().await, Ok(None));
+    for path in ["acme/platform", "operations/platform"] {
+        host.rename(path).await;
+        assert_eq!(forge.moved_to().await, Ok(Some(path.into())));
+    }
+    assert!(matches!(forge.is_private().await, Err(ForgeError::Refused(_))));
+    assert_eq!(connect(&plane, host, secret).await.moved_to().await, Ok(None));
+}
+
+async fn reads_commands_in_reviews(host: &dyn Host, forge: &dyn Forge) {
+    host.commit(ALICE, "reviewed", &[("main.tf", Some("# reviewed\n"))]).await;
+    let number = host.open(NewPull::of("reviewed")).await;
+    let review = NewReview { summary: "plumb plan", inline: "plumb cancel", is_pending: false };
+    host.write_review(BOB, number, review).await;
+    host.write_review("carol", number, NewReview { is_pending: true, ..review }).await;
+    host.next_second().await;
+    host.comment(BOB, number, "plumb help").await;
+
+    let (comments, bob) = (forge.comments(number).await.unwrap(), host.account_id(BOB).await);
+    let mut bodies = Vec::from_iter(comments.iter().map(|comment| comment.body.as_str()));
+    assert_eq!(bodies.pop(), Some("plumb help"));
+    bodies.sort_unstable();
+    assert_eq!(bodies, ["plumb cancel", "plumb plan"]);
+    assert_ne!(comments[0].id, comments[1].id);
+    for comment in &comments {
+        assert_eq!((comment.author.id, comment.is_edited), (bob, false), "{comment:?}");
+        forge.react(number, comment.id).await.unwrap();
+    }
 }
 
 async fn reads_a_pull_request(host: &dyn Host, forge: &dyn Forge) -> i64 {
@@ -170,7 +209,11 @@ async fn sets_statuses(host: &dyn Host, forge: &dyn Forge) {
         };
         forge.set_status(&status).await.unwrap();
         let CommitStatus { context, description, url, .. } = status;
-        assert_eq!(host.statuses(&commit_sha).await, [SeenStatus { context, state, description, url }]);
+        let seen = host.statuses(&commit_sha).await;
+        // GitLab cannot update a pending status, so it gets a fixed description.
+        let is_fixed = host.kind() == ForgeKind::Gitlab && state == Pending;
+        let description = if is_fixed { seen[0].description.clone() } else { description };
+        assert_eq!(seen, [SeenStatus { context, state, description, url }]);
     }
 }
 
@@ -223,10 +266,15 @@ async fn registers_one_webhook(host: &dyn Host, forge: &dyn Forge) {
     let hooks = host.hooks().await;
     let [hook] = hooks.as_slice() else { panic!("{hooks:?}") };
     let (secret, events) = match host.kind() {
-        ForgeKind::Github => (Some("the new secret"), ["push", "pull_request", "issue_comment"]),
-        ForgeKind::Gitlab => (Some("the new secret"), ["push", "merge_requests", "note"]),
-        ForgeKind::Forgejo | ForgeKind::None => (None, ["push", "pull_request", "pull_request_comment"]),
+        ForgeKind::Github => (
+            Some("the new secret"),
+            "push pull_request issue_comment pull_request_review pull_request_review_comment repository",
+        ),
+        ForgeKind::Gitlab => (Some("the new secret"), "push merge_requests note pipeline"),
+        ForgeKind::Forgejo | ForgeKind::None => {
+            (None, "push pull_request pull_request_comment pull_request_review")
+        }
     };
     assert_eq!((&hook.url, hook.secret.as_deref()), (&url, secret));
-    assert!(events.into_iter().all(|event| hook.events.contains(&event.to_owned())), "{hook:?}");
+    assert!(events.split(' ').all(|event| hook.events.contains(&event.to_owned())), "{hook:?}");
 }

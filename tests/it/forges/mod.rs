@@ -8,6 +8,7 @@ mod conformance;
 mod github;
 mod gitlab;
 mod openapi;
+mod vendors;
 
 use std::time::Duration;
 
@@ -63,6 +64,15 @@ pub enum Verdict {
     RequestChanges,
 }
 
+/// The texts of a review.
+#[derive(Clone, Copy, Debug)]
+pub struct NewReview<'a> {
+    pub summary: &'a str,
+    /// A comment on the first line of `main.tf`.
+    pub inline: &'a str,
+    pub is_pending: bool,
+}
+
 /// A comment as users see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SeenComment {
@@ -102,6 +112,8 @@ pub trait Host: Send + Sync {
     /// Returns once the forge's clock shows a later second.
     async fn next_second(&self);
     async fn set_private(&self, is_private: bool);
+    /// Renames or transfers the repository to `owner/name`, and returns the new clone URL.
+    async fn rename(&self, new_path: &str) -> String;
 
     /// Pushes one commit and returns its ID. A new branch starts at [`MAIN`]; `login:branch` is in that account's fork.
     async fn commit(&self, pusher: &str, branch: &str, files: &Files<'_>) -> String;
@@ -115,6 +127,8 @@ pub trait Host: Send + Sync {
     async fn merge(&self, merger: &str, number: i64, style: MergeStyle) -> String;
     /// Reviews the current head.
     async fn review(&self, reviewer: &str, number: i64, verdict: Verdict);
+    /// Writes a review without a verdict.
+    async fn write_review(&self, reviewer: &str, number: i64, review: NewReview<'_>);
 
     /// Returns the comment's ID.
     async fn comment(&self, author: &str, number: i64, body: &str) -> i64;

@@ -9,6 +9,7 @@ use plumbline_core::targets::forges::StatusState;
 use serde_json::{Value, json};
 
 use super::conformance::{OWN_PREFIX, conforms, connect, plane};
+use super::hosted::server::GRAPHQL;
 use super::hosted::tests::cause_every_event;
 use super::hosted::{Exchange, Fault, Hosted};
 use super::{Host as _, items, text};
@@ -39,7 +40,7 @@ async fn requests_and_responses_match_githubs_description() {
         exchanges.extend(fake.requests());
     }
     assert!(exchanges.iter().any(|exchange| exchange.reply.headers.contains_key("link")));
-    for exchange in &exchanges {
+    for exchange in exchanges.iter().filter(|exchange| exchange.call.path != GRAPHQL) {
         description.check_exchange(exchange);
     }
 }

@@ -45,6 +45,11 @@ pub(super) fn gitlab(url: &RepoUrl) -> Result<Address, ForgeError> {
     Ok(Address { api: format!("{origin}/api/v4"), repository: format!("/projects/{project}") })
 }
 
+/// `current` if it is a valid path other than `known`. Forges ignore case.
+pub(super) fn moved(known: &str, current: String) -> Option<String> {
+    (!current.eq_ignore_ascii_case(known) && current.split('/').all(is_name)).then_some(current)
+}
+
 /// Scheme, host and port, and the path segments without `.git`. No segment needs escaping.
 fn split(url: &RepoUrl) -> Result<(String, Vec<&str>), ForgeError> {
     let parsed = Url::parse(url.as_str()).ok().filter(|_| url.transport() == Transport::Http);

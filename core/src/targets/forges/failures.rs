@@ -6,8 +6,9 @@ use chrono::{DateTime, Utc};
 use reqwest::header::HeaderMap;
 use serde_json::Value;
 
-use super::ForgeError;
 use super::http::{Response, header};
+use super::{ForgeError, Quota};
+use crate::targets::git_credentials::app_tokens::is_rate_limit;
 
 const MESSAGE_CHARS_MAX: usize = 200;
 /// GitHub recommends a minute when a response names no time.
@@ -38,25 +39,53 @@ pub(super) fn error_of(request: &str, response: &Response, secrets: &[&str]) -> 
     }
 }
 
-/// How long to wait, if the response reports a rate limit.
-fn rate_limit(status: u16, headers: &HeaderMap, message: &str) -> Option<Duration> {
-    let number = |name: &str| header(headers, name)?.parse::<i64>().ok();
-    let date = |name: &str| Some(DateTime::parse_from_rfc2822(header(headers, name)?).ok()?.timestamp());
-    // Reset times are on the forge's clock.
-    let now = date("date").unwrap_or_else(|| Utc::now().timestamp());
-    let retry_after = number("retry-after").or_else(|| Some(date("retry-after")? - now));
-    let is_exhausted = number("x-ratelimit-remaining") == Some(0);
-    let is_named = message.to_lowercase().contains("rate limit");
-    let is_limited = status == 429 || (status == 403 && (is_exhausted || is_named || retry_after.is_some()));
-    // GitHub sends the primary limit's reset time with every response, including those of a secondary limit.
-    let reset = if is_exhausted { number("x-ratelimit-reset") } else { None };
-    let until = |time: i64| time.saturating_sub(now);
-    let seconds = retry_after.max(reset.map(until)).or_else(|| number("ratelimit-reset").map(until));
-    let seconds = seconds.unwrap_or(WAIT_SECONDS_DEFAULT).clamp(1, WAIT_SECONDS_MAX);
-    is_limited.then_some(Duration::from_secs(seconds.unsigned_abs()))
+/// The error for the `errors` of a GraphQL response, whose HTTP status is 200.
+pub(super) fn graphql_error(request: &str, response: &Response, secret: &str) -> ForgeError {
+    let message = message(&response.body, &[secret]);
+    rate_limit(403, &response.headers, &message)
+        .map_or_else(|| ForgeError::Refused(format!("{request} failed ({message})")), ForgeError::RateLimited)
 }
 
-/// The `message` of a JSON body as one short line of ASCII; empty if there is none.
+/// The primary rate limit that GitHub reports with every response.
+pub(super) fn quota(headers: &HeaderMap) -> Option<Quota> {
+    let count = |name: &str| u32::try_from(number(headers, name)?).ok();
+    let seconds = number(headers, "x-ratelimit-reset")?.saturating_sub(now(headers));
+    Some(Quota {
+        limit: count("x-ratelimit-limit")?,
+        remaining: count("x-ratelimit-remaining")?,
+        resets_in: bounded(seconds),
+    })
+}
+
+/// How long to wait, if the response reports a rate limit.
+fn rate_limit(status: u16, headers: &HeaderMap, message: &str) -> Option<Duration> {
+    let until = |time: i64| time.saturating_sub(now(headers));
+    let retry_after = number(headers, "retry-after").or_else(|| date(headers, "retry-after").map(until));
+    // GitHub sends the primary limit's reset time with every response, including those of a secondary limit.
+    let reset =
+        number(headers, "x-ratelimit-reset").filter(|_| number(headers, "x-ratelimit-remaining") == Some(0));
+    let seconds = retry_after.max(reset.map(until)).or_else(|| number(headers, "ratelimit-reset").map(until));
+    is_rate_limit(status, headers, message).then(|| bounded(seconds.unwrap_or(WAIT_SECONDS_DEFAULT)))
+}
+
+fn bounded(seconds: i64) -> Duration {
+    Duration::from_secs(seconds.clamp(1, WAIT_SECONDS_MAX).unsigned_abs())
+}
+
+/// Reset times are on the forge's clock.
+fn now(headers: &HeaderMap) -> i64 {
+    date(headers, "date").unwrap_or_else(|| Utc::now().timestamp())
+}
+
+fn number(headers: &HeaderMap, name: &str) -> Option<i64> {
+    header(headers, name)?.parse().ok()
+}
+
+fn date(headers: &HeaderMap, name: &str) -> Option<i64> {
+    Some(DateTime::parse_from_rfc2822(header(headers, name)?).ok()?.timestamp())
+}
+
+/// The `message` and `errors` of a JSON body as one short line of ASCII; empty if there is none.
 fn message(body: &[u8], secrets: &[&str]) -> String {
     let body: Value = serde_json::from_slice(body).unwrap_or_default();
     let mut text = match &body["message"] {
@@ -65,6 +94,12 @@ fn message(body: &[u8], secrets: &[&str]) -> String {
         // GitLab reports validation errors by field.
         fields => fields.to_string(),
     };
+    for error in body["errors"].as_array().into_iter().flatten() {
+        let coded = || Some(format!("{} is {}", error["field"].as_str()?, error["code"].as_str()?));
+        if let Some(reason) = error.as_str().or(error["message"].as_str()).map(str::to_owned).or_else(coded) {
+            text = if text.is_empty() { reason } else { format!("{text}: {reason}") };
+        }
+    }
     for secret in secrets.iter().copied().filter(|secret| !secret.is_empty()) {
         text = text.replace(secret, "***");
     }

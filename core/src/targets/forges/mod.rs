@@ -24,7 +24,7 @@ mod wire;
 
 pub use model::{Account, Comment, CommitStatus, ForgePullRequest, StatusState};
 #[cfg(feature = "store")]
-pub use port::{Forge, ForgeError};
+pub use port::{Forge, ForgeError, Listing, Quota};
 
 /// A client for the repository at `url`, an HTTP(S) URL on the credential's host.
 ///

@@ -24,6 +24,30 @@ pub enum ForgeError {
     RateLimited(Duration),
 }
 
+/// The result of a poll.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Listing {
+    /// As for [`Forge::pull_requests`]. Empty if nothing has changed since the poll that returned the ETag.
+    pub pulls: Vec<ForgePullRequest>,
+    /// For the next poll, whatever its `since`. `None` if the forge has no conditional requests.
+    pub etag: Option<String>,
+    /// `None` if the forge does not report it.
+    pub quota: Option<Quota>,
+}
+
+/// The credential's request quota.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Quota {
+    /// Requests per period.
+    pub limit: u32,
+    /// Requests left in this period.
+    pub remaining: u32,
+    /// The rest of this period.
+    pub resets_in: Duration,
+}
+
 /// The API of one repository.
 #[async_trait]
 pub trait Forge: Send + Sync {
@@ -37,7 +61,8 @@ pub trait Forge: Send + Sync {
     /// only the first page.
     async fn pull_requests(&self, since: Option<DateTime<Utc>>) -> Result<Vec<ForgePullRequest>, ForgeError>;
 
-    /// The comments of a pull request, oldest first.
+    /// The comments of a pull request, including commands in submitted reviews and inline comments, oldest first.
+    /// IDs are unique, but their order is not the order in time.
     async fn comments(&self, number: i64) -> Result<Vec<Comment>, ForgeError>;
 
     /// The oldest comment that starts with `marker` and was posted with this credential's own account.
@@ -49,7 +74,7 @@ pub trait Forge: Send + Sync {
     /// Replaces the text of a comment; [`ForgeError::NotFound`] if it was deleted.
     async fn edit_comment(&self, number: i64, id: i64, body: &str) -> Result<(), ForgeError>;
 
-    /// Adds the `eyes` reaction to a comment. Adding it again is not an error.
+    /// Adds the `eyes` reaction to a comment, if its kind takes reactions. Adding it again is not an error.
     async fn react(&self, number: i64, id: i64) -> Result<(), ForgeError>;
 
     /// Sets a commit status. Setting the same state again is not an error.
@@ -60,6 +85,30 @@ pub trait Forge: Send + Sync {
     /// `own_prefix` are ignored. Anything that the forge has not computed yet is an obstacle.
     async fn obstacles(&self, pull: &ForgePullRequest, own_prefix: &str) -> Result<Vec<String>, ForgeError>;
 
-    /// Creates or updates the webhook with this URL, for pushes, pull requests and comments.
+    /// Creates or updates the webhook with this URL, for pushes, pull requests, comments and reviews.
     async fn ensure_webhook(&self, url: &str, secret: &str) -> Result<(), ForgeError>;
+
+    /// Where a status of this commit currently counts for the pull request. If it changes, statuses must be set again.
+    #[doc(hidden)]
+    async fn status_scope(&self, _number: i64, _commit_sha: &str) -> Result<Option<String>, ForgeError> {
+        Ok(None)
+    }
+
+    /// Sets a commit status where it counts for the pull request.
+    #[doc(hidden)]
+    async fn set_pull_status(&self, _number: i64, status: &CommitStatus) -> Result<(), ForgeError> {
+        self.set_status(status).await
+    }
+
+    /// [`Self::pull_requests`] as a conditional request. `etag` is from the last poll whose result was stored.
+    #[doc(hidden)]
+    async fn poll(&self, since: Option<DateTime<Utc>>, _etag: Option<&str>) -> Result<Listing, ForgeError> {
+        Ok(Listing { pulls: self.pull_requests(since).await?, etag: None, quota: None })
+    }
+
+    /// The repository's current path, such as `owner/name`, if it was renamed or transferred on the same host.
+    #[doc(hidden)]
+    async fn moved_to(&self) -> Result<Option<String>, ForgeError> {
+        Ok(None)
+    }
 }

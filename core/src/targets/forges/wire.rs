@@ -3,12 +3,20 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use chrono::{DateTime, Utc};
+use chrono::{DateTime, TimeDelta, Utc};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{Account, Comment, CommitStatus, ForgeError, ForgePullRequest, StatusState};
+use crate::formats::forges::may_be_command;
 use crate::formats::repositories::is_commit_id;
+
+/// Older commands in reviews are not read. Version 0.2.0 ignored such commands, and an upgrade must not run them long
+/// after they were written. This outlasts the longest rate limit pause.
+const REVIEW_COMMAND_AGE_MAX: TimeDelta = TimeDelta::hours(2);
+
+/// A comment and when other users could first see it.
+pub(super) type Dated = (DateTime<Utc>, Comment);
 
 /// Any object of which only the ID matters.
 #[derive(Deserialize)]
@@ -31,7 +39,7 @@ pub(super) struct IssueComment {
     id: i64,
     user: Option<User>,
     body: Option<String>,
-    created_at: DateTime<Utc>,
+    pub created_at: DateTime<Utc>,
     updated_at: DateTime<Utc>,
     /// Forgejo sets it on imported comments, whose `user` did not write them.
     original_author: Option<String>,
@@ -137,6 +145,22 @@ pub(super) fn oldest_first<T: Into<Comment>>(comments: impl IntoIterator<Item = 
     comments.sort_by_key(|comment| comment.id);
     comments.dedup_by_key(|comment| comment.id);
     comments
+}
+
+/// Commands in reviews count from this time on.
+pub(super) fn review_commands_since() -> DateTime<Utc> {
+    Utc::now() - REVIEW_COMMAND_AGE_MAX
+}
+
+/// The conversation and the recent commands among the texts of reviews, oldest first and without duplicates.
+pub(super) fn with_review_commands(conversation: Vec<IssueComment>, mut reviews: Vec<Dated>) -> Vec<Comment> {
+    let since = review_commands_since();
+    reviews.retain(|(at, comment)| *at >= since && may_be_command(&comment.body));
+    let mut all: Vec<Dated> = conversation.into_iter().map(|one| (one.created_at, one.into())).collect();
+    all.extend(reviews);
+    all.sort_by_key(|(at, comment)| (*at, comment.id));
+    all.dedup_by_key(|(_, comment)| comment.id);
+    all.into_iter().map(|(_, comment)| comment).collect()
 }
 
 /// The ID of the first comment by this account that starts with `marker`.

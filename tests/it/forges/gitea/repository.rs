@@ -15,8 +15,8 @@ use tokio::sync::Mutex;
 
 use super::{Gitea, OWNER};
 use crate::forges::{
-    Files, Host, MAIN, MergeStyle, NewPull, PLUMBLINE, POLL_INTERVAL, SeenComment, SeenHook, SeenStatus,
-    Verdict, WAIT_MAX, items, state_of, state_word, text,
+    Files, Host, MAIN, MergeStyle, NewPull, NewReview, PLUMBLINE, POLL_INTERVAL, SeenComment, SeenHook,
+    SeenStatus, Verdict, WAIT_MAX, items, state_of, state_word, text,
 };
 use crate::polling::poll;
 
@@ -25,7 +25,8 @@ const DRAFT_PREFIX: &str = "WIP: ";
 
 pub struct GiteaRepository<'a> {
     gitea: &'a Gitea,
-    name: String,
+    /// `owner/name`.
+    path: std::sync::Mutex<String>,
     collaborators: Mutex<BTreeSet<String>>,
 }
 
@@ -35,7 +36,12 @@ impl<'a> GiteaRepository<'a> {
             "name": name, "private": true, "auto_init": true, "readme": "Default", "default_branch": MAIN,
         });
         gitea.call(OWNER, Method::POST, "user/repos", &settings).await.unwrap();
-        Self { gitea, name: name.into(), collaborators: Mutex::new(BTreeSet::from([OWNER.to_owned()])) }
+        let path = format!("{OWNER}/{name}").into();
+        Self { gitea, path, collaborators: Mutex::new(BTreeSet::from([OWNER.to_owned()])) }
+    }
+
+    fn path(&self) -> String {
+        self.path.lock().unwrap().clone()
     }
 
     /// Gives an account access on first use. Managing webhooks needs the admin permission.
@@ -43,7 +49,7 @@ impl<'a> GiteaRepository<'a> {
         let mut collaborators = self.collaborators.lock().await;
         if collaborators.insert(login.into()) {
             self.gitea.token(login).await;
-            let path = format!("repos/{OWNER}/{}/collaborators/{login}", self.name);
+            let path = format!("repos/{}/collaborators/{login}", self.path());
             self.gitea.call(OWNER, Method::PUT, &path, &json!({ "permission": "admin" })).await.unwrap();
         }
     }
@@ -56,7 +62,7 @@ impl<'a> GiteaRepository<'a> {
         body: &Value,
     ) -> Result<Value, (StatusCode, String)> {
         self.invite(login).await;
-        self.gitea.call(login, method, &format!("repos/{OWNER}/{}{path}", self.name), body).await
+        self.gitea.call(login, method, &format!("repos/{}{path}", self.path()), body).await
     }
 
     async fn send(&self, login: &str, method: Method, path: &str, body: Value) -> Value {
@@ -75,7 +81,7 @@ impl Host for GiteaRepository<'_> {
     }
 
     fn url(&self) -> String {
-        format!("{}/{OWNER}/{}.git", self.gitea.origin, self.name)
+        format!("{}/{}.git", self.gitea.origin, self.path())
     }
 
     async fn secret(&self) -> GitSecret {
@@ -99,6 +105,18 @@ impl Host for GiteaRepository<'_> {
         self.send(OWNER, Method::PATCH, "", json!({ "private": is_private })).await;
     }
 
+    async fn rename(&self, new_path: &str) -> String {
+        let (owner, name) = new_path.split_once('/').unwrap();
+        let renamed = text(&self.send(OWNER, Method::PATCH, "", json!({ "name": name })).await["full_name"]);
+        renamed.clone_into(&mut self.path.lock().unwrap());
+        if renamed != new_path {
+            self.gitea.call(OWNER, Method::POST, "orgs", &json!({ "username": owner })).await.unwrap();
+            self.send(OWNER, Method::POST, "/transfer", json!({ "new_owner": owner })).await;
+            new_path.clone_into(&mut self.path.lock().unwrap());
+        }
+        self.url()
+    }
+
     async fn commit(&self, pusher: &str, branch: &str, files: &Files<'_>) -> String {
         self.invite(pusher).await;
         let (owner, branch) = branch.split_once(':').unwrap_or((OWNER, branch));
@@ -106,7 +124,9 @@ impl Host for GiteaRepository<'_> {
             let forked = self.try_send(owner, Method::POST, "/forks", &json!({})).await;
             assert!(matches!(forked, Ok(_) | Err((StatusCode::CONFLICT, _))), "{forked:?}");
         }
-        let repository = format!("repos/{owner}/{}", self.name);
+        let path = self.path();
+        let fork = format!("{owner}/{}", path.split_once('/').unwrap().1);
+        let repository = format!("repos/{}", if owner == OWNER { path } else { fork });
         let found = self
             .gitea
             .call(pusher, Method::GET, &format!("{repository}/branches/{branch}"), &Value::Null)
@@ -169,6 +189,14 @@ impl Host for GiteaRepository<'_> {
         // Without `commit_id`, Gitea uses the pull request's ref, which lags behind a push.
         let head = text(&self.get(&format!("/pulls/{number}")).await["head"]["sha"]);
         let body = json!({ "event": event, "body": "Reviewed.", "commit_id": head });
+        self.send(reviewer, Method::POST, &format!("/pulls/{number}/reviews"), body).await;
+    }
+
+    async fn write_review(&self, reviewer: &str, number: i64, review: NewReview<'_>) {
+        let body = json!({
+            "event": if review.is_pending { "PENDING" } else { "COMMENT" }, "body": review.summary,
+            "comments": [{ "path": "main.tf", "new_position": 1, "body": review.inline }],
+        });
         self.send(reviewer, Method::POST, &format!("/pulls/{number}/reviews"), body).await;
     }
 

@@ -10,6 +10,7 @@ use super::{error, not_found, objects};
 use crate::fake_github::{APP_ID, INSTALLATION_ID};
 use crate::forges::hosted::model::Model;
 use crate::forges::hosted::server::{Call, Reply};
+use crate::forges::items;
 
 const ASSERTION_SECONDS_MAX: i64 = 600;
 
@@ -21,6 +22,10 @@ pub(super) fn answer(model: &mut Model, call: &Call, assertion: &str, path: &[&s
     match (call.method.as_str(), path) {
         ("GET", []) => Reply::new(200, objects::app(model)),
         ("POST", ["installations", id, "access_tokens"]) if id.parse() == Ok(INSTALLATION_ID) => {
+            let name = model.path.rsplit('/').next().unwrap();
+            if items(&call.body["repositories"]).iter().any(|wanted| wanted != name) {
+                return error(422, "A repository does not exist or is not accessible to the installation");
+            }
             let all =
                 objects::same("checks contents issues pull_requests repository_hooks statuses", "write");
             let permissions = call.body.get("permissions").cloned().unwrap_or(all);
@@ -40,6 +45,7 @@ pub(super) fn permits(permissions: &Value, call: &Call) -> bool {
         ["repos", _, _, "pulls" | "issues", ..] => "pull_requests",
         ["repos", _, _, "commits", _, "check-runs"] => "checks",
         ["repos", _, _, "commits" | "statuses", ..] => "statuses",
+        ["repos", _, _, "actions", ..] => "actions",
         ["repos", _, _, "hooks", ..] => "repository_hooks",
         _ => return true,
     };

@@ -5,7 +5,7 @@ use ring::hmac;
 use serde_json::{Value, json};
 
 use super::objects::{self, identity, owner, time};
-use crate::forges::hosted::model::{Event, Model, NO_COMMIT, NoteChange, PullChange};
+use crate::forges::hosted::model::{Event, Model, NO_COMMIT, NoteChange, PullChange, WrittenReview};
 use crate::forges::hosted::repository::Pushed;
 use crate::forges::hosted::server::join;
 use crate::forges::text;
@@ -63,8 +63,34 @@ pub fn delivery(model: &Model, actor: &Account, event: &Event<'_>) -> (&'static 
             )
         }
     };
+    (name, sent_by(model, actor, payload))
+}
+
+/// The events of a submitted review, with only the fields that identify them.
+pub fn of_written_review(model: &Model, review: &WrittenReview) -> [(&'static str, Value); 2] {
+    let WrittenReview { summary, inline, .. } = review;
+    let pull = json!({ "number": summary.number });
+    let submitted =
+        json!({ "action": "submitted", "review": { "body": summary.body }, "pull_request": pull });
+    let created = json!({ "action": "created", "comment": { "body": inline.body }, "pull_request": pull });
+    [("pull_request_review", submitted), ("pull_request_review_comment", created)]
+        .map(|(name, payload)| (name, sent_by(model, &summary.author, payload)))
+}
+
+pub fn of_rename(model: &Model, former_path: &str) -> (&'static str, Value) {
+    let (former_owner, former_name) = former_path.split_once('/').unwrap();
+    let mut payload =
+        json!({ "action": "renamed", "changes": { "repository": { "name": { "from": former_name } } } });
+    if !model.path.starts_with(&format!("{former_owner}/")) {
+        payload["action"] = "transferred".into();
+        payload["changes"]["owner"] = json!({ "from": { "organization": { "login": former_owner } } });
+    }
+    ("repository", sent_by(model, &owner(), payload))
+}
+
+fn sent_by(model: &Model, actor: &Account, payload: Value) -> Value {
     let (repository, sender) = (objects::repository(model, &owner()), objects::user(model, actor));
-    (name, join([payload, json!({ "repository": repository, "sender": sender })]))
+    join([payload, json!({ "repository": repository, "sender": sender })])
 }
 
 fn action(change: &PullChange, head_sha: &str) -> Value {

@@ -2,6 +2,7 @@
 
 mod apps;
 pub mod events;
+mod graphql;
 mod objects;
 
 use chrono::Utc;
@@ -9,7 +10,7 @@ use plumbline_core::targets::forges::Account;
 use serde_json::{Value, json};
 
 use super::hosted::model::{Check, Model, Pull};
-use super::hosted::server::{Call, Reply, join};
+use super::hosted::server::{Call, Reply, api_root, join};
 use super::hosted::{RATE_LIMIT_SECONDS, SECONDARY_RATE_LIMIT_SECONDS, TOKEN};
 use super::{PLUMBLINE, text};
 
@@ -19,20 +20,27 @@ const COMMENT_CHARACTERS_MAX: usize = 65_536;
 const DESCRIPTION_CHARACTERS_MAX: usize = 140;
 
 pub fn answer(model: &mut Model, call: &Call) -> Reply {
-    with_quota(route(model, call), 4999)
+    if model.quota.is_some_and(|(_, remaining)| remaining == 0) { rate_limited() } else { route(model, call) }
 }
 
 pub fn rate_limited() -> Reply {
-    with_quota(error(403, "API rate limit exceeded"), 0)
+    error(403, "API rate limit exceeded").with("x-ratelimit-remaining", 0)
 }
 
 pub fn secondary_rate_limited() -> Reply {
-    let reply = error(403, "You have exceeded a secondary rate limit");
-    with_quota(reply, 4999).with("retry-after", SECONDARY_RATE_LIMIT_SECONDS)
+    error(403, "You have exceeded a secondary rate limit").with("retry-after", SECONDARY_RATE_LIMIT_SECONDS)
 }
 
-fn with_quota(reply: Reply, remaining: u32) -> Reply {
-    (reply.with("x-ratelimit-limit", 5000).with("x-ratelimit-remaining", remaining))
+/// Counts a request against the quota, and reports the quota. A 304 is free.
+pub fn counted(model: &mut Model, mut reply: Reply) -> Reply {
+    if reply.status != 304 {
+        model.counted_requests += 1;
+        model.quota = model.quota.map(|(limit, remaining)| (limit, remaining.saturating_sub(1)));
+    }
+    let (limit, remaining) = model.quota.unwrap_or((5000, 4999));
+    reply.headers.entry("x-ratelimit-remaining").or_insert_with(|| remaining.to_string());
+    reply
+        .with("x-ratelimit-limit", limit)
         .with("x-ratelimit-reset", Utc::now().timestamp() + RATE_LIMIT_SECONDS)
 }
 
@@ -49,6 +57,12 @@ fn invalid() -> Reply {
     error(422, "Validation Failed")
 }
 
+fn invalid_hook(reason: &str) -> Reply {
+    let mut reply = invalid();
+    reply.body["errors"] = json!([{ "resource": "Hook", "code": "custom", "message": reason }]);
+    reply
+}
+
 fn route(model: &mut Model, call: &Call) -> Reply {
     if call.header("user-agent").is_none() {
         return error(403, "Requests must have a User-Agent header");
@@ -59,6 +73,10 @@ fn route(model: &mut Model, call: &Call) -> Reply {
     if let ["app", rest @ ..] = &path[..] {
         return apps::answer(model, call, token, rest);
     }
+    if model.app_tokens.contains_key(token) && model.token_rejections > 0 {
+        model.token_rejections -= 1;
+        return error(401, "Bad credentials");
+    }
     let login = match model.app_tokens.get(token) {
         Some(permissions) if apps::permits(permissions, call) => APP_LOGIN,
         Some(_) => return error(403, "Resource not accessible by integration"),
@@ -68,7 +86,21 @@ fn route(model: &mut Model, call: &Call) -> Reply {
     let caller = model.account(login);
     let reply = match (call.method.as_str(), &path[..]) {
         ("GET", ["user"]) => Some(Reply::new(200, objects::profile(model, &caller))),
-        (_, ["repos", "acme", "infra", rest @ ..]) => repository(model, call, &caller, rest),
+        ("POST", ["graphql"]) => Some(graphql::answer(model, &caller, &call.body)),
+        (_, ["repos", owner, name, rest @ ..]) if model.path == format!("{owner}/{name}") => {
+            repository(model, call, &caller, rest)
+        }
+        (method, ["repos", owner, name, rest @ ..])
+            if model.former_paths.contains(&format!("{owner}/{name}")) =>
+        {
+            let path = [&["repositories", "7"], rest].concat().join("/");
+            let location = format!("{}{}/{path}", model.origin, api_root(model.kind));
+            Some(
+                error(if method == "GET" { 301 } else { 307 }, "Moved Permanently")
+                    .with("location", location),
+            )
+        }
+        (_, ["repositories", "7", rest @ ..]) => repository(model, call, &caller, rest),
         _ => None,
     };
     reply.unwrap_or_else(not_found)
@@ -83,7 +115,11 @@ fn repository(model: &mut Model, call: &Call, caller: &Account, path: &[&str]) -
     Some(match (call.method.as_str(), path) {
         ("GET", []) => Reply::new(200, objects::repository(model, &objects::owner())),
         ("GET", ["pulls"]) => list_pulls(model, call),
-        ("GET", ["pulls", number]) => Reply::new(200, objects::pull(model, &pull(number)?)),
+        ("GET", ["pulls", number]) => {
+            let body = objects::pull(model, &pull(number)?);
+            model.uncomputed_reads = model.uncomputed_reads.saturating_sub(1);
+            Reply::new(200, body)
+        }
         ("GET", ["pulls", number, "reviews"]) => Reply::page(
             model,
             call,
@@ -120,12 +156,41 @@ fn repository(model: &mut Model, call: &Call, caller: &Account, path: &[&str]) -
             let runs = model.latest_checks(sha).into_iter().filter(|check| check.is_run);
             wrapped_page(model, call, "check_runs", runs.map(|run| objects::check_run(model, run)).collect())
         }
+        _ => return reviews_and_settings(model, call, caller, path),
+    })
+}
+
+/// `None` is 404.
+fn reviews_and_settings(model: &mut Model, call: &Call, caller: &Account, path: &[&str]) -> Option<Reply> {
+    Some(match (call.method.as_str(), path) {
+        ("GET", ["pulls", _, "reviews", id]) => {
+            let review = model.written_reviews.iter().find(|review| id.parse() == Ok(review.summary.id))?;
+            Reply::new(200, objects::identity(model, review.summary.id, ""))
+        }
+        ("POST", ["pulls", "comments", id, "reactions"]) => {
+            let review =
+                model.written_reviews.iter_mut().find(|review| id.parse() == Ok(review.inline.id))?;
+            review.inline.reactions = vec![(caller.id, text(&call.body["content"]))];
+            Reply::new(201, json!({ "content": call.body["content"] }))
+        }
+        ("GET", ["collaborators", login, "permission"]) => {
+            let level = if model.readers.iter().any(|reader| reader == login) { "read" } else { "write" };
+            Reply::new(200, json!({ "permission": level, "role_name": level, "user": null }))
+        }
+        ("GET", ["actions", "runs"]) => {
+            let run =
+                |(suite, workflow): (&i64, &i64)| json!({ "check_suite_id": suite, "workflow_id": workflow });
+            wrapped_page(model, call, "workflow_runs", model.workflows.iter().map(run).collect())
+        }
         ("GET", ["hooks"]) => {
             Reply::page(model, call, model.hooks.iter().map(|hook| objects::hook(model, hook)))
         }
         ("POST", ["hooks"]) => {
             if model.hooks.iter().any(|hook| hook["config"]["url"] == call.body["config"]["url"]) {
-                return Some(invalid());
+                return Some(invalid_hook("Hook already exists on this repository"));
+            }
+            if text(&call.body["config"]["url"]).contains("//localhost") {
+                return Some(invalid_hook("The URL's host is not reachable over the public Internet"));
             }
             let hook = model.save_hook(None, &call.body)?;
             Reply::new(201, objects::hook(model, &hook))

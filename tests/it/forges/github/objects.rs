@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 use super::APP_LOGIN;
 use crate::fake_github::APP_ID;
 use crate::forges::hosted::model::{Check, Model, Note, Pull, Review};
-use crate::forges::hosted::repository::PROJECT;
 use crate::forges::hosted::server::join;
 use crate::forges::{MAIN, Verdict};
 
@@ -67,7 +66,8 @@ pub fn app(model: &Model) -> Value {
 
 /// The repository, or its fork if `owner` is another account.
 pub fn repository(model: &Model, owner: &Account) -> Value {
-    let name = format!("{}/infra", owner.login);
+    let is_fork = *owner != self::owner();
+    let name = if is_fork { format!("{}/infra", owner.login) } else { model.path.clone() };
     let page = format!("{}/{name}", model.origin);
     join([
         identity(model, owner.id + 6, REPOSITORY_URLS),
@@ -80,7 +80,7 @@ pub fn repository(model: &Model, owner: &Account) -> Value {
         same("subscribers_count watchers watchers_count", 0),
         same("created_at pushed_at updated_at", LONG_AGO),
         json!({
-            "name": "infra", "full_name": name, "owner": user(model, owner), "fork": name != PROJECT,
+            "name": name.rsplit('/').next(), "full_name": name, "owner": user(model, owner), "fork": is_fork,
             "private": model.is_private, "visibility": if model.is_private { "private" } else { "public" },
             "html_url": page, "clone_url": format!("{page}.git"), "default_branch": MAIN, "topics": [],
         }),
@@ -95,7 +95,7 @@ pub fn issue(model: &Model, pull: &Pull) -> Value {
         same("assignees labels", json!([])),
         json!({
             "number": pull.number, "title": pull.title, "body": (!pull.body.is_empty()).then_some(&pull.body),
-            "html_url": format!("{}/{PROJECT}/pull/{}", model.origin, pull.number),
+            "html_url": format!("{}/{}/pull/{}", model.origin, model.path, pull.number),
             "state": if pull.is_open() { "open" } else { "closed" }, "draft": pull.is_draft, "locked": false,
             "user": user(model, &pull.author), "author_association": "MEMBER", "created_at": time(pull.created_at),
             "updated_at": time(pull.updated_at), "closed_at": pull.closed_at.map(time),
@@ -115,7 +115,11 @@ pub fn listed_pull(model: &Model, pull: &Pull) -> Value {
     let links = "comments commits html issue review_comment review_comments self statuses";
     // Before the merge GitHub reports a test merge here, which is on no branch.
     let merge_sha = pull.merge.as_ref().map(|(_, sha)| sha).or(pull.merged_tree.as_ref());
+    let stack = pull.stack.iter().map(|(base, position)| {
+        ("stack", json!({ "base": { "ref": base, "sha": model.branches[base] }, "position": position }))
+    });
     join([
+        stack.collect(),
         identity(
             model,
             1000 + pull.number,
@@ -134,7 +138,8 @@ pub fn listed_pull(model: &Model, pull: &Pull) -> Value {
 
 /// A pull request whose target branch requires an approval and all checks.
 pub fn pull(model: &Model, pull: &Pull) -> Value {
-    let mergeable = (pull.is_open() && !model.is_computing).then_some(pull.merged_tree.is_some());
+    let is_computed = pull.is_open() && !model.is_computing && model.uncomputed_reads == 0;
+    let mergeable = is_computed.then_some(pull.merged_tree.is_some());
     let is_passing = model.latest_checks(&pull.head_sha).iter().all(|check| check.state == "success");
     let is_approved = pull.has_verdict(Verdict::Approve) && !pull.has_verdict(Verdict::RequestChanges);
     let state = match mergeable {
@@ -160,7 +165,7 @@ pub fn reaction_counts(model: &Model, eyes: usize) -> Value {
 pub fn comment(model: &Model, note: &Note) -> Value {
     let own = json!({
         "body": note.body, "user": user(model, &note.author), "author_association": "MEMBER",
-        "issue_url": format!("{}/api/v3/repos/{PROJECT}/issues/{}", model.origin, note.number),
+        "issue_url": format!("{}/api/v3/repos/{}/issues/{}", model.origin, model.path, note.number),
         "performed_via_github_app": (note.author.login == APP_LOGIN).then(|| app(model)),
         "reactions": reaction_counts(model, note.reactions.len()),
         "created_at": time(note.created_at), "updated_at": time(note.updated_at),
@@ -168,9 +173,10 @@ pub fn comment(model: &Model, note: &Note) -> Value {
     join([identity(model, note.id, ""), own])
 }
 
+/// Reviewers are private members of the organisation, whose membership a token without `members: read` cannot see.
 pub fn review(model: &Model, review: &Review) -> Value {
     let own = json!({
-        "user": user(model, &review.author), "author_association": "MEMBER", "body": "", "commit_id": review.sha,
+        "user": user(model, &review.author), "author_association": "CONTRIBUTOR", "body": "", "commit_id": review.sha,
         "state": if review.verdict == Verdict::Approve { "APPROVED" } else { "CHANGES_REQUESTED" },
         "submitted_at": time(review.created_at), "_links": same("html pull_request", json!({ "href": model.origin })),
     });
@@ -191,10 +197,10 @@ pub fn check_run(model: &Model, check: &Check) -> Value {
     let own = json!({
         "name": check.context, "head_sha": check.sha, "status": if is_done { "completed" } else { "in_progress" },
         "conclusion": is_done.then_some(&check.state), "started_at": time(check.created_at),
-        "completed_at": is_done.then(|| time(check.created_at)), "pull_requests": [],
+        "completed_at": is_done.then(|| time(check.created_at)), "pull_requests": [], "check_suite": { "id": check.suite },
         "output": join([same("summary text title", Value::Null), annotations]),
     });
-    join([identity(model, check.id, "details"), same("app check_suite external_id", Value::Null), own])
+    join([identity(model, check.id, "details"), same("app external_id", Value::Null), own])
 }
 
 pub fn hook(model: &Model, settings: &Value) -> Value {

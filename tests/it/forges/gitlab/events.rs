@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::objects::{self, PROJECT_ID, time};
 use crate::forges::Verdict;
-use crate::forges::hosted::model::{Event, Model, NO_COMMIT, NoteChange, Pull, PullChange};
+use crate::forges::hosted::model::{Event, Model, NO_COMMIT, NoteChange, Pipeline, Pull, PullChange};
 use crate::forges::hosted::repository::Pushed;
 use crate::forges::hosted::server::join;
 
@@ -78,9 +78,21 @@ pub fn delivery(model: &Model, actor: &Account, event: &Event<'_>) -> Option<(&'
             ("Note Hook", payload)
         }
     };
+    Some((name, in_project(model, payload)))
+}
+
+pub fn of_pipeline(model: &Model, pipeline: &Pipeline) -> (&'static str, Value) {
+    let attributes = json!({ "id": pipeline.id, "sha": pipeline.sha, "source": "merge_request_event" });
+    let payload = json!({
+        "object_kind": "pipeline", "object_attributes": attributes, "merge_request": { "iid": pipeline.number },
+    });
+    ("Pipeline Hook", in_project(model, payload))
+}
+
+fn in_project(model: &Model, payload: Value) -> Value {
     let mut project = objects::project(model);
     project["git_http_url"] = project.as_object_mut().unwrap().remove("http_url_to_repo").unwrap();
-    Some((name, join([payload, json!({ "project": project })])))
+    join([payload, json!({ "project": project })])
 }
 
 fn merge_request(model: &Model, pull: &Pull) -> Value {

@@ -7,8 +7,9 @@ use chrono::{DateTime, Utc};
 use plumbline_core::targets::forges::Account;
 use serde_json::{Value, json};
 
-use super::hosted::model::{Check, Model, Pull};
-use super::hosted::server::{Call, Reply};
+pub use self::objects::head_pipeline;
+use super::hosted::model::{Check, Model, Note, Pull};
+use super::hosted::server::{Call, Reply, api_root};
 use super::hosted::{RATE_LIMIT_SECONDS, TOKEN};
 use super::{PLUMBLINE, text};
 
@@ -22,7 +23,18 @@ pub fn answer(model: &mut Model, call: &Call) -> Reply {
     let caller = model.account(PLUMBLINE);
     let reply = match (call.method.as_str(), &call.segments()[..]) {
         ("GET", ["user"]) => Some(Reply::new(200, objects::profile(&caller))),
-        (_, ["projects", "7" | "acme%2Finfra", rest @ ..]) => project(model, call, &caller, rest),
+        ("POST", ["graphql"]) => Some(note_edits(model, &call.body["variables"])),
+        (_, ["projects", id, rest @ ..]) if *id == "7" || id.replace("%2F", "/") == model.path => {
+            project(model, call, &caller, rest)
+        }
+        (method, ["projects", id, rest @ ..]) if model.former_paths.contains(&id.replace("%2F", "/")) => {
+            let path = [&["projects", "7"], rest].concat().join("/");
+            let location = format!("{}{}/{path}", model.origin, api_root(model.kind));
+            Some(match method {
+                "GET" => Reply::new(301, "Moved".into()).with("location", location),
+                _ => error(405, "Non GET methods are not allowed for moved projects"),
+            })
+        }
         _ => None,
     };
     reply.unwrap_or_else(|| error(404, "404 Not found"))
@@ -44,6 +56,18 @@ fn error(status: u16, message: &str) -> Reply {
     Reply::new(status, json!({ "message": message }))
 }
 
+/// The only GraphQL query that the fake knows.
+fn note_edits(model: &Model, variables: &Value) -> Reply {
+    let number = text(&variables["iid"]).parse();
+    let node = |note: &Note| {
+        let editor = note.is_edited.then(|| json!({ "id": format!("gid://gitlab/User/{}", note.author.id) }));
+        json!({ "id": format!("gid://gitlab/Note/{}", note.id), "lastEditedBy": editor })
+    };
+    let nodes = Vec::from_iter(model.notes.iter().filter(|note| number == Ok(note.number)).map(node));
+    let project = json!({ "mergeRequest": { "notes": { "nodes": nodes } } });
+    Reply::new(200, json!({ "data": { "project": (variables["path"] == model.path).then_some(project) } }))
+}
+
 /// `None` is 404.
 fn project(model: &mut Model, call: &Call, caller: &Account, path: &[&str]) -> Option<Reply> {
     Some(match (call.method.as_str(), path) {
@@ -54,6 +78,10 @@ fn project(model: &mut Model, call: &Call, caller: &Account, path: &[&str]) -> O
             merge_request(model, call, caller, &pull, rest)?
         }
         ("POST", ["statuses", sha]) => create_status(model, &call.body, sha),
+        ("GET", ["repository", "commits", sha]) => {
+            let pipeline = model.pipelines.iter().find(|pipeline| pipeline.sha == *sha)?;
+            Reply::new(200, json!({ "id": sha, "parent_ids": pipeline.parents }))
+        }
         ("GET", ["repository", "commits", sha, "statuses"]) => {
             let mut checks = model.latest_checks(sha);
             checks.retain(|check| call.parameter("ref").is_none_or(|branch| branch == check.branch));
@@ -84,7 +112,7 @@ fn merge_request(
     Some(match (call.method.as_str(), path) {
         ("GET", []) => {
             let mut details = objects::merge_request(model, pull);
-            details["head_pipeline"] = objects::head_pipeline(model, pull).into();
+            details["head_pipeline"] = head_pipeline(model, pull).into();
             Reply::new(200, details)
         }
         ("GET", ["approvals"]) => Reply::new(200, objects::approvals(pull)),
@@ -156,9 +184,20 @@ fn create_status(model: &mut Model, body: &Value, sha: &str) -> Reply {
     let Some(branch) = body["ref"].as_str().map(str::to_owned).or_else(|| branch_of(model, sha)) else {
         return error(404, "404 References for commit Not Found");
     };
+    // A status joins the newest pipeline that matches, or else the external pipeline of its commit and ref.
+    let wanted = body["pipeline_id"].as_i64();
+    let pipeline = (model.pipelines.iter())
+        .rfind(|one| one.sha == sha && one.git_ref == branch && wanted.is_none_or(|id| id == one.id));
+    if wanted.is_some() && pipeline.is_none() {
+        return error(404, "404 Pipeline for pipeline_id, sha and ref Not Found");
+    }
+    let suite = pipeline.map_or(0, |pipeline| pipeline.id);
     let context = body["name"].as_str().or(body["context"].as_str()).unwrap_or("default").to_owned();
     // An unfinished job is updated through a state machine; a finished one is replaced by a new job.
-    let job = model.latest_checks(sha).into_iter().find(|job| job.context == context && job.branch == branch);
+    let job = model
+        .latest_checks(sha)
+        .into_iter()
+        .find(|job| job.context == context && job.branch == branch && job.suite == suite);
     let from = job.map(|job| job.state.clone()).unwrap_or_default();
     if matches!((from.as_str(), state.as_str()), ("pending" | "running", "pending") | ("running", "running"))
     {
@@ -170,6 +209,7 @@ fn create_status(model: &mut Model, body: &Value, sha: &str) -> Reply {
         );
     }
     let (sha, url) = (sha.to_owned(), text(&body["target_url"]));
-    let check = model.add_check(Check { sha, context, state, description, url, branch, ..Check::default() });
+    let check =
+        model.add_check(Check { sha, context, state, description, url, branch, suite, ..Check::default() });
     Reply::new(201, objects::status(&check))
 }

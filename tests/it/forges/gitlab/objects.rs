@@ -6,7 +6,6 @@ use plumbline_core::targets::forges::Account;
 use serde_json::{Value, json};
 
 use crate::forges::hosted::model::{Check, Model, Note, Pull, Review};
-use crate::forges::hosted::repository::PROJECT;
 use crate::forges::hosted::server::join;
 use crate::forges::{MAIN, MergeStyle, Verdict};
 
@@ -29,9 +28,9 @@ pub fn profile(account: &Account) -> Value {
 }
 
 pub fn project(model: &Model) -> Value {
-    let page = format!("{}/{PROJECT}", model.origin);
+    let page = format!("{}/{}", model.origin, model.path);
     json!({
-        "id": PROJECT_ID, "name": "infra", "path_with_namespace": PROJECT, "default_branch": MAIN, "web_url": page,
+        "id": PROJECT_ID, "name": "infra", "path_with_namespace": model.path, "default_branch": MAIN, "web_url": page,
         "http_url_to_repo": format!("{page}.git"), "visibility": if model.is_private { "private" } else { "public" },
     })
 }
@@ -63,7 +62,7 @@ pub fn attributes(model: &Model, pull: &Pull) -> Value {
 }
 
 pub fn page_of(model: &Model, pull: &Pull) -> String {
-    format!("{}/{PROJECT}/-/merge_requests/{}", model.origin, pull.number)
+    format!("{}/{}/-/merge_requests/{}", model.origin, model.path, pull.number)
 }
 
 pub fn merge_request(model: &Model, pull: &Pull) -> Value {
@@ -76,15 +75,22 @@ pub fn merge_request(model: &Model, pull: &Pull) -> Value {
     join([attributes(model, pull), own])
 }
 
-/// The pipeline of the head commit; external statuses are jobs in it.
+/// The newest merge request pipeline, even after a push; without one, the external pipeline of the head commit.
 pub fn head_pipeline(model: &Model, pull: &Pull) -> Option<Value> {
-    let checks = model.latest_checks(&pull.head_sha);
+    let newest = model.pipelines.iter().rfind(|pipeline| pipeline.number == pull.number);
+    let (sha, suite) = newest.map_or((&pull.head_sha, 0), |pipeline| (&pipeline.sha, pipeline.id));
+    let mut checks = model.latest_checks(sha);
+    checks.retain(|check| check.suite == suite);
     let has = |state: &str| checks.iter().any(|check| check.state == state);
     let status =
         ["running", "pending", "failed", "canceled", "success"].into_iter().find(|state| has(state))?;
-    Some(
-        json!({ "id": 2000 + pull.number, "sha": pull.head_sha, "ref": pull.head_branch(), "status": status }),
-    )
+    let own = match newest {
+        Some(pipeline) => {
+            json!({ "id": pipeline.id, "ref": pipeline.git_ref, "source": "merge_request_event" })
+        }
+        None => json!({ "id": 2000 + pull.number, "ref": pull.head_branch(), "source": "external" }),
+    };
+    Some(join([own, json!({ "sha": sha, "status": status, "project_id": PROJECT_ID })]))
 }
 
 /// The first unmet condition, in a project that requires an approval and a successful pipeline.

@@ -4,8 +4,10 @@ use plumbline_core::formats::forges::{ForgeKind, PullRequestStatus};
 use plumbline_core::targets::forges::Account;
 use serde_json::{Value, json};
 
-use super::model::{Check, Event, Model, NO_COMMIT, Note, NoteChange, Pull, PullChange, Review};
-use crate::forges::{Files, MAIN, MergeStyle, NewPull, Verdict, github, gitlab};
+use super::model::{
+    Check, Event, Model, NO_COMMIT, Note, NoteChange, Pipeline, Pull, PullChange, Review, WrittenReview,
+};
+use crate::forges::{Files, MAIN, MergeStyle, NewPull, NewReview, Verdict, github, gitlab};
 
 impl Model {
     /// Pushes a new commit on top of `parent`.
@@ -56,6 +58,7 @@ impl Model {
             versions: Vec::new(),
             base: new.base.into(),
             base_sha: String::new(),
+            stack: None,
             merged_tree: None,
             merge: None,
             reviews: Vec::new(),
@@ -109,6 +112,63 @@ impl Model {
         self.announce(&review.author, &Event::Review(&pull, &review));
     }
 
+    pub fn write_review(&mut self, reviewer: &str, number: i64, review: NewReview<'_>) {
+        let author = self.account(reviewer);
+        if self.kind == ForgeKind::Gitlab {
+            // Submitting turns draft notes into ordinary ones.
+            if !review.is_pending {
+                self.comment(&author, number, review.summary);
+                self.comment(&author, number, review.inline);
+            }
+            return;
+        }
+        let summary = self.new_note(&author, number, review.summary, false);
+        // The same number for both, since GitHub's sequences are independent.
+        let inline = Note { body: review.inline.into(), ..summary.clone() };
+        let written = WrittenReview { summary, inline, is_pending: review.is_pending };
+        if !review.is_pending {
+            self.pull_mut(number).updated_at = written.summary.created_at;
+            let deliveries = github::events::of_written_review(self, &written);
+            self.outbox.extend(deliveries);
+        }
+        self.written_reviews.push(written);
+    }
+
+    pub fn start_pipeline(&mut self, number: i64, is_merged_results: bool) {
+        let (id, pull) = (self.next_id(), self.pull(number).clone());
+        let (sha, name, parents) = if is_merged_results {
+            let merged = self.git.merge(&pull.base_sha, &pull.head_sha, MergeStyle::Commit);
+            (merged, "merge", vec![pull.base_sha, pull.head_sha])
+        } else {
+            (pull.head_sha, "head", Vec::new())
+        };
+        let git_ref = format!("refs/merge-requests/{number}/{name}");
+        let (context, state, branch) = ("test".into(), "success".into(), git_ref.clone());
+        self.add_check(Check {
+            sha: sha.clone(),
+            context,
+            state,
+            branch,
+            suite: id,
+            is_run: true,
+            ..Check::default()
+        });
+        let pipeline = Pipeline { id, number, sha, git_ref, parents };
+        let delivery = gitlab::events::of_pipeline(self, &pipeline);
+        self.outbox.push(delivery);
+        self.pipelines.push(pipeline);
+    }
+
+    /// Only GitHub announces this to a repository's webhooks.
+    pub fn rename(&mut self, path: &str) {
+        let former = std::mem::replace(&mut self.path, path.into());
+        if self.kind == ForgeKind::Github {
+            let delivery = github::events::of_rename(self, &former);
+            self.outbox.push(delivery);
+        }
+        self.former_paths.push(former);
+    }
+
     pub fn comment(&mut self, author: &Account, number: i64, body: &str) -> Note {
         let note = self.add_note(author, number, body, false);
         self.note_changed(&note, NoteChange::Created);
@@ -118,7 +178,7 @@ impl Model {
     pub fn edit_comment(&mut self, id: i64, body: &str) -> Note {
         let now = self.now();
         let note = self.note_mut(id);
-        (note.body, note.updated_at) = (body.into(), now);
+        (note.body, note.updated_at, note.is_edited) = (body.into(), now, true);
         let note = note.clone();
         self.note_changed(&note, NoteChange::Edited);
         note
@@ -172,10 +232,24 @@ impl Model {
         (pull.head_sha, pull.base_sha, pull.merged_tree) = (head, base, merged_tree);
     }
 
-    fn add_note(&mut self, author: &Account, number: i64, body: &str, is_system: bool) -> Note {
+    fn new_note(&mut self, author: &Account, number: i64, body: &str, is_system: bool) -> Note {
         let (id, now) = (self.next_id(), self.now());
         let (author, body, reactions) = (author.clone(), body.to_owned(), Vec::new());
-        let note = Note { id, number, author, body, is_system, reactions, created_at: now, updated_at: now };
+        Note {
+            id,
+            number,
+            author,
+            body,
+            is_system,
+            is_edited: false,
+            reactions,
+            created_at: now,
+            updated_at: now,
+        }
+    }
+
+    fn add_note(&mut self, author: &Account, number: i64, body: &str, is_system: bool) -> Note {
+        let note = self.new_note(author, number, body, is_system);
         self.notes.push(note.clone());
         note
     }

@@ -8,11 +8,10 @@ use plumbline_core::targets::forges::StatusState;
 use serde_json::Value;
 
 use super::model::{Check, Note, PullChange};
-use super::repository::PROJECT;
 use super::{Hosted, TOKEN};
 use crate::forges::{
-    ALICE, Files, Host, MAIN, MergeStyle, NewPull, PLUMBLINE, SeenComment, SeenHook, SeenStatus, Verdict,
-    items, state_of, text,
+    ALICE, Files, Host, MAIN, MergeStyle, NewPull, NewReview, PLUMBLINE, SeenComment, SeenHook, SeenStatus,
+    Verdict, items, state_of, text,
 };
 
 #[async_trait]
@@ -22,7 +21,8 @@ impl Host for Hosted {
     }
 
     fn url(&self) -> String {
-        format!("{}/{PROJECT}.git", self.model().origin)
+        let model = self.model();
+        format!("{}/{}.git", model.origin, model.path)
     }
 
     async fn secret(&self) -> GitSecret {
@@ -39,6 +39,11 @@ impl Host for Hosted {
 
     async fn set_private(&self, is_private: bool) {
         self.model().is_private = is_private;
+    }
+
+    async fn rename(&self, new_path: &str) -> String {
+        self.model().rename(new_path);
+        self.url()
     }
 
     async fn commit(&self, pusher: &str, branch: &str, files: &Files<'_>) -> String {
@@ -69,6 +74,10 @@ impl Host for Hosted {
 
     async fn review(&self, reviewer: &str, number: i64, verdict: Verdict) {
         self.model().review(reviewer, number, verdict);
+    }
+
+    async fn write_review(&self, reviewer: &str, number: i64, review: NewReview<'_>) {
+        self.model().write_review(reviewer, number, review);
     }
 
     async fn comment(&self, author: &str, number: i64, body: &str) -> i64 {

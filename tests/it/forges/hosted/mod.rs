@@ -9,6 +9,7 @@ pub(super) mod model;
 pub(super) mod repository;
 pub(super) mod server;
 pub(super) mod tests;
+mod vendors;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};

@@ -7,7 +7,7 @@ use plumbline_core::formats::forges::{ForgeKind, PullRequestStatus};
 use plumbline_core::targets::forges::Account;
 use serde_json::Value;
 
-use super::repository::{Pushed, Repository};
+use super::repository::{PROJECT, Pushed, Repository};
 use super::{Exchange, Fault};
 use crate::forges::{MAIN, MergeStyle, Verdict};
 
@@ -18,17 +18,31 @@ pub struct Model {
     pub kind: ForgeKind,
     /// Scheme, host and port.
     pub origin: String,
+    /// `owner/name`.
+    pub path: String,
+    pub former_paths: Vec<String>,
     pub git: Repository,
     /// Tips by name, including `login:branch` for forks.
     pub branches: BTreeMap<String, String>,
     pub is_private: bool,
     /// Whether mergeability is reported as not computed yet.
     pub is_computing: bool,
+    /// How many more reads of a pull request GitHub answers before it has computed mergeability.
+    pub uncomputed_reads: usize,
+    /// GitHub's branch rule.
+    pub required_approvals: usize,
+    /// Logins without write access.
+    pub readers: Vec<String>,
     pub accounts: Vec<Account>,
     /// In the order of their numbers, which start at 1.
     pub pulls: Vec<Pull>,
     pub notes: Vec<Note>,
+    pub written_reviews: Vec<WrittenReview>,
     pub checks: Vec<Check>,
+    /// The workflow of each check suite on GitHub.
+    pub workflows: BTreeMap<i64, i64>,
+    /// GitLab's CI pipelines, oldest first.
+    pub pipelines: Vec<Pipeline>,
     /// The settings of each webhook as they were sent, and its `id`.
     pub hooks: Vec<Value>,
     /// Event names and payloads.
@@ -41,6 +55,11 @@ pub struct Model {
     pub app_key: Vec<u8>,
     /// The permissions of each installation token.
     pub app_tokens: BTreeMap<String, Value>,
+    /// How many more requests with a valid installation token get 401.
+    pub token_rejections: usize,
+    pub counted_requests: usize,
+    /// GitHub's limit and what remains of it. `None` never runs out.
+    pub quota: Option<(u32, u32)>,
     last_id: i64,
 }
 
@@ -59,6 +78,8 @@ pub struct Pull {
     pub versions: Vec<(String, DateTime<Utc>)>,
     pub base: String,
     pub base_sha: String,
+    /// The base branch of its stack on GitHub, and its position.
+    pub stack: Option<(String, usize)>,
     /// `None` if head and base conflict.
     pub merged_tree: Option<String>,
     pub merge: Option<(MergeStyle, String)>,
@@ -85,10 +106,29 @@ pub struct Note {
     pub author: Account,
     pub body: String,
     pub is_system: bool,
+    pub is_edited: bool,
     /// Account IDs and emoji names.
     pub reactions: Vec<(i64, String)>,
     pub created_at: DateTime<Utc>,
     pub updated_at: DateTime<Utc>,
+}
+
+/// A review with texts on GitHub, which numbers comments, reviews and inline comments separately.
+pub struct WrittenReview {
+    pub summary: Note,
+    pub inline: Note,
+    pub is_pending: bool,
+}
+
+/// A merge request pipeline.
+#[derive(Clone)]
+pub struct Pipeline {
+    pub id: i64,
+    pub number: i64,
+    pub sha: String,
+    pub git_ref: String,
+    /// The parents of `sha` in a merged results pipeline.
+    pub parents: Vec<String>,
 }
 
 /// A commit status or a check run.
@@ -101,8 +141,10 @@ pub struct Check {
     pub state: String,
     pub description: String,
     pub url: String,
-    /// GitLab keeps one pipeline per commit and branch.
+    /// GitLab keeps one external pipeline per commit and ref.
     pub branch: String,
+    /// GitHub's check suite, or GitLab's CI pipeline; otherwise 0.
+    pub suite: i64,
     pub is_run: bool,
     pub created_at: DateTime<Utc>,
 }
@@ -140,14 +182,22 @@ impl Model {
         Self {
             kind,
             origin,
+            path: PROJECT.into(),
+            former_paths: Vec::new(),
             git,
             branches: BTreeMap::from([(MAIN.to_owned(), first)]),
             is_private: true,
             is_computing: false,
+            uncomputed_reads: 0,
+            required_approvals: 1,
+            readers: Vec::new(),
             accounts: Vec::new(),
             pulls: Vec::new(),
             notes: Vec::new(),
+            written_reviews: Vec::new(),
             checks: Vec::new(),
+            workflows: BTreeMap::new(),
+            pipelines: Vec::new(),
             hooks: Vec::new(),
             outbox: Vec::new(),
             clock_offset: TimeDelta::zero(),
@@ -156,6 +206,9 @@ impl Model {
             exchanges: Vec::new(),
             app_key: Vec::new(),
             app_tokens: BTreeMap::new(),
+            token_rejections: 0,
+            counted_requests: 0,
+            quota: None,
             // Real IDs no longer fit in 32 bits.
             last_id: 5_000_000_000,
         }
@@ -193,11 +246,12 @@ impl Model {
         self.notes.iter_mut().find(|note| note.id == id).expect("the comment exists")
     }
 
-    /// The latest check of each name and branch on a commit, ordered by name.
+    /// The latest check of each name, branch and suite on a commit, ordered by name.
     pub fn latest_checks(&self, sha: &str) -> Vec<&Check> {
         let checks = self.checks.iter().filter(|check| check.sha == sha);
         let mut latest = BTreeMap::new();
-        latest.extend(checks.map(|check| ((&check.context, &check.branch, check.is_run), check)));
+        latest
+            .extend(checks.map(|check| ((&check.context, &check.branch, check.is_run, check.suite), check)));
         latest.into_values().collect()
     }
 }

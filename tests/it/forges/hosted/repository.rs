@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use crate::forges::{Files, MergeStyle};
 use crate::git::{git, try_git};
 
-/// The path of the repository on every fake.
+/// The first path of the repository on every fake, and its path on disk.
 pub const PROJECT: &str = "acme/infra";
 /// Branches of forks are hidden, so their commits are advertised only under the refs of pull requests.
 const CONFIG: &str = "[uploadpack]\nallowFilter = true\nallowAnySHA1InWant = true\nhideRefs = refs/forks\n\

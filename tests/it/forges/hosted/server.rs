@@ -18,6 +18,7 @@ use tokio::net::TcpListener;
 use url::form_urlencoded;
 
 use super::model::Model;
+use super::repository::PROJECT;
 use super::{Exchange, Fault, TOKEN};
 use crate::forges::{github, gitlab, http_client};
 
@@ -25,7 +26,7 @@ use crate::forges::{github, gitlab, http_client};
 #[derive(Clone, Debug)]
 pub struct Call {
     pub method: String,
-    /// Below the API's root, still percent-encoded.
+    /// Below the API's root, still percent-encoded. That of the GraphQL API is `/graphql`.
     pub path: String,
     pub query: BTreeMap<String, String>,
     pub headers: HeaderMap,
@@ -119,6 +120,8 @@ pub fn api_root(kind: ForgeKind) -> &'static str {
     if kind == ForgeKind::Github { "/api/v3" } else { "/api/v4" }
 }
 
+pub const GRAPHQL: &str = "/graphql";
+
 #[derive(Clone)]
 struct Server {
     model: Arc<Mutex<Model>>,
@@ -138,9 +141,10 @@ pub async fn serve(listener: TcpListener, model: Arc<Mutex<Model>>) {
 }
 
 async fn handle(State(server): State<Server>, request: Parts, body: Bytes) -> Response {
-    {
+    let git_path = {
         let mut model = server.model.lock().unwrap();
-        if let Some(path) = request.uri.path().strip_prefix(api_root(model.kind)) {
+        let graphql = (request.uri.path() == "/api/graphql").then_some(GRAPHQL);
+        if let Some(path) = request.uri.path().strip_prefix(api_root(model.kind)).or(graphql) {
             let query = form_urlencoded::parse(request.uri.query().unwrap_or_default().as_bytes());
             let call = Call {
                 method: request.method.to_string(),
@@ -149,7 +153,10 @@ async fn handle(State(server): State<Server>, request: Parts, body: Bytes) -> Re
                 headers: request.headers.clone(),
                 body: serde_json::from_slice(&body).unwrap_or_else(|_| json!({})),
             };
-            let reply = answer(&mut model, &call);
+            let mut reply = answer(&mut model, &call);
+            if model.kind == ForgeKind::Github {
+                reply = github::counted(&mut model, reply);
+            }
             model.exchanges.push(Exchange { call, reply: reply.clone() });
             return response(reply);
         }
@@ -157,8 +164,19 @@ async fn handle(State(server): State<Server>, request: Parts, body: Bytes) -> Re
             let challenge = [(header::WWW_AUTHENTICATE, "Basic realm=\"git\"")];
             return (StatusCode::UNAUTHORIZED, challenge).into_response();
         }
-    }
-    let url = format!("{}{}", server.git_origin, request.uri);
+        let uri = request.uri.to_string();
+        let below = |path: &String| uri.strip_prefix(&format!("/{path}.git"));
+        match (below(&model.path), model.former_paths.iter().find_map(below)) {
+            // GitHub serves Git at former paths; GitLab redirects.
+            (None, Some(rest)) if model.kind == ForgeKind::Gitlab => {
+                let location = [(header::LOCATION, format!("{}/{}.git{rest}", model.origin, model.path))];
+                return (StatusCode::MOVED_PERMANENTLY, location).into_response();
+            }
+            (Some(rest), _) | (None, Some(rest)) => format!("/{PROJECT}.git{rest}"),
+            (None, None) => uri.clone(),
+        }
+    };
+    let url = format!("{}{git_path}", server.git_origin);
     let mut headers = request.headers;
     headers.remove(header::TRANSFER_ENCODING);
     let answer = server.client.request(request.method, url).headers(headers).body(body).send().await.unwrap();
@@ -168,7 +186,7 @@ async fn handle(State(server): State<Server>, request: Parts, body: Bytes) -> Re
 
 fn answer(model: &mut Model, call: &Call) -> Reply {
     let is_github = model.kind == ForgeKind::Github;
-    let is_write = call.method != "GET" && !call.path.starts_with("/app/");
+    let is_write = call.method != "GET" && !call.path.starts_with("/app/") && call.path != GRAPHQL;
     match model.fault {
         // Error pages of proxies can quote the request, credentials included.
         Some(Fault::Outage) => return Reply::new(503, format!("Unavailable: {:?}", call.headers).into()),
@@ -184,7 +202,9 @@ fn answer(model: &mut Model, call: &Call) -> Reply {
     if call.method != "GET" || reply.status != 200 {
         return reply;
     }
-    let tag = format!("W/\"{}\"", hex::encode(Md5::digest(reply.body.to_string())));
+    // An ETag is valid only with the token that received it.
+    let content = format!("{:?}{}", call.header("authorization"), reply.body);
+    let tag = format!("W/\"{}\"", hex::encode(Md5::digest(content)));
     let is_unchanged = call.header("if-none-match") == Some(tag.as_str());
     (if is_unchanged { Reply::new(304, "".into()) } else { reply }).with("etag", tag)
 }

@@ -1,14 +1,16 @@
-//! Installation tokens of GitHub Apps: made at use by whoever runs Git, good for an hour, kept nowhere.
+//! Installation tokens of GitHub Apps: created by the process that uses them, valid for an hour, never stored.
 //!
 //! The API that the credential names is asked, and no other: its addresses are checked and pinned, redirects refused.
+
+#[doc(hidden)]
+pub mod cache;
 
 use std::net::SocketAddr;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use reqwest::StatusCode;
-use reqwest::header::{ACCEPT, AUTHORIZATION, HeaderValue};
+use reqwest::header::{ACCEPT, AUTHORIZATION, HeaderMap, HeaderValue};
 use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
 use serde::Deserialize;
 use serde_json::json;
@@ -93,6 +95,30 @@ pub async fn mint_within(
     read(answer, host).await
 }
 
+/// Like [`mint_within`], but reuses this process's token while it has at least ten minutes left.
+#[doc(hidden)]
+pub async fn reuse_or_mint(
+    app: &AppKey,
+    allow_private: bool,
+    networks: &PrivateNetworks,
+) -> Result<InstallationToken, AppTokenError> {
+    const SCOPE: &str = "clone";
+    let installation = cache::Installation::of(app);
+    if let Some(cached) = installation.find(SCOPE) {
+        return Ok(cached.token);
+    }
+    let token = mint_within(app, allow_private, networks).await?;
+    Ok(installation.keep(SCOPE, token.0).token)
+}
+
+/// Whether a response reports a rate limit. GitHub uses 403 as well as 429.
+#[doc(hidden)]
+pub fn is_rate_limit(status: u16, headers: &HeaderMap, message: &str) -> bool {
+    let is_exhausted = headers.get("x-ratelimit-remaining").is_some_and(|left| left == "0");
+    let is_named = message.to_lowercase().contains("rate limit");
+    status == 429 || (status == 403 && (is_exhausted || is_named || headers.contains_key("retry-after")))
+}
+
 /// The JWT that mints tokens with other permissions. The forge client sends it over its own connection, so that those
 /// tokens never take the path of a clone token.
 #[doc(hidden)]
@@ -172,15 +198,21 @@ struct Answer {
 
 async fn read(mut answer: reqwest::Response, host: &str) -> Result<InstallationToken, AppTokenError> {
     let status = answer.status();
-    if status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS {
+    if status.is_server_error() {
         return Err(AppTokenError::Unavailable(format!("the GitHub App's API at {host} returned {status}")));
+    }
+    let bytes = plumbline_http::read_body(&mut answer, ANSWER_BYTES_MAX).await.map_err(|_| away(host))?;
+    let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
+    if is_rate_limit(status.as_u16(), answer.headers(), &text) {
+        return Err(AppTokenError::Unavailable(format!(
+            "the GitHub App has reached its rate limit at {host} ({status})"
+        )));
     }
     if !status.is_success() {
         return Err(AppTokenError::Refused(format!(
             "the API at {host} rejected the GitHub App ({status}); check its app ID, installation ID and private key"
         )));
     }
-    let bytes = plumbline_http::read_body(&mut answer, ANSWER_BYTES_MAX).await.map_err(|_| away(host))?;
     let bytes =
         bytes.ok_or_else(|| AppTokenError::Refused(format!("the response from {host} is too large")))?;
     let token = serde_json::from_slice::<Answer>(&bytes).map(|answer| answer.token).unwrap_or_default();

@@ -1,13 +1,14 @@
 //! The adapter for Forgejo and Gitea.
 
 mod responses;
+mod reviews;
 
 use async_trait::async_trait;
 use chrono::{DateTime, Utc};
 use reqwest::Method;
 use serde_json::json;
 
-use self::responses::{Pull, PullReview, Repository, Statuses};
+use self::responses::{Named, Pull, PullReview, Repository, Statuses};
 use super::http::{Dialect, Http};
 use super::obstacles::{self, Check, Review};
 use super::wire::{self, Hook, Identified, IssueComment};
@@ -31,6 +32,11 @@ impl Forgejo {
         let address = address::forgejo(url)?;
         let http = Http::connect(deps, &address.api, DIALECT, token).await?;
         Ok(Self { http, repository: address.repository })
+    }
+
+    async fn conversation(&self, number: i64) -> Result<Vec<IssueComment>, ForgeError> {
+        // This list ignores paging and is always complete.
+        self.http.get(&format!("{}/issues/{number}/comments", self.repository)).await
     }
 
     async fn pull(&self, number: i64) -> Result<Pull, ForgeError> {
@@ -59,14 +65,17 @@ impl Forge for Forgejo {
     }
 
     async fn comments(&self, number: i64) -> Result<Vec<Comment>, ForgeError> {
-        // This list ignores paging and is always complete.
-        let path = format!("{}/issues/{number}/comments", self.repository);
-        Ok(wire::oldest_first(self.http.get::<Vec<IssueComment>>(&path).await?))
+        Ok(wire::with_review_commands(self.conversation(number).await?, self.review_texts(number).await?))
+    }
+
+    async fn moved_to(&self) -> Result<Option<String>, ForgeError> {
+        let current: Named = self.http.get_moved(&self.repository).await?;
+        Ok(address::moved(self.repository.strip_prefix("/repos/").unwrap_or_default(), current.full_name))
     }
 
     async fn find_own_comment(&self, number: i64, marker: &str) -> Result<Option<i64>, ForgeError> {
         let user: Identified = self.http.get("/user").await?;
-        Ok(wire::first_marked(&self.comments(number).await?, user.id, marker))
+        Ok(wire::first_marked(&wire::oldest_first(self.conversation(number).await?), user.id, marker))
     }
 
     async fn create_comment(&self, number: i64, body: &str) -> Result<i64, ForgeError> {
@@ -113,6 +122,7 @@ impl Forge for Forgejo {
         let path = format!("{}/hooks", self.repository);
         let mut replaced: Vec<Hook> = self.http.all(&path).await?;
         replaced.retain(|hook| hook.config.url.as_deref() == Some(url));
+        // `pull_request` includes reviews.
         let body = json!({
             "type": "gitea",
             "active": true,

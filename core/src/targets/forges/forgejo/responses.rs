@@ -21,6 +21,11 @@ pub(super) struct Repository {
 }
 
 #[derive(Deserialize)]
+pub(super) struct Named {
+    pub full_name: String,
+}
+
+#[derive(Deserialize)]
 struct Owner {
     visibility: Option<String>,
 }

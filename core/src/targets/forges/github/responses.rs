@@ -1,5 +1,7 @@
 //! GitHub's responses and their mapping to the model.
 
+use std::collections::BTreeMap;
+
 use chrono::{DateTime, Utc};
 use serde::Deserialize;
 
@@ -12,6 +14,7 @@ use crate::targets::forges::{ForgeError, ForgePullRequest};
 pub(super) struct Repository {
     /// Also true for internal repositories.
     pub private: bool,
+    pub full_name: String,
 }
 
 #[derive(Deserialize)]
@@ -25,6 +28,8 @@ pub(super) struct Pull {
     user: Option<User>,
     pub head: Branch,
     base: Branch,
+    /// Set if the pull request is part of a stack.
+    stack: Option<Stack>,
     merge_commit_sha: Option<String>,
     merged_at: Option<DateTime<Utc>>,
     pub updated_at: DateTime<Utc>,
@@ -43,11 +48,22 @@ pub(super) struct Branch {
 }
 
 #[derive(Deserialize)]
+struct Stack {
+    /// The branch that the whole stack merges into, and whose rules apply.
+    base: Branch,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Permission {
+    /// `admin`, `write`, `read` or `none`. Other roles are mapped to these.
+    pub permission: String,
+}
+
+#[derive(Deserialize)]
 pub(super) struct PullReview {
     user: Option<User>,
     state: String,
     commit_id: Option<String>,
-    author_association: String,
 }
 
 /// The latest status of each context.
@@ -68,13 +84,31 @@ pub(super) struct CheckRuns {
 }
 
 #[derive(Deserialize)]
-struct CheckRun {
+pub(super) struct CheckRun {
+    id: i64,
     name: String,
     /// Null until the run completes.
     conclusion: Option<String>,
+    check_suite: Option<Identified>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct WorkflowRuns {
+    workflow_runs: Vec<WorkflowRun>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct WorkflowRun {
+    workflow_id: i64,
+    check_suite_id: Option<i64>,
 }
 
 impl Pull {
+    /// Whether unmerged pull requests of its stack are below it.
+    pub(super) fn is_above_others(&self) -> bool {
+        self.stack.as_ref().is_some_and(|stack| stack.base.name != self.base.name)
+    }
+
     pub(super) fn into_model(self) -> Result<ForgePullRequest, ForgeError> {
         // List items have no `merged` field.
         let status = match (self.merged_at, self.state.as_str()) {
@@ -95,7 +129,7 @@ impl Pull {
             author: wire::account(self.user),
             head_branch: wire::text(self.head.name),
             head_sha: wire::commit_id(&self.head.sha)?,
-            base_branch: wire::text(self.base.name),
+            base_branch: wire::text(self.stack.map_or(self.base.name, |stack| stack.base.name)),
             merge_commit_sha: wire::optional_commit_id(merge_commit.as_deref())?,
             merged_at: self.merged_at,
             updated_at: self.updated_at,
@@ -104,7 +138,7 @@ impl Pull {
 }
 
 impl PullReview {
-    /// `None` for a review without a verdict.
+    /// `None` for a review without a verdict. The reviewer's access is not known yet.
     pub(super) fn into_model(self, head_sha: &str) -> Option<Review> {
         let verdict = match self.state.as_str() {
             "APPROVED" => Verdict::Approved,
@@ -116,7 +150,7 @@ impl PullReview {
             reviewer: wire::account(self.user),
             verdict,
             is_at_head: self.commit_id.as_deref() == Some(head_sha),
-            can_write: matches!(self.author_association.as_str(), "OWNER" | "MEMBER" | "COLLABORATOR"),
+            can_write: false,
         })
     }
 }
@@ -128,14 +162,42 @@ impl From<Statuses> for Vec<Check> {
     }
 }
 
-impl From<CheckRuns> for Vec<Check> {
+impl From<CheckRuns> for Vec<CheckRun> {
     fn from(page: CheckRuns) -> Self {
-        let check = |run: CheckRun| Check {
-            name: run.name,
-            has_passed: matches!(run.conclusion.as_deref(), Some("success" | "neutral" | "skipped")),
-        };
-        page.check_runs.into_iter().map(check).collect()
+        page.check_runs
     }
+}
+
+impl From<WorkflowRuns> for Vec<WorkflowRun> {
+    fn from(page: WorkflowRuns) -> Self {
+        page.workflow_runs
+    }
+}
+
+impl CheckRun {
+    /// Whether it has not passed, and a newer run has its name.
+    pub(super) fn may_be_outdated(&self, runs: &[Self]) -> bool {
+        !self.has_passed() && runs.iter().any(|other| other.name == self.name && other.id > self.id)
+    }
+
+    fn has_passed(&self) -> bool {
+        matches!(self.conclusion.as_deref(), Some("success" | "neutral" | "skipped"))
+    }
+}
+
+/// The newest run of each job. Every event adds a check suite to a workflow, and workflows can share job names, so
+/// runs of different suites replace each other only if they are known to have the same workflow.
+pub(super) fn newest_checks(mut runs: Vec<CheckRun>, workflows: &[WorkflowRun]) -> Vec<Check> {
+    runs.sort_by_key(|run| run.id);
+    let mut newest = BTreeMap::new();
+    for run in runs {
+        let suite = run.check_suite.as_ref().map_or(run.id, |suite| suite.id);
+        let workflow =
+            workflows.iter().find(|one| one.check_suite_id == Some(suite)).map(|one| one.workflow_id);
+        let has_passed = run.has_passed();
+        newest.insert((run.name, workflow, workflow.is_none().then_some(suite)), has_passed);
+    }
+    newest.into_iter().map(|((name, ..), has_passed)| Check { name, has_passed }).collect()
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! The adapter for GitLab.com and self-managed GitLab.
 
+mod pipelines;
 mod readiness;
 mod responses;
 
@@ -8,30 +9,38 @@ use chrono::{DateTime, SecondsFormat, Utc};
 use reqwest::Method;
 use serde_json::json;
 
-use self::readiness::{Approvals, Mergeability, Reviewer, Version};
-use self::responses::{MergeRequest, Note, Project, ProjectHook};
-use super::http::{Dialect, Http, Listing};
+use self::pipelines::Head;
+use self::readiness::{Approvals, Job, Mergeability, Reviewer, Version};
+use self::responses::{MergeRequest, Note, NoteEdit, Project, ProjectHook};
+use super::http::{Dialect, Http, Pages};
 use super::obstacles::{self, Review};
 use super::wire::{self, Identified};
-use super::{Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, StatusState, address};
+use super::{Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, address};
 use crate::Deps;
+use crate::formats::forges::may_be_command;
 use crate::formats::repositories::RepoUrl;
 use crate::formats::text::percent_encode;
 
 const DIALECT: Dialect =
     Dialect { headers: &[("accept", "application/json")], size_parameter: "per_page", page_size: 100 };
+const NOTE_EDITS: &str = "query($path: ID!, $iid: String!) {
+    project(fullPath: $path) { mergeRequest(iid: $iid) { notes(last: 100) { nodes { id lastEditedBy { id } } } } }
+}";
 
 /// One project on GitLab.
 pub(super) struct Gitlab {
     http: Http,
     project: String,
+    /// `group/project`.
+    full_path: String,
 }
 
 impl Gitlab {
     pub(super) async fn connect(deps: &Deps, url: &RepoUrl, token: &str) -> Result<Self, ForgeError> {
         let address = address::gitlab(url)?;
         let http = Http::connect(deps, &address.api, DIALECT, token).await?;
-        Ok(Self { http, project: address.repository })
+        let full_path = url.path().strip_suffix(".git").unwrap_or(url.path()).to_owned();
+        Ok(Self { http, project: address.repository, full_path })
     }
 
     /// The path of a merge request, followed by `rest`.
@@ -40,9 +49,32 @@ impl Gitlab {
     }
 
     /// Notes by age. `sort` is `asc` or `desc`, and decides which end is kept at the page limit.
-    async fn notes(&self, number: i64, sort: &str) -> Result<Listing<Note>, ForgeError> {
+    async fn notes(&self, number: i64, sort: &str) -> Result<Pages<Note>, ForgeError> {
         let path = self.path(number, &format!("/notes?order_by=created_at&sort={sort}"));
         self.http.pages::<Vec<Note>, Note>(&path, 1, &|_| false).await
+    }
+
+    /// The IDs of the latest notes that no user has edited. A reaction or a resolved thread can also change a note's
+    /// `updated_at`, and only the GraphQL API names the editor.
+    async fn unedited_notes(&self, number: i64) -> Result<Vec<i64>, ForgeError> {
+        let variables = json!({ "path": self.full_path, "iid": number.to_string() });
+        match self
+            .http
+            .graphql::<Vec<NoteEdit>>(NOTE_EDITS, variables, "/project/mergeRequest/notes/nodes")
+            .await
+        {
+            Err(ForgeError::Refused(why) | ForgeError::NotFound(why)) => {
+                tracing::warn!(error = %why, "failed to read the editors of notes");
+                Ok(Vec::new())
+            }
+            notes => Ok(notes?.iter().filter_map(NoteEdit::unedited_id).collect()),
+        }
+    }
+
+    async fn jobs(&self, sha: &str) -> Result<Vec<Job>, ForgeError> {
+        self.http
+            .all(&format!("{}/repository/commits/{}/statuses", self.project, wire::commit_id(sha)?))
+            .await
     }
 
     /// The approvals, followed by the requests for changes.
@@ -85,12 +117,25 @@ impl Forge for Gitlab {
     }
 
     async fn comments(&self, number: i64) -> Result<Vec<Comment>, ForgeError> {
-        Ok(conversation(self.notes(number, "desc").await?.items))
+        // Notes include inline comments and review summaries, but not those of a pending review.
+        let mut comments = conversation(self.notes(number, "desc").await?.items);
+        if comments.iter().any(|comment| comment.is_edited && may_be_command(&comment.body)) {
+            let unedited = self.unedited_notes(number).await?;
+            for comment in &mut comments {
+                comment.is_edited &= !unedited.contains(&comment.id);
+            }
+        }
+        Ok(comments)
+    }
+
+    async fn moved_to(&self) -> Result<Option<String>, ForgeError> {
+        let current: Project = self.http.get_moved(&self.project).await?;
+        Ok(address::moved(&self.full_path, current.path_with_namespace))
     }
 
     async fn find_own_comment(&self, number: i64, marker: &str) -> Result<Option<i64>, ForgeError> {
         let user: Identified = self.http.get("/user").await?;
-        let Listing { mut items, is_truncated } = self.notes(number, "asc").await?;
+        let Pages { mut items, is_truncated, .. } = self.notes(number, "asc").await?;
         if is_truncated {
             items.extend(self.notes(number, "desc").await?.items);
         }
@@ -116,28 +161,32 @@ impl Forge for Gitlab {
     }
 
     async fn set_status(&self, status: &CommitStatus) -> Result<(), ForgeError> {
-        let path = format!("{}/statuses/{}", self.project, wire::commit_id(&status.commit_sha)?);
-        let state = match status.state {
-            StatusState::Pending => "pending",
-            StatusState::Success => "success",
-            StatusState::Failure => "failed",
-        };
-        let mut body = json!({ "state": state, "name": status.context, "description": status.description, "target_url": status.url });
-        if let Some(branch) = &status.branch {
-            body["ref"] = branch.as_str().into();
-        }
-        match self.http.write(Method::POST, &path, body).await {
-            // The status already has this state.
-            Err(ForgeError::Refused(why)) if why.contains("Cannot transition status") => Ok(()),
-            other => other,
-        }
+        self.post_status(status, None).await
+    }
+
+    async fn set_pull_status(&self, number: i64, status: &CommitStatus) -> Result<(), ForgeError> {
+        self.post_pull_status(number, status).await
+    }
+
+    async fn status_scope(&self, number: i64, commit_sha: &str) -> Result<Option<String>, ForgeError> {
+        let head: Head = self.http.get(&self.path(number, "")).await?;
+        Ok(self.deciding_pipeline(&head, commit_sha).await?.map(|pipeline| pipeline.id.to_string()))
     }
 
     async fn obstacles(&self, pull: &ForgePullRequest, own_prefix: &str) -> Result<Vec<String>, ForgeError> {
         let sha = wire::commit_id(&pull.head_sha)?;
-        let current: Mergeability = self.http.get(&self.path(pull.number, "")).await?;
+        let mut current: Mergeability = self.http.get(&self.path(pull.number, "")).await?;
         if current.sha.as_ref() != Some(&sha) {
             return Ok(vec![obstacles::HEAD_CHANGED.into()]);
+        }
+        // The status of the head pipeline includes our own statuses, so the jobs are read one by one.
+        let mut jobs = self.jobs(&sha).await?;
+        if current.has_pipeline_elsewhere() {
+            let head: Head = self.http.get(&self.path(pull.number, "")).await?;
+            if let Some(merged_results) = self.deciding_pipeline(&head, &sha).await? {
+                jobs.extend(self.jobs(&merged_results.sha).await?);
+                current.head_pipeline = None;
+            }
         }
         let mut found = current.obstacles();
         let approvals: Approvals = self.http.get(&self.path(pull.number, "/approvals")).await?;
@@ -146,10 +195,7 @@ impl Forge for Gitlab {
         }
         let reviews = self.reviews(pull.number, &sha, approvals).await?;
         found.extend(obstacles::of_reviews(&reviews, &pull.author));
-        // The status of the head pipeline includes our own statuses, so the jobs are read one by one.
-        let path = format!("{}/repository/commits/{sha}/statuses", self.project);
-        let checks = readiness::checks(self.http.all(&path).await?);
-        found.extend(obstacles::of_checks(&checks, own_prefix));
+        found.extend(obstacles::of_checks(&readiness::checks(jobs), own_prefix));
         Ok(found)
     }
 
@@ -162,6 +208,7 @@ impl Forge for Gitlab {
             "push_events": true,
             "merge_requests_events": true,
             "note_events": true,
+            "pipeline_events": true,
             "enable_ssl_verification": true,
         });
         let existing = hooks.iter().find(|hook| hook.url == url).map(|hook| hook.id);

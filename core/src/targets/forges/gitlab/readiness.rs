@@ -18,11 +18,11 @@ pub(super) struct Mergeability {
     has_conflicts: Option<bool>,
     merge_status: Option<String>,
     detailed_merge_status: Option<String>,
-    head_pipeline: Option<Pipeline>,
+    pub head_pipeline: Option<Pipeline>,
 }
 
 #[derive(Deserialize)]
-struct Pipeline {
+pub(super) struct Pipeline {
     sha: Option<String>,
     status: String,
 }
@@ -66,6 +66,11 @@ pub(super) struct Job {
 }
 
 impl Mergeability {
+    /// Whether the head pipeline runs on another commit, so that its jobs are not among the head's statuses.
+    pub(super) fn has_pipeline_elsewhere(&self) -> bool {
+        self.head_pipeline.as_ref().is_some_and(|run| run.sha.is_some() && run.sha != self.sha)
+    }
+
     /// `detailed_merge_status` names only the first problem, which can be our own status, so it cannot prove readiness.
     pub(super) fn obstacles(&self) -> Vec<String> {
         let detail = self.detailed_merge_status.as_deref().unwrap_or_default();
@@ -78,9 +83,9 @@ impl Mergeability {
         } else if !is_computed {
             found.push(obstacles::NOT_COMPUTED.into());
         }
-        // A merged results pipeline runs on another commit, so its jobs are not among the head's statuses.
-        let elsewhere = self.head_pipeline.as_ref().filter(|run| run.sha.is_some() && run.sha != self.sha);
-        if elsewhere.is_some_and(|run| run.status != "success") {
+        if self.has_pipeline_elsewhere()
+            && self.head_pipeline.as_ref().is_some_and(|run| run.status != "success")
+        {
             found.push("its pipeline has not passed".into());
         }
         found

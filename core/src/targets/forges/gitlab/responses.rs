@@ -12,6 +12,7 @@ const UNEDITED_MILLISECONDS_MAX: i64 = 999;
 #[derive(Deserialize)]
 pub(super) struct Project {
     pub visibility: String,
+    pub path_with_namespace: String,
 }
 
 #[derive(Deserialize)]
@@ -55,6 +56,22 @@ pub(super) struct Note {
     pub system: bool,
     pub created_at: DateTime<Utc>,
     updated_at: DateTime<Utc>,
+}
+
+/// A note in the GraphQL API.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct NoteEdit {
+    /// Such as `gid://gitlab/DiffNote/7`.
+    id: String,
+    last_edited_by: Option<serde::de::IgnoredAny>,
+}
+
+impl NoteEdit {
+    /// The note's ID if no user has edited it.
+    pub(super) fn unedited_id(&self) -> Option<i64> {
+        self.id.rsplit('/').next()?.parse().ok().filter(|_| self.last_edited_by.is_none())
+    }
 }
 
 impl MergeRequest {

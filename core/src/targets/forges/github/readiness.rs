@@ -1,0 +1,138 @@
+//! What keeps a pull request on GitHub from being applied: its stack, conflicts, reviews and checks.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::responses::{
+    self, CheckRun, CheckRuns, Permission, Pull, PullReview, Statuses, WorkflowRun, WorkflowRuns,
+};
+use super::{Github, app};
+use crate::formats::text::percent_encode;
+use crate::targets::forges::obstacles::{self, Check, Review};
+use crate::targets::forges::{ForgeError, ForgePullRequest, wire};
+
+/// Reading a pull request starts the computation of `mergeable`, which usually takes a second or two.
+const MERGEABLE_PAUSES: [Duration; 3] =
+    [Duration::from_millis(250), Duration::from_secs(1), Duration::from_secs(2)];
+const STACKED: &str = "it is not at the bottom of its stack; merge the pull requests below it first";
+const REVIEWS_REQUIRED: &str = "it needs more reviews to meet the rules of its target branch";
+const CHECKS_UNREADABLE: &str =
+    "its check runs cannot be read; use a GitHub App with read access to checks, or a classic token";
+const REVIEW_DECISION: &str = "query($owner: String!, $name: String!, $number: Int!) {
+    repository(owner: $owner, name: $name) { pullRequest(number: $number) { reviewDecision } }
+}";
+
+impl Github {
+    pub(super) async fn find_obstacles(
+        &self,
+        pull: &ForgePullRequest,
+        own_prefix: &str,
+    ) -> Result<Vec<String>, ForgeError> {
+        let sha = wire::commit_id(&pull.head_sha)?;
+        let current = self.computed_pull(pull.number).await?;
+        if current.head.sha != sha {
+            return Ok(vec![obstacles::HEAD_CHANGED.into()]);
+        }
+        // `mergeable_state` is of no use here: it includes our own statuses.
+        let mut found: Vec<String> = match current.mergeable {
+            Some(true) => Vec::new(),
+            Some(false) => vec![obstacles::CONFLICTS.into()],
+            None => vec![obstacles::NOT_COMPUTED.into()],
+        };
+        found.extend(current.is_above_others().then(|| STACKED.to_owned()));
+        let of_reviews = obstacles::of_reviews(&self.reviews(pull.number, &sha).await?, &pull.author);
+        if of_reviews.is_empty() {
+            found.extend(self.unmet_review_rules(pull.number).await?);
+        }
+        found.extend(of_reviews);
+        let path = format!("{}/commits/{sha}/status", self.repository);
+        let mut checks = self.http().await?.all_in::<Statuses, Check>(&path).await?;
+        match self.check_runs(&sha).await? {
+            Some(runs) => checks.extend(runs),
+            None => found.push(CHECKS_UNREADABLE.into()),
+        }
+        found.extend(obstacles::of_checks(&checks, own_prefix));
+        Ok(found)
+    }
+
+    async fn computed_pull(&self, number: i64) -> Result<Pull, ForgeError> {
+        for pause in MERGEABLE_PAUSES {
+            let pull = self.pull(number).await?;
+            if pull.mergeable.is_some() {
+                return Ok(pull);
+            }
+            tokio::time::sleep(pause).await;
+        }
+        self.pull(number).await
+    }
+
+    /// A review's `author_association` hides private members and includes readers, so each permission is requested.
+    async fn reviews(&self, number: i64, sha: &str) -> Result<Vec<Review>, ForgeError> {
+        let http = self.http().await?;
+        let reviews: Vec<PullReview> =
+            http.all(&format!("{}/pulls/{number}/reviews", self.repository)).await?;
+        let mut latest = BTreeMap::new();
+        for review in reviews.into_iter().filter_map(|review| review.into_model(sha)) {
+            latest.insert(review.reviewer.id, review);
+        }
+        let mut reviews: Vec<Review> = latest.into_values().filter(|review| review.reviewer.id > 0).collect();
+        for review in &mut reviews {
+            let login = percent_encode(&review.reviewer.login);
+            let path = format!("{}/collaborators/{login}/permission", self.repository);
+            review.can_write = match http.get::<Permission>(&path).await {
+                Err(ForgeError::NotFound(_)) => false,
+                access => matches!(access?.permission.as_str(), "write" | "admin"),
+            };
+        }
+        Ok(reviews)
+    }
+
+    /// The required number of reviews and the code owners. The decision is null if the branch requires no review.
+    async fn unmet_review_rules(&self, number: i64) -> Result<Option<String>, ForgeError> {
+        match self.query_pull::<Option<String>>(REVIEW_DECISION, number, "reviewDecision").await {
+            Err(ForgeError::Refused(why) | ForgeError::NotFound(why)) => {
+                Ok(Some(format!("its required reviews cannot be read: {why}")))
+            }
+            decision => {
+                Ok(decision?.filter(|decision| decision != "APPROVED").map(|_| REVIEWS_REQUIRED.into()))
+            }
+        }
+    }
+
+    /// The check runs of a commit; `None` if the credential may not read them.
+    async fn check_runs(&self, sha: &str) -> Result<Option<Vec<Check>>, ForgeError> {
+        let path = format!("{}/commits/{sha}/check-runs?filter=latest", self.repository);
+        let Some(runs) = self.list_if_permitted::<CheckRuns, CheckRun>(app::CHECKS, &path).await? else {
+            return Ok(None);
+        };
+        let mut workflows = None;
+        if runs.iter().any(|run| run.may_be_outdated(&runs)) {
+            let path = format!("{}/actions/runs?head_sha={sha}", self.repository);
+            workflows = self.list_if_permitted::<WorkflowRuns, WorkflowRun>(app::ACTIONS, &path).await?;
+        }
+        Ok(Some(responses::newest_checks(runs, &workflows.unwrap_or_default())))
+    }
+
+    async fn list_if_permitted<P, T>(
+        &self,
+        permissions: app::Permissions,
+        path: &str,
+    ) -> Result<Option<Vec<T>>, ForgeError>
+    where
+        P: serde::de::DeserializeOwned + Into<Vec<T>>,
+        T: Send,
+    {
+        let http = match self.http_with(permissions).await {
+            // A public repository needs no permission, so the main token may still work.
+            Err(ForgeError::Refused(_)) => self.http().await?,
+            other => other?,
+        };
+        match http.all_in::<P, T>(path).await {
+            Err(ForgeError::Refused(why) | ForgeError::NotFound(why)) => {
+                tracing::warn!(error = %why, "failed to read the checks of a commit");
+                Ok(None)
+            }
+            other => other.map(Some),
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! Controls for what only GitHub or only GitLab does.
+
+use chrono::TimeDelta;
+use plumbline_core::targets::forges::StatusState;
+
+use super::Hosted;
+use super::model::Check;
+use crate::forges::{MAIN, gitlab, state_of, state_word};
+
+impl Hosted {
+    /// How many requests have counted against GitHub's primary rate limit: all but those answered with 304.
+    pub fn counted_requests(&self) -> usize {
+        self.model().counted_requests
+    }
+
+    /// Each counted request then lowers `remaining`, and none is served at 0.
+    pub fn set_quota(&self, limit: u32, remaining: u32) {
+        self.model().quota = Some((limit, remaining));
+    }
+
+    /// The next `count` requests with an installation token get 401, as while a new token replicates.
+    pub fn reject_app_tokens(&self, count: usize) {
+        self.model().token_rejections = count;
+    }
+
+    /// The next `count` reads of a pull request on GitHub have `mergeable: null`.
+    pub fn delay_mergeability(&self, count: usize) {
+        self.model().uncomputed_reads = count;
+    }
+
+    /// Sets the number of approvals that GitHub's branch rule requires.
+    pub fn require_approvals(&self, count: usize) {
+        self.model().required_approvals = count;
+    }
+
+    pub fn make_reader(&self, login: &str) {
+        self.model().readers.push(login.into());
+    }
+
+    /// Turns pull requests into a stack on the default branch, bottom first.
+    pub fn stack(&self, numbers: &[i64]) {
+        for (index, number) in numbers.iter().enumerate() {
+            self.model().pull_mut(*number).stack = Some((MAIN.into(), index + 1));
+        }
+    }
+
+    /// Runs a GitHub Actions workflow with one job, in a new check suite.
+    pub fn run_workflow(&self, sha: &str, workflow: i64, job: &str, state: StatusState) {
+        let mut model = self.model();
+        let (suite, state) = (model.next_id(), state_word(model.kind, state).into());
+        model.workflows.insert(suite, workflow);
+        model.add_check(Check {
+            sha: sha.into(),
+            context: job.into(),
+            state,
+            suite,
+            is_run: true,
+            ..Check::default()
+        });
+    }
+
+    /// Edits the summary of the latest review on GitHub.
+    pub fn edit_review(&self, body: &str) {
+        let mut model = self.model();
+        let now = model.now();
+        let summary = &mut model.written_reviews.last_mut().unwrap().summary;
+        (summary.body, summary.updated_at, summary.is_edited) = (body.into(), now, true);
+    }
+
+    /// Moves the reviews on GitHub into the past.
+    pub fn age_reviews(&self, age: TimeDelta) {
+        for review in &mut self.model().written_reviews {
+            review.summary.created_at -= age;
+        }
+    }
+
+    /// The reactions to the summary and to the inline comment of the first review on GitHub.
+    pub fn review_reactions(&self) -> [usize; 2] {
+        let model = self.model();
+        let review = &model.written_reviews[0];
+        [review.summary.reactions.len(), review.inline.reactions.len()]
+    }
+
+    /// Runs a merge request pipeline on GitLab, whose own job passes.
+    pub fn start_pipeline(&self, number: i64, is_merged_results: bool) {
+        self.model().start_pipeline(number, is_merged_results);
+    }
+
+    /// The state of the pipeline that decides whether a merge request can be merged.
+    pub fn pipeline_state(&self, number: i64) -> Option<StatusState> {
+        let model = self.model();
+        Some(state_of(gitlab::head_pipeline(&model, model.pull(number))?["status"].as_str()?))
+    }
+}

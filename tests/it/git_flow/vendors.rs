@@ -1,0 +1,55 @@
+//! The whole flow with features of one forge: stacks, pipelines and reviews.
+
+use plumbline_core::formats::forges::ForgeKind;
+use plumbline_core::platform::access::Role;
+use plumbline_core::targets::forges::StatusState::Pending;
+use serde_json::json;
+
+use super::harness::{Flow, assert_says};
+use crate::forges::{BOB, Host as _, NewPull, NewReview, Verdict};
+
+#[tokio::test]
+async fn the_top_of_a_stack_is_planned_but_not_applied() {
+    let flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
+    flow.configure("db", json!({ "apply_mode": "before_merge" })).await;
+    let bottom = flow.open("first", "app/first.tf").await;
+    flow.push("second", "db/second.tf", 1).await;
+    let top = flow.forge.open(NewPull { base: "first", ..NewPull::of("second") }).await;
+    flow.forge.stack(&[bottom, top]);
+    flow.forge.review(BOB, top, Verdict::Approve).await;
+    flow.settle().await;
+
+    assert_says(flow.command(BOB, top, "apply").await, "not at the bottom of its stack");
+    assert_eq!(flow.runs("db").await.len(), 1);
+}
+
+#[tokio::test]
+async fn a_new_pipeline_on_the_same_commit_gets_the_status_again() {
+    let flow = Flow::start(ForgeKind::Gitlab, json!({})).await;
+    flow.push("draft", "app/draft.tf", 1).await;
+    let number = flow.forge.open(NewPull { is_draft: true, ..NewPull::of("draft") }).await;
+    flow.settle().await;
+
+    for is_merged_results in [false, false, true] {
+        flow.forge.start_pipeline(number, is_merged_results);
+        flow.settle().await;
+        assert_eq!(flow.forge.pipeline_state(number), Some(Pending));
+    }
+}
+
+#[tokio::test]
+async fn commands_in_a_review_run_once_and_are_acknowledged() {
+    let flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
+    let number = flow.open("change", "app/new.tf").await;
+    flow.settle().await;
+
+    let review = NewReview { summary: "plumb plan", inline: "plumb help", is_pending: false };
+    flow.forge.write_review(BOB, number, review).await;
+    flow.settle().await;
+    assert_eq!(flow.forge.review_reactions(), [1, 1]);
+
+    flow.say(BOB, number, "plumb help").await;
+    assert_eq!(flow.runs("app").await.len(), 2);
+}
