@@ -210,6 +210,7 @@ async fn irrelevant_deliveries_are_stored_with_a_reason_and_queue_nothing() {
         ("pull_request", pull_request("labeled", 4), "does not affect plans"),
         ("issue_comment", event(on_issue), "not on a pull request"),
         ("issue_comment", comment("edited", "plumb plan"), "Post a new comment"),
+        ("issue_comment", comment("edited", "Looks good"), "does not start with"),
         ("issue_comment", comment("created", "Looks good"), "does not start with"),
     ];
     for (event, body, reason) in &cases {
@@ -222,6 +223,61 @@ async fn irrelevant_deliveries_are_stored_with_a_reason_and_queue_nothing() {
 
     let stored = texts(&world, "SELECT reason FROM deliveries WHERE verdict = 'ignored'").await;
     assert_eq!((stored.len(), syncs(&world).await), (cases.len() + 2, (0, 0)));
+}
+
+#[tokio::test]
+async fn reviews_stacks_and_pipelines_queue_a_sync_of_their_pull_request() {
+    let world = connected().await;
+    let review = |number: i64, action: &str, field: &str| {
+        event(
+            json!({ "action": action, "pull_request": { "number": number }, field: { "body": "plumb plan" } }),
+        )
+    };
+    let pipeline = gitlab_event(json!({ "merge_request": { "iid": 5 } }));
+
+    deliver(&world, "github", "pull_request_review", &review(1, "submitted", "review")).await;
+    deliver(&world, "github", "pull_request_review_comment", &review(2, "created", "comment")).await;
+    deliver(&world, "github", "pull_request", &pull_request("stacked", 3)).await;
+    deliver(&world, "gitea", "pull_request_comment", &pull_request("reviewed", 4)).await;
+    deliver(&world, "gitlab", "Pipeline Hook", &pipeline).await;
+
+    assert_eq!(syncs(&world).await, (0, 5));
+}
+
+#[tokio::test]
+async fn a_moved_repository_is_found_by_its_former_name() {
+    let world = connected().await;
+    let renamed = json!({ "repository": { "name": { "from": "Infra" } } });
+    let transferred = json!({ "owner": { "from": { "organization": { "login": "Acme" } } } });
+    for (action, changes, path) in
+        [("renamed", renamed, "acme/platform"), ("transferred", transferred, "ops/infra")]
+    {
+        let repository = json!({ "clone_url": format!("https://git.example.com/{path}.git") });
+        let moved = json!({ "action": action, "changes": changes, "repository": repository });
+        assert!(deliver(&world, "github", "repository", &moved).await.starts_with("queued"), "{action}");
+
+        let pushed = json!({ "ref": "refs/heads/main", "after": SHA, "repository": repository });
+        assert_ignored(&world, "push", &pushed, "renamed or transferred").await;
+    }
+    assert_eq!(syncs(&world).await, (1, 0));
+}
+
+#[tokio::test]
+async fn deliveries_that_plumbline_causes_are_not_stored() {
+    let world = connected().await;
+    for action in ["created", "edited"] {
+        assert_ignored(
+            &world,
+            "issue_comment",
+            &comment(action, "<!-- plumbline:default -->"),
+            "own comment",
+        )
+        .await;
+    }
+    let statuses = json!({ "object_attributes": { "source": "external" }, "merge_request": { "iid": 5 } });
+    deliver(&world, "gitlab", "Pipeline Hook", &gitlab_event(statuses)).await;
+
+    assert_eq!((deliveries(&world).await.len(), syncs(&world).await), (0, (0, 0)));
 }
 
 #[tokio::test]

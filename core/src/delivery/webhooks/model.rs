@@ -35,7 +35,8 @@ pub struct Payload {
     pub delivery_key: String,
     /// The forge's name of the event.
     pub event: String,
-    /// The keys of the repository's clone, SSH and web URLs, in that order. Empty only if the event is irrelevant.
+    /// The keys of the repository's clone, SSH and web URLs, in that order, after its former keys if the event
+    /// announces a move. Empty only if the event is irrelevant.
     pub repository_keys: Vec<String>,
     /// What may have changed.
     pub hint: Hint,
@@ -46,7 +47,7 @@ pub struct Payload {
 pub enum Hint {
     /// A branch has a new tip.
     Push(Push),
-    /// GitHub's merge queue changed.
+    /// GitHub's merge queue changed, or the repository was renamed or transferred. Both need a repository sync.
     MergeQueue,
     /// The pull request with this number changed or has a new command.
     PullRequest(i64),

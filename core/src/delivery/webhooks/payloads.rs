@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
 
 use super::{Hint, MalformedPayload, Payload, Push, RawDelivery};
-use crate::formats::forges::{ForgeKind, repository_key};
+use crate::formats::forges::{ForgeKind, may_be_command, repository_key};
 use crate::formats::repositories::{LocalRepos, RepoUrl, check_branch, is_commit_id};
 use crate::formats::text::is_line;
 
@@ -16,7 +16,7 @@ use crate::formats::text::is_line;
 const HEADER_CHARS_MAX: usize = 128;
 
 /// Pull request actions of GitHub and Forgejo that need a sync. A merge arrives as `closed`.
-const PULL_REQUEST_ACTIONS: [&str; 8] = [
+const PULL_REQUEST_ACTIONS: [&str; 9] = [
     "opened",
     "reopened",
     "synchronize",
@@ -25,15 +25,27 @@ const PULL_REQUEST_ACTIONS: [&str; 8] = [
     "ready_for_review",
     "converted_to_draft",
     "closed",
+    "stacked",
 ];
 /// GitLab reports every edit as `update`. Changes to these attributes alone need no sync.
 const GITLAB_METADATA: [&str; 6] =
     ["labels", "assignees", "reviewers", "milestone_id", "updated_at", "updated_by_id"];
 
-const UNKNOWN_EVENT: &str = "Only push, pull request, comment and merge queue events are used.";
+const UNKNOWN_EVENT: &str =
+    "Only push, pull request, comment, review, pipeline, merge queue and rename events are used.";
 const NOT_A_BRANCH: &str = "Tags and other refs that are not branches do not start runs.";
 const IRRELEVANT_ACTION: &str = "This pull request action does not affect plans.";
 const NOT_ON_A_PULL_REQUEST: &str = "The comment is not on a pull request.";
+const OWN_COMMENT: &str = "This is Plumbline's own comment.";
+const UNRELATED_PIPELINE: &str = "The event does not announce a CI pipeline of a merge request.";
+/// How Plumbline's comment starts, in every business unit.
+const MARKER_PREFIX: &str = "<!-- plumbline:";
+
+/// Whether the delivery is left out of the delivery log, because Plumbline's own writes cause such events.
+#[cfg(feature = "store")]
+pub(super) fn is_noise(hint: &Hint) -> bool {
+    matches!(hint, Hint::Irrelevant { reason, .. } if [OWN_COMMENT, UNRELATED_PIPELINE].contains(reason))
+}
 
 /// Reads a delivery whose signature has been verified.
 pub fn read(delivery: &RawDelivery<'_>) -> Result<Payload, MalformedPayload> {
@@ -53,7 +65,11 @@ pub fn read(delivery: &RawDelivery<'_>) -> Result<Payload, MalformedPayload> {
     } else {
         (github_hint(&event, &body)?, "repository", ["clone_url", "ssh_url", "html_url"])
     };
-    let repository_keys = body.child(owner).map(|urls| keys(&urls, url_fields)).unwrap_or_default();
+    let mut repository_keys = body.child(owner).map(|urls| keys(&urls, url_fields)).unwrap_or_default();
+    if event == "repository" {
+        let former: Vec<String> = repository_keys.iter().filter_map(|key| former_key(key, &body)).collect();
+        repository_keys = [former, repository_keys].concat();
+    }
     if repository_keys.is_empty() && !matches!(hint, Hint::Irrelevant { .. }) {
         return Err(MalformedPayload::Field(owner));
     }
@@ -84,12 +100,38 @@ fn keys(repository: &Object<'_>, url_fields: [&str; 3]) -> Vec<String> {
     keys
 }
 
+/// The key that a GitHub repository had before it was renamed or transferred.
+fn former_key(key: &str, body: &Object<'_>) -> Option<String> {
+    let (rest, name) = key.rsplit_once('/')?;
+    let (host, owner) = rest.rsplit_once('/')?;
+    let former_name = body.find::<String>("changes.repository.name.from");
+    let former_owner = (body.find::<String>("changes.owner.from.organization.login"))
+        .or_else(|| body.find("changes.owner.from.user.login"));
+    let (owner, name) = (former_owner.as_deref().unwrap_or(owner), former_name.as_deref().unwrap_or(name));
+    let url = RepoUrl::parse(&format!("https://{host}/{owner}/{name}"), LocalRepos::Refused).ok()?;
+    Some(repository_key(&url)).filter(|former| former != key)
+}
+
 /// Forgejo and Gitea use GitHub's field names.
 fn github_hint(event: &str, body: &Object<'_>) -> Result<Hint, MalformedPayload> {
     Ok(match event {
         "ping" => irrelevant("Ping received. The webhook URL and secret are correct.", None),
         "push" => push(body, "sender.id")?,
         "merge_group" => Hint::MergeQueue,
+        "repository"
+            if matches!(body.find::<String>("action").as_deref(), Some("renamed" | "transferred")) =>
+        {
+            Hint::MergeQueue
+        }
+        "pull_request_review" | "pull_request_review_comment" => {
+            let is_new = matches!(body.get::<String>("action")?.as_str(), "submitted" | "created");
+            let text = body.find::<String>("comment.body").or_else(|| body.find("review.body"));
+            comment(body.number("pull_request.number")?, is_new, &text.unwrap_or_default())
+        }
+        // Reviews on Forgejo. The payload lacks their inline comments, so any of them may have a command.
+        "pull_request_approved" | "pull_request_rejected" | "pull_request_comment" => {
+            Hint::PullRequest(body.number("number")?)
+        }
         "pull_request" => {
             let action: String = body.get("action")?;
             pull_request(body.number("number")?, PULL_REQUEST_ACTIONS.contains(&action.as_str()))
@@ -121,6 +163,13 @@ fn gitlab_hint(event: &str, body: &Object<'_>) -> Result<Hint, MalformedPayload>
             };
             pull_request(body.number("object_attributes.iid")?, is_relevant)
         }
+        // A new pipeline lacks our statuses. An external one consists of statuses, such as ours.
+        "Pipeline Hook" => match body.number("merge_request.iid") {
+            Ok(number) if body.find::<String>("object_attributes.source").as_deref() != Some("external") => {
+                Hint::PullRequest(number)
+            }
+            _ => irrelevant(UNRELATED_PIPELINE, None),
+        },
         "Note Hook" => {
             if body.get::<String>("object_attributes.noteable_type")? == "MergeRequest" {
                 let is_new = action.is_none_or(|action| action == "create");
@@ -169,16 +218,14 @@ fn pull_request(number: i64, is_relevant: bool) -> Hint {
 
 /// Plumbline's own comment and its edits come back as deliveries. Syncing on those would loop.
 fn comment(number: i64, is_new: bool, text: &str) -> Hint {
-    if !is_new {
-        irrelevant("Edited and deleted comments are not commands. Post a new comment.", Some(number))
-    } else if text
-        .split_whitespace()
-        .next()
-        .is_some_and(|word| word.trim_start_matches(['\u{feff}', '`']).eq_ignore_ascii_case("plumb"))
-    {
+    if text.starts_with(MARKER_PREFIX) {
+        irrelevant(OWN_COMMENT, Some(number))
+    } else if !may_be_command(text) {
+        irrelevant("The comment does not start with `plumb`.", Some(number))
+    } else if is_new {
         Hint::PullRequest(number)
     } else {
-        irrelevant("The comment does not start with `plumb`.", Some(number))
+        irrelevant("Edited and deleted comments are not commands. Post a new comment.", Some(number))
     }
 }
 

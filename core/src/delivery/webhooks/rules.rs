@@ -45,7 +45,8 @@ pub(super) fn decide(
     match (&payload.hint, target) {
         (Hint::Irrelevant { reason, .. }, _) => Decision::Ignore((*reason).to_owned()),
         (_, None) => Decision::Ignore(format!(
-            "No workspace of this business unit uses the repository {}.",
+            "No workspace of this business unit uses the repository {}. If a repository was renamed or transferred to \
+             this name, its next sync looks for the new name.",
             payload.repository_keys.join(" or ")
         )),
         (_, Some(target)) if !target.is_opted_in => Decision::Ignore(

@@ -25,6 +25,9 @@ pub async fn receive(deps: &Deps, slug: &str, delivery: &RawDelivery<'_>) -> Res
     let target = store::find_target(&conn, unit, &payload).await?;
     let decision = rules::decide(delivery.forge, &payload, github_org.as_deref(), target.as_ref());
     let receipt = receipt(&decision);
+    if payloads::is_noise(&payload.hint) {
+        return Ok(receipt);
+    }
     let row = NewDelivery {
         id: deps.ids.mint(),
         unit,
