@@ -9,8 +9,10 @@ mod submodules;
 use std::ffi::OsString;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Component, Path, PathBuf};
+use std::time::Duration;
 
 use plumbline_formats::git_access::ssh;
+use plumbline_formats::git_secrets::GitSecret;
 use plumbline_formats::protocol::{Merge, Source};
 use plumbline_formats::repositories::{commit_subject, is_commit_id};
 
@@ -31,6 +33,10 @@ const NOT_LET_IN: [&str; 4] =
 const NOT_THE_HOST: [&str; 2] = ["Host key verification failed", "REMOTE HOST IDENTIFICATION HAS CHANGED"];
 const NO_SUCH_REF: &str = "couldn't find remote ref";
 const REDIRECTED: [&str; 4] = ["error: 301", "error: 302", "error: 307", "error: 308"];
+const LOGIN_REJECTED: &str =
+    "the repository rejected the Git credential; check that it is valid and has read access";
+/// GitHub can reject an installation token for about five seconds after creating it.
+const NEW_TOKEN_PAUSES_SECONDS: [u64; 3] = [1, 2, 3];
 
 /// Where references are looked for.
 const BRANCHES: &[&str] = &["refs/heads/"];
@@ -94,7 +100,7 @@ async fn clone_into(
     checkout: Checkout<'_>,
     depth: usize,
 ) -> Result<String, StepError> {
-    let fetch = async |git: &Git<'_>| git.fetch(source).await;
+    let fetch = async |git: &Git<'_>| git.fetch_with_new_token(source).await;
     let commit = with_remote(session, log, source, access, into, checkout, fetch).await?;
     // Last, because each submodule writes its own credential files.
     let remote = remote(source, session.settings.local_repos_root.as_deref())?;
@@ -197,6 +203,18 @@ struct Git<'a> {
 }
 
 impl Git<'_> {
+    /// [`Self::fetch`], repeated while a GitHub App's token may be too new.
+    async fn fetch_with_new_token(&self, source: &Source) -> Result<String, StepError> {
+        let has_app = source.credentials.iter().any(|one| matches!(one.secret, GitSecret::GithubApp(_)));
+        let mut pauses = NEW_TOKEN_PAUSES_SECONDS.into_iter();
+        loop {
+            let fetched = self.fetch(source).await;
+            let is_rejected = matches!(&fetched, Err(StepError::Permanent(why)) if why == LOGIN_REJECTED);
+            let Some(seconds) = pauses.next().filter(|_| has_app && is_rejected) else { return fetched };
+            tokio::time::sleep(Duration::from_secs(seconds)).await;
+        }
+    }
+
     async fn fetch(&self, source: &Source) -> Result<String, StepError> {
         let places: &[&str] = match self.checkout {
             // A tag by its full name is that tag: no branch can stand in for it.
@@ -338,12 +356,12 @@ impl Git<'_> {
             let why = "the Git server redirects to another URL; use the repository's exact URL";
             Err(StepError::Permanent(why.into()))
         } else if NOT_LET_IN.iter().any(|words| ended.last_words.contains(words)) {
-            let login = if self.answers.is_some() || self.key.is_some() {
-                "rejected the Git credential; check that it is valid and has read access"
+            let why = if self.answers.is_some() || self.key.is_some() {
+                LOGIN_REJECTED
             } else {
-                "requires authentication; add a Git credential for its host"
+                "the repository requires authentication; add a Git credential for its host"
             };
-            Err(StepError::Permanent(format!("the repository {login}")))
+            Err(StepError::Permanent(why.into()))
         } else if ended.last_words.contains(NO_SUCH_REF) {
             Err(StepError::Permanent(NO_SUCH_REF.into()))
         } else {
