@@ -678,6 +678,7 @@ CREATE TABLE git_credentials (
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     updated_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     paused_until timestamp with time zone,
+    polls_held_until timestamp with time zone,
     CONSTRAINT git_credentials_app CHECK (((kind = 'github_app'::text) = ((app_id IS NOT NULL) AND (installation_id IS NOT NULL) AND (api_url IS NOT NULL)))),
     CONSTRAINT git_credentials_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT git_credentials_business_unit_id_id_key UNIQUE (business_unit_id, id),
@@ -705,6 +706,14 @@ CREATE TABLE idempotency_keys (
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     CONSTRAINT idempotency_keys_key_check CHECK (((length(key) >= 1) AND (length(key) <= 255))),
     CONSTRAINT idempotency_keys_pkey PRIMARY KEY (principal, key)
+);
+
+CREATE TABLE ignored_directories (
+    business_unit_id uuid NOT NULL,
+    repository_id uuid NOT NULL,
+    directory text NOT NULL,
+    CONSTRAINT ignored_directories_business_unit_id_repository_id_fkey FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT ignored_directories_pkey PRIMARY KEY (repository_id, directory)
 );
 
 CREATE TABLE installation (
@@ -1090,6 +1099,8 @@ CREATE TABLE pull_request_commands (
     login text NOT NULL,
     reply text,
     is_acknowledged boolean DEFAULT false NOT NULL,
+    sync_version bigint DEFAULT 0 NOT NULL,
+    is_refused boolean DEFAULT false NOT NULL,
     CONSTRAINT pull_request_commands_business_unit_id_pull_request_id_fkey FOREIGN KEY (business_unit_id, pull_request_id) REFERENCES pull_requests(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_request_commands_pkey PRIMARY KEY (pull_request_id, comment_id)
 );
@@ -1102,6 +1113,7 @@ CREATE TABLE pull_request_workspaces (
     is_removed boolean DEFAULT false NOT NULL,
     plan_run_id uuid,
     apply_run_id uuid,
+    released_at timestamp with time zone,
     CONSTRAINT pull_request_workspaces_business_unit_id_pull_request_id_fkey FOREIGN KEY (business_unit_id, pull_request_id) REFERENCES pull_requests(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_request_workspaces_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_request_workspaces_pkey PRIMARY KEY (pull_request_id, workspace_id)
@@ -1138,6 +1150,11 @@ CREATE TABLE pull_requests (
     reported_at timestamp with time zone,
     report_error text,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    unplanned_directories jsonb DEFAULT '[]'::jsonb NOT NULL,
+    dropped_approvals jsonb DEFAULT '{}'::jsonb NOT NULL,
+    reporting_sha text,
+    progress_reports integer DEFAULT 0 NOT NULL,
+    is_status_rejected boolean DEFAULT false NOT NULL,
     CONSTRAINT pull_requests_business_unit_id_repository_id_fkey FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_requests_number UNIQUE (repository_id, number),
     CONSTRAINT pull_requests_pkey PRIMARY KEY (id),
@@ -1259,6 +1276,9 @@ CREATE TABLE repositories (
     polled_at timestamp with time zone,
     version integer DEFAULT 1 NOT NULL,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    pull_requests_etag text,
+    unannounced_at timestamp with time zone,
+    awaits_visibility boolean DEFAULT false NOT NULL,
     CONSTRAINT repositories_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT repositories_forge_check CHECK ((forge = ANY (ARRAY['github'::text, 'forgejo'::text, 'gitlab'::text, 'none'::text]))),
     CONSTRAINT repositories_key UNIQUE (business_unit_id, key),
@@ -2074,6 +2094,8 @@ CREATE UNIQUE INDEX policies_name ON public.policies USING btree (business_unit_
 CREATE INDEX promotions_of_target ON public.promotions USING btree (target_id);
 
 CREATE INDEX pull_request_workspaces_of_workspace ON public.pull_request_workspaces USING btree (workspace_id);
+
+CREATE INDEX pull_requests_by_head ON public.pull_requests USING btree (repository_id, head_sha);
 
 CREATE INDEX pull_requests_by_merge ON public.pull_requests USING btree (repository_id, merge_commit_sha);
 

@@ -10,7 +10,7 @@ use axum::http::header;
 use axum::routing::get;
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::notices::RunNotices;
-use plumbline_core::targets::discovery::{Discovered, ImportOutcome, ImportResult};
+use plumbline_core::targets::discovery::{Discovered, DiscoveryOutcome, ImportOutcome, ImportResult};
 use utoipa::OpenApi as _;
 use utoipa::PartialSchema as _;
 use utoipa::ToSchema as _;
@@ -36,7 +36,7 @@ const HEADERS: [(&str, &str); 3] = [
 ];
 
 #[derive(utoipa::OpenApi)]
-#[openapi(components(schemas(Discovered, ImportOutcome, ImportResult)))]
+#[openapi(components(schemas(Discovered, DiscoveryOutcome, ImportOutcome, ImportResult)))]
 struct TaskResults;
 
 #[derive(utoipa::OpenApi)]

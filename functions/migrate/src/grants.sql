@@ -303,12 +303,15 @@ GRANT SELECT, DELETE ON rate_limits TO plumbline_reconciler;
 GRANT SELECT ON repositories, deliveries, pull_requests, pull_request_workspaces, pull_request_commands
     TO plumbline_api, plumbline_worker, plumbline_reconciler, plumbline_outbound;
 GRANT INSERT, UPDATE ON repositories TO plumbline_api, plumbline_reconciler;
-GRANT UPDATE (branches, pull_requests_since, sync_version, attempted_at, synced_at, last_error) ON repositories TO plumbline_worker;
+GRANT UPDATE (branches, pull_requests_since, pull_requests_etag, unannounced_at, sync_version, attempted_at, synced_at, last_error,
+    key, url, version, show_diffs, awaits_visibility) ON repositories TO plumbline_worker;
 GRANT UPDATE (verdict, reason) ON deliveries TO plumbline_worker, plumbline_reconciler;
 GRANT DELETE ON deliveries TO plumbline_reconciler;
 GRANT INSERT, UPDATE ON pull_requests TO plumbline_worker, plumbline_reconciler;
 GRANT INSERT, UPDATE, DELETE ON pull_request_workspaces TO plumbline_worker, plumbline_reconciler;
-GRANT INSERT ON pull_request_commands TO plumbline_worker, plumbline_reconciler;
+GRANT INSERT, UPDATE (reply) ON pull_request_commands TO plumbline_worker, plumbline_reconciler;
+GRANT SELECT ON ignored_directories TO plumbline_api, plumbline_outbound;
+GRANT SELECT, INSERT, DELETE ON ignored_directories TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT, INSERT, UPDATE, DELETE ON forge_identities TO plumbline_api;
 GRANT SELECT, UPDATE (account, code_hash, code_expires_at) ON forge_identities TO plumbline_worker, plumbline_reconciler;
 -- Comment commands and carried-over votes count with the user's current role.
@@ -319,9 +322,10 @@ GRANT SELECT, INSERT, UPDATE (digest, comment, created_at) ON run_approvals TO p
 GRANT SELECT ON approval_rules, run_approvals, run_steps, artifacts TO plumbline_outbound;
 GRANT SELECT (business_unit_id, account, user_id) ON forge_identities TO plumbline_outbound;
 GRANT SELECT (workspace_id, head_lineage, head_serial) ON tfstates TO plumbline_outbound;
-GRANT UPDATE (comment_id, published, reporting_task_id, reported_at, report_error) ON pull_requests TO plumbline_outbound;
+GRANT UPDATE (comment_id, published, reporting_task_id, reporting_sha, reported_at, report_error, progress_reports, is_status_rejected)
+    ON pull_requests TO plumbline_outbound;
 GRANT UPDATE (is_acknowledged) ON pull_request_commands TO plumbline_outbound;
-GRANT UPDATE (paused_until) ON git_credentials TO plumbline_outbound;
+GRANT UPDATE (paused_until, polls_held_until) ON git_credentials TO plumbline_outbound;
 -- callback queues the reports of the runs it advances, and withholds API credentials from executors.
 GRANT SELECT ON pull_request_workspaces TO plumbline_callback;
 GRANT SELECT (id, status, number) ON pull_requests TO plumbline_callback;

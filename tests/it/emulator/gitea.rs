@@ -1,5 +1,7 @@
 //! Pull requests from opening to apply, with a real Gitea, its webhooks, Terraform and the CLI.
 
+mod everyday;
+
 use std::time::Duration;
 
 use plumbline_core::targets::forges::StatusState;

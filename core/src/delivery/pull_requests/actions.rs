@@ -161,8 +161,9 @@ impl Session<'_, '_> {
                 return Ok(Some("Your account is linked.".into()));
             }
             Verb::Plan { .. } | Verb::Cancel => Permission::PlanRuns,
-            Verb::Approve { .. } | Verb::Apply { .. } | Verb::Unlock => Permission::ApplyRuns,
-            Verb::Ignore | Verb::Unignore => Permission::AdministerWorkspaces,
+            Verb::Approve { .. } | Verb::Apply { .. } | Verb::Unlock | Verb::Ignore | Verb::Unignore => {
+                Permission::ApplyRuns
+            }
         };
         let ctx =
             identities::caller(self.tx, self.repository, &posted.author).await?.map_err(Stop::Refused)?;

@@ -87,6 +87,8 @@ migrations! {
     1112 "destroyed_assets";
     1113 "unmanaged_additions";
     1114 "shared_reads";
+    1115 "pull_request_findings";
+    1116 "repository_polling";
 }
 
 const CREATE_TABLE: &str = "

@@ -85,12 +85,16 @@ pub async fn test(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttemp
 }
 
 async fn look(deps: &Deps, opened: Opened, repository: &RepoUrl) -> Result<(), GitError> {
+    if let GitSecret::GithubApp(app) = &opened.secret {
+        // A test must show that the key still works.
+        app_tokens::cache::Installation::of(app).purge();
+    }
     let login = log_in(deps, opened).await?;
     Git::new(deps).list_branches(repository, Some(&login)).await?;
     Ok(())
 }
 
-/// What Git can use. The token of an app is made now.
+/// What Git can use. A GitHub App's token is reused or created now.
 pub(crate) async fn log_in(deps: &Deps, opened: Opened) -> Result<GitLogin, GitError> {
     Ok(match opened.secret {
         GitSecret::Token { username, token } => GitLogin::Password { username, token: token.into() },
@@ -99,7 +103,7 @@ pub(crate) async fn log_in(deps: &Deps, opened: Opened) -> Result<GitLogin, GitE
         }
         GitSecret::GithubApp(app) => {
             let minted =
-                app_tokens::mint_within(&app, deps.allow_private_addresses, &deps.private_networks).await;
+                app_tokens::reuse_or_mint(&app, deps.allow_private_addresses, &deps.private_networks).await;
             let token = minted.map_err(|error| match error {
                 AppTokenError::Refused(why) => GitError::Refused(why),
                 AppTokenError::Unavailable(why) => GitError::Unavailable(why),

@@ -142,9 +142,13 @@ function Workspaces({ pull }: { pull: PullRequest }): ReactNode {
     />
   );
   const isOpen = pull.status === "open";
-  const moved = new Set(pull.unplanned_directories.flatMap((one) => (one.moved_from ? [one.workspace_id] : [])));
+  const moved = new Set(
+    pull.unplanned_directories.flatMap((one) => (one.moved_from ? [one.workspace_id] : [])),
+  );
   const notes = (workspace: Affected) =>
-    NOTES.filter(([flag]) => workspace[flag] && !(flag === "is_removed" && moved.has(workspace.workspace_id)));
+    NOTES.filter(
+      ([flag]) => workspace[flag] && !(flag === "is_removed" && moved.has(workspace.workspace_id)),
+    );
   return (
     <Section
       title="Affected workspaces"

@@ -52,6 +52,9 @@ impl Session<'_, '_> {
 
     /// Changes whether a directory without an opted-in workspace needs a plan. Returns the reply.
     pub(super) async fn ignore(&mut self, ctx: &Ctx, command: &Command) -> Result<String, Stop> {
+        if ctx.role < crate::platform::access::Role::Admin {
+            return refuse("Only an admin can do that.");
+        }
         let (repository, is_ignored) = (self.repository, command.verb == Verb::Ignore);
         let directory = command.directory.as_deref().unwrap_or(".");
         if directories::set_ignored(self.tx, repository, directory, is_ignored).await? {
