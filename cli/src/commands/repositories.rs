@@ -88,6 +88,12 @@ pub struct EditArgs {
     /// Whether comments in a private repository include redacted attribute diffs.
     #[arg(long, value_name = "BOOL")]
     show_diffs: Option<bool>,
+    /// Whether a linked user's approving review approves the plans that were posted before it.
+    #[arg(long, value_name = "BOOL")]
+    count_reviews: Option<bool>,
+    /// Whether a pull request is merged once all its changes are applied.
+    #[arg(long, value_name = "BOOL")]
+    auto_merge: Option<bool>,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -143,7 +149,16 @@ async fn get(app: &App, text: &str) -> anyhow::Result<Document> {
     app.client.call(routes::GET_REPOSITORY, [&id]).send().await
 }
 
-fn describe(screen: &Screen, repo: Repository) -> anyhow::Result<()> {
+/// A repository with the settings that [`Repository`] lacks. Older servers omit them.
+#[derive(serde::Deserialize)]
+struct Described {
+    #[serde(flatten)]
+    repo: Repository,
+    count_reviews: Option<bool>,
+    auto_merge: Option<bool>,
+}
+
+fn describe(screen: &Screen, Described { repo, count_reviews, auto_merge }: Described) -> anyhow::Result<()> {
     screen.print(&facts(&[
         ("repository", Some(repo.key)),
         ("id", Some(repo.id)),
@@ -153,6 +168,8 @@ fn describe(screen: &Screen, repo: Repository) -> anyhow::Result<()> {
         ("allow forks", Some(repo.allow_forks.to_string())),
         ("trusted bots", (!repo.trusted_bots.is_empty()).then(|| repo.trusted_bots.join(", "))),
         ("show diffs", Some(repo.show_diffs.to_string())),
+        ("count reviews", count_reviews.map(|is_on| is_on.to_string())),
+        ("auto merge", auto_merge.map(|is_on| is_on.to_string())),
         ("synced", Some(ago(repo.synced_at, Utc::now()))),
         ("last error", repo.last_error),
     ]))
@@ -163,6 +180,7 @@ async fn edit(app: &App, args: &EditArgs) -> anyhow::Result<Outcome> {
     let mut fields = given(json!({
         "forge": args.forge.map(Forge::kind), "api_credential_id": credential,
         "allow_forks": args.allow_forks, "show_diffs": args.show_diffs,
+        "count_reviews": args.count_reviews, "auto_merge": args.auto_merge,
         "trusted_bots": replacement(&args.trusted_bots, args.no_trusted_bots),
     }));
     if args.no_api_credential {

@@ -49,7 +49,8 @@ const NOTE_LISTING: &str = "
 const UNFINISHED: &str = "
     SELECT id, needs_sync FROM pull_requests
     WHERE repository_id = $1 AND (needs_sync OR (
-        ((report_error IS NOT NULL AND NOT is_status_rejected) OR reporting_task_id IS NOT NULL)
+        ((report_error IS NOT NULL AND NOT is_status_rejected) OR reporting_task_id IS NOT NULL
+            OR merge_retry_at <= plumbline_now())
         AND synced_at > plumbline_now() - interval '7 days'))
     ORDER BY id LIMIT 500";
 

@@ -7,6 +7,7 @@
 //! waits for the forge to accept a report.
 
 mod actions;
+mod auto_merge;
 pub mod carry_over;
 mod commands;
 mod comment;
@@ -23,9 +24,11 @@ mod replies;
 mod reports;
 pub(crate) mod requests;
 mod reverts;
+mod reviews;
 mod rules;
 mod selection;
 pub mod service;
+mod showings;
 mod statuses;
 mod store;
 pub mod sync;

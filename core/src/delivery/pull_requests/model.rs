@@ -217,6 +217,17 @@ pub(crate) struct Report {
     pub(crate) unplanned: Vec<UnplannedDirectory>,
     /// Names of the workspaces that lost their approvals and have none since, each with the reason.
     pub(crate) dropped_approvals: Vec<(String, String)>,
+    pub(crate) automation: Automation,
+}
+
+/// What the repository has opted in to.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Automation {
+    /// Set while reviews count as approvals.
+    pub(crate) reviews_since: Option<DateTime<Utc>>,
+    pub(crate) merges: bool,
+    /// Why the last automatic merge of this head did not happen.
+    pub(crate) merge_refusal: Option<String>,
 }
 
 impl Report {

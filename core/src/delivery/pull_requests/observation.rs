@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::model::{Command, DirectoryKind, UnplannedDirectory, Verb};
 use super::statuses::CONTEXT_PREFIX;
-use super::{PullRequestWorkspace, commands, directories, replies, selection, store};
+use super::{PullRequestWorkspace, commands, directories, replies, reviews, selection, store};
 use crate::Deps;
 use crate::delivery::changelog;
 use crate::delivery::repositories::access::{self, Access, interrupted};
@@ -17,7 +17,7 @@ use crate::platform::adapters::GitError;
 use crate::platform::tasks::service::database;
 use crate::platform::tasks::{ClaimedTask, FailedAttempt};
 use crate::targets::changes::{Impact, Remote};
-use crate::targets::forges::{Account, Forge, ForgeError, ForgePullRequest};
+use crate::targets::forges::{Account, Forge, ForgeError, ForgePullRequest, ForgeReview};
 use crate::targets::workspaces::WorkspaceKind;
 
 /// Commands that one sync executes; the rest wait for the next.
@@ -41,6 +41,9 @@ pub(super) struct Seen {
     pub(super) changes: Option<Changes>,
     /// What keeps it from being applied; read only for a command that could start an apply.
     pub(super) obstacles: Vec<String>,
+    /// The approving reviews that stand; read only if reviews count or have counted.
+    #[serde(default)]
+    pub(super) reviews: Option<Vec<ForgeReview>>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -144,7 +147,8 @@ async fn read(
         .shown
         .as_ref()
         .is_some_and(|known| has_same_code(known, &pull) && known.is_draft == pull.is_draft);
-    let mut seen = Seen { pull, commands, changes: None, obstacles: Vec::new() };
+    let reviews = reviews::read(access, forge, &pull).await?;
+    let mut seen = Seen { pull, commands, changes: None, obstacles: Vec::new(), reviews };
     if is_open && (applies || (approves && has_apply_run)) {
         seen.obstacles = forge.obstacles(&seen.pull, CONTEXT_PREFIX).await?;
     }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::model::{Detail, Report};
-use super::{PullRequest, comment, heads, replies, reports, store, turns};
+use super::{PullRequest, auto_merge, comment, heads, replies, reports, showings, store, turns};
 use crate::Deps;
 use crate::delivery::repositories;
 use crate::delivery::repositories::access::{self, Access, interrupted};
@@ -65,14 +65,18 @@ async fn write(
     // Before the report is gathered, so that it has their replies.
     let unacknowledged = async { replies::unacknowledged(&deps.db.conn().await?, id).await };
     let unacknowledged = unacknowledged.await.map_err(interrupted)?;
-    let report =
+    let mut report =
         reports::gather(deps, stored, pull, detail).await.map_err(|error| interrupted(error.into_db()))?;
     // A credential that may not comment can still set statuses, and the reverse.
     let commented = write_comment(deps, forge, stored, &report).await;
     if let Err(passing @ (ForgeError::RateLimited(_) | ForgeError::Unavailable(_))) = commented {
         return Err(passing);
     }
-    let set = write_statuses(deps, forge, stored, &report).await;
+    let combined = heads::combine(deps, &report).await.map_err(|error| interrupted(error.into_db()))?;
+    let set = match &combined {
+        Some(combined) => write_statuses(deps, forge, stored, &report, combined).await,
+        None => Ok(None),
+    };
     if let Err(passing @ (ForgeError::RateLimited(_) | ForgeError::Unavailable(_))) = set {
         return Err(passing);
     }
@@ -90,6 +94,15 @@ async fn write(
         let acknowledged = async { replies::acknowledge(&deps.db.conn().await?, id, comment_id).await };
         acknowledged.await.map_err(interrupted)?;
     }
+    if let Some(combined) = combined {
+        let is_green =
+            set == Ok(None) && combined.statuses.iter().all(|status| status.state == StatusState::Success);
+        let refusal = report.automation.merge_refusal.clone();
+        auto_merge::attempt(deps, forge, &mut report, is_green).await?;
+        if report.automation.merge_refusal != refusal && commented.is_ok() {
+            write_comment(deps, forge, stored, &report).await?;
+        }
+    }
     commented.and(set)
 }
 
@@ -99,9 +112,8 @@ async fn write_statuses(
     forge: &dyn Forge,
     stored: &mut store::Stored,
     report: &Report,
+    combined: &heads::Combined,
 ) -> Result<Option<String>, ForgeError> {
-    let combined = heads::combine(deps, report).await.map_err(|error| interrupted(error.into_db()))?;
-    let Some(combined) = combined else { return Ok(None) };
     let head = &report.pull.head_sha;
     // On GitLab, each merge request can have its own pipeline for the same commit.
     let mut scopes = Vec::new();
@@ -128,7 +140,7 @@ async fn write_statuses(
         }
         let written = async {
             if status.state == StatusState::Success && status.commit_sha == *head && !is_confirmed {
-                heads::confirm(deps, forge, &report.pull, &combined).await?;
+                heads::confirm(deps, forge, &report.pull, combined).await?;
                 is_confirmed = true;
             }
             write_status(deps, forge, stored, &key, status, scopes).await
@@ -183,7 +195,22 @@ async fn write_comment(
     {
         return Ok(());
     }
-    let (number, body) = (stored.number, comment::render(report));
+    let body = comment::render(report);
+    put_comment(deps, forge, stored, report, &body).await?;
+    match stored.comment_id {
+        Some(id) => showings::record(deps, forge, report, id, &body).await,
+        None => Ok(()),
+    }
+}
+
+async fn put_comment(
+    deps: &Deps,
+    forge: &dyn Forge,
+    stored: &mut store::Stored,
+    report: &Report,
+    body: &str,
+) -> Result<(), ForgeError> {
+    let number = stored.number;
     let digest = json!(Sha256Digest::of(body.as_bytes()));
     if stored.published[COMMENT_KEY] == digest {
         return Ok(());
@@ -194,7 +221,7 @@ async fn write_comment(
         forgotten.await.map_err(interrupted)?;
     }
     if let Some(id) = stored.comment_id {
-        match forge.edit_comment(number, id, &body).await {
+        match forge.edit_comment(number, id, body).await {
             Err(ForgeError::NotFound(_)) => stored.comment_id = None,
             edited => edited?,
         }
@@ -203,8 +230,8 @@ async fn write_comment(
         // An earlier attempt may have created it without learning its ID.
         stored.comment_id =
             Some(match forge.find_own_comment(number, &comment::marker(&report.unit_slug)).await? {
-                Some(id) => forge.edit_comment(number, id, &body).await.map(|()| id)?,
-                None => forge.create_comment(number, &body).await?,
+                Some(id) => forge.edit_comment(number, id, body).await.map(|()| id)?,
+                None => forge.create_comment(number, body).await?,
             });
     }
     stored.published[COMMENT_KEY] = digest;

@@ -2,7 +2,10 @@
 
 use super::actions::run_ids;
 use super::model::{Detail, Report, ReportRow};
-use super::{PullRequest, deferrals, directories, dropped_approvals, replies, reverts, rules, store};
+use super::{
+    PullRequest, auto_merge, deferrals, directories, dropped_approvals, replies, reverts, reviews, rules,
+    store,
+};
 use crate::Deps;
 use crate::delivery::runs::pipeline::names;
 use crate::delivery::runs::{self, Run, RunError, approvals, plans};
@@ -74,7 +77,11 @@ pub(super) async fn gather(
         }
         rows.push(row);
     }
-    let replies = replies::current(&conn, pull.id).await?;
+    let automation = auto_merge::automation(&conn, pull.id).await?;
+    let mut replies = replies::current(&conn, pull.id).await?;
+    if automation.reviews_since.is_some() && code.is_some() {
+        replies.splice(..0, reviews::replies(&conn, pull.id).await?);
+    }
     let unplanned =
         directories::of_all(&conn, vec![pull.id]).await?.into_iter().map(|(_, one)| one).collect();
     let dropped_approvals = dropped_approvals::current(&conn, pull.id).await?;
@@ -99,6 +106,7 @@ pub(super) async fn gather(
         replies,
         unplanned,
         dropped_approvals,
+        automation,
     })
 }
 

@@ -7,7 +7,10 @@ use serde_json::Value;
 use super::actions::Session;
 use super::model::Verb;
 use super::observation::{Changes, Observation, Seen, has_same_code};
-use super::{PullRequest, directories, dropped_approvals, heads, replies, requests, rules, store, turns};
+use super::{
+    PullRequest, auto_merge, directories, dropped_approvals, heads, replies, requests, reviews, rules, store,
+    turns,
+};
 use crate::Deps;
 use crate::delivery::changelog;
 use crate::delivery::repositories::deliveries::{self, Subject};
@@ -105,6 +108,7 @@ async fn follow(
     }
     // Before the commands, whose audit entries must be locked after the queue.
     tasks::service::finish(tx, task.lease, FinishedOutcome::Done, None, None).await?;
+    reviews::follow(&mut session).await?;
     let mut reply = None;
     for posted in &seen.commands {
         reply = session.execute(posted).await?;
@@ -120,6 +124,7 @@ async fn follow(
     // On GitLab a new pipeline hides the statuses, and changes nothing that a sync reads.
     if known.is_some_and(|known| known.report_error.is_some())
         || (is_open && repository.forge == ForgeKind::Gitlab)
+        || auto_merge::is_refused(tx, id).await?
     {
         batch.report([id]);
     }

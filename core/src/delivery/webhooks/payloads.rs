@@ -123,6 +123,9 @@ fn github_hint(event: &str, body: &Object<'_>) -> Result<Hint, MalformedPayload>
         {
             Hint::MergeQueue
         }
+        "pull_request_review" if changes_verdict(body) => {
+            Hint::PullRequest(body.number("pull_request.number")?)
+        }
         "pull_request_review" | "pull_request_review_comment" => {
             let is_new = matches!(body.get::<String>("action")?.as_str(), "submitted" | "created");
             let text = body.find::<String>("comment.body").or_else(|| body.find("review.body"));
@@ -149,6 +152,15 @@ fn github_hint(event: &str, body: &Object<'_>) -> Result<Hint, MalformedPayload>
     })
 }
 
+/// Whether a review on GitHub approves, requests changes or is dismissed.
+fn changes_verdict(body: &Object<'_>) -> bool {
+    let state = body.find::<String>("review.state").unwrap_or_default().to_ascii_lowercase();
+    match body.find::<String>("action").as_deref() {
+        Some("submitted") => matches!(state.as_str(), "approved" | "changes_requested"),
+        action => action == Some("dismissed"),
+    }
+}
+
 fn gitlab_hint(event: &str, body: &Object<'_>) -> Result<Hint, MalformedPayload> {
     // Absent from test deliveries, and from comment events of older GitLab versions.
     let action = body.find::<String>("object_attributes.action");
@@ -158,6 +170,7 @@ fn gitlab_hint(event: &str, body: &Object<'_>) -> Result<Hint, MalformedPayload>
         "Merge Request Hook" => {
             let is_relevant = match action.as_deref() {
                 Some("open" | "reopen" | "close" | "merge") => true,
+                Some("approval" | "approved" | "unapproval" | "unapproved") => true,
                 Some("update") => body.has("object_attributes.oldrev") || !changes_only_metadata(body),
                 _ => false,
             };

@@ -81,7 +81,7 @@ fn number(headers: &HeaderMap, name: &str) -> Option<i64> {
     header(headers, name)?.parse().ok()
 }
 
-fn date(headers: &HeaderMap, name: &str) -> Option<i64> {
+pub(super) fn date(headers: &HeaderMap, name: &str) -> Option<i64> {
     Some(DateTime::parse_from_rfc2822(header(headers, name)?).ok()?.timestamp())
 }
 

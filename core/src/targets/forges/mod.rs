@@ -22,6 +22,8 @@ mod port;
 #[cfg(feature = "store")]
 mod wire;
 
+#[doc(hidden)]
+pub use model::ForgeReview;
 pub use model::{Account, Comment, CommitStatus, ForgePullRequest, StatusState};
 #[cfg(feature = "store")]
 pub use port::{Forge, ForgeError, Listing, Quota};

@@ -62,6 +62,19 @@ pub struct Comment {
     pub is_edited: bool,
 }
 
+/// An approving review that is its account's latest verdict.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ForgeReview {
+    /// The forge's ID. GitLab has none, so there it is the time of the approval in milliseconds.
+    pub id: i64,
+    /// Who approved.
+    pub reviewer: Account,
+    /// Whether it is known to be for the head commit.
+    pub is_at_head: bool,
+    /// On the forge's clock, and never later than the real time of submission.
+    pub submitted_at: Option<DateTime<Utc>>,
+}
+
 /// The state of a commit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub enum StatusState {

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Account;
+use chrono::{DateTime, Utc};
+
+use super::{Account, ForgeReview};
 
 /// The pull request moved on while it was being checked.
 pub(super) const HEAD_CHANGED: &str = "its head commit has changed";
@@ -14,6 +16,8 @@ const NAME_CHARS_MAX: usize = 100;
 
 /// A review that approves, requests changes or was dismissed. Plain comments change no verdict and are left out.
 pub(super) struct Review {
+    pub id: i64,
+    pub submitted_at: Option<DateTime<Utc>>,
     pub reviewer: Account,
     pub verdict: Verdict,
     pub is_at_head: bool,
@@ -53,6 +57,20 @@ pub(super) fn of_reviews(reviews: &[Review], author: &Account) -> Vec<String> {
     unapproved.into_iter().chain(objection).collect()
 }
 
+/// The approvals in `reviews`, which are oldest first, that are the latest verdict of a user.
+pub(super) fn approving(reviews: impl IntoIterator<Item = Review>) -> Vec<ForgeReview> {
+    let mut latest = BTreeMap::new();
+    latest.extend(reviews.into_iter().map(|review| (review.reviewer.id, review)));
+    latest.retain(|id, review| *id > 0 && !review.reviewer.is_bot && review.verdict == Verdict::Approved);
+    let approval = |Review { id, reviewer, is_at_head, submitted_at, .. }| ForgeReview {
+        id,
+        reviewer,
+        is_at_head,
+        submitted_at,
+    };
+    latest.into_values().map(approval).collect()
+}
+
 /// The obstacle in `checks`, if any. Those whose name starts with `own_prefix` are ours.
 pub(super) fn of_checks(checks: &[Check], own_prefix: &str) -> Option<String> {
     let unpassed = checks.iter().filter(|check| !check.has_passed).map(|check| check.name.as_str());
@@ -83,7 +101,7 @@ mod tests {
     }
 
     fn review(id: i64, verdict: Verdict) -> Review {
-        Review { reviewer: user(id), verdict, is_at_head: true, can_write: true }
+        Review { id, submitted_at: None, reviewer: user(id), verdict, is_at_head: true, can_write: true }
     }
 
     #[test]
@@ -105,6 +123,20 @@ mod tests {
     fn a_request_for_changes_outlasts_a_push_and_another_approval() {
         let reviews = [Review { is_at_head: false, ..review(2, ChangesRequested) }, review(3, Approved)];
         assert_eq!(of_reviews(&reviews, &user(1)), ["changes were requested by user2"]);
+    }
+
+    #[test]
+    fn only_the_latest_verdict_of_a_user_is_an_approving_review() {
+        let reviews = [
+            review(0, Approved),
+            review(2, Approved),
+            review(2, Dismissed),
+            review(3, Approved),
+            review(3, ChangesRequested),
+            review(4, ChangesRequested),
+            review(4, Approved),
+        ];
+        assert_eq!(Vec::from_iter(approving(reviews).into_iter().map(|review| review.reviewer)), [user(4)]);
     }
 
     #[test]

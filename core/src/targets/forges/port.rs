@@ -5,7 +5,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use chrono::{DateTime, Utc};
 
-use super::{Comment, CommitStatus, ForgePullRequest};
+use super::{Comment, CommitStatus, ForgePullRequest, ForgeReview};
 
 /// Why a forge call failed. The texts are shown to users and contain no secrets.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -104,6 +104,24 @@ pub trait Forge: Send + Sync {
     #[doc(hidden)]
     async fn poll(&self, since: Option<DateTime<Utc>>, _etag: Option<&str>) -> Result<Listing, ForgeError> {
         Ok(Listing { pulls: self.pull_requests(since).await?, etag: None, quota: None })
+    }
+
+    /// The approving reviews of users that were not dismissed, revoked or followed by a request for changes.
+    #[doc(hidden)]
+    async fn approving_reviews(&self, _pull: &ForgePullRequest) -> Result<Vec<ForgeReview>, ForgeError> {
+        Ok(Vec::new())
+    }
+
+    /// The present time on the forge's clock, at which the comment has its latest text.
+    #[doc(hidden)]
+    async fn comment_time(&self, _number: i64, _id: i64) -> Result<DateTime<Utc>, ForgeError> {
+        Err(ForgeError::Refused("this forge does not report the time of a comment".into()))
+    }
+
+    /// Merges a pull request with a method that the repository allows, unless it has another head.
+    #[doc(hidden)]
+    async fn merge(&self, _pull: &ForgePullRequest) -> Result<(), ForgeError> {
+        Err(ForgeError::Refused("this forge cannot merge pull requests".into()))
     }
 
     /// The repository's current path, such as `owner/name`, if it was renamed or transferred on the same host.

@@ -1,7 +1,8 @@
 //! The last paragraph of the comment: what a reader can do now.
 
 use super::entries::{Entry, Stage};
-use super::markdown::code;
+use super::markdown::{code, prose};
+use crate::delivery::pull_requests::auto_merge;
 use crate::delivery::pull_requests::model::Report;
 use crate::delivery::repositories::ApplyMode;
 use crate::formats::forges::PullRequestStatus;
@@ -11,6 +12,7 @@ const WAIT: &str = "Wait for the runs to finish. This comment updates automatica
 
 pub(super) fn render(report: &Report, entries: &[Entry<'_>]) -> String {
     let step = match report.pull.status {
+        PullRequestStatus::Open if auto_merge::is_due(report) => automatic_merge(report),
         PullRequestStatus::Open => while_open(report, entries),
         PullRequestStatus::Merged => after_merge(report, entries),
         PullRequestStatus::Closed if entries.iter().any(|entry| entry.stage == Stage::StillDeployed) => {
@@ -23,6 +25,16 @@ pub(super) fn render(report: &Report, entries: &[Entry<'_>]) -> String {
         PullRequestStatus::Closed => "Reopen the pull request to plan it again.".to_owned(),
     };
     format!("**Next:** {step}\n")
+}
+
+fn automatic_merge(report: &Report) -> String {
+    match &report.automation.merge_refusal {
+        Some(why) => format!(
+            "The automatic merge did not succeed: {}. Plumbline tries again; you can also merge it yourself.",
+            prose(why, super::MESSAGE_CHARS_MAX)
+        ),
+        None => "Everything is applied, so Plumbline merges this pull request.".to_owned(),
+    }
 }
 
 fn while_open(report: &Report, entries: &[Entry<'_>]) -> String {
@@ -53,6 +65,11 @@ fn while_open(report: &Report, entries: &[Entry<'_>]) -> String {
             (false, true) => format!("Comment {approve} to approve these plans, then merge to apply them."),
             (false, false) => format!("Comment {approve} to approve the finished plans."),
         });
+        if report.automation.reviews_since.is_some() {
+            steps.push(
+                "An approving review from a linked account also approves the plans shown here.".to_owned(),
+            );
+        }
         if applies_first {
             let start = if pull.is_draft { "Mark the draft as ready, then comment" } else { "Comment" };
             steps.push(format!("{start} {} to apply before merging.", command("apply", plans)));

@@ -112,6 +112,7 @@ fn open(rows: Vec<ReportRow>) -> Report {
         replies: Vec::new(),
         unplanned: Vec::new(),
         dropped_approvals: Vec::new(),
+        automation: super::model::Automation::default(),
     }
 }
 

@@ -8,11 +8,11 @@ use chrono::{DateTime, Utc};
 use reqwest::Method;
 use serde_json::json;
 
-use self::responses::{Named, Pull, PullReview, Repository, Statuses};
+use self::responses::{MergeStyles, Named, Pull, PullReview, Repository, Statuses};
 use super::http::{Dialect, Http};
 use super::obstacles::{self, Check, Review};
 use super::wire::{self, Hook, Identified, IssueComment};
-use super::{Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, address};
+use super::{Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, ForgeReview, address};
 use crate::Deps;
 use crate::formats::repositories::RepoUrl;
 
@@ -116,6 +116,24 @@ impl Forge for Forgejo {
         let checks = self.http.all_in::<Statuses, Check>(&path).await?;
         found.extend(obstacles::of_checks(&checks, own_prefix));
         Ok(found)
+    }
+
+    async fn approving_reviews(&self, pull: &ForgePullRequest) -> Result<Vec<ForgeReview>, ForgeError> {
+        let path = format!("{}/pulls/{}/reviews", self.repository, pull.number);
+        let reviews: Vec<PullReview> = self.http.all(&path).await?;
+        Ok(obstacles::approving(reviews.into_iter().filter_map(|review| review.into_model(&pull.head_sha))))
+    }
+
+    async fn comment_time(&self, _number: i64, id: i64) -> Result<DateTime<Utc>, ForgeError> {
+        self.http.time_of(&format!("{}/issues/comments/{id}", self.repository)).await
+    }
+
+    async fn merge(&self, pull: &ForgePullRequest) -> Result<(), ForgeError> {
+        let style = self.http.get::<MergeStyles>(&self.repository).await?.preferred();
+        let style =
+            style.ok_or_else(|| ForgeError::Refused("the repository allows no merge style".into()))?;
+        let path = format!("{}/pulls/{}/merge", self.repository, pull.number);
+        self.http.write(Method::POST, &path, json!({ "Do": style, "head_commit_id": pull.head_sha })).await
     }
 
     async fn ensure_webhook(&self, url: &str, secret: &str) -> Result<(), ForgeError> {

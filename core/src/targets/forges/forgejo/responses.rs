@@ -25,6 +25,10 @@ pub(super) struct Named {
     pub full_name: String,
 }
 
+/// The settings of a repository, of which those about merging are used.
+#[derive(Deserialize)]
+pub(super) struct MergeStyles(serde_json::Value);
+
 #[derive(Deserialize)]
 struct Owner {
     visibility: Option<String>,
@@ -64,6 +68,8 @@ pub(super) struct Branch {
 #[derive(Deserialize)]
 pub(super) struct PullReview {
     user: Option<User>,
+    id: i64,
+    submitted_at: Option<DateTime<Utc>>,
     state: String,
     commit_id: String,
     official: bool,
@@ -89,6 +95,21 @@ impl Repository {
     pub(super) fn is_private(&self) -> bool {
         let visibility = self.owner.as_ref().and_then(|owner| owner.visibility.as_deref());
         self.private || self.internal == Some(true) || matches!(visibility, Some("limited" | "private"))
+    }
+}
+
+impl MergeStyles {
+    /// The default style if it is allowed, and otherwise the first that is.
+    pub(super) fn preferred(&self) -> Option<&'static str> {
+        let styles = [
+            ("merge", "allow_merge_commits"),
+            ("squash", "allow_squash_merge"),
+            ("rebase", "allow_rebase"),
+            ("rebase-merge", "allow_rebase_explicit"),
+            ("fast-forward-only", "allow_fast_forward_only_merge"),
+        ];
+        let allowed = styles.into_iter().filter(|(_, setting)| self.0[*setting] == true);
+        allowed.map(|(style, _)| style).min_by_key(|style| self.0["default_merge_style"] != *style)
     }
 }
 
@@ -142,6 +163,8 @@ impl PullReview {
             _ => return None,
         };
         Some(Review {
+            id: self.id,
+            submitted_at: self.submitted_at,
             reviewer: wire::account(self.user),
             verdict: if self.dismissed { Verdict::Dismissed } else { verdict },
             is_at_head: self.commit_id == head_sha,
@@ -196,6 +219,17 @@ mod tests {
     fn a_merged_pull_request_keeps_the_name_of_its_deleted_branch() {
         let merged = pull(&[("/merged", json!(true)), ("/head/ref", json!("refs/pull/1/head"))]).unwrap();
         assert_eq!((merged.head_branch.as_str(), merged.is_fork), ("fix", false));
+    }
+
+    #[test]
+    fn the_default_merge_style_is_used_only_if_it_is_allowed() {
+        let preferred = |default: &str| {
+            MergeStyles(
+                json!({ "default_merge_style": default, "allow_squash_merge": true, "allow_rebase": true }),
+            )
+            .preferred()
+        };
+        assert_eq!([preferred("rebase"), preferred("merge")], [Some("rebase"), Some("squash")]);
     }
 
     #[test]

@@ -21,6 +21,8 @@ pub(super) const REPORTING: Permissions = &[("pull_requests", "write"), ("status
 pub(super) const CHECKS: Permissions = &[("checks", "read")];
 /// Needed only to apply before merge after a workflow has failed and then run again.
 pub(super) const ACTIONS: Permissions = &[("actions", "read")];
+/// Needed only to merge automatically.
+pub(super) const MERGING: Permissions = &[("contents", "write")];
 /// Polls of all repositories share one token.
 const POLLING: Permissions = &[("pull_requests", "read")];
 /// Needed only to register the webhook.

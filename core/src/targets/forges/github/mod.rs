@@ -12,10 +12,13 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 
 use self::app::{Installation, Permissions};
-use self::responses::{Pull, Repository};
+use self::responses::{Pull, PullReview, Repository};
 use super::http::{Dialect, Http, PAGES_MAX, Pages, header};
 use super::wire::{self, Hook, Identified, IssueComment};
-use super::{Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, Listing, address, failures};
+use super::{
+    Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, ForgeReview, Listing, address, failures,
+    obstacles,
+};
 use crate::Deps;
 use crate::formats::git_secrets::AppKey;
 use crate::formats::repositories::RepoUrl;
@@ -176,6 +179,33 @@ impl Forge for Github {
 
     async fn obstacles(&self, pull: &ForgePullRequest, own_prefix: &str) -> Result<Vec<String>, ForgeError> {
         self.find_obstacles(pull, own_prefix).await
+    }
+
+    async fn approving_reviews(&self, pull: &ForgePullRequest) -> Result<Vec<ForgeReview>, ForgeError> {
+        let path = format!("{}/pulls/{}/reviews", self.repository, pull.number);
+        let reviews: Vec<PullReview> = self.http().await?.all(&path).await?;
+        Ok(obstacles::approving(reviews.into_iter().filter_map(|review| review.into_model(&pull.head_sha))))
+    }
+
+    async fn comment_time(&self, _number: i64, id: i64) -> Result<DateTime<Utc>, ForgeError> {
+        self.http().await?.time_of(&format!("{}/issues/comments/{id}", self.repository)).await
+    }
+
+    async fn merge(&self, pull: &ForgePullRequest) -> Result<(), ForgeError> {
+        let http = self.http_with(app::MERGING).await?;
+        let path = format!("{}/pulls/{}/merge", self.repository, pull.number);
+        let mut result = Err(ForgeError::Refused("the repository allows no merge method".into()));
+        for method in http.get::<Repository>(&self.repository).await?.merge_methods() {
+            result =
+                http.write(Method::PUT, &path, json!({ "sha": pull.head_sha, "merge_method": method })).await;
+            // The rules of a branch can exclude a method that the repository allows.
+            let excludes_method =
+                |why: &str| why.contains("merge commits") || why.contains("are not allowed");
+            if !matches!(&result, Err(ForgeError::Refused(why)) if excludes_method(&why.to_lowercase())) {
+                break;
+            }
+        }
+        result
     }
 
     async fn ensure_webhook(&self, url: &str, secret: &str) -> Result<(), ForgeError> {

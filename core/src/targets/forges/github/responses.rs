@@ -15,6 +15,9 @@ pub(super) struct Repository {
     /// Also true for internal repositories.
     pub private: bool,
     pub full_name: String,
+    allow_merge_commit: Option<bool>,
+    allow_squash_merge: Option<bool>,
+    allow_rebase_merge: Option<bool>,
 }
 
 #[derive(Deserialize)]
@@ -62,6 +65,8 @@ pub(super) struct Permission {
 #[derive(Deserialize)]
 pub(super) struct PullReview {
     user: Option<User>,
+    id: i64,
+    submitted_at: Option<DateTime<Utc>>,
     state: String,
     commit_id: Option<String>,
 }
@@ -101,6 +106,18 @@ pub(super) struct WorkflowRuns {
 pub(super) struct WorkflowRun {
     workflow_id: i64,
     check_suite_id: Option<i64>,
+}
+
+impl Repository {
+    /// The merge methods that are not known to be turned off.
+    pub(super) fn merge_methods(&self) -> Vec<&'static str> {
+        let all = [
+            ("merge", self.allow_merge_commit),
+            ("squash", self.allow_squash_merge),
+            ("rebase", self.allow_rebase_merge),
+        ];
+        all.into_iter().filter(|(_, is_allowed)| *is_allowed != Some(false)).map(|(name, _)| name).collect()
+    }
 }
 
 impl Pull {
@@ -147,6 +164,8 @@ impl PullReview {
             _ => return None,
         };
         Some(Review {
+            id: self.id,
+            submitted_at: self.submitted_at,
             reviewer: wire::account(self.user),
             verdict,
             is_at_head: self.commit_id.as_deref() == Some(head_sha),

@@ -15,7 +15,7 @@ use self::responses::{MergeRequest, Note, NoteEdit, Project, ProjectHook};
 use super::http::{Dialect, Http, Pages};
 use super::obstacles::{self, Review};
 use super::wire::{self, Identified};
-use super::{Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, address};
+use super::{Comment, CommitStatus, Forge, ForgeError, ForgePullRequest, ForgeReview, address};
 use crate::Deps;
 use crate::formats::forges::may_be_command;
 use crate::formats::repositories::RepoUrl;
@@ -197,6 +197,24 @@ impl Forge for Gitlab {
         found.extend(obstacles::of_reviews(&reviews, &pull.author));
         found.extend(obstacles::of_checks(&readiness::checks(jobs), own_prefix));
         Ok(found)
+    }
+
+    async fn approving_reviews(&self, pull: &ForgePullRequest) -> Result<Vec<ForgeReview>, ForgeError> {
+        let approvals: Approvals = self.http.get(&self.path(pull.number, "/approvals")).await?;
+        Ok(obstacles::approving(self.reviews(pull.number, &pull.head_sha, approvals).await?))
+    }
+
+    async fn comment_time(&self, number: i64, id: i64) -> Result<DateTime<Utc>, ForgeError> {
+        self.http.time_of(&self.path(number, &format!("/notes/{id}"))).await
+    }
+
+    async fn merge(&self, pull: &ForgePullRequest) -> Result<(), ForgeError> {
+        let current: Mergeability = self.http.get(&self.path(pull.number, "")).await?;
+        let mut body = json!({ "sha": pull.head_sha });
+        if let Some(squashes) = current.squash_on_merge {
+            body["squash"] = squashes.into();
+        }
+        self.http.write(Method::PUT, &self.path(pull.number, "/merge"), body).await
     }
 
     async fn ensure_webhook(&self, url: &str, secret: &str) -> Result<(), ForgeError> {

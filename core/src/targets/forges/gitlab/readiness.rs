@@ -19,6 +19,8 @@ pub(super) struct Mergeability {
     merge_status: Option<String>,
     detailed_merge_status: Option<String>,
     pub head_pipeline: Option<Pipeline>,
+    /// The author's choice, unless the project requires or forbids squashing.
+    pub squash_on_merge: Option<bool>,
 }
 
 #[derive(Deserialize)]
@@ -101,9 +103,16 @@ impl Approval {
             .filter(|note| note.author.as_ref().is_some_and(|author| author.id == self.user.id))
             .map(|note| note.created_at)
             .max();
-        let is_at_head = self.approved_at.or(noted).zip(head_since).is_some_and(|(at, since)| at >= since);
-        // GitLab accepts approvals only from eligible members.
-        Review { reviewer: account(Some(self.user)), verdict: Verdict::Approved, is_at_head, can_write: true }
+        let submitted_at = self.approved_at.or(noted);
+        Review {
+            id: submitted_at.map_or(0, |at| at.timestamp_millis()),
+            submitted_at,
+            reviewer: account(Some(self.user)),
+            verdict: Verdict::Approved,
+            is_at_head: submitted_at.zip(head_since).is_some_and(|(at, since)| at >= since),
+            // GitLab accepts approvals only from eligible members.
+            can_write: true,
+        }
     }
 }
 
@@ -111,6 +120,8 @@ impl Reviewer {
     /// `None` unless the reviewer requests changes.
     pub(super) fn into_model(self) -> Option<Review> {
         (self.state == "requested_changes").then_some(Review {
+            id: 0,
+            submitted_at: None,
             reviewer: account(Some(self.user)),
             verdict: Verdict::ChangesRequested,
             is_at_head: true,

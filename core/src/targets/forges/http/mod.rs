@@ -7,6 +7,7 @@ mod paging;
 
 use std::time::Duration;
 
+use chrono::{DateTime, Utc};
 use reqwest::header::{HeaderMap, HeaderValue};
 use reqwest::{Method, StatusCode};
 use serde::de::DeserializeOwned;
@@ -95,6 +96,18 @@ impl Http {
     pub(super) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, ForgeError> {
         let response = self.send(Method::GET, path, None).await?;
         self.parse(path, &response)
+    }
+
+    /// The later of an object's `updated_at` and the date of the response.
+    pub(super) async fn time_of(&self, path: &str) -> Result<DateTime<Utc>, ForgeError> {
+        #[derive(serde::Deserialize)]
+        struct Updated {
+            updated_at: DateTime<Utc>,
+        }
+        let response = self.send(Method::GET, path, None).await?;
+        let Updated { updated_at } = self.parse(path, &response)?;
+        let date = failures::date(&response.headers, "date").and_then(|at| DateTime::from_timestamp(at, 0));
+        Ok(date.map_or(updated_at, |date| date.max(updated_at)))
     }
 
     /// Like [`Self::get`], but follows redirects within this API.
