@@ -23,12 +23,3 @@ UPDATE pull_request_commands c SET reply = NULL
 WHERE reply IS NOT NULL AND EXISTS (
     SELECT 1 FROM pull_request_commands later
     WHERE later.pull_request_id = c.pull_request_id AND later.login = c.login AND later.comment_id > c.comment_id);
-
--- Directories, with everything below them, that need no plan.
-CREATE TABLE ignored_directories (
-    business_unit_id uuid NOT NULL,
-    repository_id    uuid NOT NULL,
-    directory        text NOT NULL,
-    PRIMARY KEY (repository_id, directory),
-    FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories (business_unit_id, id) ON DELETE CASCADE
-);
