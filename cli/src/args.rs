@@ -27,6 +27,7 @@ Run `plumb help COMMAND` for the options of a command.";
 #[derive(Debug, Parser)]
 #[command(name = "plumb", version, after_help = EXAMPLES, max_term_width = 100)]
 #[command(mut_subcommand("drift", crate::extensions::drift))]
+#[command(mut_subcommand("repo", crate::extensions::repo))]
 pub struct Args {
     #[command(flatten)]
     pub global: GlobalArgs,

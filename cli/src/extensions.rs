@@ -5,11 +5,17 @@ use clap::{ArgMatches, Command, FromArgMatches as _, Subcommand as _};
 use crate::app::App;
 use crate::args::{Args, GlobalArgs};
 use crate::commands::drift::additions::{self, AdditionCommand};
+use crate::commands::repositories::rules::{self, RuleExtension};
 use crate::outcome::Outcome;
 
 /// Adds the subcommands of `plumb drift`.
 pub(crate) fn drift(command: Command) -> Command {
     AdditionCommand::augment_subcommands(command)
+}
+
+/// Adds the subcommands of `plumb repo`.
+pub(crate) fn repo(command: Command) -> Command {
+    RuleExtension::augment_subcommands(command)
 }
 
 /// Runs the command that was parsed, whether it is an extension or not.
@@ -18,6 +24,10 @@ pub(crate) async fn run(matches: &ArgMatches, global: &GlobalArgs) -> anyhow::Re
         Some(("drift", inner)) if inner.subcommand_name().is_some_and(AdditionCommand::has_subcommand) => {
             let command = AdditionCommand::from_arg_matches(inner).unwrap_or_else(|error| error.exit());
             additions::run(&App::new(global)?, command).await
+        }
+        Some(("repo", inner)) if inner.subcommand_name().is_some_and(RuleExtension::has_subcommand) => {
+            let command = RuleExtension::from_arg_matches(inner).unwrap_or_else(|error| error.exit());
+            rules::run(&App::new(global)?, command).await
         }
         _ => crate::commands::run(Args::from_arg_matches(matches).unwrap_or_else(|error| error.exit())).await,
     }

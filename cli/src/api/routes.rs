@@ -153,6 +153,8 @@ routes! {
     GET_REPOSITORY: 1 = Get "/api/v1/repositories/{id}";
     UPDATE_REPOSITORY: 1 = Patch "/api/v1/repositories/{id}";
     SYNC_REPOSITORY: 1 = Post "/api/v1/repositories/{id}/sync";
+    LIST_DIRECTORY_RULES: 1 = Get "/api/v1/repositories/{id}/rules";
+    UPDATE_DIRECTORY_RULES: 1 = Patch "/api/v1/repositories/{id}/rules";
     LIST_DELIVERIES: 0 = Get "/api/v1/deliveries";
     LIST_PULL_REQUESTS: 0 = Get "/api/v1/pull-requests";
     GET_PULL_REQUEST: 1 = Get "/api/v1/pull-requests/{id}";

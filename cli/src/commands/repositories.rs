@@ -3,6 +3,7 @@
 mod connect;
 mod find;
 mod pull_requests;
+pub(crate) mod rules;
 
 use anyhow::Context as _;
 use chrono::Utc;

@@ -14,6 +14,9 @@ pub mod webhooks;
 #[cfg(feature = "store")]
 pub mod changelog;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod directory_rules;
+#[cfg(feature = "store")]
 pub mod identity_tokens;
 #[cfg(feature = "store")]
 pub mod pull_requests;

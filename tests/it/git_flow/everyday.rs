@@ -17,7 +17,7 @@ fn resource(name: &str) -> String {
 
 impl Flow {
     /// The state and the description of a status on the tip of a branch.
-    async fn verdict(&self, branch: &str, name: &str) -> (StatusState, String) {
+    pub async fn verdict(&self, branch: &str, name: &str) -> (StatusState, String) {
         let context = format!("plumbline/default/{name}");
         let statuses = self.forge.statuses(&self.forge.tip(branch).await).await;
         let status =

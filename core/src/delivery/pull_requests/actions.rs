@@ -161,15 +161,12 @@ impl Session<'_, '_> {
                 return Ok(Some("Your account is linked.".into()));
             }
             Verb::Plan { .. } | Verb::Cancel => Permission::PlanRuns,
-            Verb::Approve { .. } | Verb::Apply { .. } | Verb::Unlock | Verb::Ignore | Verb::Unignore => {
-                Permission::ApplyRuns
-            }
+            Verb::Approve { .. } | Verb::Apply { .. } | Verb::Unlock => Permission::ApplyRuns,
         };
         let ctx =
             identities::caller(self.tx, self.repository, &posted.author).await?.map_err(Stop::Refused)?;
         ctx.require(permission).map_err(RunError::from)?;
         match verb {
-            Verb::Ignore | Verb::Unignore => return self.ignore(&ctx, command).await.map(Some),
             Verb::Plan { .. } if !self.is_open() => {
                 return refuse(
                     "Only an open pull request can be planned. To retry a run, use `plumb run repeat` in the CLI.",
@@ -204,7 +201,7 @@ impl Session<'_, '_> {
                     command.is_narrowed().then(|| Vec::from_iter(rows.iter().map(|row| row.workspace_id)));
                 self.release(&ctx.actor, only.as_deref()).await?
             }
-            Verb::Help | Verb::Link { .. } | Verb::Ignore | Verb::Unignore => 0,
+            Verb::Help | Verb::Link { .. } => 0,
         };
         if done == 0 { refuse("There is nothing for that command to do.") } else { Ok(None) }
     }

@@ -9,8 +9,7 @@ pub(super) const HELP: &str = "Put a command in the first line of a new comment.
     the change is meant to destroy resources. `plumb approve CODE` approves the plans shown here, and \
     `plumb apply CODE` applies them in workspaces that apply before merging. `plumb cancel` cancels \
     unfinished runs, and `plumb unlock` releases held workspaces. Add `-w NAME`, `-p NAME` or `-d DIR` to select \
-    workspaces. An admin can exempt a directory without a workspace with `plumb ignore -d DIR`, and undo that \
-    with `plumb unignore -d DIR`. To link your account first, run `plumb forge link HOST LOGIN` in a terminal and post \
+    workspaces. To link your account first, run `plumb forge link HOST LOGIN` in a terminal and post \
     `plumb link CODE` here.";
 
 const CODE_CHARS_MAX: usize = 64;
@@ -46,8 +45,6 @@ fn command<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<Command, Stri
         "link" => Verb::Link { code: arguments.code("link")? },
         "cancel" => Verb::Cancel,
         "unlock" => Verb::Unlock,
-        "ignore" => Verb::Ignore,
-        "unignore" => Verb::Unignore,
         "help" => Verb::Help,
         _ => {
             return Err(format!(
@@ -59,9 +56,6 @@ fn command<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<Command, Stri
     let mut command = Command { verb, workspace: None, directory: None, terraform_workspace: None };
     match command.verb {
         Verb::Link { .. } | Verb::Help => {}
-        Verb::Ignore | Verb::Unignore => {
-            command.directory = Some(arguments.directory()?.ok_or("Name the directory with `-d DIR`.")?);
-        }
         Verb::Plan { .. } | Verb::Approve { .. } | Verb::Apply { .. } | Verb::Cancel | Verb::Unlock => {
             command.directory = arguments.directory()?;
             command.workspace = arguments.name("-p")?;

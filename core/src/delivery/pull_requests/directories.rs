@@ -1,10 +1,10 @@
-//! Changed root modules and charts that no opted-in workspace plans, and the directories that admins have ignored.
+//! Changed root modules and charts that no opted-in workspace plans.
 
 use serde_json::{Value, json};
 
 use super::model::{DirectoryKind, UnplannedDirectory};
 use super::selection::Named;
-use crate::delivery::repositories::Repository;
+use crate::delivery::directory_rules::DirectoryRule;
 use crate::formats::ids::{PullRequestId, RepositoryId};
 use crate::platform::db::{DbError, Query, Tx};
 use crate::targets::changes::{Uncovered, UncoveredKind};
@@ -23,6 +23,7 @@ pub(super) fn not_opted_in(workspace: &Named, kind: DirectoryKind) -> UnplannedD
         workspace_name: Some(workspace.name.clone()),
         commands: vec![opt_in(&reference(workspace))],
         ignored_by: None,
+        rule_obstacle: None,
     }
 }
 
@@ -57,6 +58,7 @@ pub(super) fn uncovered(
         workspace_name: None,
         commands,
         ignored_by: None,
+        rule_obstacle: None,
     };
     let moved = tracking.iter().filter(|one| Some(&one.directory) == found.moved_from.as_ref()).map(|one| {
         let mut commands = vec![format!("plumb workspace update {} --dir {directory}", reference(one))];
@@ -90,65 +92,65 @@ fn reference(workspace: &Named) -> String {
     if workspace.has_namesake { id } else { argument(&workspace.name, &id).to_owned() }
 }
 
-const SET: &str = "UPDATE pull_requests SET unplanned_directories = $2 WHERE id = $1";
+const SET: &str =
+    "UPDATE pull_requests SET unplanned_directories = $2, directory_rule_ids = $3 WHERE id = $1";
 
-pub(super) async fn set(tx: &Tx<'_>, id: PullRequestId, all: &[UnplannedDirectory]) -> Result<(), DbError> {
-    tx.execute(SET, &[&id, &json!(all)]).await.map(drop)
+/// Stores the directories, including those with a proposed workspace, and the rules that were applied to them.
+pub(super) async fn set(
+    tx: &Tx<'_>,
+    id: PullRequestId,
+    all: &[UnplannedDirectory],
+    rules: &[DirectoryRule],
+) -> Result<(), DbError> {
+    let mut rules = Vec::from_iter(rules.iter().map(|rule| rule.id));
+    rules.sort();
+    tx.execute(SET, &[&id, &json!(all), &rules]).await.map(drop)
 }
 
-const OF_ALL: &str = "
-    SELECT p.id, found.entry || jsonb_build_object('ignored_by', (
-        SELECT min(i.directory) FROM ignored_directories i
-        WHERE i.repository_id = p.repository_id
-          AND (i.directory = '.' OR starts_with((found.entry ->> 'directory') || '/', i.directory || '/'))))
-    FROM pull_requests p, jsonb_array_elements(p.unplanned_directories) WITH ORDINALITY AS found (entry, number)
-    WHERE p.id = ANY ($1) ORDER BY p.id, found.number";
+const STORED: &str = "SELECT unplanned_directories FROM pull_requests WHERE id = $1";
 
-/// The unplanned directories of pull requests, with the repository's current exemptions.
+/// What [`set`] has stored.
+pub(super) async fn stored(
+    query: &impl Query,
+    id: PullRequestId,
+) -> Result<Vec<UnplannedDirectory>, DbError> {
+    parse(query.query_one(STORED, &[&id]).await?.get(0))
+}
+
+// A directory whose proposed workspace was deleted is unplanned again.
+const OF_ALL: &str = "
+    SELECT p.id, found.entry
+    FROM pull_requests p, jsonb_array_elements(p.unplanned_directories) WITH ORDINALITY AS found (entry, number)
+    WHERE p.id = ANY ($1) AND (found.entry ->> 'workspace_id' IS NOT NULL OR NOT EXISTS (
+        SELECT 1 FROM pull_request_workspaces l JOIN workspaces w ON w.id = l.workspace_id
+        WHERE l.pull_request_id = p.id AND w.tf_working_dir = found.entry ->> 'directory'))
+    ORDER BY p.id, found.number";
+
+/// The directories of pull requests for which no rule has created a workspace.
 pub(super) async fn of_all(
     query: &impl Query,
     ids: Vec<PullRequestId>,
 ) -> Result<Vec<(PullRequestId, UnplannedDirectory)>, DbError> {
-    let mut all = Vec::new();
-    for row in query.query(OF_ALL, &[&ids]).await? {
-        let entry = serde_json::from_value(row.get::<_, Value>(1));
-        all.push((
-            row.get(0),
-            entry.map_err(|error| DbError::Row(format!("unplanned_directories: {error}")))?,
-        ));
-    }
-    Ok(all)
+    query.query(OF_ALL, &[&ids]).await?.iter().map(|row| Ok((row.get(0), parse(row.get(1))?))).collect()
 }
 
-const SHARE_REPOSITORY: &str = "SELECT 1 FROM repositories WHERE id = $1 FOR KEY SHARE";
+const OUTDATED: &str = "
+    SELECT p.id FROM pull_requests p
+    WHERE p.repository_id = $1 AND ($2::uuid IS NULL OR p.id = $2) AND p.status = 'open' AND p.unplanned_directories <> '[]'
+      AND (p.directory_rule_ids <> ARRAY(SELECT r.id FROM directory_rules r WHERE r.repository_id = $1 ORDER BY r.id)
+           OR EXISTS (SELECT 1 FROM workspaces w JOIN workspaces other USING (tf_working_dir)
+                      WHERE w.proposed_by = p.id AND other.repository_id = $1))
+    ORDER BY p.id";
 
-/// Takes the lock that [`set_ignored`] needs for its foreign key. A repository sync locks the repository before its workspaces.
-pub(super) async fn prepare(tx: &Tx<'_>, repository: RepositoryId) -> Result<(), DbError> {
-    tx.execute(SHARE_REPOSITORY, &[&repository]).await.map(drop)
-}
-
-const IGNORE: &str = "
-    INSERT INTO ignored_directories (business_unit_id, repository_id, directory) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING";
-const UNIGNORE: &str =
-    "DELETE FROM ignored_directories WHERE business_unit_id = $1 AND repository_id = $2 AND directory = $3";
-
-/// Returns whether the setting has changed.
-pub(super) async fn set_ignored(
-    tx: &Tx<'_>,
-    repository: &Repository,
-    directory: &str,
-    is_ignored: bool,
-) -> Result<bool, DbError> {
-    let statement = if is_ignored { IGNORE } else { UNIGNORE };
-    Ok(tx.execute(statement, &[&repository.business_unit_id, &repository.id, &directory]).await? > 0)
-}
-
-const CONCERNED: &str = "SELECT id FROM pull_requests WHERE repository_id = $1 AND status = 'open' AND unplanned_directories <> '[]'";
-
-/// The open pull requests whose status depends on the ignored directories.
-pub(super) async fn concerned(
+/// The open pull requests that were examined under other rules, or that propose a directory that now has a workspace.
+pub(super) async fn outdated(
     query: &impl Query,
     repository: RepositoryId,
+    only: Option<PullRequestId>,
 ) -> Result<Vec<PullRequestId>, DbError> {
-    Ok(query.query(CONCERNED, &[&repository]).await?.iter().map(|row| row.get(0)).collect())
+    Ok(query.query(OUTDATED, &[&repository, &only]).await?.iter().map(|row| row.get(0)).collect())
+}
+
+fn parse<T: serde::de::DeserializeOwned>(stored: Value) -> Result<T, DbError> {
+    serde_json::from_value(stored).map_err(|error| DbError::Row(format!("unplanned_directories: {error}")))
 }

@@ -25,6 +25,23 @@ pub(super) async fn record(
     tx.execute(RECORD, &[&id, &why, &only]).await.map(drop)
 }
 
+const PASS_ON: &str = "
+    UPDATE pull_requests p SET dropped_approvals = (p.dropped_approvals - $2::text) || coalesce((
+        SELECT jsonb_object_agg(w.id::text, p.dropped_approvals -> $2::text)
+        FROM pull_request_workspaces l JOIN workspaces w ON w.id = l.workspace_id
+        WHERE l.pull_request_id = p.id AND w.tf_working_dir = $3 AND w.id <> $2), '{}')
+    WHERE p.id = $1 AND p.dropped_approvals -> $2::text IS NOT NULL";
+
+/// Moves the reason of a workspace that is being deleted to the pull request's other workspaces of its directory.
+pub(super) async fn pass_on(
+    tx: &Tx<'_>,
+    id: PullRequestId,
+    from: WorkspaceId,
+    directory: &str,
+) -> Result<(), DbError> {
+    tx.execute(PASS_ON, &[&id, &from, &directory]).await.map(drop)
+}
+
 const CURRENT: &str = "
     SELECT w.name, lost.value FROM pull_requests p
     CROSS JOIN jsonb_each_text(p.dropped_approvals) AS lost

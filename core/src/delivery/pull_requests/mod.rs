@@ -19,6 +19,7 @@ pub mod identities;
 pub(crate) mod landing;
 mod model;
 pub mod observation;
+pub(crate) mod proposals;
 pub mod publishing;
 mod replies;
 mod reports;

@@ -93,8 +93,10 @@ pub struct UnplannedDirectory {
     pub workspace_name: Option<String>,
     /// The CLI commands after which the comment `plumb plan` plans it. Upper-case words are placeholders.
     pub commands: Vec<String>,
-    /// The directory, this one or a parent, that an admin has ignored with the comment `plumb ignore`.
+    /// The pattern of the directory rule that ignores it.
     pub ignored_by: Option<String>,
+    /// Why the directory rule that matches it has created no workspace.
+    pub rule_obstacle: Option<String>,
 }
 
 /// A workspace that a pull request affects.
@@ -179,8 +181,6 @@ pub(crate) enum Verb {
     Apply { code: String },
     Cancel,
     Unlock,
-    Ignore,
-    Unignore,
     Link { code: String },
     Help,
 }

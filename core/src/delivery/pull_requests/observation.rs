@@ -8,9 +8,9 @@ use super::model::{Command, DirectoryKind, UnplannedDirectory, Verb};
 use super::statuses::CONTEXT_PREFIX;
 use super::{PullRequestWorkspace, commands, directories, replies, reviews, selection, store};
 use crate::Deps;
-use crate::delivery::changelog;
 use crate::delivery::repositories::access::{self, Access, interrupted};
 use crate::delivery::repositories::{self, tracked};
+use crate::delivery::{changelog, directory_rules};
 use crate::formats::forges::{ForgeKind, PullRequestStatus};
 use crate::formats::ids::{PullRequestId, WorkspaceId};
 use crate::platform::adapters::GitError;
@@ -44,6 +44,9 @@ pub(super) struct Seen {
     /// The approving reviews that stand; read only if reviews count or have counted.
     #[serde(default)]
     pub(super) reviews: Option<Vec<ForgeReview>>,
+    /// The directories without a workspace, if the pull request was merged with a head that no sync had examined.
+    #[serde(default)]
+    pub(super) merged_directories: Option<Vec<UnplannedDirectory>>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -148,12 +151,19 @@ async fn read(
         .as_ref()
         .is_some_and(|known| has_same_code(known, &pull) && known.is_draft == pull.is_draft);
     let reviews = reviews::read(access, forge, &pull).await?;
-    let mut seen = Seen { pull, commands, changes: None, obstacles: Vec::new(), reviews };
+    let mut seen =
+        Seen { pull, commands, changes: None, obstacles: Vec::new(), reviews, merged_directories: None };
     if is_open && (applies || (approves && has_apply_run)) {
         seen.obstacles = forge.obstacles(&seen.pull, CONTEXT_PREFIX).await?;
     }
-    if is_open && (!is_unchanged || plans || applies) {
+    let known = stored.shown.as_ref();
+    if is_open && (!is_unchanged || plans || applies || has_outdated_directories(access, known).await?) {
         seen.changes = Some(compare(access, &seen, rows).await?);
+    }
+    let is_examined = known
+        .is_some_and(|known| known.status == PullRequestStatus::Merged || has_same_code(known, &seen.pull));
+    if seen.pull.status == PullRequestStatus::Merged && !is_examined {
+        seen.merged_directories = examine_merge(access, &seen.pull).await?;
     }
     Ok(seen)
 }
@@ -165,6 +175,57 @@ pub(super) fn has_same_code(known: &super::PullRequest, now: &ForgePullRequest) 
         && known.base_branch == now.base_branch
 }
 
+async fn has_outdated_directories(
+    access: Access<'_>,
+    known: Option<&super::PullRequest>,
+) -> Result<bool, ForgeError> {
+    let Some(known) = known else { return Ok(false) };
+    let conn = access.deps.db.conn().await.map_err(interrupted)?;
+    Ok(!directories::outdated(&conn, known.repository_id, Some(known.id))
+        .await
+        .map_err(interrupted)?
+        .is_empty())
+}
+
+/// `None` if no rule could create a workspace.
+async fn examine_merge(
+    access: Access<'_>,
+    pull: &ForgePullRequest,
+) -> Result<Option<Vec<UnplannedDirectory>>, ForgeError> {
+    let (repository, branch) = (access.repository, &pull.base_branch);
+    let conn = access.deps.db.conn().await.map_err(interrupted)?;
+    if !directory_rules::store::creates_workspaces(&conn, repository.id).await.map_err(interrupted)? {
+        return Ok(None);
+    }
+    let all = tracked::of_repository(&conn, repository.id).await.map_err(interrupted)?;
+    let named = selection::of_repository(&conn, repository.id, None).await.map_err(interrupted)?;
+    drop(conn);
+    let (tracking, others): (Vec<_>, Vec<_>) =
+        named.iter().partition(|name| all.iter().any(|one| one.id == name.id && one.branch == *branch));
+    if tracking.is_empty() {
+        return Ok(Some(Vec::new()));
+    }
+    let [own, others] =
+        [&tracking, &others].map(|all| Vec::from_iter(all.iter().map(|one| one.directory.clone())));
+    let found = async {
+        let (url, login) = access.git().await?;
+        let remote = Remote { deps: access.deps, url: &url, login: login.as_ref() };
+        let merge_sha = pull.merge_commit_sha.as_ref().unwrap_or(&pull.head_sha);
+        remote.examine_merge(branch, (&pull.head_sha, merge_sha), &own, &others).await
+    };
+    let found = Box::pin(found).await.map_err(forge_error)?;
+    let entries =
+        found.iter().flat_map(|one| directories::uncovered(one, &tracking, &repository.url, branch));
+    Ok(Some(entries.collect()))
+}
+
+fn forge_error(error: GitError) -> ForgeError {
+    match error {
+        GitError::Unavailable(why) => ForgeError::Unavailable(why),
+        GitError::Refused(why) | GitError::HostKey(why) => ForgeError::Refused(why),
+    }
+}
+
 async fn compare(
     access: Access<'_>,
     seen: &Seen,
@@ -173,7 +234,7 @@ async fn compare(
     let (pull, repository) = (&seen.pull, access.repository);
     let conn = access.deps.db.conn().await.map_err(interrupted)?;
     let all = tracked::of_repository(&conn, repository.id).await.map_err(interrupted)?;
-    let named = selection::of_repository(&conn, repository.id).await.map_err(interrupted)?;
+    let named = selection::of_repository(&conn, repository.id, None).await.map_err(interrupted)?;
     drop(conn);
     let (workspaces, others): (Vec<_>, Vec<_>) =
         all.into_iter().partition(|one| one.branch == pull.base_branch);
@@ -188,10 +249,7 @@ async fn compare(
         let head_ref = repository.forge.head_ref(pull.number);
         remote.examine(&pull.base_branch, &head_ref, &pull.head_sha, &specs, &known).await
     };
-    let examined = examined.await.map_err(|error| match error {
-        GitError::Unavailable(why) => ForgeError::Unavailable(why),
-        GitError::Refused(why) | GitError::HostKey(why) => ForgeError::Refused(why),
-    })?;
+    let examined = examined.await.map_err(forge_error)?;
 
     let commands = seen.commands.iter().filter_map(|posted| posted.command.as_ref().ok());
     let plans =

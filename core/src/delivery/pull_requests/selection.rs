@@ -1,7 +1,7 @@
 //! The workspaces that a command selects with `-w`, `-p` and `-d`.
 
 use super::model::Command;
-use crate::formats::ids::{RepositoryId, WorkspaceId};
+use crate::formats::ids::{PullRequestId, RepositoryId, WorkspaceId};
 use crate::platform::db::{DbError, Query};
 
 /// A workspace by everything that users call it.
@@ -18,11 +18,16 @@ pub(super) struct Named {
 const OF_REPOSITORY: &str = "
     SELECT w.id, w.name, w.tf_working_dir, w.webhook_enabled, w.terraform_workspace,
            w.name IN (SELECT name FROM workspaces WHERE business_unit_id = (SELECT business_unit_id FROM repositories WHERE id = $1)
-                      GROUP BY name HAVING count(*) > 1)
-    FROM workspaces w WHERE w.repository_id = $1 ORDER BY w.name, w.id";
+                      AND proposed_by IS NULL GROUP BY name HAVING count(*) > 1)
+    FROM workspaces w WHERE w.repository_id = $1 OR w.proposed_by = $2 ORDER BY w.name, w.id";
 
-pub(super) async fn of_repository(query: &impl Query, id: RepositoryId) -> Result<Vec<Named>, DbError> {
-    let rows = query.query(OF_REPOSITORY, &[&id]).await?;
+/// The repository's workspaces, and those that a pull request proposes.
+pub(super) async fn of_repository(
+    query: &impl Query,
+    id: RepositoryId,
+    proposer: Option<PullRequestId>,
+) -> Result<Vec<Named>, DbError> {
+    let rows = query.query(OF_REPOSITORY, &[&id, &proposer]).await?;
     let named = rows.iter().map(|row| Named {
         id: row.get(0),
         name: row.get(1),

@@ -5,11 +5,10 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::actions::Session;
-use super::model::Verb;
 use super::observation::{Changes, Observation, Seen, has_same_code};
+use super::proposals::{self, Proposer};
 use super::{
-    PullRequest, auto_merge, directories, dropped_approvals, heads, replies, requests, reviews, rules, store,
-    turns,
+    PullRequest, auto_merge, dropped_approvals, heads, replies, requests, reviews, rules, store, turns,
 };
 use crate::Deps;
 use crate::delivery::changelog;
@@ -26,7 +25,7 @@ use crate::targets::forges::ForgePullRequest;
 /// Applies the result of [`super::observation::observe`] and finishes the task, in one transaction.
 #[plumbline_macros::boxed]
 pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Result<(), RepositoryError> {
-    let observed: Observation =
+    let mut observed: Observation =
         serde_json::from_value(observed).map_err(|error| DbError::Row(error.to_string()))?;
     let (unit, id) = (task.business_unit_id, PullRequestId(task.subject_id));
     let mut conn = deps.db.conn().await?;
@@ -40,11 +39,11 @@ pub async fn complete(deps: &Deps, task: &ClaimedTask, observed: Value) -> Resul
     let repository = repositories::store::find(&tx, Some(unit), stored.repository_id).await?;
     let repository = repository.ok_or(RepositoryError::NotFound("repository"))?.shown;
     let mut batch = Batch::new(deps.ids, unit);
-    let (verdict, reason) = match &observed.seen {
+    let (verdict, reason) = match &mut observed.seen {
         Ok(seen) => follow(&tx, deps, task, &mut batch, &repository, (id, &stored), seen).await?,
         Err((why, retries)) => {
             store::sync_failed(&tx, id, *retries, why).await?;
-            tasks::service::finish(&tx, task.lease, FinishedOutcome::Done, Some(why), None).await?;
+            tasks::service::finish(&tx, task.lease, FinishedOutcome::Done, Some(why.as_str()), None).await?;
             (DeliveryVerdict::Failed, why.clone())
         }
     };
@@ -64,9 +63,12 @@ async fn follow(
     batch: &mut Batch,
     repository: &Repository,
     (id, stored): (PullRequestId, &store::Stored),
-    seen: &Seen,
+    seen: &mut Seen,
 ) -> Result<(DeliveryVerdict, String), RepositoryError> {
-    let (unit, pull, known) = (repository.business_unit_id, &seen.pull, stored.shown.as_ref());
+    let (unit, known) = (repository.business_unit_id, stored.shown.as_ref());
+    let has_new_status = known.is_none_or(|known| known.status != seen.pull.status);
+    let proposed = Proposer { tx, batch, repository, id }.prepare(seen, has_new_status).await?;
+    let (seen, pull) = (&*seen, &seen.pull);
     let notice = match &seen.changes {
         Some(changes) => {
             rules::notice(repository, pull, changes.impacts.len()).filter(|_| !changes.impacts.is_empty())
@@ -74,18 +76,13 @@ async fn follow(
         None => known.and_then(|known| known.notice.clone()),
     };
     store::synced(tx, id, pull, &account_key(&repository.key, pull.author.id), notice.as_deref()).await?;
-    let has_new_status = known.is_none_or(|known| known.status != pull.status);
     // Before the workspaces are locked: the entry's foreign key may wait for the repository's row lock.
     if has_new_status && pull.status == PullRequestStatus::Merged {
         changelog::service::add_merged(tx, deps.ids, repository, pull).await?;
     }
-    let mut commands = seen.commands.iter().filter_map(|posted| posted.command.as_ref().ok());
-    if commands.any(|command| command.verb == Verb::Ignore) {
-        directories::prepare(tx, repository.id).await?;
-    }
     let mut involved = store::involved(tx, vec![id]).await?;
     involved.extend(seen.changes.iter().flat_map(Changes::plannable).map(|(id, _)| *id));
-    let workspaces = tracked::lock(tx, involved).await?;
+    let workspaces = tracked::lock(tx, involved.into_iter().chain(proposed.ids())).await?;
     // Approvals lock the audit chain, so every run that a later command may change is locked now.
     let destroying = store::lock_runs(tx, id).await?;
     let takes_votes = rules::takes_votes(pull.status, stored.is_landed);
@@ -106,6 +103,7 @@ async fn follow(
     if let Some(changes) = &seen.changes {
         record(&mut session, changes, notice.is_none()).await?;
     }
+    proposals::conclude(&mut session, proposed).await?;
     // Before the commands, whose audit entries must be locked after the queue.
     tasks::service::finish(tx, task.lease, FinishedOutcome::Done, None, None).await?;
     reviews::follow(&mut session).await?;
@@ -183,7 +181,6 @@ async fn record(session: &mut Session<'_, '_>, changes: &Changes, plans: bool) -
     // A workspace may have been deleted since it was compared.
     impacts.retain(|(id, _)| session.workspaces.iter().any(|one| one.id == *id));
     store::put_workspaces(tx, session.repository.business_unit_id, id, &impacts).await?;
-    directories::set(tx, id, &changes.unplanned).await?;
     if plans {
         let mut rows = store::workspaces_of(tx, id).await?;
         rows.retain(|row| row.plan_run_id.is_none() && impacts.iter().any(|(id, _)| *id == row.workspace_id));

@@ -1,6 +1,7 @@
 //! Reads from Git which workspaces a branch or a pull request changes. Nothing is checked out or run.
 
 mod directories;
+mod merges;
 mod moves;
 mod uncovered;
 

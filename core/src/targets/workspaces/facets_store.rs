@@ -13,7 +13,7 @@ macro_rules! over_visible {
             "WITH visible AS (
                  SELECT environment, tags, aws_account_id, region, tf_working_dir FROM workspaces
                  WHERE business_unit_id = ANY (ARRAY(SELECT id FROM business_units WHERE $1::uuid IS NULL OR id = $1))
-                   AND instance_id IS NULL AND ($2::uuid[] IS NULL OR id = ANY ($2))) ",
+                   AND instance_id IS NULL AND proposed_by IS NULL AND ($2::uuid[] IS NULL OR id = ANY ($2))) ",
             $select,
             " LIMIT $3"
         )

@@ -81,7 +81,7 @@ pub(super) async fn registered_clusters(
 const LIST_EXISTING: &str = "
     SELECT id, name, repo_url = $2 AS is_of_repository, aws_account_id, region, environment, tf_working_dir, var_files,
            terraform_workspace
-    FROM workspaces WHERE business_unit_id = $1 AND instance_id IS NULL ORDER BY id";
+    FROM workspaces WHERE business_unit_id = $1 AND instance_id IS NULL AND proposed_by IS NULL ORDER BY id";
 
 pub(super) async fn list_existing(
     query: &impl Query,

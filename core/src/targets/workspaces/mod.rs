@@ -29,6 +29,8 @@ pub mod imports;
 #[cfg(feature = "store")]
 mod imports_store;
 #[cfg(feature = "store")]
+pub(crate) mod proposals;
+#[cfg(feature = "store")]
 pub(crate) mod releases;
 #[cfg(feature = "store")]
 pub mod search;

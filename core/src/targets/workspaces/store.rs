@@ -153,7 +153,7 @@ macro_rules! list {
         concat!(
             select!("WHERE "),
             $scope,
-            "  AND instance_id IS NULL
+            "  AND instance_id IS NULL AND proposed_by IS NULL
                AND ($3::text IS NULL OR environment = $3)
                AND ($4::text IS NULL OR region = $4)
                AND ($5::text IS NULL OR aws_account_id = $5)
@@ -221,7 +221,7 @@ pub(super) async fn list(
 
 const COUNTERPARTS: &str = select!(
     "WHERE business_unit_id = $1 AND environment = $2 AND repo_url = $3 AND tf_working_dir = $4 AND kind = $5
-       AND instance_id IS NULL
+       AND instance_id IS NULL AND proposed_by IS NULL
      ORDER BY id"
 );
 

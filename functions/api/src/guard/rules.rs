@@ -309,6 +309,8 @@ pub const RULES: &[Rule] = &[
     get   ("/repositories/{id}",                                      May(Read),                      Unit),
     patch ("/repositories/{id}",                                      May(AdministerWorkspaces),      Unit),
     post  ("/repositories/{id}/sync",                                 May(PlanRuns),                  Unit),
+    get   ("/repositories/{id}/rules",                                May(Read),                      Unit),
+    patch ("/repositories/{id}/rules",                                May(AdministerWorkspaces),      Unit),
     get   ("/resources",                                              May(Read),                      Listed),
     get   ("/runs",                                                   May(Read),                      Listed),
     post  ("/runs",                                                   May(PlanRuns),                  Body),

@@ -11,6 +11,7 @@ mod changelog;
 mod ci_logins;
 mod cloud_accounts;
 mod config;
+mod directory_rules;
 mod downloads;
 mod drift;
 mod drift_acceptances;
@@ -71,6 +72,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         catalog::routes(),
         changelog::routes(),
         config::routes(),
+        directory_rules::routes(),
         drift::routes(),
         drift_acceptances::routes(),
         forge_identities::routes(),

@@ -16,6 +16,9 @@ pub(super) async fn request(stage: &AuditFixture, unit: &Unit, method: &str, pat
         "repositories" => (String::new(), Some(connection("infra"))),
         "repositories/{id}" => (connect().await, Some(json!({ "allow_forks": true }))),
         "repositories/{id}/sync" => (connect().await, None),
+        "repositories/{id}/rules" => {
+            (connect().await, Some(json!({ "set": [{ "pattern": "x", "ignore": true }] })))
+        }
         "changelog" => (String::new(), Some(entry)),
         "changelog/sync" => (String::new(), Some(json!({ "repository_id": connect().await }))),
         "changelog/{id}" => (stage.id(unit, "changelog", entry).await, None),

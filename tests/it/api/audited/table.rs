@@ -284,6 +284,8 @@ rows! {
     "GET /api/v1/repositories/{id}"                                    nothing NAMES;
     "PATCH /api/v1/repositories/{id}"                                  unit RepositoryUpdate;
     "POST /api/v1/repositories/{id}/sync"                              nothing POLLS;
+    "GET /api/v1/repositories/{id}/rules"                              nothing NAMES;
+    "PATCH /api/v1/repositories/{id}/rules"                            unit RepositoryUpdate;
     "GET /api/v1/resources"                                            nothing NAMES;
     "GET /api/v1/runs"                                                 nothing RUNS;
     "POST /api/v1/runs"                                                unit RunTrigger;

@@ -26,6 +26,8 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     let link = json!({ "id": id('F'), "user_id": id('P'), "host": "github.com", "login": "ada", "is_confirmed": false });
     let entry = json!({ "id": id('C'), "source": "manual", "title": "Moved", "author": "ada",
         "date": "2026-01-31T00:00:00Z" });
+    let rules = json!({ "rules": [{ "pattern": "prod", "variable_set_names": ["defaults"], "workspace": {
+        "branch": "main", "environment": "prod", "aws_account_id": "123456789012", "tags": { "team": "web" } } }] });
     let started = json!({ "task_id": id('T') });
     vec![
         ("GET /repositories", 200, json!({ "items": [repository] })),
@@ -33,6 +35,8 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
         ("GET /repositories/O", 200, repository.clone()),
         ("PATCH /repositories/O", 200, repository),
         ("POST /repositories/O/sync", 202, started.clone()),
+        ("GET /repositories/O/rules", 200, rules.clone()),
+        ("PATCH /repositories/O/rules", 200, rules),
         ("GET /deliveries", 200, json!({ "items": [pushed, opened] })),
         ("GET /pull-requests", 200, json!({ "items": [pull] })),
         ("GET /pull-requests/M", 200, pull),
@@ -49,7 +53,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
 }
 
 pub(super) fn rows() -> Vec<Row> {
-    [repositories(), workspaces_and_runs(), links_and_changelog()].concat()
+    [repositories(), directory_rules(), workspaces_and_runs(), links_and_changelog()].concat()
 }
 
 fn repositories() -> Vec<Row> {
@@ -95,6 +99,27 @@ fn repositories() -> Vec<Row> {
             Get("GET /pull-requests/M"),
             "pull request #7 Add a cache\nurl https://github.com/acme/infra/pull/7\nstatus open, draft\nauthor ada\n\
              branch cache into main\ncommit c0ffee\n\nWORKSPACE ENVIRONMENT PLAN RUN APPLY RUN NOTES\nweb prod R - outdated",
+        ),
+    ]
+}
+
+fn directory_rules() -> Vec<Row> {
+    let table = "PATTERN ACTION BRANCH ENVIRONMENT CLOUD VARIABLE SETS TAGS\n\
+        prod create main prod 123456789012 defaults team=web";
+    let changed = Get("PATCH /repositories/O/rules");
+    vec![
+        ("repo rule list", "GET /repositories/O/rules", Get("GET /repositories/O/rules"), table),
+        (
+            "repo rule set prod --environment prod --aws-account payments --tag team=web",
+            r#"PATCH /repositories/O/rules {"set":[{"pattern":"prod","workspace":{"aws_account_id":"123456789012","environment":"prod","tags":{"team":"web"},"variable_set_ids":[]}}]}"#,
+            changed,
+            table,
+        ),
+        (
+            "repo rule delete sandbox --repo acme/infra",
+            r#"PATCH /repositories/O/rules {"remove":["sandbox"]}"#,
+            changed,
+            table,
         ),
     ]
 }

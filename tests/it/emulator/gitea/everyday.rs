@@ -1,5 +1,6 @@
 //! Pull requests that leave the normal flow, on a branch that requires the `plan` status.
 
+use http::Method;
 use plumbline_core::targets::forges::StatusState;
 use serde_json::{Value, json};
 
@@ -26,6 +27,66 @@ async fn on_a_real_gitea_branch_protection_admits_only_what_was_planned_or_defer
 
     assert_eq!(flow.list("plumb task list --status dead").await, Vec::<Value>::new());
     flow.terminal.emulator.stop().await.unwrap();
+}
+
+#[tokio::test]
+async fn on_a_real_gitea_a_rule_turns_a_new_directory_into_a_workspace_that_follows_the_files_it_reads() {
+    let Some(gitea) = Gitea::start().await else { return };
+    let mut flow = Flow::connect(&gitea).await;
+    let protection =
+        json!({ "rule_name": MAIN, "enable_status_check": true, "status_check_contexts": [CONTEXT] });
+    assert_eq!(flow.post(&gitea, "branch_protections", &protection).await, 201);
+
+    Box::pin(add_a_directory_under_a_rule(&mut flow, &gitea)).await;
+    Box::pin(change_a_file_that_is_read_by_path(&mut flow)).await;
+
+    assert_eq!(flow.list("plumb task list --status dead").await, Vec::<Value>::new());
+    flow.terminal.emulator.stop().await.unwrap();
+}
+
+async fn add_a_directory_under_a_rule(flow: &mut Flow<'_>, gitea: &Gitea) {
+    let code = "resource \"terraform_data\" \"policy\" {\n  input = file(\"${path.module}/../../policies/read.json\")\n}\n";
+    let files = [("prod/iam/main.tf", Some(code)), ("policies/read.json", Some("{}"))];
+    let head = flow.repository.commit(ALICE, "iam", &files).await;
+    flow.number = flow.repository.open(NewPull::of("iam")).await;
+    flow.comment_with(&["`prod/iam` is a new root module", "plumb repo rule set"]).await;
+    flow.expect_blocked(gitea, &head, StatusState::Pending).await;
+
+    flow.terminal.ok("plumb variable-set create defaults").await;
+    flow.terminal
+        .ok("plumb repo rule set prod --environment dev --variable-set defaults --tag team=iam")
+        .await;
+    let rules = flow.terminal.ok("plumb repo rule list").await.stdout;
+    assert!(rules.contains("defaults") && rules.contains("team=iam"), "{rules}");
+    flow.comment_with(&["1 planned", "terraform_data.policy"]).await;
+
+    flow.repository.close(flow.number).await;
+    flow.comment_with(&["Closed without merging"]).await;
+    assert_eq!(flow.list("plumb run list").await, Vec::<Value>::new());
+
+    let path = format!("pulls/{}", flow.number);
+    assert_eq!(flow.call(gitea, Method::PATCH, &path, &json!({ "state": "open" })).await, 201);
+    let comment = flow.comment_with(&["1 planned", "terraform_data.policy"]).await;
+    let link = flow.terminal.ok(&format!("plumb forge link 127.0.0.1 {BOB}")).await.stdout;
+    flow.repository.comment(BOB, flow.number, link.trim()).await;
+    flow.comment_with(&["Your account is linked."]).await;
+    flow.approve(&comment).await;
+    flow.comment_with(&["Merge to apply the approved plans."]).await;
+    flow.wait_for_success(&head, "plan", "1 planned").await;
+    assert_eq!(flow.list("plumb workspace list").await.len(), 1);
+
+    flow.repository.merge(ALICE, flow.number, MergeStyle::Commit).await;
+    flow.comment_with(&["1 applied", "approval carried over"]).await;
+    assert_eq!(flow.terminal.json("plumb workspace show prod-iam").await["tags"], json!({ "team": "iam" }));
+}
+
+async fn change_a_file_that_is_read_by_path(flow: &mut Flow<'_>) {
+    let head = flow.repository.commit(ALICE, "policy", &[("policies/read.json", Some("[]"))]).await;
+    flow.number = flow.repository.open(NewPull::of("policy")).await;
+    flow.comment_with(&["1 planned", "prod-iam", "terraform_data.policy"]).await;
+    flow.wait_for_success(&head, "plan", "1 planned").await;
+    let merge = flow.repository.merge(ALICE, flow.number, MergeStyle::Squash).await;
+    flow.run_of(&merge, "awaiting_approval").await;
 }
 
 async fn share_a_failing_head(flow: &mut Flow<'_>, gitea: &Gitea) {
@@ -153,13 +214,17 @@ impl Flow<'_> {
         assert_eq!(self.post(gitea, &path, &json!({ "Do": "merge" })).await, 405);
     }
 
-    /// Calls the repository's API as Alice, and returns the HTTP status.
     async fn post(&self, gitea: &Gitea, path: &str, body: &Value) -> u16 {
+        self.call(gitea, Method::POST, path, body).await
+    }
+
+    /// Calls the repository's API as Alice, and returns the HTTP status.
+    async fn call(&self, gitea: &Gitea, method: Method, path: &str, body: &Value) -> u16 {
         let url =
             self.repository.url().replace("/acme/infra.git", &format!("/api/v1/repos/acme/infra/{path}"));
         let client = plumbline_http::builder().no_proxy().tls_certs_only([]).build().unwrap();
         client
-            .post(url)
+            .request(method, url)
             .bearer_auth(gitea.token(ALICE).await)
             .json(body)
             .send()

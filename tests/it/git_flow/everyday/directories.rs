@@ -10,7 +10,7 @@ use crate::git_flow::harness::{Flow, assert_says, sized};
 
 impl Flow {
     /// Opens a pull request that adds a root module.
-    async fn open_module(&self, branch: &str, directory: &str) -> i64 {
+    pub async fn open_module(&self, branch: &str, directory: &str) -> i64 {
         let path = format!("{directory}/main.tf");
         self.forge.commit(ALICE, branch, &[(path.as_str(), Some(resource("new").as_str()))]).await;
         let number = self.forge.open(NewPull::of(branch)).await;
@@ -39,30 +39,6 @@ async fn a_new_root_module_blocks_the_merge_until_it_is_planned() {
     let comment = flow.say(BOB, number, "plumb plan -d queue").await;
     assert!(comment.contains("1 planned") && !comment.contains("not planned"), "{comment}");
     assert_eq!(flow.verdict("new", "plan").await.0, Success);
-}
-
-#[tokio::test]
-async fn only_an_admin_exempts_a_directory_and_that_holds_for_every_pull_request() {
-    let flow = Flow::github().await;
-    flow.link(BOB, Role::Operator).await;
-    flow.link("erin", Role::Admin).await;
-    let number = flow.open_module("one", "sandbox/one").await;
-    flow.open_module("two", "sandbox/two").await;
-    flow.open_module("similar", "sandboxes").await;
-
-    assert_says(flow.say(BOB, number, "plumb ignore -d sandbox").await, "Reply to `bob`");
-    assert_eq!(flow.verdict("one", "plan").await.0, Pending);
-
-    assert_says(flow.say("erin", number, "plumb ignore -d sandbox").await, "`sandbox/one` is ignored");
-    assert_eq!(
-        flow.verdict("two", "plan").await,
-        (Success, "Only ignored directories are affected".to_owned())
-    );
-    assert_eq!(flow.verdict("similar", "plan").await.0, Pending);
-    assert_eq!(flow.audited("repository.update").await[0]["details"]["directory"], "sandbox");
-
-    flow.say("erin", number, "plumb unignore -d sandbox").await;
-    assert_eq!(flow.verdict("two", "plan").await.0, Pending);
 }
 
 #[tokio::test]

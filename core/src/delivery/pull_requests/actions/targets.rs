@@ -1,13 +1,9 @@
-//! The workspaces and directories that a command names.
-
-use serde_json::json;
+//! The workspaces that a command names.
 
 use super::{Session, Stop, refuse};
 use crate::delivery::pull_requests::model::{Command, Verb};
-use crate::delivery::pull_requests::{PullRequestWorkspace, directories, selection, store};
+use crate::delivery::pull_requests::{PullRequestWorkspace, selection, store};
 use crate::formats::ids::WorkspaceId;
-use crate::platform::access::Ctx;
-use crate::platform::audit::{Action, Entry};
 
 impl Session<'_, '_> {
     /// All workspaces of the pull request, and those that the command is about. `plan` adds the unaffected ones that it names.
@@ -24,7 +20,7 @@ impl Session<'_, '_> {
             }
             return Ok((all.clone(), all));
         }
-        let mut named = selection::of_repository(self.tx, self.repository.id).await?;
+        let mut named = selection::of_repository(self.tx, self.repository.id, Some(self.id)).await?;
         named.retain(|one| command.selects(one));
         let is_named = |id: WorkspaceId| named.iter().any(|one| one.id == id);
         let is_plan = matches!(command.verb, Verb::Plan { .. });
@@ -48,34 +44,5 @@ impl Session<'_, '_> {
         } else {
             refuse("That workspace has no plan in this pull request.")
         }
-    }
-
-    /// Changes whether a directory without an opted-in workspace needs a plan. Returns the reply.
-    pub(super) async fn ignore(&mut self, ctx: &Ctx, command: &Command) -> Result<String, Stop> {
-        if ctx.role < crate::platform::access::Role::Admin {
-            return refuse("Only an admin can do that.");
-        }
-        let (repository, is_ignored) = (self.repository, command.verb == Verb::Ignore);
-        let directory = command.directory.as_deref().unwrap_or(".");
-        if directories::set_ignored(self.tx, repository, directory, is_ignored).await? {
-            let details =
-                json!({ "repository": repository.key, "directory": directory, "is_ignored": is_ignored });
-            let (unit, actor) = (Some(repository.business_unit_id), ctx.actor.clone());
-            self.batch.record(Entry::new(
-                unit,
-                actor,
-                Action::RepositoryUpdate,
-                "repository",
-                repository.id,
-                details,
-            ));
-            self.batch.report(directories::concerned(self.tx, repository.id).await?);
-        } else if !is_ignored {
-            return refuse("That directory is not ignored. Name it exactly as in `plumb ignore`.");
-        }
-        let effect = if is_ignored { "no longer blocks" } else { "again blocks" };
-        Ok(format!(
-            "Code without an opted-in workspace in that directory {effect} the pull requests of this repository."
-        ))
     }
 }

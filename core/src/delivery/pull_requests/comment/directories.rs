@@ -1,6 +1,6 @@
 //! Names the changed directories that have no plan, each with the commands that give it one.
 
-use super::markdown::code;
+use super::markdown::{code, prose};
 use super::pull_request_url;
 use crate::delivery::pull_requests::directories::argument;
 use crate::delivery::pull_requests::model::{DirectoryKind, Report, UnplannedDirectory};
@@ -32,16 +32,13 @@ pub(super) fn render(report: &Report) -> String {
 fn explanation(one: &UnplannedDirectory) -> String {
     let commands =
         Vec::from_iter(one.commands.iter().map(|command| code(command, COMMAND_CHARS_MAX))).join(" and ");
-    let comment = |verb: &str, directory: &str| {
-        code(&format!("plumb {verb} -d {}", argument(directory, "DIRECTORY")), COMMAND_CHARS_MAX)
-    };
     let workspace = one.workspace_name.as_deref().map(|name| code(name, PATH_CHARS_MAX));
     if let (Some(from), Some(workspace)) = (&one.moved_from, &workspace) {
         let from = code(from, PATH_CHARS_MAX);
         return format!("is moved from {from}. To keep the state of {workspace}, run {commands}.");
     }
     if let Some(ignored) = &one.ignored_by {
-        return format!("is ignored. To undo that, an admin comments {}.", comment("unignore", ignored));
+        return format!("is ignored by the rule {}.", code(ignored, PATH_CHARS_MAX));
     }
     let noun = if one.kind == DirectoryKind::Helm { "Helm chart" } else { "root module" };
     let advice = match workspace {
@@ -53,8 +50,16 @@ fn explanation(one: &UnplannedDirectory) -> String {
             format!("is a {}{noun} without a workspace. Run {commands}", if one.is_new { "new " } else { "" })
         }
     };
-    format!(
-        "{advice}. If Plumbline should not plan it, an admin comments {}.",
-        comment("ignore", &one.directory)
-    )
+    if let Some(obstacle) = &one.rule_obstacle {
+        return format!("{advice}. A rule matches it, but {}.", prose(obstacle, PATH_CHARS_MAX));
+    }
+    let rule = |options: &str| {
+        let pattern = argument(&one.directory, "DIRECTORY");
+        code(&format!("plumb repo rule set {pattern} {options}"), COMMAND_CHARS_MAX)
+    };
+    let mut rules = format!("ignore it with {}", rule("--ignore"));
+    if one.is_new && one.kind == DirectoryKind::Terraform {
+        rules = format!("plan it with {}, or {rules}", rule("--environment ENVIRONMENT"));
+    }
+    format!("{advice}. An admin can instead {rules}.")
 }

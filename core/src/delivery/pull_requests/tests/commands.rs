@@ -71,7 +71,6 @@ fn directories_and_projects_are_selected_as_in_atlantis() {
         ("plan --dir=.", [None, Some("."), None]),
         ("plan -p billing", [Some("billing"), None, None]),
         ("cancel -w prod -d terraform", [None, Some("terraform"), Some("prod")]),
-        ("ignore -d examples", [None, Some("examples"), None]),
     ] {
         let command = parse(&format!("plumb {arguments}")).unwrap().unwrap();
         let selected = [&command.workspace, &command.directory, &command.terraform_workspace];
@@ -82,8 +81,6 @@ fn directories_and_projects_are_selected_as_in_atlantis() {
         ("plan -d a/../b", "needs a directory"),
         ("plan -d prod/*", "without wildcards"),
         ("plan -p a -w b", "either"),
-        ("ignore", "`-d DIR`"),
-        ("ignore -d a -w b", "Unexpected argument `-w`"),
     ] {
         let error = parse(&format!("plumb {arguments}")).unwrap().unwrap_err();
         assert!(error.contains(expected), "{arguments}: {error}");

@@ -290,6 +290,9 @@ fn a_suggested_command_repeats_no_shell_syntax_from_a_path() {
     let found = Uncovered { directory, kind: UncoveredKind::Terraform, is_new: true, moved_from: None };
     let unplanned = directories::uncovered(&found, &[], "https://forge.test/acme/infra.git", "main");
     let report = Report { unplanned, ..open(Vec::new()) };
-    assert_contains(&report, &["create NAME ", "--dir DIRECTORY`", "`plumb ignore -d DIRECTORY`"]);
+    assert_contains(
+        &report,
+        &["create NAME ", "--dir DIRECTORY`", "`plumb repo rule set DIRECTORY --ignore`"],
+    );
     assert_eq!(render(&report).matches("touch").count(), 1);
 }

@@ -1,0 +1,116 @@
+//! SQL of the workspaces that a pull request proposes for its new directories.
+//!
+//! Until the merge, such a workspace is in no list and belongs to no repository, so that neither pushes nor other pull requests
+//! reach it. Triggers refuse edits, locks, schedules, state, and every run but a pull request's plan.
+
+use serde_json::Value;
+
+use super::{Settings, store};
+use crate::formats::ids::{BusinessUnitId, PullRequestId, RepositoryId, VariableSetId, WorkspaceId};
+use crate::platform::db::{DbError, Query, Row, Tx};
+
+/// Leaves room for a suffix.
+const NAME_CHARS_MAX: usize = 200;
+
+/// A proposed workspace.
+#[derive(Clone, Debug)]
+pub(crate) struct Proposal {
+    pub(crate) id: WorkspaceId,
+    pub(crate) name: String,
+    pub(crate) directory: String,
+    /// Everything that its settings were derived from.
+    pub(crate) source: Value,
+}
+
+const OF_PULL_REQUEST: &str =
+    "SELECT id, name, tf_working_dir, proposed_with FROM workspaces WHERE proposed_by = $1 ORDER BY id";
+
+pub(crate) async fn of_pull_request(query: &impl Query, id: PullRequestId) -> Result<Vec<Proposal>, DbError> {
+    let read =
+        |row: &Row| Proposal { id: row.get(0), name: row.get(1), directory: row.get(2), source: row.get(3) };
+    Ok(query.query(OF_PULL_REQUEST, &[&id]).await?.iter().map(read).collect())
+}
+
+const OF_DIRECTORY: &str = "
+    SELECT id, CASE WHEN webhook_enabled THEN repo_ref END FROM workspaces
+    WHERE business_unit_id = $1 AND (repository_id = $2 OR repo_url = $3) AND tf_working_dir = $4
+      AND proposed_by IS NULL AND instance_id IS NULL ORDER BY id";
+
+/// The ordinary workspaces of a directory, each with its branch if it is opted in.
+pub(crate) async fn ordinary(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    (repository, url): (RepositoryId, &str),
+    directory: &str,
+) -> Result<Vec<(WorkspaceId, Option<String>)>, DbError> {
+    let rows = query.query(OF_DIRECTORY, &[&unit, &repository, &url, &directory]).await?;
+    Ok(rows.iter().map(|row| (row.get(0), row.get(1))).collect())
+}
+
+const NAMES: &str = "
+    SELECT name FROM workspaces
+    WHERE business_unit_id = $1 AND starts_with(name, $3) AND (proposed_by IS NULL OR (proposed_by = $2 AND tf_working_dir <> $4))";
+
+/// A name for the directory's workspace that no ordinary workspace, and no other of the pull request, has.
+pub(crate) async fn free_name(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    pull_request: PullRequestId,
+    directory: &str,
+) -> Result<String, DbError> {
+    let path = directory.trim_start_matches(|c: char| !c.is_ascii_alphanumeric());
+    let allowed = |c: char| if c.is_ascii_alphanumeric() || "_.".contains(c) { c } else { '-' };
+    let stem = if path.is_empty() {
+        "root".to_owned()
+    } else {
+        path.chars().take(NAME_CHARS_MAX).map(allowed).collect()
+    };
+    let rows = query.query(NAMES, &[&unit, &pull_request, &stem, &directory]).await?;
+    let (mut name, mut number) = (stem.clone(), 1);
+    while rows.iter().any(|row| row.get::<_, &str>(0) == name) {
+        number += 1;
+        name = format!("{stem}-{number}");
+    }
+    Ok(name)
+}
+
+// `linked_url` keeps the sweep from linking it to its repository.
+const PROPOSE: &str = "
+    WITH attached AS (
+        INSERT INTO variable_set_workspaces (business_unit_id, variable_set_id, workspace_id) SELECT $2, unnest($5::uuid[]), $1
+    )
+    UPDATE workspaces SET proposed_by = $3, proposed_with = $4, linked_url = repo_url WHERE id = $1";
+
+pub(crate) async fn insert(
+    tx: &Tx<'_>,
+    (unit, pull_request): (BusinessUnitId, PullRequestId),
+    proposal: &Proposal,
+    settings: &Settings,
+    sets: Vec<VariableSetId>,
+) -> Result<(), DbError> {
+    store::insert(tx, proposal.id, unit, None, None, settings).await?;
+    tx.execute(PROPOSE, &[&proposal.id, &unit, &pull_request, &proposal.source, &sets]).await.map(drop)
+}
+
+// An empty fingerprint stands for a missing directory, so the next repository sync finds a change and starts a run.
+const ACCEPT: &str = "
+    UPDATE workspaces
+    SET proposed_by = NULL, proposed_with = NULL, repository_id = $2, name = $3, fingerprint = '', updated_at = plumbline_now()
+    WHERE id = $1 AND proposed_by IS NOT NULL";
+
+/// Turns a locked proposal into an ordinary workspace.
+pub(crate) async fn accept(
+    tx: &Tx<'_>,
+    id: WorkspaceId,
+    repository: RepositoryId,
+    name: &str,
+) -> Result<(), DbError> {
+    tx.execute(ACCEPT, &[&id, &repository, &name]).await.map(drop)
+}
+
+const DELETE: &str = "SELECT delete_proposed_workspace($1)";
+
+/// Deletes a locked proposal with its runs, which must have ended.
+pub(crate) async fn delete(tx: &Tx<'_>, id: WorkspaceId) -> Result<(), DbError> {
+    tx.execute(DELETE, &[&id]).await.map(drop)
+}
