@@ -75,8 +75,8 @@ pub async fn observe(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtt
         store::find(&conn, Some(task.business_unit_id), task.subject_id.into()).await.map_err(database)?;
     let stored = found.ok_or_else(|| FailedAttempt::Permanent("the repository was deleted".into()))?;
     let repository = &stored.shown;
-    let workspaces = tracked::of_repository(&conn, repository.id).await.map_err(database)?;
     let merged = landing::merged(&conn, repository.id).await.map_err(database)?;
+    let workspaces = tracked::of_repository(&conn, repository.id).await.map_err(database)?;
     drop(conn);
 
     let is_audited = task.requested_by.is_some() || is_first_of_the_hour(&stored);
