@@ -93,7 +93,7 @@ function UnplannedDirectories({ pull }: { pull: PullRequest }): ReactNode {
       title="Directories without a plan"
       description={
         pull.status === "open" &&
-        "Unless they are ignored, these keep the plan status pending. Run the commands, then comment “plumb plan”. An admin can instead comment “plumb ignore -d DIR”."
+        "Unless they are ignored, these keep the plan status pending. Run the commands, then comment “plumb plan”. An admin can instead set a directory rule."
       }
     >
       <LongTable
@@ -122,7 +122,8 @@ function UnplannedDirectories({ pull }: { pull: PullRequest }): ReactNode {
 
 function reason(one: Unplanned): string {
   if (one.moved_from) return `Moved from ${one.moved_from}`;
-  if (one.ignored_by) return `Ignored by an admin (${one.ignored_by})`;
+  if (one.ignored_by) return `Ignored by the rule ${one.ignored_by}`;
+  if (one.rule_obstacle) return `A rule matches it, but ${one.rule_obstacle}`;
   if (one.workspace_name) return `Workspace ${one.workspace_name} is not opted in`;
   if (one.kind === "terragrunt") return "Terragrunt is not supported";
   return one.is_new ? "New, without a workspace" : "No workspace";

@@ -5,6 +5,7 @@ import { Page } from "@/components/Page";
 import { Tabs } from "@/components/Tabs";
 import { ConnectDialog } from "./ConnectDialog";
 import { Deliveries } from "./Deliveries";
+import { DirectoryRules } from "./DirectoryRules";
 import { PullRequests } from "./PullRequests";
 import { RepositoryTable } from "./RepositoryTable";
 import { WebhookSettings } from "./WebhookSettings";
@@ -28,6 +29,7 @@ export default function RepositoriesPage(): ReactNode {
         tabs={[
           { id: "repositories", label: "Repositories", content: <RepositoryTable /> },
           { id: "pull-requests", label: "Pull requests", content: <PullRequests /> },
+          { id: "rules", label: "Directory rules", content: <DirectoryRules /> },
           { id: "deliveries", label: "Deliveries", content: <Deliveries /> },
           unit.can("read_integrations") && { id: "webhook", label: "Webhook", content: <WebhookSettings /> },
         ]}
