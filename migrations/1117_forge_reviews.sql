@@ -1,4 +1,4 @@
--- Forge reviews as approvals, and automatic merges.
+-- Forge reviews as approvals, automatic merges, and the shared search of polls.
 
 ALTER TABLE repositories
     -- When the repository opted in to counting reviews; NULL while they do not count.
@@ -29,4 +29,17 @@ CREATE TABLE pull_request_reviews (
     judged_at        timestamptz NOT NULL DEFAULT plumbline_now(),
     PRIMARY KEY (pull_request_id, account),
     FOREIGN KEY (business_unit_id, pull_request_id) REFERENCES pull_requests (business_unit_id, id) ON DELETE CASCADE
+);
+
+-- The last search for updated pull requests, which the polls of a GitHub App share.
+CREATE TABLE forge_activity (
+    business_unit_id uuid NOT NULL,
+    credential_id    uuid NOT NULL,
+    owner            text NOT NULL,
+    claimed_at       timestamptz NOT NULL DEFAULT plumbline_now(),
+    searched_at      timestamptz,
+    -- Lower-case paths of the repositories that have such pull requests; NULL if the search was incomplete.
+    repositories     text[],
+    PRIMARY KEY (credential_id, owner),
+    FOREIGN KEY (business_unit_id, credential_id) REFERENCES git_credentials (business_unit_id, id) ON DELETE CASCADE
 );
