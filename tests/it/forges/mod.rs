@@ -7,6 +7,7 @@ mod adapters;
 mod conformance;
 mod github;
 mod gitlab;
+mod merges;
 mod openapi;
 mod vendors;
 

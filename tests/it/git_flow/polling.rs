@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::routing::get;
+use chrono::TimeDelta;
 use http::StatusCode;
 use plumbline_core::delivery::repositories::sweeps;
 use plumbline_core::formats::forges::ForgeKind;
+use plumbline_core::formats::git_secrets::GitSecret;
 use plumbline_core::platform::db::Query as _;
 use plumbline_runtime::Function;
 use serde_json::{Value, json};
@@ -16,7 +18,7 @@ use serde_json::{Value, json};
 use super::functions::POLL_PERIOD;
 use super::harness::{Flow, WORKSPACES, assert_says};
 use crate::forges::hosted::TOKEN;
-use crate::forges::{Host as _, MAIN, PLUMBLINE};
+use crate::forges::{BOB, Host as _, MAIN, PLUMBLINE};
 
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -42,8 +44,8 @@ async fn poll_after(flow: &Flow, time: Duration) {
 async fn add_repositories(flow: &Flow, count: i32) {
     const COPY: &str = "
         WITH copies AS (
-            INSERT INTO repositories (id, business_unit_id, key, url, forge, version)
-            SELECT gen_random_uuid(), business_unit_id, key || n, url, forge, version
+            INSERT INTO repositories (id, business_unit_id, key, url, forge, api_credential_id, version)
+            SELECT gen_random_uuid(), business_unit_id, key || n, url, forge, api_credential_id, version
             FROM repositories, generate_series(1, $1) AS n RETURNING id)
         INSERT INTO workspaces
         SELECT twin.* FROM workspaces w, copies, jsonb_populate_record(w, jsonb_build_object(
@@ -63,6 +65,18 @@ async fn idle_hour(flow: &Flow, sweeps: u32) -> (usize, usize) {
     assert_eq!(flow.count("SELECT count(last_error) FROM repositories").await, 0);
     let counted = flow.forge.counted_requests() - before;
     (flow.forge.requests().len(), counted)
+}
+
+/// Calls the API as a GitHub App from now on.
+async fn use_app(flow: &Flow) {
+    let GitSecret::GithubApp(app) = flow.forge.install_app() else { panic!("not an App") };
+    let credential = json!({
+        "name": "app", "kind": "github_app", "host": flow.forge.url().split('/').nth(2), "path_prefix": "acme",
+        "app_id": app.app_id, "installation_id": app.installation_id, "api_url": app.api_url,
+        "private_key": app.private_key,
+    });
+    let id = flow.ok("POST", "git-credentials", credential).await["id"].clone();
+    flow.ok("PATCH", &flow.repository, json!({ "api_credential_id": id })).await;
 }
 
 /// Pushes a file, and loses the delivery.
@@ -90,6 +104,37 @@ async fn a_thousand_idle_repositories_use_none_of_the_quota() {
 
     // Each poll runs Git, so sixty sweeps would take too long.
     assert_eq!(idle_hour(&flow, 2).await, (2000, 0));
+}
+
+#[tokio::test]
+async fn idle_repositories_of_an_app_cost_under_half_a_request_an_hour_each() {
+    let flow = Flow::github().await;
+    use_app(&flow).await;
+    add_repositories(&flow, 199).await;
+
+    // Every request is counted here, because the next token makes all ETags useless.
+    let (all, _) = idle_hour(&flow, 2).await;
+    assert!(all <= 100, "{all} requests");
+}
+
+#[tokio::test]
+async fn polls_of_an_app_find_a_comment_in_a_quiet_repository() {
+    let flow = Flow::start(ForgeKind::Github, json!({ "poll_only": true })).await;
+    use_app(&flow).await;
+    flow.forge.shift_clock(TimeDelta::hours(-2));
+    let number = flow.open("vpc", "net/vpc.tf").await;
+    flow.outbox();
+    flow.ok("POST", &format!("{}/sync", flow.repository), json!({})).await;
+    flow.drain().await;
+    for _ in 0..8 {
+        poll_after(&flow, MINUTE).await;
+    }
+    assert_eq!(flow.count("SELECT count(*) FROM forge_activity WHERE repositories = '{}'").await, 1);
+
+    flow.forge.shift_clock(TimeDelta::hours(2));
+    flow.forge.comment(BOB, number, "plumb help").await;
+    poll_after(&flow, MINUTE).await;
+    assert_says(flow.comment(number).await.body, "Reply to `bob`");
 }
 
 #[tokio::test]

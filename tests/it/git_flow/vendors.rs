@@ -39,6 +39,21 @@ async fn a_new_pipeline_on_the_same_commit_gets_the_status_again() {
 }
 
 #[tokio::test]
+async fn a_rejected_status_skips_neither_the_next_status_nor_the_reaction() {
+    let flow = Flow::start(ForgeKind::Gitlab, json!({})).await;
+    flow.configure("net", json!({ "apply_mode": "before_merge" })).await;
+    flow.forge.reject_status("plumbline/default/plan");
+    let number = flow.open("vpc", "net/vpc.tf").await;
+    let command = flow.forge.comment(BOB, number, "plumb help").await;
+    flow.settle().await;
+
+    let head = flow.forge.tip("vpc").await;
+    assert_eq!((flow.status(&head, "plan").await, flow.status(&head, "apply").await), (None, Some(Pending)));
+    assert_eq!(flow.forge.reactions(command).await.len(), 1);
+    assert_says(&flow.list("pull-requests").await[0]["report_error"], "404");
+}
+
+#[tokio::test]
 async fn commands_in_a_review_run_once_and_are_acknowledged() {
     let flow = Flow::github().await;
     flow.link(BOB, Role::Operator).await;

@@ -2,6 +2,7 @@
 
 use super::Repository;
 use crate::Deps;
+use crate::formats::git_secrets::GitSecret;
 use crate::formats::ids::GitCredentialId;
 use crate::formats::repositories::RepoUrl;
 use crate::platform::adapters::{GitError, GitLogin};
@@ -25,6 +26,7 @@ pub(crate) struct Access<'a> {
 pub(crate) struct Client {
     pub(crate) forge: Box<dyn Forge>,
     pub(super) credential: GitCredentialId,
+    pub(super) is_app: bool,
 }
 
 impl Access<'_> {
@@ -80,7 +82,8 @@ impl Access<'_> {
     pub(super) async fn connect(&self, credential: &Opened, url: &RepoUrl) -> Result<Client, ForgeError> {
         let connected = forges::connect(self.deps, self.repository.forge, url, &credential.secret).await;
         let forge = pause_if_limited(self.deps, credential.shown.id, connected).await?;
-        Ok(Client { forge, credential: credential.shown.id })
+        let is_app = matches!(credential.secret, GitSecret::GithubApp(_));
+        Ok(Client { forge, credential: credential.shown.id, is_app })
     }
 
     fn url(&self) -> Result<RepoUrl, String> {

@@ -1,12 +1,13 @@
 //! The part of a repository sync that calls the forge's API, in `outbound`.
 //!
-//! A poll of an idle repository makes one conditional request, which GitHub does not count against the quota.
+//! A poll of an idle repository makes one conditional request, which GitHub does not count against the quota. With a
+//! GitHub App it makes none; see `activity`.
 
 use serde::{Deserialize, Serialize};
 
 use super::access::{Access, Client, interrupted};
-use super::quotas;
 use super::store::Stored;
+use super::{activity, quotas};
 use crate::delivery::pull_requests::landing::Listed;
 use crate::platform::config::{self, registry};
 use crate::platform::tasks::ClaimedTask;
@@ -116,6 +117,12 @@ async fn list(
     client: &Client,
     stored: &Stored,
 ) -> Result<(Vec<Listed>, Option<String>), ForgeError> {
+    if client.is_app
+        && Origin::of(access.task) == Origin::Poll
+        && activity::is_idle(access.deps, client, stored).await.map_err(interrupted)?
+    {
+        return Ok((Vec::new(), stored.pull_requests_etag.clone()));
+    }
     let listing = client.forge.poll(stored.pull_requests_since, stored.pull_requests_etag.as_deref()).await;
     let listing = client.settle(access.deps, listing).await?;
     if let Some(quota) = listing.quota {

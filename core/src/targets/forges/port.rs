@@ -124,6 +124,13 @@ pub trait Forge: Send + Sync {
         Err(ForgeError::Refused("this forge cannot merge pull requests".into()))
     }
 
+    /// The lower-case paths of the owner's repositories with a pull request that was updated within `window`. `None` if the
+    /// forge cannot name them all.
+    #[doc(hidden)]
+    async fn active_repositories(&self, _window: Duration) -> Result<Option<Vec<String>>, ForgeError> {
+        Ok(None)
+    }
+
     /// The repository's current path, such as `owner/name`, if it was renamed or transferred on the same host.
     #[doc(hidden)]
     async fn moved_to(&self) -> Result<Option<String>, ForgeError> {

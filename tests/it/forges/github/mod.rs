@@ -5,14 +5,14 @@ pub mod events;
 mod graphql;
 mod objects;
 
-use chrono::Utc;
+use chrono::{DateTime, Utc};
 use plumbline_core::targets::forges::Account;
 use serde_json::{Value, json};
 
 use super::hosted::model::{Check, Model, Pull};
 use super::hosted::server::{Call, Reply, api_root, join};
 use super::hosted::{RATE_LIMIT_SECONDS, SECONDARY_RATE_LIMIT_SECONDS, TOKEN};
-use super::{PLUMBLINE, text};
+use super::{MergeStyle, PLUMBLINE, text};
 
 /// The account that installation tokens act as.
 pub const APP_LOGIN: &str = "plumbline[bot]";
@@ -86,6 +86,7 @@ fn route(model: &mut Model, call: &Call) -> Reply {
     let caller = model.account(login);
     let reply = match (call.method.as_str(), &path[..]) {
         ("GET", ["user"]) => Some(Reply::new(200, objects::profile(model, &caller))),
+        ("GET", ["search", "issues"]) => Some(search(model, call).unwrap_or_else(invalid)),
         ("POST", ["graphql"]) => Some(graphql::answer(model, &caller, &call.body)),
         (_, ["repos", owner, name, rest @ ..]) if model.path == format!("{owner}/{name}") => {
             repository(model, call, &caller, rest)
@@ -125,6 +126,14 @@ fn repository(model: &mut Model, call: &Call, caller: &Account, path: &[&str]) -
             call,
             pull(number)?.reviews.iter().map(|review| objects::review(model, review)),
         ),
+        ("PUT", ["pulls", number, "merge"]) => {
+            let pull = pull(number)?;
+            merge(model, caller, &pull, &call.body)
+        }
+        ("GET", ["issues", "comments", id]) => {
+            let found = model.notes.iter().find(|note| id.parse() == Ok(note.id))?;
+            Reply::new(200, objects::comment(model, found))
+        }
         ("GET", ["issues", number, "comments"]) => {
             let number = pull(number)?.number;
             let notes = model.notes.iter().filter(|note| note.number == number);
@@ -201,6 +210,36 @@ fn reviews_and_settings(model: &mut Model, call: &Call, caller: &Account, path: 
         }
         _ => return None,
     })
+}
+
+fn merge(model: &mut Model, caller: &Account, pull: &Pull, body: &Value) -> Reply {
+    let style = match body["merge_method"].as_str() {
+        Some("squash") => MergeStyle::Squash,
+        Some("rebase") => MergeStyle::Rebase,
+        _ if model.forbids_merge_commits => {
+            return error(405, "Merge commits are not allowed on this repository.");
+        }
+        _ => MergeStyle::Commit,
+    };
+    if let Some(why) = &model.merge_refusal {
+        return error(405, why);
+    }
+    if body["sha"].as_str().is_some_and(|sha| sha != pull.head_sha) {
+        return error(409, "Head branch was modified");
+    }
+    let sha = model.merge(&caller.login, pull.number, style);
+    Reply::new(200, json!({ "sha": sha, "merged": true, "message": "Merged" }))
+}
+
+/// Knows only the search for an owner's updated pull requests, and returns only their repository.
+fn search(model: &Model, call: &Call) -> Option<Reply> {
+    let start = format!("is:pr user:{} updated:>=", model.path.split('/').next()?);
+    let since = DateTime::parse_from_rfc3339(call.parameter("q")?.strip_prefix(&start)?).ok()?;
+    let item = json!({ "repository_url": format!("{}/api/v3/repos/{}", model.origin, model.path) });
+    let updated = model.pulls.iter().filter(|pull| pull.updated_at >= since);
+    let mut reply = wrapped_page(model, call, "items", updated.map(|_| item.clone()).collect());
+    reply.body["incomplete_results"] = false.into();
+    Some(reply)
 }
 
 fn list_pulls(model: &Model, call: &Call) -> Reply {

@@ -175,9 +175,14 @@ pub fn comment(model: &Model, note: &Note) -> Value {
 
 /// Reviewers are private members of the organisation, whose membership a token without `members: read` cannot see.
 pub fn review(model: &Model, review: &Review) -> Value {
+    let state = match review.verdict {
+        _ if review.is_dismissed => "DISMISSED",
+        Verdict::Approve => "APPROVED",
+        Verdict::RequestChanges => "CHANGES_REQUESTED",
+    };
     let own = json!({
         "user": user(model, &review.author), "author_association": "CONTRIBUTOR", "body": "", "commit_id": review.sha,
-        "state": if review.verdict == Verdict::Approve { "APPROVED" } else { "CHANGES_REQUESTED" },
+        "state": state,
         "submitted_at": time(review.created_at), "_links": same("html pull_request", json!({ "href": model.origin })),
     });
     join([identity(model, review.id, "pull_request"), own])

@@ -11,7 +11,7 @@ pub use self::objects::head_pipeline;
 use super::hosted::model::{Check, Model, Note, Pull};
 use super::hosted::server::{Call, Reply, api_root};
 use super::hosted::{RATE_LIMIT_SECONDS, TOKEN};
-use super::{PLUMBLINE, text};
+use super::{MergeStyle, PLUMBLINE, text};
 
 const DESCRIPTION_CHARACTERS_MAX: usize = 255;
 
@@ -126,6 +126,15 @@ fn merge_request(
             }
             Reply::page(model, call, notes.iter().map(objects::note))
         }
+        ("GET", ["notes", id]) => Reply::new(200, objects::note(note(id)?)),
+        ("PUT", ["merge"]) if model.merge_refusal.is_some() => error(405, "405 Method Not Allowed"),
+        ("PUT", ["merge"]) if call.body["sha"].as_str().is_some_and(|sha| sha != pull.head_sha) => {
+            error(409, "SHA does not match HEAD of source branch")
+        }
+        ("PUT", ["merge"]) => {
+            model.merge(&caller.login, pull.number, MergeStyle::Commit);
+            Reply::new(200, objects::merge_request(model, model.pull(pull.number)))
+        }
         ("POST", ["notes"]) | ("PUT", ["notes", _]) if body.is_empty() => {
             Reply::new(400, json!({ "error": "body is missing" }))
         }
@@ -178,7 +187,9 @@ fn create_status(model: &mut Model, body: &Value, sha: &str) -> Reply {
     if description.chars().count() > DESCRIPTION_CHARACTERS_MAX {
         return Reply::new(400, json!({ "message": { "description": ["is too long"] } }));
     }
-    if model.git.branches_with(sha).is_none() {
+    if model.git.branches_with(sha).is_none()
+        || model.rejected_status.as_deref().is_some_and(|name| body["name"] == name)
+    {
         return error(404, "404 Commit Not Found");
     }
     let Some(branch) = body["ref"].as_str().map(str::to_owned).or_else(|| branch_of(model, sha)) else {

@@ -105,7 +105,8 @@ impl Model {
     pub fn review(&mut self, reviewer: &str, number: i64, verdict: Verdict) {
         let (id, author, created_at) = (self.next_id(), self.account(reviewer), self.now());
         let pull = self.pull_mut(number);
-        let review = Review { id, author, verdict, sha: pull.head_sha.clone(), created_at };
+        let review =
+            Review { id, author, verdict, is_dismissed: false, sha: pull.head_sha.clone(), created_at };
         pull.reviews.push(review.clone());
         pull.updated_at = created_at;
         let pull = pull.clone();

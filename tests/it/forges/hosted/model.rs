@@ -60,6 +60,12 @@ pub struct Model {
     pub counted_requests: usize,
     /// GitHub's limit and what remains of it. `None` never runs out.
     pub quota: Option<(u32, u32)>,
+    /// Why merges through the API are refused.
+    pub merge_refusal: Option<String>,
+    /// A branch rule on GitHub, which the repository's settings do not show.
+    pub forbids_merge_commits: bool,
+    /// The name of a status that GitLab has no place for.
+    pub rejected_status: Option<String>,
     last_id: i64,
 }
 
@@ -94,6 +100,8 @@ pub struct Review {
     pub id: i64,
     pub author: Account,
     pub verdict: Verdict,
+    /// Only on GitHub.
+    pub is_dismissed: bool,
     pub sha: String,
     pub created_at: DateTime<Utc>,
 }
@@ -209,6 +217,9 @@ impl Model {
             token_rejections: 0,
             counted_requests: 0,
             quota: None,
+            merge_refusal: None,
+            forbids_merge_commits: false,
+            rejected_status: None,
             // Real IDs no longer fit in 32 bits.
             last_id: 5_000_000_000,
         }

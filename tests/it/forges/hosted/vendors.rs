@@ -67,6 +67,32 @@ impl Hosted {
         (summary.body, summary.updated_at, summary.is_edited) = (body.into(), now, true);
     }
 
+    /// Dismisses the latest review on GitHub, and loses the delivery.
+    pub fn dismiss_review(&self, number: i64) {
+        let mut model = self.model();
+        let now = model.now();
+        let pull = model.pull_mut(number);
+        (pull.reviews.last_mut().unwrap().is_dismissed, pull.updated_at) = (true, now);
+    }
+
+    pub fn shift_clock(&self, by: TimeDelta) {
+        self.model().clock_offset += by;
+    }
+
+    /// Refuses merges through the API, as branch protection does.
+    pub fn refuse_merges(&self, why: Option<&str>) {
+        self.model().merge_refusal = why.map(str::to_owned);
+    }
+
+    pub fn forbid_merge_commits(&self) {
+        self.model().forbids_merge_commits = true;
+    }
+
+    /// GitLab then answers 404 for the status with this name.
+    pub fn reject_status(&self, context: &str) {
+        self.model().rejected_status = Some(context.into());
+    }
+
     /// Moves the reviews on GitHub into the past.
     pub fn age_reviews(&self, age: TimeDelta) {
         for review in &mut self.model().written_reviews {

@@ -4,6 +4,9 @@ mod app;
 mod readiness;
 mod responses;
 mod reviews;
+mod search;
+
+use std::time::Duration;
 
 use async_trait::async_trait;
 use chrono::{DateTime, Utc};
@@ -130,6 +133,10 @@ impl Forge for Github {
             etag: header(&headers, "etag").or(etag).map(str::to_owned),
             quota: failures::quota(&headers),
         })
+    }
+
+    async fn active_repositories(&self, window: Duration) -> Result<Option<Vec<String>>, ForgeError> {
+        self.search_activity(window).await
     }
 
     async fn moved_to(&self) -> Result<Option<String>, ForgeError> {
