@@ -167,23 +167,30 @@ async fn judge(
     Ok((ctx.actor.user_id(), reply))
 }
 
-// The votes of an approved run stay: they are the record of why it was applied.
+// The votes of an apply that has begun stay: they are the record of why it ran.
 const REMOVE_VOTES: &str = "
     WITH removed AS (
         DELETE FROM run_approvals a USING pull_request_workspaces l, runs r
-        WHERE l.pull_request_id = $1 AND r.id IN (l.plan_run_id, l.apply_run_id) AND r.approved_at IS NULL
+        WHERE l.pull_request_id = $1 AND r.id IN (l.plan_run_id, l.apply_run_id) AND r.apply_begun_at IS NULL
           AND a.run_id = r.id AND a.user_id = $2 AND starts_with(a.comment, $3)
-        RETURNING a.run_id, l.workspace_id),
+        RETURNING a.run_id, l.workspace_id, r.status = 'applying' AS is_approved),
     noted AS (
         UPDATE pull_requests
         SET dropped_approvals = dropped_approvals || (SELECT jsonb_object_agg(workspace_id::text, $4::text) FROM removed)
         WHERE id = $1 AND EXISTS (SELECT 1 FROM removed))
-    SELECT run_id, workspace_id FROM removed ORDER BY run_id";
+    SELECT run_id, workspace_id, is_approved FROM removed ORDER BY run_id";
 
 async fn withdraw(session: &Session<'_, '_>, user: UserId, login: &str, review: i64) -> Result<(), DbError> {
     let why = format!("the review by {login} no longer approves");
     let unit = Some(session.repository.business_unit_id);
-    for row in session.tx.query(REMOVE_VOTES, &[&session.id, &user, &VOTE_PREFIX, &why]).await? {
+    let removed = session.tx.query(REMOVE_VOTES, &[&session.id, &user, &VOTE_PREFIX, &why]).await?;
+    // An approved run only waits for an executor, and its votes are not read again.
+    for row in removed.iter().filter(|row| row.get("is_approved")) {
+        runs::service::cancel_unless_ended(session.tx, session.deps, Actor::System, row.get(0), &why)
+            .await
+            .map_err(RunError::into_db)?;
+    }
+    for row in &removed {
         let (run, workspace): (RunId, WorkspaceId) = (row.get(0), row.get(1));
         let details =
             json!({ "user_id": user, "login": login, "review_id": review, "url": session.seen.pull.url });

@@ -123,7 +123,7 @@ pub async fn release(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Run, Repositor
 const UPSTREAM: &str = "
     WITH RECURSIVE upstream (id) AS (
         SELECT unnest($1::uuid[]) UNION SELECT unnest(w.depends_on) FROM upstream JOIN workspaces w USING (id))
-    SELECT id FROM upstream JOIN workspaces USING (id) WHERE business_unit_id = $2 AND instance_id IS NULL";
+    SELECT id FROM upstream JOIN workspaces USING (id) WHERE business_unit_id = $2 AND instance_id IS NULL AND proposed_by IS NULL";
 
 /// Those of the workspaces that exist in the unit, and all that they depend on.
 pub(super) async fn closure(

@@ -9,6 +9,11 @@ mod model;
 #[cfg(feature = "store")]
 pub(crate) mod access;
 #[cfg(feature = "store")]
+mod activity;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod automation;
+#[cfg(feature = "store")]
 pub(crate) mod deliveries;
 #[cfg(feature = "store")]
 pub mod dependencies;

@@ -40,6 +40,7 @@ words! {
 
 /// A Git repository that workspaces of a business unit use.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = RepositoryRecord)]
 pub struct Repository {
     /// Repository ID.
     pub id: RepositoryId,

@@ -1,12 +1,16 @@
 //! Use cases of repositories: connect, inspect, edit and sync.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
 
+use super::automation::{self, RepositoryEdit, RepositoryView};
 use super::{
     ConnectRepository, ConnectedRepository, Delivery, Repository, RepositoryChange, RepositoryError,
     deliveries, requests, settings, store, tracked,
 };
 use crate::Deps;
+use crate::delivery::runs::batches::Batch;
 use crate::formats::fields::InvalidField;
 use crate::formats::forges::{ForgeKind, host_of_key, repository_key};
 use crate::formats::ids::{BusinessUnitId, RepositoryId, TaskId};
@@ -96,6 +100,24 @@ pub async fn list(deps: &Deps, ctx: &Ctx, page: PageRequest) -> Result<Page<Repo
     Ok(Page::from_rows(rows, page.limit, |repository| repository.id.0))
 }
 
+/// [`get`] with all settings.
+#[doc(hidden)]
+pub async fn get_view(deps: &Deps, ctx: &Ctx, id: RepositoryId) -> Result<RepositoryView, RepositoryError> {
+    let repository = get(deps, ctx, id).await?;
+    Ok(automation::view(&deps.db.conn().await?, repository).await?)
+}
+
+/// [`list`] with all settings.
+#[doc(hidden)]
+pub async fn list_views(
+    deps: &Deps,
+    ctx: &Ctx,
+    page: PageRequest,
+) -> Result<Page<RepositoryView>, RepositoryError> {
+    let Page { items, next_cursor } = list(deps, ctx, page).await?;
+    Ok(Page { items: automation::views(&deps.db.conn().await?, items).await?, next_cursor })
+}
+
 /// Edits a repository. `version` is the one that the caller saw; `None` skips that check.
 #[plumbline_macros::boxed]
 pub async fn update(
@@ -105,6 +127,19 @@ pub async fn update(
     version: Option<i32>,
     change: RepositoryChange,
 ) -> Result<Repository, RepositoryError> {
+    Ok(edit(deps, ctx, id, version, change.into()).await?.repository)
+}
+
+/// [`update`] with all settings.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn edit(
+    deps: &Deps,
+    ctx: &Ctx,
+    id: RepositoryId,
+    version: Option<i32>,
+    change: RepositoryEdit,
+) -> Result<RepositoryView, RepositoryError> {
     ctx.require(Permission::AdministerWorkspaces)?;
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
@@ -125,9 +160,16 @@ pub async fn update(
         store::set_awaits_visibility(&tx, id, false).await?;
     }
     let repository = save(&tx, deps, &wanted, change.api_credential_id.is_some()).await?;
-    record(&tx, ctx, &repository, Action::RepositoryUpdate, json!({ "repository": repository })).await?;
+    let mut batch = Batch::new(deps.ids, repository.business_unit_id);
+    let view =
+        automation::set(&tx, &mut batch, repository, (change.count_reviews, change.auto_merge)).await?;
+    batch.finish(&tx).await?;
+    record(&tx, ctx, &view.repository, Action::RepositoryUpdate, json!({ "repository": view })).await?;
     tx.commit().await?;
-    Ok(repository)
+    if change.count_reviews.is_some() || change.auto_merge.is_some() {
+        deps.waker.wake(Duration::ZERO).await;
+    }
+    Ok(view)
 }
 
 /// Queues a sync. The task's result has `runs_started` and `error`. Wake the worker after the commit.

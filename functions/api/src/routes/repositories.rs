@@ -5,9 +5,11 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
 use plumbline_core::Deps;
+use plumbline_core::delivery::repositories::automation::{
+    self, ConnectedView, RepositoryEdit, RepositoryView,
+};
 use plumbline_core::delivery::repositories::{
-    self, ConnectRepository, ConnectedRepository, Delivery, Repository, RepositoryChange, WorkspaceGit,
-    WorkspaceGitChange,
+    self, ConnectRepository, Delivery, WorkspaceGit, WorkspaceGitChange,
 };
 use plumbline_core::delivery::runs::RunView;
 use plumbline_core::formats::ids::{RepositoryId, RunId, WorkspaceId};
@@ -40,18 +42,18 @@ pub(super) fn routes() -> Vec<Endpoint> {
 
 /// List repositories, newest first. Includes those that workspaces use but that are not connected.
 #[utoipa::path(get, path = "/repositories", tag = "repositories", params(PageQuery),
-    responses((status = 200, body = Page<Repository>)))]
+    responses((status = 200, body = Page<RepositoryView>)))]
 async fn list_repositories(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Query(query): Query<PageQuery>,
-) -> Result<Json<Page<Repository>>, Problem> {
-    Ok(Json(repositories::service::list(&deps, &ctx, query.page(&deps)).await?))
+) -> Result<Json<Page<RepositoryView>>, Problem> {
+    Ok(Json(repositories::service::list_views(&deps, &ctx, query.page(&deps)).await?))
 }
 
 /// Connect a repository. Opts its workspaces in, and queues a task that registers the webhook and runs the first sync.
 #[utoipa::path(post, path = "/repositories", tag = "repositories", request_body = ConnectRepository,
-    params(("Idempotency-Key" = Option<String>, Header)), responses((status = 201, body = ConnectedRepository)))]
+    params(("Idempotency-Key" = Option<String>, Header)), responses((status = 201, body = ConnectedView)))]
 async fn connect_repository(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
@@ -59,33 +61,34 @@ async fn connect_repository(
 ) -> Result<Response, Problem> {
     once.answer_and_wake(&deps, &ctx, async |tx, request| {
         let connected = repositories::service::connect(tx, &deps, &ctx, &request).await?;
-        Ok(Created::at(format!("/api/v1/repositories/{}", connected.repository.id), connected))
+        let location = format!("/api/v1/repositories/{}", connected.repository.id);
+        Ok(Created::at(location, automation::connected(tx, connected).await?))
     })
     .await
 }
 
 /// Get a repository. The `ETag` header contains its version.
 #[utoipa::path(get, path = "/repositories/{id}", tag = "repositories", params(("id" = Uuid, Path)),
-    responses((status = 200, body = Repository)))]
+    responses((status = 200, body = RepositoryView)))]
 async fn get_repository(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RepositoryId>,
 ) -> Result<Response, Problem> {
-    respond(&repositories::service::get(&deps, &ctx, id).await?)
+    respond(&repositories::service::get_view(&deps, &ctx, id).await?)
 }
 
 /// Update a repository. Omitted fields are unchanged.
-#[utoipa::path(patch, path = "/repositories/{id}", tag = "repositories", request_body = RepositoryChange,
-    params(("id" = Uuid, Path), ("If-Match" = String, Header)), responses((status = 200, body = Repository)))]
+#[utoipa::path(patch, path = "/repositories/{id}", tag = "repositories", request_body = RepositoryEdit,
+    params(("id" = Uuid, Path), ("If-Match" = String, Header)), responses((status = 200, body = RepositoryView)))]
 async fn update_repository(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<RepositoryId>,
     seen: IfMatch,
-    Body(change): Body<RepositoryChange>,
+    Body(change): Body<RepositoryEdit>,
 ) -> Result<Response, Problem> {
-    respond(&repositories::service::update(&deps, &ctx, id, seen.version, change).await?)
+    respond(&repositories::service::edit(&deps, &ctx, id, seen.version, change).await?)
 }
 
 /// Sync a repository now. Reads its branches and pull requests, and starts runs for changed workspaces.
@@ -167,6 +170,6 @@ async fn release_run(
 }
 
 // `If-None-Match` is ignored, because a sync changes `synced_at` and `last_error` without a new version.
-fn respond(repository: &Repository) -> Result<Response, Problem> {
-    etag::respond(&HeaderMap::new(), repository, Some(repository.version))
+fn respond(view: &RepositoryView) -> Result<Response, Problem> {
+    etag::respond(&HeaderMap::new(), view, Some(view.repository.version))
 }

@@ -71,6 +71,8 @@ function Forge({ repository }: { repository: Repository }): ReactNode {
       {FORGES[forge]}
       {allowsForks && <Tag>Forks allowed</Tag>}
       {showsDiffs && <Tag>Diffs in comments</Tag>}
+      {repository.count_reviews && <Tag>Reviews count</Tag>}
+      {repository.auto_merge && <Tag>Auto-merge</Tag>}
       {bots.length > 0 && <Tag>{count(bots.length, "trusted bot")}</Tag>}
     </span>
   );

@@ -27,6 +27,8 @@ export function SettingsDialog({
             : undefined,
         allow_forks: values.flag("allow_forks"),
         show_diffs: values.flag("show_diffs"),
+        count_reviews: values.flag("count_reviews"),
+        auto_merge: values.flag("auto_merge"),
         trusted_bots: values.lines("trusted_bots"),
       },
     });
@@ -57,6 +59,18 @@ export function SettingsDialog({
         label="Show attribute diffs in comments"
         hint="Everyone who can read the pull request sees them, with sensitive values hidden. Private repositories only."
         defaultChecked={repository.show_diffs}
+      />
+      <Checkbox
+        name="count_reviews"
+        label="Count reviews as approvals"
+        hint="A linked user’s approving review approves the plans that the comment showed before it."
+        defaultChecked={repository.count_reviews}
+      />
+      <Checkbox
+        name="auto_merge"
+        label="Merge once everything is applied"
+        hint="For workspaces that apply before merging. The API credential must be allowed to merge."
+        defaultChecked={repository.auto_merge}
       />
       <TextArea
         name="trusted_bots"

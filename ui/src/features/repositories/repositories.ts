@@ -12,9 +12,9 @@ export const FORGES: Record<Forge, string> = {
 };
 
 export const WEBHOOK_EVENTS: Record<Exclude<Forge, "none">, string> = {
-  github: "Pushes, pull requests, issue comments",
+  github: "Pushes, pull requests, issue comments, pull request reviews",
   gitlab: "Push events, merge request events, comments",
-  forgejo: "Push, pull request, pull request synchronized, pull request comment",
+  forgejo: "Push, pull request, pull request synchronized, pull request comment, pull request reviewed",
 };
 
 /** At version 1, the repository was only recorded for a workspace. */

@@ -1,0 +1,131 @@
+//! The opt-ins to counting reviews and to automatic merges, and the API types that have them.
+
+use serde::{Deserialize, Serialize};
+
+use super::{ConnectedRepository, Repository, RepositoryChange, RepositoryError};
+use crate::delivery::runs::batches::Batch;
+use crate::formats::fields::InvalidField;
+use crate::formats::forges::ForgeKind;
+use crate::formats::ids::{GitCredentialId, RepositoryId, TaskId, WorkspaceId};
+use crate::platform::db::{DbError, Query, Tx};
+use crate::targets::workspaces::present;
+
+/// A Git repository that workspaces of a business unit use.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = Repository)]
+pub struct RepositoryView {
+    /// The repository's other fields.
+    #[serde(flatten)]
+    pub repository: Repository,
+    /// Whether a linked user's approving review approves the plans that were posted before it.
+    pub count_reviews: bool,
+    /// Whether a pull request is merged once all its changes are applied.
+    pub auto_merge: bool,
+}
+
+/// Result of connecting a repository.
+#[derive(Clone, Debug, Serialize, utoipa::ToSchema)]
+#[schema(as = ConnectedRepository)]
+pub struct ConnectedView {
+    /// The repository.
+    pub repository: RepositoryView,
+    /// The task that registers the webhook and runs the first sync.
+    pub task_id: TaskId,
+    /// The URL that is registered as the webhook.
+    pub webhook_url: Option<String>,
+    /// The workspaces that are opted in.
+    pub workspace_ids: Vec<WorkspaceId>,
+    /// Risks that the caller should know about.
+    pub warnings: Vec<String>,
+}
+
+/// Request to update a repository. Omitted fields are unchanged.
+#[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[schema(as = RepositoryChange)]
+pub struct RepositoryEdit {
+    /// The product that hosts the repository. `none` stops all use of its API.
+    pub forge: Option<ForgeKind>,
+    /// Git credential for the forge's API. `null` selects the HTTPS credential that covers the repository.
+    #[serde(deserialize_with = "present")]
+    #[schema(value_type = Option<uuid::Uuid>)]
+    pub api_credential_id: Option<Option<GitCredentialId>>,
+    /// Whether an operator can start plans for a pull request from a fork.
+    pub allow_forks: Option<bool>,
+    /// Replaces the logins of bots whose pull requests are planned automatically.
+    pub trusted_bots: Option<Vec<String>>,
+    /// Whether comments in a private repository include redacted attribute diffs.
+    pub show_diffs: Option<bool>,
+    /// Whether a linked user's approving review approves the plans that were posted before it. Earlier reviews do not count.
+    pub count_reviews: Option<bool>,
+    /// Whether a pull request is merged once all its changes are applied. Includes those that are already open.
+    pub auto_merge: Option<bool>,
+}
+
+impl From<RepositoryChange> for RepositoryEdit {
+    fn from(change: RepositoryChange) -> Self {
+        let RepositoryChange { forge, api_credential_id, allow_forks, trusted_bots, show_diffs } = change;
+        Self { forge, api_credential_id, allow_forks, trusted_bots, show_diffs, ..Self::default() }
+    }
+}
+
+const OF_ALL: &str =
+    "SELECT id, count_reviews_since IS NOT NULL, auto_merge FROM repositories WHERE id = ANY ($1)";
+
+/// Adds the opt-ins to repositories that the caller has read.
+pub(super) async fn views(query: &impl Query, all: Vec<Repository>) -> Result<Vec<RepositoryView>, DbError> {
+    let rows = query.query(OF_ALL, &[&Vec::from_iter(all.iter().map(|one| one.id))]).await?;
+    let view = |repository: Repository| {
+        let row = rows.iter().find(|row| row.get::<_, RepositoryId>(0) == repository.id);
+        let (count_reviews, auto_merge) = row.map_or((false, false), |row| (row.get(1), row.get(2)));
+        RepositoryView { repository, count_reviews, auto_merge }
+    };
+    Ok(all.into_iter().map(view).collect())
+}
+
+/// [`views`] for one repository.
+pub(super) async fn view(query: &impl Query, repository: Repository) -> Result<RepositoryView, DbError> {
+    Ok(views(query, vec![repository]).await?.remove(0))
+}
+
+/// Adds the opt-ins to the result of connecting.
+pub async fn connected(
+    query: &impl Query,
+    result: ConnectedRepository,
+) -> Result<ConnectedView, RepositoryError> {
+    let ConnectedRepository { repository, task_id, webhook_url, workspace_ids, warnings } = result;
+    let repository = view(query, repository).await?;
+    Ok(ConnectedView { repository, task_id, webhook_url, workspace_ids, warnings })
+}
+
+const SET: &str = "
+    UPDATE repositories
+    SET count_reviews_since = CASE WHEN $2 THEN coalesce(count_reviews_since, plumbline_now()) END, auto_merge = $3
+    WHERE id = $1";
+const OPEN: &str = "SELECT id FROM pull_requests WHERE repository_id = $1 AND status = 'open'";
+
+/// Changes the opt-ins of a locked repository, and queues the reports that they change.
+pub(super) async fn set(
+    tx: &Tx<'_>,
+    batch: &mut Batch,
+    repository: Repository,
+    (count_reviews, auto_merge): (Option<bool>, Option<bool>),
+) -> Result<RepositoryView, RepositoryError> {
+    let old = view(tx, repository).await?;
+    let (count_reviews, auto_merge) =
+        (count_reviews.unwrap_or(old.count_reviews), auto_merge.unwrap_or(old.auto_merge));
+    for (field, was_on, is_on) in
+        [("count_reviews", old.count_reviews, count_reviews), ("auto_merge", old.auto_merge, auto_merge)]
+    {
+        if is_on && !was_on && old.repository.forge == ForgeKind::None {
+            return Err(
+                InvalidField::new(field, "needs a forge, because plain Git has no pull requests").into()
+            );
+        }
+    }
+    if (count_reviews, auto_merge) != (old.count_reviews, old.auto_merge) {
+        tx.execute(SET, &[&old.repository.id, &count_reviews, &auto_merge]).await?;
+        batch.report(tx.query(OPEN, &[&old.repository.id]).await?.iter().map(|row| row.get(0)));
+    }
+    Ok(RepositoryView { count_reviews, auto_merge, ..old })
+}
