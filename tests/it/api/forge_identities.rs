@@ -63,11 +63,11 @@ async fn an_invalid_host_or_login_is_named() {
 async fn only_the_named_account_confirms_a_link() {
     let connected = Connected::start().await;
     let world = &connected.world;
-    let (_, made) = world.post("forge-identities", json!({ "host": "127.0.0.1", "login": ALICE })).await;
-    let command = format!("plumb link {}", made["code"].as_str().unwrap());
     let number = connected.open("bucket", "").await;
 
     for (author, is_confirmed) in [(BOB, false), (ALICE, true)] {
+        let (_, made) = world.post("forge-identities", json!({ "host": "127.0.0.1", "login": ALICE })).await;
+        let command = format!("plumb link {}", made["code"].as_str().unwrap());
         connected.forge.comment(author, number, &command).await;
         connected.sync(number).await;
         let (_, list) = world.get("forge-identities").await;

@@ -26,8 +26,11 @@ async fn only_a_linked_operator_approves_and_only_the_plans_that_they_saw() {
     assert_says(flow.command(BOB, number, "approve").await, "not linked");
     assert_says(flow.command("erin", number, "approve").await, "Reply to `erin`");
 
-    let link = flow.request_link(&flow.plane.user(Role::Operator).await, BOB).await;
-    assert_says(flow.say("dave", number, &link).await, "not issued for your account");
+    let user = flow.plane.user(Role::Operator).await;
+    let exposed = flow.request_link(&user, BOB).await;
+    assert_says(flow.say("dave", number, &exposed).await, "not issued for your account");
+    assert_says(flow.say(BOB, number, &exposed).await, "has expired");
+    let link = flow.request_link(&user, BOB).await;
     assert_says(flow.say(BOB, number, &link).await, "Your account is linked");
     let linked = flow.audited("forge_identity.link").await;
     assert_eq!((linked.len(), &linked[0]["details"]["login"]), (1, &json!(BOB)));

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{ForgeIdentity, ForgeLinkCode, NewForgeIdentity};
+use super::{ForgeIdentity, ForgeLinkCode, NewForgeIdentity, directories};
 use crate::Deps;
 use crate::delivery::repositories::{Repository, RepositoryError};
 use crate::formats::digest::Sha256Digest;
@@ -53,6 +53,10 @@ const CONFIRM: &str = concat!(
      RETURNING (SELECT email FROM users u WHERE u.id = user_id) AS email,",
     columns!()
 );
+// A posted code is public. If its user was tricked into naming another account, that account could now use it.
+const VOID: &str = "
+    UPDATE forge_identities SET code_hash = NULL, code_expires_at = NULL
+    WHERE business_unit_id = $1 AND code_hash = $2 AND NOT (host = $3 AND lower(login) = lower($4))";
 const CALLER: &str = "
     SELECT u.id, u.email, CASE WHEN u.disabled_at IS NOT NULL THEN NULL WHEN u.is_superadmin THEN 'admin' ELSE m.role END AS role,
            plumbline_now() AS now, (SELECT archived_at IS NOT NULL FROM business_units WHERE id = $1) AS is_archived
@@ -122,6 +126,11 @@ pub(super) async fn confirm(
     code: &str,
 ) -> Result<Result<Entry, &'static str>, DbError> {
     let (unit, account) = (repository.business_unit_id, account_key(&repository.key, author.id));
+    if tx.execute(VOID, &[&unit, &hash(code), &host_of_key(&repository.key), &author.login]).await? > 0 {
+        return Ok(Err(
+            "That code was not issued for your account, and is now void. Request one with your own login.",
+        ));
+    }
     // Deleted and imported accounts share such IDs.
     if author.id <= 0 {
         return Ok(Err("This account cannot be linked."));
@@ -150,10 +159,12 @@ pub(super) async fn caller(
 ) -> Result<Result<Ctx, String>, DbError> {
     let unit = repository.business_unit_id;
     let Some(row) = query.query_opt(CALLER, &[&unit, &account_key(&repository.key, author.id)]).await? else {
-        let host = host_of_key(&repository.key);
+        let slug = business_units::service::find_slug(query, unit).await?.unwrap_or_default();
         return Ok(Err(format!(
-            "Your account is not linked to a Plumbline user. Run `plumb forge link {host} {}`",
-            author.login
+            "Your account is not linked to a Plumbline user. Run `plumb forge link {} {} --business-unit {slug}`, or \
+             choose Link account on your account page in the console, and post the comment that you get here.",
+            directories::argument(host_of_key(&repository.key), "HOST"),
+            directories::argument(&author.login, "LOGIN"),
         )));
     };
     let Some(role) = row.get::<_, Option<&str>>("role").and_then(Role::parse) else {

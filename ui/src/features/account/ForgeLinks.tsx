@@ -13,6 +13,8 @@ export function ForgeLinks(): ReactNode {
   const api = useApi();
   const { me } = useUser();
   const links = useAll("/api/v1/forge-identities", {});
+  const repositories = useAll("/api/v1/repositories", { query: { limit: 200 } });
+  const host = repositories.data?.find(({ forge }) => forge !== "none")?.key.split("/")[0];
   const link = (close: () => void) => (
     <FormDialog
       title="Link a forge account"
@@ -33,8 +35,14 @@ export function ForgeLinks(): ReactNode {
         </>
       )}
     >
-      <TextField name="host" label="Host" placeholder="github.com" required autoFocus />
-      <TextField name="login" label="Login" required />
+      <TextField name="host" label="Host" placeholder="github.com" defaultValue={host} required />
+      <TextField
+        name="login"
+        label="Login"
+        hint="Only your own: this account will act with your permissions."
+        required
+        autoFocus
+      />
     </FormDialog>
   );
   return (
