@@ -2,6 +2,7 @@
 
 use anyhow::Context as _;
 use clap::Args;
+use serde::Deserialize;
 
 use super::{find_id, find_optional_id};
 use crate::api::routes;
@@ -21,6 +22,27 @@ pub struct ListArgs {
     status: Option<String>,
     #[command(flatten)]
     page: PageArgs,
+}
+
+/// A pull request with the fields that [`PullRequest`] lacks.
+#[derive(Deserialize)]
+struct Described {
+    #[serde(flatten)]
+    pull: PullRequest,
+    #[serde(default)]
+    unplanned_directories: Vec<Unplanned>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Unplanned {
+    directory: String,
+    kind: String,
+    is_new: bool,
+    moved_from: Option<String>,
+    workspace_name: Option<String>,
+    commands: Vec<String>,
+    ignored_by: Option<String>,
 }
 
 pub(super) async fn list(app: &App, args: &ListArgs) -> anyhow::Result<Outcome> {
@@ -43,7 +65,7 @@ pub(super) async fn show(app: &App, repo: &str, number: i64) -> anyhow::Result<O
     app.show(&app.client.call(routes::GET_PULL_REQUEST, [&found.id]).send().await?, describe)
 }
 
-fn describe(screen: &Screen, pull: PullRequest) -> anyhow::Result<()> {
+fn describe(screen: &Screen, Described { pull, unplanned_directories }: Described) -> anyhow::Result<()> {
     let status = status(&pull);
     screen.print(&facts(&[
         ("pull request", Some(format!("#{} {}", pull.number, pull.title))),
@@ -65,7 +87,25 @@ fn describe(screen: &Screen, pull: PullRequest) -> anyhow::Result<()> {
             [workspace.plan_run_id, workspace.apply_run_id].map(|id| id.unwrap_or_else(|| "-".into()));
         table.row([workspace.name, workspace.environment, plan, apply, notes]);
     }
-    table.print(screen, "It affects no opted-in workspace.", None)
+    table.print(screen, "It affects no opted-in workspace.", None)?;
+    if !unplanned_directories.is_empty() {
+        screen.print("\nDirectories without a plan:")?;
+    }
+    unplanned_directories.iter().try_for_each(|one| screen.print(&unplanned(one)))
+}
+
+fn unplanned(one: &Unplanned) -> String {
+    let why = match (&one.ignored_by, &one.moved_from, &one.workspace_name) {
+        (Some(parent), ..) => format!("ignored with {parent}"),
+        (None, Some(from), _) => format!("moved from {from}"),
+        (None, None, Some(name)) => format!("workspace {name} is not opted in"),
+        (None, None, None) if one.is_new => "new, no workspace".to_owned(),
+        (None, None, None) => "no workspace".to_owned(),
+    };
+    // The author of a pull request chooses its paths.
+    let heading = format!("  {} ({}): {why}", one.directory, one.kind).replace(char::is_control, "?");
+    let commands = one.commands.iter().filter(|_| one.ignored_by.is_none());
+    commands.fold(heading, |text, command| format!("{text}\n    {command}"))
 }
 
 fn status(pull: &PullRequest) -> String {
@@ -83,4 +123,23 @@ fn notes(workspace: &PullRequestWorkspace) -> String {
 
 fn words(flags: &[(bool, &str)]) -> String {
     Vec::from_iter(flags.iter().filter(|(is_set, _)| *is_set).map(|(_, word)| *word)).join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unplanned_directory_has_its_commands_unless_it_is_ignored() {
+        let mut one = Unplanned {
+            directory: "dns\n".into(),
+            kind: "terraform".into(),
+            is_new: true,
+            commands: vec!["plumb workspace create dns".into()],
+            ..Unplanned::default()
+        };
+        assert_eq!(unplanned(&one), "  dns? (terraform): new, no workspace\n    plumb workspace create dns");
+        one.ignored_by = Some(".".into());
+        assert_eq!(unplanned(&one), "  dns? (terraform): ignored with .");
+    }
 }
