@@ -63,6 +63,16 @@ BEGIN
 END $function$
 ;
 
+CREATE OR REPLACE FUNCTION public.delete_proposed_workspace(workspace uuid)
+ RETURNS void
+ LANGUAGE sql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+    DELETE FROM workspaces WHERE id = workspace AND proposed_by IS NOT NULL
+$function$
+;
+
 CREATE OR REPLACE FUNCTION public.plumbline_is_due(id uuid, attempted_at timestamp with time zone, interval_seconds bigint)
  RETURNS boolean
  LANGUAGE sql
@@ -81,6 +91,22 @@ CREATE OR REPLACE FUNCTION public.plumbline_now()
  LANGUAGE sql
  PARALLEL SAFE
 AS $function$ SELECT clock_timestamp() $function$
+;
+
+CREATE OR REPLACE FUNCTION public.refuse_if_proposed()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    IF TG_TABLE_NAME <> 'workspaces' THEN
+        IF NOT EXISTS (SELECT 1 FROM workspaces w WHERE w.id = NEW.workspace_id AND w.proposed_by IS NOT NULL) THEN
+            RETURN NEW;
+        END IF;
+    END IF;
+    RAISE foreign_key_violation USING CONSTRAINT = 'workspace_proposed',
+        MESSAGE = 'the workspace is proposed by a pull request that is not merged';
+END $function$
 ;
 
 CREATE TABLE api_key_workspaces (
@@ -464,6 +490,18 @@ CREATE TABLE deployed_secrets (
     CONSTRAINT deployed_secrets_workspace_id_fkey FOREIGN KEY (workspace_id) REFERENCES workspaces(id) ON DELETE CASCADE
 );
 
+CREATE TABLE directory_rules (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    repository_id uuid NOT NULL,
+    pattern text NOT NULL,
+    settings jsonb,
+    updated_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT directory_rules_business_unit_id_repository_id_fkey FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT directory_rules_pkey PRIMARY KEY (id),
+    CONSTRAINT directory_rules_repository_id_pattern_key UNIQUE (repository_id, pattern)
+);
+
 CREATE TABLE drift_acceptances (
     id uuid NOT NULL,
     workspace_id uuid NOT NULL,
@@ -579,6 +617,17 @@ CREATE TABLE finished_tasks (
     finished_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     CONSTRAINT finished_tasks_outcome_check CHECK ((outcome = ANY (ARRAY['done'::text, 'dead'::text, 'cancelled'::text, 'superseded'::text]))),
     CONSTRAINT finished_tasks_pkey PRIMARY KEY (id)
+);
+
+CREATE TABLE forge_activity (
+    business_unit_id uuid NOT NULL,
+    credential_id uuid NOT NULL,
+    owner text NOT NULL,
+    claimed_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    searched_at timestamp with time zone,
+    repositories text[],
+    CONSTRAINT forge_activity_business_unit_id_credential_id_fkey FOREIGN KEY (business_unit_id, credential_id) REFERENCES git_credentials(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT forge_activity_pkey PRIMARY KEY (credential_id, owner)
 );
 
 CREATE TABLE forge_identities (
@@ -706,14 +755,6 @@ CREATE TABLE idempotency_keys (
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     CONSTRAINT idempotency_keys_key_check CHECK (((length(key) >= 1) AND (length(key) <= 255))),
     CONSTRAINT idempotency_keys_pkey PRIMARY KEY (principal, key)
-);
-
-CREATE TABLE ignored_directories (
-    business_unit_id uuid NOT NULL,
-    repository_id uuid NOT NULL,
-    directory text NOT NULL,
-    CONSTRAINT ignored_directories_business_unit_id_repository_id_fkey FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories(business_unit_id, id) ON DELETE CASCADE,
-    CONSTRAINT ignored_directories_pkey PRIMARY KEY (repository_id, directory)
 );
 
 CREATE TABLE installation (
@@ -1105,6 +1146,20 @@ CREATE TABLE pull_request_commands (
     CONSTRAINT pull_request_commands_pkey PRIMARY KEY (pull_request_id, comment_id)
 );
 
+CREATE TABLE pull_request_reviews (
+    business_unit_id uuid NOT NULL,
+    pull_request_id uuid NOT NULL,
+    account text NOT NULL,
+    review_id bigint NOT NULL,
+    head_sha text NOT NULL,
+    login text NOT NULL,
+    user_id uuid,
+    reply text,
+    judged_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT pull_request_reviews_business_unit_id_pull_request_id_fkey FOREIGN KEY (business_unit_id, pull_request_id) REFERENCES pull_requests(business_unit_id, id) ON DELETE CASCADE,
+    CONSTRAINT pull_request_reviews_pkey PRIMARY KEY (pull_request_id, account)
+);
+
 CREATE TABLE pull_request_workspaces (
     business_unit_id uuid NOT NULL,
     pull_request_id uuid NOT NULL,
@@ -1155,6 +1210,12 @@ CREATE TABLE pull_requests (
     reporting_sha text,
     progress_reports integer DEFAULT 0 NOT NULL,
     is_status_rejected boolean DEFAULT false NOT NULL,
+    shown_plans jsonb DEFAULT '{}'::jsonb NOT NULL,
+    merging_sha text,
+    merge_refusal text,
+    merge_attempts integer DEFAULT 0 NOT NULL,
+    merge_retry_at timestamp with time zone,
+    directory_rule_ids uuid[] DEFAULT '{}'::uuid[] NOT NULL,
     CONSTRAINT pull_requests_business_unit_id_repository_id_fkey FOREIGN KEY (business_unit_id, repository_id) REFERENCES repositories(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_requests_number UNIQUE (repository_id, number),
     CONSTRAINT pull_requests_pkey PRIMARY KEY (id),
@@ -1279,6 +1340,8 @@ CREATE TABLE repositories (
     pull_requests_etag text,
     unannounced_at timestamp with time zone,
     awaits_visibility boolean DEFAULT false NOT NULL,
+    count_reviews_since timestamp with time zone,
+    auto_merge boolean DEFAULT false NOT NULL,
     CONSTRAINT repositories_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT repositories_forge_check CHECK ((forge = ANY (ARRAY['github'::text, 'forgejo'::text, 'gitlab'::text, 'none'::text]))),
     CONSTRAINT repositories_key UNIQUE (business_unit_id, key),
@@ -1962,6 +2025,8 @@ CREATE TABLE workspaces (
     seen_commit text,
     seen_fingerprint bytea,
     same_inputs_commit text,
+    proposed_by uuid,
+    proposed_with jsonb,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
@@ -2185,7 +2250,7 @@ CREATE INDEX variables_of_owner ON public.variables USING btree (owner_id, id DE
 
 CREATE INDEX workspaces_by_name ON public.workspaces USING btree (business_unit_id, lower(name) COLLATE "C", id) WHERE (instance_id IS NULL);
 
-CREATE UNIQUE INDEX workspaces_identity ON public.workspaces USING btree (business_unit_id, aws_account_id, region, environment, repo_url, tf_working_dir, md5(((var_files)::text || COALESCE(terraform_workspace, ''::text)))) WHERE (instance_id IS NULL);
+CREATE UNIQUE INDEX workspaces_identity ON public.workspaces USING btree (business_unit_id, aws_account_id, region, environment, repo_url, tf_working_dir, md5(((var_files)::text || COALESCE(terraform_workspace, ''::text)))) WHERE ((instance_id IS NULL) AND (proposed_by IS NULL));
 
 CREATE INDEX workspaces_of_azure_subscription ON public.workspaces USING btree (business_unit_id, azure_subscription_id) WHERE (azure_subscription_id IS NOT NULL);
 
@@ -2198,6 +2263,8 @@ CREATE UNIQUE INDEX workspaces_of_instance ON public.workspaces USING btree (ins
 CREATE INDEX workspaces_of_repository ON public.workspaces USING btree (repository_id);
 
 CREATE INDEX workspaces_of_state_aws_account ON public.workspaces USING btree (business_unit_id, state_aws_account_id) WHERE (state_aws_account_id IS NOT NULL);
+
+CREATE INDEX workspaces_proposed ON public.workspaces USING btree (proposed_by) WHERE (proposed_by IS NOT NULL);
 
 CREATE INDEX workspaces_unlinked ON public.workspaces USING btree (id) WHERE ((linked_url IS DISTINCT FROM repo_url) AND (instance_id IS NULL));
 
@@ -2214,3 +2281,15 @@ CREATE TRIGGER audit_entries_append_only BEFORE DELETE OR UPDATE ON public.audit
 CREATE TRIGGER audit_entries_insert BEFORE INSERT ON public.audit_entries FOR EACH ROW EXECUTE FUNCTION audit_entries_check();
 
 CREATE TRIGGER audit_entries_no_truncate BEFORE TRUNCATE ON public.audit_entries FOR EACH STATEMENT EXECUTE FUNCTION audit_refuse();
+
+CREATE TRIGGER quarantined_states_not_proposed BEFORE INSERT ON public.quarantined_states FOR EACH ROW EXECUTE FUNCTION refuse_if_proposed();
+
+CREATE TRIGGER runs_not_proposed BEFORE INSERT ON public.runs FOR EACH ROW WHEN (((new.command <> 'plan'::text) OR (new.pull_request_id IS NULL))) EXECUTE FUNCTION refuse_if_proposed();
+
+CREATE TRIGGER schedules_not_proposed BEFORE INSERT ON public.schedules FOR EACH ROW EXECUTE FUNCTION refuse_if_proposed();
+
+CREATE TRIGGER state_uploads_not_proposed BEFORE INSERT ON public.state_uploads FOR EACH ROW EXECUTE FUNCTION refuse_if_proposed();
+
+CREATE TRIGGER tfstates_not_proposed BEFORE INSERT OR UPDATE OF head_version_id, lock_id ON public.tfstates FOR EACH ROW WHEN (((new.head_version_id IS NOT NULL) OR (new.lock_id IS NOT NULL))) EXECUTE FUNCTION refuse_if_proposed();
+
+CREATE TRIGGER workspaces_not_proposed BEFORE UPDATE OF version, locked_at ON public.workspaces FOR EACH ROW WHEN ((new.proposed_by IS NOT NULL)) EXECUTE FUNCTION refuse_if_proposed();

@@ -174,6 +174,14 @@ impl From<plumbline_core::platform::db::DbError> for Problem {
             return Self::unavailable("The database is temporarily unavailable. Retry shortly.");
         }
         if let DbError::Missing { constraint } = &error {
+            if constraint == "workspace_proposed" {
+                return Self::new(
+                    StatusCode::CONFLICT,
+                    "workspace-proposed",
+                    "The workspace is only proposed",
+                    "Only its pull request can plan this workspace. Merge the pull request first.",
+                );
+            }
             // Each feature looks first; only what was removed since then ends here.
             tracing::warn!(constraint, "a referenced row was deleted concurrently");
             return Self::new(

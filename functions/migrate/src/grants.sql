@@ -310,8 +310,17 @@ GRANT DELETE ON deliveries TO plumbline_reconciler;
 GRANT INSERT, UPDATE ON pull_requests TO plumbline_worker, plumbline_reconciler;
 GRANT INSERT, UPDATE, DELETE ON pull_request_workspaces TO plumbline_worker, plumbline_reconciler;
 GRANT INSERT, UPDATE (reply) ON pull_request_commands TO plumbline_worker, plumbline_reconciler;
-GRANT SELECT ON ignored_directories TO plumbline_api, plumbline_outbound;
-GRANT SELECT, INSERT, DELETE ON ignored_directories TO plumbline_worker, plumbline_reconciler;
+GRANT SELECT, INSERT, DELETE ON directory_rules TO plumbline_api;
+GRANT SELECT ON directory_rules TO plumbline_worker, plumbline_reconciler, plumbline_outbound;
+-- The workspaces that pull requests propose. The function deletes no other workspace.
+GRANT INSERT ON variable_set_workspaces TO plumbline_worker, plumbline_reconciler;
+REVOKE EXECUTE ON FUNCTION delete_proposed_workspace(uuid) FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION delete_proposed_workspace(uuid) TO plumbline_worker, plumbline_reconciler;
+GRANT SELECT, INSERT, UPDATE, DELETE ON pull_request_reviews TO plumbline_worker, plumbline_reconciler;
+GRANT SELECT ON pull_request_reviews TO plumbline_outbound;
+-- A withdrawn review takes its votes with it.
+GRANT DELETE ON run_approvals TO plumbline_worker, plumbline_reconciler;
+GRANT SELECT, INSERT, UPDATE ON forge_activity TO plumbline_outbound;
 GRANT SELECT, INSERT, UPDATE, DELETE ON forge_identities TO plumbline_api;
 GRANT SELECT, UPDATE (account, code_hash, code_expires_at) ON forge_identities TO plumbline_worker, plumbline_reconciler;
 -- Comment commands and carried-over votes count with the user's current role.
@@ -322,8 +331,8 @@ GRANT SELECT, INSERT, UPDATE (digest, comment, created_at) ON run_approvals TO p
 GRANT SELECT ON approval_rules, run_approvals, run_steps, artifacts TO plumbline_outbound;
 GRANT SELECT (business_unit_id, account, user_id) ON forge_identities TO plumbline_outbound;
 GRANT SELECT (workspace_id, head_lineage, head_serial) ON tfstates TO plumbline_outbound;
-GRANT UPDATE (comment_id, published, reporting_task_id, reporting_sha, reported_at, report_error, progress_reports, is_status_rejected)
-    ON pull_requests TO plumbline_outbound;
+GRANT UPDATE (comment_id, published, reporting_task_id, reporting_sha, reported_at, report_error, progress_reports, is_status_rejected,
+    shown_plans, merging_sha, merge_refusal, merge_attempts, merge_retry_at) ON pull_requests TO plumbline_outbound;
 GRANT UPDATE (is_acknowledged) ON pull_request_commands TO plumbline_outbound;
 GRANT UPDATE (paused_until, polls_held_until) ON git_credentials TO plumbline_outbound;
 -- callback queues the reports of the runs it advances, and withholds API credentials from executors.

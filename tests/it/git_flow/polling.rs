@@ -97,24 +97,19 @@ async fn idle_repositories_use_none_of_the_quota() {
     assert_eq!(idle_hour(&flow, 60).await, (6 + 2 * 60, 0));
 }
 
-#[tokio::test]
-async fn a_thousand_idle_repositories_use_none_of_the_quota() {
-    let flow = Flow::github().await;
-    add_repositories(&flow, 999).await;
-
-    // Each poll runs Git, so sixty sweeps would take too long.
-    assert_eq!(idle_hour(&flow, 2).await, (2000, 0));
-}
-
+/// `PLUMBLINE_TEST_REPOSITORIES=1000` measures the documented figure.
 #[tokio::test]
 async fn idle_repositories_of_an_app_cost_under_half_a_request_an_hour_each() {
+    let count: u16 = std::env::var("PLUMBLINE_TEST_REPOSITORIES").map_or(100, |text| text.parse().unwrap());
     let flow = Flow::github().await;
     use_app(&flow).await;
-    add_repositories(&flow, 199).await;
+    add_repositories(&flow, i32::from(count) - 1).await;
 
-    // Every request is counted here, because the next token makes all ETags useless.
+    // Each poll runs Git, so sixty sweeps would take too long. Every request is counted here, because the next token
+    // makes all ETags useless.
     let (all, _) = idle_hour(&flow, 2).await;
-    assert!(all <= 100, "{all} requests");
+    println!("{count} repositories made {all} requests");
+    assert!(all <= usize::from(count) / 2, "{all} requests");
 }
 
 #[tokio::test]

@@ -125,7 +125,7 @@ const LAST_FAILED: &str = "
     SELECT r.id, count(*) OVER () AS total
     FROM workspaces w, LATERAL (SELECT * FROM runs WHERE workspace_id = w.id ORDER BY id DESC LIMIT 1) r
     WHERE w.business_unit_id = ANY (ARRAY(SELECT id FROM business_units WHERE $1::uuid IS NULL OR id = $1))
-      AND w.instance_id IS NULL AND ($2::uuid[] IS NULL OR w.id = ANY ($2)) AND r.status = 'failed'
+      AND w.instance_id IS NULL AND w.proposed_by IS NULL AND ($2::uuid[] IS NULL OR w.id = ANY ($2)) AND r.status = 'failed'
       AND r.status_reason IS DISTINCT FROM 'superseded'
     ORDER BY r.id DESC LIMIT $3";
 

@@ -89,6 +89,8 @@ migrations! {
     1114 "shared_reads";
     1115 "pull_request_findings";
     1116 "repository_polling";
+    1117 "forge_reviews";
+    1118 "directory_rules";
 }
 
 const CREATE_TABLE: &str = "

@@ -11,7 +11,7 @@ WITH facts AS (
                 WHEN w.is_drift_stale THEN 'the workspace was edited, applied or checked without success since'
                 END AS stored_reason,
            -- The catalog manages the workspaces of its instances.
-           w.instance_id IS NULL AS is_listed,
+           w.instance_id IS NULL AND w.proposed_by IS NULL AS is_listed,
            u.archived_at IS NULL AS is_unit_active,
            3600 * CASE WHEN jsonb_typeof(c.value) = 'number' THEN c.value::bigint
                        ELSE (SELECT default_drift_interval_hours FROM installation) END AS interval_seconds,

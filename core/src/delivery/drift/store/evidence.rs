@@ -14,7 +14,7 @@ use crate::targets::workspaces::DriftStatus;
 
 const LISTED: &str = "
     SELECT w.id FROM workspaces w JOIN business_units u ON u.id = w.business_unit_id
-    WHERE ($1::uuid IS NULL OR u.id = $1) AND ($2::uuid[] IS NULL OR w.id = ANY ($2)) AND w.instance_id IS NULL
+    WHERE ($1::uuid IS NULL OR u.id = $1) AND ($2::uuid[] IS NULL OR w.id = ANY ($2)) AND w.instance_id IS NULL AND w.proposed_by IS NULL
       AND ($3 OR u.archived_at IS NULL)
     ORDER BY w.id DESC";
 

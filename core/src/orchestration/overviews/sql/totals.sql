@@ -19,4 +19,4 @@ FROM units, LATERAL (
     SELECT count(*) AS workspaces, count(blocked_at) AS blocked,
            count(*) FILTER (WHERE drift_status = 'drifted') AS drifted
     FROM workspaces
-    WHERE business_unit_id = ANY (units.ids) AND instance_id IS NULL AND ($2 IS NULL OR id = ANY ($2))) AS w
+    WHERE business_unit_id = ANY (units.ids) AND instance_id IS NULL AND proposed_by IS NULL AND ($2 IS NULL OR id = ANY ($2))) AS w

@@ -201,7 +201,7 @@ pub(crate) async fn root_addresses(
 
 const STATELESS: &str = "
     SELECT count(*) FROM workspaces w LEFT JOIN tfstates t ON t.workspace_id = w.id
-    WHERE ($1::uuid IS NULL OR w.business_unit_id = $1) AND w.kind = 'terraform' AND w.instance_id IS NULL
+    WHERE ($1::uuid IS NULL OR w.business_unit_id = $1) AND w.kind = 'terraform' AND w.instance_id IS NULL AND w.proposed_by IS NULL
       AND t.head_version_id IS NULL";
 
 pub(crate) async fn count_stateless(
