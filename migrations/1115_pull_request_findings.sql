@@ -11,8 +11,11 @@ ALTER TABLE pull_requests
     ADD COLUMN is_status_rejected boolean NOT NULL DEFAULT false;
 CREATE INDEX pull_requests_by_head ON pull_requests (repository_id, head_sha);
 
--- When the hold of an applied pull request ended without a merge.
-ALTER TABLE pull_request_workspaces ADD COLUMN released_at timestamptz;
+ALTER TABLE pull_request_workspaces
+    -- When the hold of an applied pull request ended without a merge of the change.
+    ADD COLUMN released_at timestamptz,
+    -- False if the row only keeps released_at.
+    ADD COLUMN is_affected boolean NOT NULL DEFAULT true;
 
 ALTER TABLE pull_request_commands
     -- The sync that executed it. Comment IDs of different kinds have no common order.

@@ -254,6 +254,8 @@ GRANT SELECT (id, secret_sealed), UPDATE (secret_sealed) ON git_credentials TO p
 -- How long things are kept is the platform's to say.
 GRANT SELECT, UPDATE (sealed) ON platform_config TO plumbline_reconciler;
 GRANT SELECT (id, sealed), UPDATE (sealed) ON unit_config TO plumbline_reconciler;
+-- Polls are frequent after the webhook secret has changed.
+GRANT SELECT (updated_at) ON unit_config TO plumbline_reconciler;
 GRANT SELECT (id, sealed), UPDATE (sealed) ON jwt_secrets TO plumbline_reconciler;
 GRANT SELECT (id, private_sealed), UPDATE (private_sealed) ON issuer_keys TO plumbline_reconciler;
 GRANT UPDATE ON rekeys TO plumbline_reconciler;
@@ -318,6 +320,8 @@ REVOKE EXECUTE ON FUNCTION delete_proposed_workspace(uuid) FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION delete_proposed_workspace(uuid) TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT, INSERT, UPDATE, DELETE ON pull_request_reviews TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT ON pull_request_reviews TO plumbline_outbound;
+-- The vote of a review names the review in a comment.
+GRANT SELECT, INSERT ON run_comments TO plumbline_worker, plumbline_reconciler;
 -- A withdrawn review takes its votes with it.
 GRANT DELETE ON run_approvals TO plumbline_worker, plumbline_reconciler;
 GRANT SELECT, INSERT, UPDATE ON forge_activity TO plumbline_outbound;

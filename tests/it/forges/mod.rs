@@ -5,7 +5,7 @@ pub mod hosted;
 
 mod adapters;
 mod conformance;
-mod github;
+pub mod github;
 mod gitlab;
 mod merges;
 mod openapi;

@@ -3,7 +3,9 @@
 mod commands;
 mod directories;
 mod outcomes;
+mod reverts;
 mod shared_heads;
+mod unchecked;
 
 use plumbline_core::targets::forges::StatusState;
 

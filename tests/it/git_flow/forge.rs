@@ -3,6 +3,7 @@
 use plumbline_core::targets::forges::StatusState;
 
 use super::harness::{Flow, sized};
+use crate::forges::github::APP_LOGIN;
 use crate::forges::{ALICE, BOB, Host as _, MergeStyle, NewPull, PLUMBLINE, SeenComment};
 
 impl Flow {
@@ -37,7 +38,12 @@ impl Flow {
     }
 
     pub async fn own_comments(&self, number: i64) -> Vec<SeenComment> {
-        self.forge.comments(number).await.into_iter().filter(|comment| comment.author == PLUMBLINE).collect()
+        self.forge
+            .comments(number)
+            .await
+            .into_iter()
+            .filter(|comment| [PLUMBLINE, APP_LOGIN].contains(&comment.author.as_str()))
+            .collect()
     }
 
     /// Plumbline's comment, of which there must be exactly one.

@@ -52,6 +52,7 @@ pub(super) fn is_due(report: &Report) -> bool {
         && pull.status == PullRequestStatus::Open
         && !(pull.is_draft || pull.is_fork)
         && report.unchecked() == 0
+        && report.leftovers.is_empty()
         && report.rows.iter().any(is_applied)
         && report.rows.iter().all(is_settled)
 }

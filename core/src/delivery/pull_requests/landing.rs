@@ -7,7 +7,7 @@ use chrono::{DateTime, TimeDelta, Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{requests, store};
+use super::{requests, reverts, store};
 use crate::delivery::repositories::push_runs::{self, Wanted};
 use crate::delivery::repositories::store::Stored;
 use crate::delivery::repositories::{Repository, tracked};
@@ -140,13 +140,13 @@ const ADD_UNPLANNED: &str = "
     FROM pull_requests p JOIN workspaces w ON w.repository_id = p.repository_id AND w.repo_ref = p.base_branch
     JOIN runs r ON r.id = w.push_run_id AND r.commit_sha = p.merge_commit_sha AND r.trigger_source = 'push'
     WHERE p.id = ANY ($1) AND p.is_unplanned AND w.id = ANY ($2)
-    ON CONFLICT DO NOTHING";
+    ON CONFLICT (pull_request_id, workspace_id) DO UPDATE SET is_affected = true";
 // If the inputs are still those of the plan's base, the merge changed nothing and the latest run is about something else.
 const BIND: &str = "
-    UPDATE pull_request_workspaces l SET apply_run_id = r.id
+    UPDATE pull_request_workspaces l SET apply_run_id = r.id, released_at = NULL
     FROM pull_requests p, workspaces w JOIN runs r ON r.id = w.push_run_id
     WHERE p.id = ANY ($1) AND l.pull_request_id = p.id AND l.workspace_id = w.id AND w.repo_ref = p.base_branch
-      AND (r.commit_sha = p.merge_commit_sha OR w.fingerprint IS DISTINCT FROM l.base_fingerprint)
+      AND l.is_affected AND (r.commit_sha = p.merge_commit_sha OR w.fingerprint IS DISTINCT FROM l.base_fingerprint)
     RETURNING w.id, r.id, r.status = 'awaiting_approval',
         NOT r.allow_destroy AND r.command = 'apply' AND (r.completed_at IS NULL OR r.status_reason = 'gate_closed')
         AND r.status <> 'applying' AND EXISTS (
@@ -185,6 +185,13 @@ pub(crate) async fn bind(
         return Ok(());
     }
     let again = tracked::find_all(tx, again).await?;
+    // A removed directory gets no run that could revert it.
+    let has_code = |one: &&tracked::Tracked| one.fingerprint.as_ref().is_some_and(|bytes| !bytes.is_empty());
+    for one in again.iter().filter(has_code).filter(|one| !destroying.contains(&one.id)) {
+        if let Some(holder) = workspaces.iter().find(|old| old.id == one.id).and_then(|old| old.held_by) {
+            reverts::mark(tx, holder, one.id).await?;
+        }
+    }
     let wanted = again.iter().map(|workspace| Wanted {
         workspace,
         source: PUSH,

@@ -206,6 +206,9 @@ pub(crate) struct Report {
     pub(crate) queue_commit_sha: Option<String>,
     /// False between a merge and the sync that starts its runs.
     pub(crate) is_landed: bool,
+    /// Whether it was merged or closed with a head or target that no sync had examined.
+    pub(crate) is_unplanned: bool,
+    pub(crate) leftovers: Vec<Leftover>,
     /// Whether any opted-in workspace of the repository applies before merging.
     pub(crate) has_before_merge: bool,
     pub(crate) detail: Detail,
@@ -237,6 +240,12 @@ impl Report {
         self.unplanned.iter().any(|one| one.moved_from.is_some() && one.workspace_id == id)
     }
 
+    /// Whether a change was applied from the pull request, and waits for a revert.
+    pub(crate) fn awaits_revert(&self) -> bool {
+        !self.leftovers.is_empty()
+            || self.rows.iter().any(|row| matches!(row.revert, Some(Revert::Outstanding(_))))
+    }
+
     /// The number of changed directories that need a plan and cannot have one yet.
     pub(crate) fn unchecked(&self) -> usize {
         let needed = self.unplanned.iter().filter(|one| one.ignored_by.is_none());
@@ -251,6 +260,14 @@ pub(crate) enum Revert {
     Outstanding(Option<RunId>),
     /// This run has replaced the change.
     Done(RunId),
+}
+
+/// A workspace that a pull request no longer affects, but whose applied change is still deployed.
+#[derive(Clone, Debug)]
+pub(crate) struct Leftover {
+    pub(crate) name: String,
+    /// `None` while the pull request holds the workspace.
+    pub(crate) revert: Option<Revert>,
 }
 
 /// One workspace of a report.

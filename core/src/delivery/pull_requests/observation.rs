@@ -157,7 +157,8 @@ async fn read(
         seen.obstacles = forge.obstacles(&seen.pull, CONTEXT_PREFIX).await?;
     }
     let known = stored.shown.as_ref();
-    if is_open && (!is_unchanged || plans || applies || has_outdated_directories(access, known).await?) {
+    if is_open && (!is_unchanged || plans || applies || has_outdated_directories(access, known, rows).await?)
+    {
         seen.changes = Some(compare(access, &seen, rows).await?);
     }
     let is_examined = known
@@ -175,12 +176,22 @@ pub(super) fn has_same_code(known: &super::PullRequest, now: &ForgePullRequest) 
         && known.base_branch == now.base_branch
 }
 
+/// A proposed workspace has no repository yet, and does not count.
+pub(super) fn is_opted_out(workspace: &tracked::Tracked) -> bool {
+    !workspace.is_opted_in && workspace.repository_id.is_some()
+}
+
 async fn has_outdated_directories(
     access: Access<'_>,
     known: Option<&super::PullRequest>,
+    rows: &[PullRequestWorkspace],
 ) -> Result<bool, ForgeError> {
     let Some(known) = known else { return Ok(false) };
     let conn = access.deps.db.conn().await.map_err(interrupted)?;
+    let affected = tracked::find_all(&conn, rows.iter().map(|row| row.workspace_id).collect()).await;
+    if affected.map_err(interrupted)?.iter().any(is_opted_out) {
+        return Ok(true);
+    }
     Ok(!directories::outdated(&conn, known.repository_id, Some(known.id))
         .await
         .map_err(interrupted)?

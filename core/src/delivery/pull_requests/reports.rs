@@ -40,7 +40,9 @@ pub(super) async fn gather(
         runs::bases::other_holders(&conn, open.map(|one| one.workspace_id).collect(), pull.id).await?;
     let mut notices = runs::notices::of_all(&conn, &ids).await?;
     let mut reverts = reverts::of(&conn, pull.id).await?;
-    reverts.retain(|_| pull.status != PullRequestStatus::Merged);
+    let leftovers = reverts::leftovers(&conn, pull.id, &reverts).await?;
+    // Landing decides whether the merge has replaced a revert.
+    reverts.retain(|_| pull.status != PullRequestStatus::Merged || stored.is_landed);
     let takes_votes = rules::takes_votes(pull.status, stored.is_landed);
     let code = rules::code(&affected, &runs, takes_votes);
     let find = |id: Option<RunId>| runs.iter().find(|run| Some(run.id) == id).cloned();
@@ -99,6 +101,8 @@ pub(super) async fn gather(
         pull,
         queue_commit_sha: stored.queue_commit_sha.clone(),
         is_landed: stored.is_landed,
+        is_unplanned: stored.is_unplanned,
+        leftovers,
         has_before_merge,
         detail,
         rows,

@@ -1,6 +1,6 @@
 //! Queues pull request syncs.
 
-use crate::formats::ids::{BusinessUnitId, IdSource, PullRequestId, RepositoryId};
+use crate::formats::ids::{BusinessUnitId, IdSource, PullRequestId, RepositoryId, WorkspaceId};
 use crate::platform::db::{DbError, Query as _, Tx};
 use crate::platform::tasks::{self, NewTask, TaskKind};
 
@@ -23,4 +23,23 @@ pub(crate) async fn sync(
 
 pub(super) fn sync_task(unit: BusinessUnitId, id: PullRequestId) -> NewTask {
     NewTask::new(TaskKind::PullRequestSync, unit, id, format!("pull_request_sync:{id}"))
+}
+
+const AFFECTING: &str = "
+    SELECT p.id FROM pull_request_workspaces l JOIN pull_requests p ON p.id = l.pull_request_id
+    WHERE l.workspace_id = $1 AND p.status = 'open' ORDER BY p.id";
+
+/// Queues a sync of each open pull request that affects a workspace.
+pub(crate) async fn sync_affecting(
+    tx: &Tx<'_>,
+    ids: IdSource,
+    unit: BusinessUnitId,
+    workspace: WorkspaceId,
+) -> Result<(), DbError> {
+    let open = tx.query(AFFECTING, &[&workspace]).await?;
+    if open.is_empty() {
+        return Ok(());
+    }
+    let syncs = Vec::from_iter(open.iter().map(|row| sync_task(unit, row.get(0))));
+    tasks::service::enqueue_all(tx, ids, &syncs).await
 }

@@ -1,15 +1,13 @@
 //! SQL of changes that were applied from a pull request whose hold then ended without a merge.
 
-use super::model::Revert;
+use super::model::{Leftover, Revert};
 use crate::formats::ids::{PullRequestId, RunId, WorkspaceId};
 use crate::platform::db::{DbError, Query, Tx};
 
-// The last head may no longer affect the workspace. An open pull request gets no row for it, which would wait for a plan.
+// The last head may no longer affect the workspace.
 const MARK: &str = "
-    INSERT INTO pull_request_workspaces (business_unit_id, pull_request_id, workspace_id, released_at)
-    SELECT p.business_unit_id, p.id, $2, plumbline_now() FROM pull_requests p
-    WHERE p.id = $1 AND (p.status = 'closed' OR EXISTS (
-        SELECT 1 FROM pull_request_workspaces WHERE pull_request_id = $1 AND workspace_id = $2))
+    INSERT INTO pull_request_workspaces (business_unit_id, pull_request_id, workspace_id, released_at, is_affected)
+    SELECT p.business_unit_id, p.id, $2, plumbline_now(), false FROM pull_requests p WHERE p.id = $1
     ON CONFLICT (pull_request_id, workspace_id) DO UPDATE SET released_at = excluded.released_at";
 
 /// Call this before the run that offers the revert is created.
@@ -33,4 +31,27 @@ pub(super) async fn of(query: &impl Query, id: PullRequestId) -> Result<Vec<(Wor
         (row.get(0), done.map_or(Revert::Outstanding(row.get(1)), Revert::Done))
     });
     Ok(reverts.collect())
+}
+
+const LEFTOVERS: &str = "
+    SELECT w.id, w.name, w.held_by_pull_request_id IS NOT DISTINCT FROM p.id
+    FROM pull_requests p JOIN workspaces w ON w.repository_id = p.repository_id
+    LEFT JOIN pull_request_workspaces l ON l.pull_request_id = p.id AND l.workspace_id = w.id
+    WHERE p.id = $1 AND NOT coalesce(l.is_affected, w.held_by_pull_request_id IS DISTINCT FROM p.id)
+    ORDER BY w.name, w.id";
+
+/// The workspaces that still have a change that the pull request has dropped. `reverts` is the result of [`of`].
+pub(super) async fn leftovers(
+    query: &impl Query,
+    id: PullRequestId,
+    reverts: &[(WorkspaceId, Revert)],
+) -> Result<Vec<Leftover>, DbError> {
+    let rows = query.query(LEFTOVERS, &[&id]).await?;
+    let leftovers = rows.iter().filter_map(|row| {
+        let (workspace, is_held): (WorkspaceId, bool) = (row.get(0), row.get(2));
+        let revert = reverts.iter().find(|(id, _)| *id == workspace && !is_held).map(|(_, revert)| *revert);
+        (is_held || matches!(revert, Some(Revert::Outstanding(_))))
+            .then(|| Leftover { name: row.get(1), revert })
+    });
+    Ok(leftovers.collect())
 }

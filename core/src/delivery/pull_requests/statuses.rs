@@ -1,9 +1,9 @@
 //! Decides the commit statuses of a pull request.
 
 use super::comment::pull_request_url;
-use super::model::{Report, ReportRow, Revert};
+use super::model::{Report, ReportRow};
 use crate::delivery::repositories::ApplyMode;
-use crate::delivery::runs::batches::PUSH;
+use crate::delivery::runs::batches::PULL_REQUEST;
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::forges::PullRequestStatus;
 use crate::targets::forges::{CommitStatus, StatusState};
@@ -12,6 +12,7 @@ use crate::targets::forges::{CommitStatus, StatusState};
 pub(super) const CONTEXT_PREFIX: &str = "plumbline/";
 
 const DESCRIPTION_CHARS_MAX: usize = 140;
+const STILL_DEPLOYED: &str = "An applied change is no longer in the pull request, but is still deployed";
 
 /// What one workspace contributes to a status.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -78,11 +79,12 @@ pub(super) fn decide(report: &Report) -> Vec<CommitStatus> {
     // Also once merged or closed, to replace a status that would otherwise stay pending.
     if report.has_before_merge && merge_sha != Some(&pull.head_sha) {
         let rows = report.rows.iter().filter(|row| row.workspace.apply_mode == ApplyMode::BeforeMerge);
-        let applies: Vec<Outcome> = rows.map(|row| early_apply_outcome(row, &pull.head_sha)).collect();
-        let is_deployed = report.rows.iter().any(|row| matches!(row.revert, Some(Revert::Outstanding(_))));
-        let result = if is_deployed && pull.status == PullRequestStatus::Closed {
+        let applies: Vec<Outcome> = rows.map(|row| early_apply_outcome(report, row)).collect();
+        let result = if report.awaits_revert() && pull.status == PullRequestStatus::Closed {
             (StatusState::Failure, "Closed, but the applied change is still deployed".to_owned())
-        } else if applies.is_empty() {
+        } else if !report.leftovers.is_empty() {
+            (StatusState::Pending, STILL_DEPLOYED.to_owned())
+        } else if applies.is_empty() && !report.is_unplanned {
             (StatusState::Success, "Nothing to apply before merging".to_owned())
         } else {
             on_head(report, &applies, "applied")
@@ -104,17 +106,16 @@ fn plan_status(report: &Report) -> (StatusState, String) {
     let plans = Vec::from_iter(report.rows.iter().map(plan));
     let (state, counts) = on_head(report, &plans, "planned");
     let unchecked = match report.unchecked() {
-        0 if plans.is_empty() && !report.unplanned.is_empty() => {
+        0 if plans.is_empty() && !report.unplanned.is_empty() && !report.is_unplanned => {
             return (state, "Only ignored directories are affected".to_owned());
         }
         0 => return (state, counts),
         1 => "1 changed directory is not planned".to_owned(),
         count => format!("{count} changed directories are not planned"),
     };
-    let waits = state == StatusState::Success && report.pull.status == PullRequestStatus::Open;
     let description = if plans.is_empty() { unchecked } else { format!("{unchecked}. {counts}") };
     (
-        if waits { StatusState::Pending } else { state },
+        if state == StatusState::Success { StatusState::Pending } else { state },
         description.chars().take(DESCRIPTION_CHARS_MAX).collect(),
     )
 }
@@ -143,32 +144,40 @@ fn plan_outcome(row: &ReportRow) -> Outcome {
     }
 }
 
-fn early_apply_outcome(row: &ReportRow, head_sha: &str) -> Outcome {
+fn early_apply_outcome(report: &Report, row: &ReportRow) -> Outcome {
+    let head_sha = report.pull.head_sha.as_str();
     // The apply of an earlier head does not cover what was pushed since.
     let apply = row.apply.as_ref().filter(|run| run.commit_sha.as_deref().is_none_or(|sha| sha == head_sha));
-    // After the merge, a run without changes shows that the head had been applied.
-    if row.apply.as_ref().is_some_and(|run| run.trigger_source == PUSH && outcome(run) == Outcome::Unchanged)
-    {
+    // After the merge, a run of the target branch covers the head.
+    let merged = row.apply.as_ref().filter(|run| run.trigger_source != PULL_REQUEST);
+    if matches!(merged.map(outcome), Some(Outcome::Done | Outcome::Unchanged)) {
         return Outcome::Done;
     }
+    // Nothing tracks whether the plan of a closed pull request is outdated.
+    let is_current = !row.workspace.is_outdated && report.pull.status != PullRequestStatus::Closed;
     match apply.map_or(Outcome::Missing, outcome) {
-        Outcome::Missing | Outcome::Failed if plan_outcome(row) == Outcome::Unchanged => Outcome::Unchanged,
+        Outcome::Missing | Outcome::Failed if is_current && plan_outcome(row) == Outcome::Unchanged => {
+            Outcome::Unchanged
+        }
         Outcome::Missing if plan_outcome(row) == Outcome::Removed => Outcome::Removed,
         other => other,
     }
 }
 
+/// An unchecked head stays pending after the pull request has ended, because a new one would inherit its status.
 fn on_head(report: &Report, outcomes: &[Outcome], done: &str) -> (StatusState, String) {
-    let is_incomplete = outcomes.contains(&Outcome::Unfinished) || outcomes.contains(&Outcome::Missing);
+    let is_incomplete = report.is_unplanned
+        || outcomes.contains(&Outcome::Unfinished)
+        || outcomes.contains(&Outcome::Missing);
     let counts = describe(outcomes, done, &format!("not {done}"));
     let state = final_state(outcomes);
     match report.pull.status {
         PullRequestStatus::Open if is_incomplete => (StatusState::Pending, counts),
         PullRequestStatus::Merged if is_incomplete && state == StatusState::Success => {
-            (state, format!("Merged before every workspace was {done}"))
+            (StatusState::Pending, format!("Merged before every workspace was {done}"))
         }
         PullRequestStatus::Closed if is_incomplete && state == StatusState::Success => {
-            (state, format!("Closed before every workspace was {done}"))
+            (StatusState::Pending, format!("Closed before every workspace was {done}"))
         }
         _ => (state, counts),
     }
@@ -177,6 +186,9 @@ fn on_head(report: &Report, outcomes: &[Outcome], done: &str) -> (StatusState, S
 fn on_merge_commit(report: &Report) -> (StatusState, String) {
     if !report.is_landed {
         return (StatusState::Pending, "Waiting for the runs to start".to_owned());
+    }
+    if report.awaits_revert() {
+        return (StatusState::Pending, STILL_DEPLOYED.to_owned());
     }
     let applied = |row: &ReportRow| match &row.apply {
         Some(run) => outcome(run),
@@ -191,8 +203,14 @@ fn on_merge_commit(report: &Report) -> (StatusState, String) {
             "Nothing was applied: no opted-in workspace has the changed code".to_owned(),
         );
     }
-    let state =
-        if outcomes.contains(&Outcome::Unfinished) { StatusState::Pending } else { final_state(&outcomes) };
+    let state = if outcomes.contains(&Outcome::Unfinished) {
+        StatusState::Pending
+    } else if outcomes.contains(&Outcome::Missing) {
+        // A row follows the run that replaces its own, so no run has taken over this change.
+        StatusState::Failure
+    } else {
+        final_state(&outcomes)
+    };
     // Not "applied": the run of a plan-only workspace ends with its plan.
     (state, describe(&outcomes, "succeeded", "superseded"))
 }

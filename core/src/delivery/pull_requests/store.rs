@@ -21,6 +21,7 @@ pub(super) struct Stored {
     pub(super) shown: Option<PullRequest>,
     pub(super) queue_commit_sha: Option<String>,
     pub(super) is_landed: bool,
+    pub(super) is_unplanned: bool,
     pub(super) sync_version: i64,
     pub(super) comment_id: Option<i64>,
     pub(super) published: Value,
@@ -33,8 +34,8 @@ pub(super) struct Stored {
 macro_rules! select {
     ($rest:literal) => {
         concat!("SELECT id, business_unit_id, repository_id, number, status, title, url, author, is_draft, is_fork, head_branch, head_sha,
-                    base_branch, merge_commit_sha, queue_commit_sha, notice, is_landed, sync_version, comment_id, published,
-                    reported_at, report_error, progress_reports, plumbline_now() AS now
+                    base_branch, merge_commit_sha, queue_commit_sha, notice, is_landed, is_unplanned, sync_version, comment_id,
+                    published, reported_at, report_error, progress_reports, plumbline_now() AS now
              FROM pull_requests WHERE ($1::uuid IS NULL OR business_unit_id = $1) ", $rest)
     };
 }
@@ -66,6 +67,7 @@ fn stored(row: &Row) -> Stored {
         shown,
         queue_commit_sha: row.get("queue_commit_sha"),
         is_landed: row.get("is_landed"),
+        is_unplanned: row.get("is_unplanned"),
         sync_version: row.get("sync_version"),
         comment_id: row.get("comment_id"),
         published: row.get("published"),
@@ -188,21 +190,33 @@ const FORGET_PLANS: &str = "
     WITH pull AS (UPDATE pull_requests SET is_unplanned = true WHERE id = $1)
     UPDATE pull_request_workspaces SET plan_run_id = NULL WHERE pull_request_id = $1";
 
-/// The pull request was merged with a head that its plans and their approvals are not about.
+/// The pull request was merged or closed with a head that its plans and their approvals are not about.
 pub(super) async fn forget_plans(tx: &Tx<'_>, id: PullRequestId) -> Result<(), DbError> {
     tx.execute(FORGET_PLANS, &[&id]).await.map(drop)
 }
 
-const CLEAR: &str = "DELETE FROM pull_request_workspaces WHERE pull_request_id = $1";
+// A revert outlasts the head that it is about.
+const CLEAR: &str = "
+    WITH pull AS (UPDATE pull_requests SET is_unplanned = false WHERE id = $1 AND is_unplanned), kept AS (
+        UPDATE pull_request_workspaces SET is_affected = false, plan_run_id = NULL, apply_run_id = NULL
+        WHERE pull_request_id = $1 AND released_at IS NOT NULL AND ($2::uuid[] IS NULL OR workspace_id = ANY ($2)))
+    DELETE FROM pull_request_workspaces
+    WHERE pull_request_id = $1 AND released_at IS NULL AND ($2::uuid[] IS NULL OR workspace_id = ANY ($2))";
 // A row with a plan keeps the base that the plan used.
 const PUT: &str = "
     INSERT INTO pull_request_workspaces AS l (business_unit_id, pull_request_id, workspace_id, base_fingerprint, is_removed)
     SELECT $1, $2, new.* FROM unnest($3, $4, $5) AS new (workspace_id, base_fingerprint, is_removed)
-    ON CONFLICT (pull_request_id, workspace_id) DO UPDATE SET is_removed = excluded.is_removed,
+    ON CONFLICT (pull_request_id, workspace_id) DO UPDATE SET is_removed = excluded.is_removed, is_affected = true,
         base_fingerprint = CASE WHEN l.plan_run_id IS NULL THEN excluded.base_fingerprint ELSE l.base_fingerprint END";
 
-pub(super) async fn clear_workspaces(tx: &Tx<'_>, id: PullRequestId) -> Result<(), DbError> {
-    tx.execute(CLEAR, &[&id]).await.map(drop)
+/// Removes all workspaces of an open pull request, or `only` some.
+pub(super) async fn clear_workspaces(
+    tx: &Tx<'_>,
+    id: PullRequestId,
+    only: Option<Vec<WorkspaceId>>,
+) -> Result<(), DbError> {
+    let only = only.map(|ids| Vec::from_iter(ids.iter().map(|id| id.0)));
+    tx.execute(CLEAR, &[&id, &only]).await.map(drop)
 }
 
 pub(super) async fn put_workspaces(

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::actions::Session;
-use super::observation::{Changes, Observation, Seen, has_same_code};
+use super::actions::{Session, run_ids};
+use super::observation::{Changes, Observation, Seen, has_same_code, is_opted_out};
 use super::proposals::{self, Proposer};
 use super::{
     PullRequest, auto_merge, dropped_approvals, heads, replies, requests, reviews, rules, store, turns,
@@ -145,7 +145,7 @@ async fn transition(
         PullRequestStatus::Open => {
             dropped_approvals::record(tx, id, None, difference(known, pull)).await?;
             session.supersede("the pull request has a new head or target").await?;
-            store::clear_workspaces(tx, id).await?;
+            store::clear_workspaces(tx, id, None).await?;
         }
         PullRequestStatus::Merged if has_new_status => {
             session.supersede("the pull request was merged").await?;
@@ -156,11 +156,14 @@ async fn transition(
             repositories::requests::sync(tx, session.deps.ids, repository.business_unit_id, repository.id)
                 .await?;
         }
-        PullRequestStatus::Closed if has_new_status => {
+        PullRequestStatus::Closed => {
             session.supersede("the pull request was closed").await?;
+            if !known.is_some_and(|known| has_same_code(known, pull)) {
+                store::forget_plans(tx, id).await?;
+            }
             session.release(&Actor::System, None).await?;
         }
-        _ => {}
+        PullRequestStatus::Merged => {}
     }
     Ok(())
 }
@@ -177,6 +180,14 @@ fn difference(known: Option<&PullRequest>, now: &ForgePullRequest) -> &'static s
 /// Stores what the pull request changes. With `plans`, also plans the affected workspaces that have no plan.
 async fn record(session: &mut Session<'_, '_>, changes: &Changes, plans: bool) -> Result<(), DbError> {
     let (tx, id) = (session.tx, session.id);
+    let opted_out =
+        Vec::from_iter(session.workspaces.iter().filter(|one| is_opted_out(one)).map(|one| one.id));
+    if !opted_out.is_empty() {
+        let mut rows = store::workspaces_of(tx, id).await?;
+        rows.retain(|row| opted_out.contains(&row.workspace_id));
+        session.batch.supersede(tx, run_ids(&rows), "the workspace was opted out").await?;
+        store::clear_workspaces(tx, id, Some(opted_out)).await?;
+    }
     let mut impacts = changes.impacts.clone();
     // A workspace may have been deleted since it was compared.
     impacts.retain(|(id, _)| session.workspaces.iter().any(|one| one.id == *id));

@@ -7,8 +7,8 @@ use serde_json::json;
 use super::tracked::{self, Tracked};
 use super::{RepositoryError, WorkspaceGit, WorkspaceGitChange, dependencies, requests};
 use crate::Deps;
-use crate::delivery::runs;
 use crate::delivery::runs::batches::Batch;
+use crate::delivery::{pull_requests, runs};
 use crate::formats::fields::InvalidField;
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::formats::inputs::check_trigger_paths;
@@ -53,6 +53,10 @@ pub async fn update(
     if !business_units::service::lock(&tx, unit).await? {
         return Err(AccessError::UnitArchived.into());
     }
+    if tracked::is_proposed(&tx, id).await? {
+        // The same error as the database gives for any other change.
+        return Err(DbError::Missing { constraint: "workspace_proposed".into() }.into());
+    }
     if dependencies::closure(&tx, unit, &[id]).await?.is_empty() {
         return Err(
             InvalidField::new("id", "belongs to a catalog instance, which Git does not deploy").into()
@@ -77,6 +81,9 @@ pub async fn update(
     runs::service::start_waiting(&tx, deps, id).await?;
     if let Some(repository) = new.repository_id.filter(|_| new.is_opted_in || new.fingerprint.is_some()) {
         requests::sync(&tx, deps.ids, unit, repository).await?;
+    }
+    if webhook_enabled == Some(false) {
+        pull_requests::requests::sync_affecting(&tx, deps.ids, unit, id).await?;
     }
     let shown = view(&tx, unit, new).await?;
     batch.finish(&tx).await?;

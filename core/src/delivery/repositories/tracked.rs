@@ -85,6 +85,12 @@ pub(crate) async fn find_all(query: &impl Query, ids: Vec<WorkspaceId>) -> Resul
     query.query(FIND_ALL, &[&ids]).await?.iter().map(tracked).collect()
 }
 
+const IS_PROPOSED: &str = "SELECT 1 FROM workspaces WHERE id = $1 AND proposed_by IS NOT NULL";
+
+pub(super) async fn is_proposed(query: &impl Query, id: WorkspaceId) -> Result<bool, DbError> {
+    Ok(query.query_opt(IS_PROPOSED, &[&id]).await?.is_some())
+}
+
 const LOCK: &str = "SELECT 1 FROM workspaces WHERE id = ANY ($1) ORDER BY id FOR NO KEY UPDATE";
 
 /// Locks workspaces and then reads them, so that joined rows are as new as the locked ones.
@@ -140,8 +146,11 @@ const SET_PUSH_RUNS: &str = "
     WITH new AS (SELECT * FROM unnest($1, $2) AS new (workspace_id, run_id)), followed AS (
         UPDATE pull_request_workspaces l SET apply_run_id = new.run_id
         FROM new JOIN workspaces w ON w.id = new.workspace_id JOIN runs old ON old.id = w.push_run_id
-        WHERE l.workspace_id = w.id AND l.apply_run_id = old.id
-          AND (old.status_reason = 'superseded' OR (old.status = 'failed' AND old.cancel_requested_at IS NULL))
+        WHERE l.workspace_id = w.id AND l.apply_run_id = old.id AND new.run_id IS NOT NULL
+          AND (old.status_reason = 'superseded' OR (old.status = 'failed' AND old.cancel_requested_at IS NULL AND NOT EXISTS (
+              SELECT 1 FROM runs r
+              WHERE r.workspace_id = w.id AND r.id > old.id AND r.command = 'apply' AND r.status = 'applied'
+                AND r.commit_sha = old.commit_sha AND NOT r.options ?| ARRAY['targets', 'refresh_only'])))
     )
     UPDATE workspaces w SET push_run_id = new.run_id FROM new WHERE w.id = new.workspace_id";
 

@@ -153,10 +153,11 @@ impl<'a> Entry<'a> {
         let is_merged = report.pull.status == PullRequestStatus::Merged;
         let is_landed = is_merged && report.is_landed;
         let run = row.apply.as_ref().or(row.plan.as_ref().filter(|_| !is_landed));
-        let revert = row.revert.filter(|_| report.pull.status == PullRequestStatus::Closed);
+        let is_open = report.pull.status == PullRequestStatus::Open;
+        let is_deployed = matches!(row.revert, Some(Revert::Outstanding(_)));
         let stage = match run.map(Stage::of) {
-            _ if matches!(revert, Some(Revert::Outstanding(_))) => Stage::StillDeployed,
-            _ if revert.is_some() => Stage::Reverted,
+            stage if is_deployed && (!is_open || stage == Some(Stage::Unchanged)) => Stage::StillDeployed,
+            _ if row.revert.is_some() && !is_open => Stage::Reverted,
             None | Some(Stage::Unchanged) if report.moves(row) => Stage::Moved,
             None | Some(Stage::Unchanged) if row.workspace.is_removed => Stage::Removed,
             None if is_landed => Stage::Unchanged,
@@ -165,8 +166,7 @@ impl<'a> Entry<'a> {
             Some(Stage::Failed) if row.is_deferred && row.apply.is_none() => Stage::Deferred,
             Some(stage) => stage,
         };
-        let is_preview =
-            report.pull.status == PullRequestStatus::Open && row.apply.is_none() && run.is_some();
+        let is_preview = is_open && row.apply.is_none() && run.is_some();
         Self {
             row,
             run,

@@ -48,6 +48,7 @@ pub(super) fn render(report: &Report) -> String {
         entries.iter().partition(|entry| entry.stage == Stage::Unchanged);
     let opening = opening(report, &entries);
     let remarks = unchanged_line(report, &unchanged)
+        + &notes::leftovers(report)
         + &legend(&entries)
         + &directories::render(report)
         + &dropped_approvals(report);
@@ -82,6 +83,9 @@ fn opening(report: &Report, entries: &[Entry<'_>]) -> String {
     let mut stages: BTreeMap<Stage, usize> = BTreeMap::new();
     for entry in entries {
         *stages.entry(entry.stage).or_default() += 1;
+    }
+    if !report.leftovers.is_empty() {
+        *stages.entry(Stage::StillDeployed).or_default() += report.leftovers.len();
     }
     let mut stages: Vec<String> =
         stages.iter().map(|(stage, count)| format!("{count} {}", stage.label())).collect();

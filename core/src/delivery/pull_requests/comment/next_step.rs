@@ -8,6 +8,7 @@ use crate::delivery::repositories::ApplyMode;
 use crate::formats::forges::PullRequestStatus;
 
 const COMMAND_CHARS_MAX: usize = 100;
+const REVERT: &str = "Approve the revert run to remove the change that is still deployed.";
 const WAIT: &str = "Wait for the runs to finish. This comment updates automatically.";
 
 pub(super) fn render(report: &Report, entries: &[Entry<'_>]) -> String {
@@ -15,7 +16,7 @@ pub(super) fn render(report: &Report, entries: &[Entry<'_>]) -> String {
         PullRequestStatus::Open if auto_merge::is_due(report) => automatic_merge(report),
         PullRequestStatus::Open => while_open(report, entries),
         PullRequestStatus::Merged => after_merge(report, entries),
-        PullRequestStatus::Closed if entries.iter().any(|entry| entry.stage == Stage::StillDeployed) => {
+        PullRequestStatus::Closed if report.awaits_revert() => {
             "Approve the revert run to remove the change, or reopen the pull request to keep it.".to_owned()
         }
         PullRequestStatus::Closed if entries.iter().any(|entry| entry.stage == Stage::Applied) => {
@@ -40,6 +41,14 @@ fn automatic_merge(report: &Report) -> String {
 fn while_open(report: &Report, entries: &[Entry<'_>]) -> String {
     let pull = &report.pull;
     let mut steps: Vec<String> = plan_step(report, entries).into_iter().collect();
+    if report.leftovers.iter().any(|one| one.revert.is_none()) {
+        steps.push(
+            "Comment `plumb unlock` to start a run that reverts the change that is still deployed."
+                .to_owned(),
+        );
+    } else if !report.leftovers.is_empty() {
+        steps.push(REVERT.to_owned());
+    }
     let changed: Vec<&Entry<'_>> = entries
         .iter()
         .filter(|entry| matches!(entry.stage, Stage::Planned | Stage::AwaitingApproval))
@@ -76,6 +85,8 @@ fn while_open(report: &Report, entries: &[Entry<'_>]) -> String {
         }
     } else if is_ready && changed.iter().any(|entry| entry.stage == Stage::AwaitingApproval) {
         steps.push("Open the runs that await approval, and approve or reject them.".to_owned());
+    } else if is_ready && report.awaits_revert() {
+        steps.push("Merge to keep the deployed change, or approve the revert run to remove it.".to_owned());
     } else if is_ready {
         steps.push("Merge when ready.".to_owned());
     }
@@ -116,7 +127,7 @@ fn plan_step(report: &Report, entries: &[Entry<'_>]) -> Option<String> {
 }
 
 fn after_merge(report: &Report, entries: &[Entry<'_>]) -> String {
-    let mut steps = Vec::new();
+    let mut steps = Vec::from_iter((report.is_landed && report.awaits_revert()).then(|| REVERT.to_owned()));
     if entries.iter().any(|entry| entry.stage.is_unsuccessful()) {
         steps.push("Check the runs that did not succeed, then merge a fix or start a new run.".to_owned());
     }
@@ -130,7 +141,7 @@ fn after_merge(report: &Report, entries: &[Entry<'_>]) -> String {
     }
     if entries.iter().any(|entry| entry.stage == Stage::Superseded) {
         steps.push(
-            "Follow the newer run of each superseded workspace, which includes this change.".to_owned(),
+            "A superseded run has applied nothing. Start a new run if the change is still needed.".to_owned(),
         );
     }
     if report.unchecked() > 0 {

@@ -2,7 +2,7 @@
 
 use super::entries::{Entry, Stage};
 use super::markdown::{code, counted, prose};
-use crate::delivery::pull_requests::model::{Detail, Report, Revert};
+use crate::delivery::pull_requests::model::{Detail, Leftover, Report, Revert};
 use crate::delivery::runs::{CarryOver, EndReason, Run};
 use crate::formats::links;
 use crate::formats::protocol::OUTDATED_BASE;
@@ -11,6 +11,9 @@ const REASON_CHARS_MAX: usize = 300;
 const ITEM_CHARS_MAX: usize = 120;
 const DIFFERENCES_MAX: usize = 10;
 const RULES_MAX: usize = 5;
+const LEFTOVERS_MAX: usize = 10;
+const HELD_LEFTOVER: &str =
+    "was applied from this pull request, and the change is still deployed and holds the workspace";
 
 /// One list item per note, each ending in a line break.
 pub(super) fn render(report: &Report, entry: &Entry<'_>) -> String {
@@ -18,6 +21,18 @@ pub(super) fn render(report: &Report, entry: &Entry<'_>) -> String {
     notes.extend(entry.run.into_iter().flat_map(|run| of_run(report.detail, entry, run)));
     let name = entry.name(code);
     notes.iter().fold(String::new(), |list, note| list + "- " + &name + " " + note + "\n")
+}
+
+/// The list of workspaces that have no row, but whose change is still deployed.
+pub(super) fn leftovers(report: &Report) -> String {
+    let item = |one: &Leftover| {
+        let note = one
+            .revert
+            .map_or_else(|| HELD_LEFTOVER.to_owned(), |revert| reverted(&report.public_url, revert));
+        format!("- {} {note}\n", code(&one.name, ITEM_CHARS_MAX))
+    };
+    let list = String::from_iter(report.leftovers.iter().take(LEFTOVERS_MAX).map(item));
+    if list.is_empty() { list } else { format!("**No longer in this pull request:**\n\n{list}\n") }
 }
 
 fn reverted(public_url: &str, revert: Revert) -> String {

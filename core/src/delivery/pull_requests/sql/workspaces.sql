@@ -1,4 +1,5 @@
-SELECT l.pull_request_id, l.workspace_id, w.name, w.environment, w.apply_mode, l.plan_run_id, l.apply_run_id, l.is_removed,
+SELECT l.pull_request_id, l.workspace_id, w.name, w.environment, w.apply_mode, l.plan_run_id, l.is_removed,
+       coalesce(retry.id, l.apply_run_id) AS apply_run_id,
        coalesce(p.status = 'open' AND plan.status = 'planned' AND l.apply_run_id IS NULL AND (
            w.fingerprint <> coalesce(l.base_fingerprint, '')
            OR (s.head_lineage, s.head_serial) IS DISTINCT FROM (plan.base_lineage, plan.base_serial)), false) AS is_outdated,
@@ -6,6 +7,7 @@ SELECT l.pull_request_id, l.workspace_id, w.name, w.environment, w.apply_mode, l
            WITH RECURSIVE upstream (id) AS (
                SELECT unnest(w.depends_on) UNION SELECT unnest(u.depends_on) FROM upstream JOIN workspaces u USING (id))
            SELECT 1 FROM upstream JOIN pull_request_workspaces o ON o.workspace_id = upstream.id AND o.pull_request_id = p.id
+           WHERE o.is_affected
        ) AS is_provisional,
        w.held_by_pull_request_id IS NOT DISTINCT FROM p.id AS is_held
 FROM pull_request_workspaces l
@@ -13,5 +15,16 @@ JOIN pull_requests p ON p.id = l.pull_request_id
 JOIN workspaces w ON w.id = l.workspace_id
 LEFT JOIN runs plan ON plan.id = l.plan_run_id
 LEFT JOIN tfstates s ON s.workspace_id = w.id
-WHERE l.pull_request_id = ANY ($1)
+-- The first run with which a user applied the merged change after its own run did not succeed.
+LEFT JOIN LATERAL (
+    SELECT r.id FROM runs old JOIN runs r ON r.workspace_id = old.workspace_id AND r.id > old.id AND r.branch = old.branch
+    WHERE p.is_landed AND old.id = l.apply_run_id AND old.status IN ('failed', 'cancelled')
+      AND r.command = 'apply' AND r.status = 'applied' AND r.trigger_source NOT IN ('push', 'pull_request', 'dependency')
+      AND NOT r.options ?| ARRAY['targets', 'refresh_only']
+      -- A repeat of an earlier run may be pinned to a commit without the change.
+      AND (r.commit_sha = old.commit_sha OR NOT EXISTS (
+          SELECT 1 FROM runs e WHERE e.workspace_id = old.workspace_id AND e.id < old.id AND e.commit_sha = r.commit_sha))
+    ORDER BY r.id LIMIT 1
+) retry ON true
+WHERE l.pull_request_id = ANY ($1) AND l.is_affected
 ORDER BY w.name, w.environment, w.id

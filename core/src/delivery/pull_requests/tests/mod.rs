@@ -105,6 +105,8 @@ fn open(rows: Vec<ReportRow>) -> Report {
         pull,
         queue_commit_sha: None,
         is_landed: false,
+        is_unplanned: false,
+        leftovers: Vec::new(),
         has_before_merge: false,
         detail: Detail::Addresses,
         rows,

@@ -30,21 +30,21 @@ fn a_status_links_to_the_pull_request_in_the_console() {
 }
 
 #[test]
-fn the_plan_status_is_pending_only_while_the_pull_request_is_open() {
-    for (plan, while_open, afterwards) in [
-        (None, Pending, Success),
-        (Some(run(RunStatus::Planning)), Pending, Success),
-        (Some(superseded()), Pending, Success),
-        (Some(run(RunStatus::Planned)), Success, Success),
-        (Some(run(RunStatus::Failed)), Failure, Failure),
-        (Some(ended(RunStatus::Cancelled, EndReason::Rejected, "")), Failure, Failure),
+fn the_plan_status_succeeds_only_for_a_planned_head() {
+    for (plan, expected) in [
+        (None, Pending),
+        (Some(run(RunStatus::Planning)), Pending),
+        (Some(superseded()), Pending),
+        (Some(run(RunStatus::Planned)), Success),
+        (Some(run(RunStatus::Failed)), Failure),
+        (Some(ended(RunStatus::Cancelled, EndReason::Rejected, "")), Failure),
     ] {
         let mut report = open(vec![row("a", plan), row("b", Some(empty_plan()))]);
-        assert_eq!(state(&report, HEAD, "plan"), Some(while_open));
+        assert_eq!(state(&report, HEAD, "plan"), Some(expected));
         assert_eq!(state(&report, HEAD, "apply"), None);
         for status in [PullRequestStatus::Merged, PullRequestStatus::Closed] {
             report.pull.status = status;
-            assert_eq!(state(&report, HEAD, "plan"), Some(afterwards));
+            assert_eq!(state(&report, HEAD, "plan"), Some(expected));
         }
     }
     assert_eq!(
@@ -83,7 +83,8 @@ fn the_apply_status_of_the_head_waits_for_unapplied_changes() {
         report.rows[0].apply = apply;
         assert_eq!(state(&report, HEAD, "apply"), Some(expected));
         report.pull.status = PullRequestStatus::Closed;
-        assert_ne!(state(&report, HEAD, "apply"), Some(Pending));
+        let closed = if report.rows[0].apply.is_none() { Pending } else { expected };
+        assert_eq!(state(&report, HEAD, "apply"), Some(closed));
     }
 }
 
@@ -93,7 +94,7 @@ fn the_apply_status_of_the_merge_commit_follows_the_apply_runs() {
         (None, Success),
         (Some(run(RunStatus::AwaitingApproval)), Pending),
         (Some(run(RunStatus::Applied)), Success),
-        (Some(superseded()), Success),
+        (Some(superseded()), Failure),
         (Some(run(RunStatus::Failed)), Failure),
     ] {
         let mut report = Report { has_before_merge: true, ..landed(vec![row("a", None)]) };

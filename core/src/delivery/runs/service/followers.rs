@@ -67,7 +67,9 @@ pub(super) async fn ended(
 ) -> Result<(), DbError> {
     let run = &stored.run;
     // An apply outdates the plans of the workspace's open pull requests.
-    report(tx, ids, run, stored.apply_begun_at.is_some()).await?;
+    // A user's apply without changes can still make up for a failed run or a revert.
+    let is_in_sync = run.command.mutates() && to == RunStatus::Applied && !is_from_git(run);
+    report(tx, ids, run, stored.apply_begun_at.is_some() || is_in_sync).await?;
     if run.command.mutates() && git::has_dependents(tx, run.business_unit_id, run.workspace_id).await? {
         let changes_outputs =
             to == RunStatus::Applied && run.plan_summary.as_ref().is_none_or(|plan| plan.outputs > 0);

@@ -99,8 +99,12 @@ pub(crate) async fn set_holds(
 const SHOWING: &str = "
     SELECT DISTINCT p.id FROM pull_request_workspaces l JOIN pull_requests p ON p.id = l.pull_request_id
     WHERE l.workspace_id = ANY ($1) AND (l.plan_run_id = ANY ($2) OR l.apply_run_id = ANY ($2) OR ($3 AND p.status = 'open')
+        -- A user's run may have made up for the run of its merge.
+        OR ($3 AND p.status = 'merged' AND EXISTS (
+            SELECT 1 FROM workspaces w JOIN runs r ON r.id = w.push_run_id
+            WHERE w.id = l.workspace_id AND r.id = l.apply_run_id AND r.status IN ('failed', 'cancelled')))
         -- It shows the run that reverts it, until an earlier run has done so.
-        OR (l.released_at IS NOT NULL AND p.status <> 'merged' AND NOT EXISTS (
+        OR (l.released_at IS NOT NULL AND NOT EXISTS (
             SELECT 1 FROM runs r
             WHERE r.workspace_id = l.workspace_id AND r.created_at >= l.released_at AND r.id <> ALL ($2)
               AND (r.status = 'applied' OR (r.command = 'apply' AND r.status_reason = 'no_changes')))))

@@ -1,0 +1,81 @@
+//! Changes that were applied before merging, and that the pull request then drops or releases.
+
+use plumbline_core::platform::access::Role;
+use plumbline_core::targets::forges::StatusState::{Pending, Success};
+use serde_json::json;
+
+use crate::forges::{ALICE, BOB, Host as _};
+use crate::git_flow::harness::{Flow, approval_path, assert_says, run_path};
+
+/// A flow with a pull request from the branch `net` that is applied and holds `net`.
+async fn applied() -> (Flow, i64) {
+    let flow = Flow::github().await;
+    flow.link(BOB, Role::Operator).await;
+    flow.push("release", "docs/release.md", 1).await;
+    let number = flow.apply_before_merge("net").await;
+    (flow, number)
+}
+
+#[tokio::test]
+async fn a_retargeted_pull_request_waits_for_the_revert_of_what_it_applied() {
+    let (flow, number) = applied().await;
+    flow.forge.retarget(number, "release");
+    flow.settle().await;
+    assert_eq!(flow.verdict("net", "apply").await.0, Pending);
+    let comment = flow.comment(number).await.body;
+    assert_says(&comment, "1 still deployed");
+    assert_says(&comment, "Comment `plumb unlock`");
+
+    let comment = flow.say(BOB, number, "plumb unlock").await;
+    assert_says(comment, &run_path(&flow.latest("net").await));
+    assert_eq!(flow.verdict("net", "apply").await.0, Pending);
+
+    flow.approve("net").await;
+    flow.settle().await;
+    assert_eq!(flow.verdict("net", "apply").await.0, Success);
+    assert!(!flow.comment(number).await.body.contains("still deployed"));
+}
+
+#[tokio::test]
+async fn a_merge_without_the_applied_change_waits_for_its_revert() {
+    let (flow, number) = applied().await;
+    flow.forge.commit(ALICE, "net", &[("net/new.tf", None), ("docs/net.md", Some("Notes"))]).await;
+    flow.settle().await;
+    assert_eq!(flow.verdict("net", "apply").await.0, Pending);
+
+    let commit = flow.merge(number).await;
+    assert_eq!(flow.status(&commit, "apply").await, Some(Pending));
+    assert_says(flow.comment(number).await.body, &run_path(&flow.latest("net").await));
+
+    flow.approve("net").await;
+    flow.settle().await;
+    assert_eq!(flow.status(&commit, "apply").await, Some(Success));
+    assert_says(flow.comment(number).await.body, "Nothing left to do");
+}
+
+#[tokio::test]
+async fn an_empty_plan_neither_hides_a_revert_nor_outlasts_it() {
+    for is_reopened in [false, true] {
+        let (flow, number) = applied().await;
+        if is_reopened {
+            flow.forge.close(number).await;
+            flow.settle().await;
+        } else {
+            flow.say(BOB, number, "plumb unlock").await;
+        }
+        let revert = flow.latest("net").await;
+        if is_reopened {
+            flow.forge.reopen(number);
+            flow.settle().await;
+        } else {
+            flow.say(BOB, number, "plumb plan").await;
+        }
+        let comment = flow.comment(number).await.body;
+        assert_says(&comment, &run_path(&revert));
+        assert_says(&comment, "Merge to keep the deployed change");
+
+        flow.ok("POST", &approval_path(&revert), json!({})).await;
+        flow.settle().await;
+        assert_eq!(flow.verdict("net", "apply").await.0, Pending, "{is_reopened}");
+    }
+}
