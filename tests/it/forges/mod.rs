@@ -5,11 +5,13 @@ pub mod hosted;
 
 mod adapters;
 mod conformance;
-pub mod github;
+mod github;
 mod gitlab;
 mod merges;
 mod openapi;
 mod vendors;
+
+pub use github::APP_LOGIN;
 
 use std::time::Duration;
 

@@ -3,8 +3,7 @@
 use plumbline_core::targets::forges::StatusState;
 
 use super::harness::{Flow, sized};
-use crate::forges::github::APP_LOGIN;
-use crate::forges::{ALICE, BOB, Host as _, MergeStyle, NewPull, PLUMBLINE, SeenComment};
+use crate::forges::{ALICE, APP_LOGIN, BOB, Host as _, MergeStyle, NewPull, PLUMBLINE, SeenComment};
 
 impl Flow {
     /// Pushes one file as Alice, and returns the commit.
