@@ -1169,6 +1169,7 @@ CREATE TABLE pull_request_workspaces (
     plan_run_id uuid,
     apply_run_id uuid,
     released_at timestamp with time zone,
+    is_affected boolean DEFAULT true NOT NULL,
     CONSTRAINT pull_request_workspaces_business_unit_id_pull_request_id_fkey FOREIGN KEY (business_unit_id, pull_request_id) REFERENCES pull_requests(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_request_workspaces_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT pull_request_workspaces_pkey PRIMARY KEY (pull_request_id, workspace_id)

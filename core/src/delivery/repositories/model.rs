@@ -94,6 +94,7 @@ pub struct ConnectRepository {
 
 /// Result of connecting a repository.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = ConnectedRepositoryRecord)]
 pub struct ConnectedRepository {
     /// The repository.
     pub repository: Repository,
@@ -110,6 +111,7 @@ pub struct ConnectedRepository {
 /// Request to update a repository. Omitted fields are unchanged.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schema(as = RepositoryChangeRecord)]
 pub struct RepositoryChange {
     /// The product that hosts the repository. `none` stops all use of its API.
     pub forge: Option<ForgeKind>,

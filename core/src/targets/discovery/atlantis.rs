@@ -17,6 +17,9 @@ use crate::formats::atlantis::{Config, FILES, Project};
 use crate::formats::yaml::{self, Dialect};
 use crate::targets::workspaces::{Tool, WorkspaceKind};
 
+const NO_CODE: &str = "the directory does not exist or has no Terraform code";
+const LISTED_TWICE: &str = "it is listed twice; give each project its own name";
+
 pub(super) struct File {
     config: Config,
     pub summary: AtlantisFile,
@@ -53,7 +56,7 @@ pub(super) fn apply(survey: &Survey<'_>, tree: &Tree, file: &File, branch: &str,
             if let Some(why) = skip_reason(survey, project, &path, branch) {
                 left_out.skipped.push(SkippedEntry { reason: reason(&why), path });
             } else if !labels.insert(label.clone()) {
-                let reason = reason("it is listed twice; give each project its own name");
+                let reason = reason(LISTED_TWICE);
                 left_out.errors.push(Oddity { path, reason });
             } else if details.len() == CANDIDATES_MAX {
                 excess += 1;
@@ -62,7 +65,7 @@ pub(super) fn apply(survey: &Survey<'_>, tree: &Tree, file: &File, branch: &str,
                 projects.push(project);
                 details.push(detail);
             } else {
-                let reason = reason("the directory does not exist or has no Terraform code");
+                let reason = reason(NO_CODE);
                 left_out.errors.push(Oddity { path, reason });
             }
         }
@@ -108,6 +111,11 @@ pub(super) fn apply(survey: &Survey<'_>, tree: &Tree, file: &File, branch: &str,
     listing.errors.sort_by(|one, other| one.path.cmp(&other.path));
     listing.skipped.extend(left_out.skipped);
     listing.skipped.sort_by(|one, other| one.path.cmp(&other.path));
+}
+
+/// Whether this reason is about a project that should have been imported.
+pub(super) fn is_failure(reason: &str) -> bool {
+    [NO_CODE, LISTED_TWICE].iter().any(|why| reason.ends_with(why))
 }
 
 /// Why a project cannot be imported beside another workspace.

@@ -48,8 +48,10 @@ pub async fn import(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAtte
     let errors =
         found.errors.into_iter().map(|error| SkippedEntry { path: error.path, reason: error.reason });
     let skipped: Vec<SkippedEntry> = errors.chain(found.skipped).collect();
-    let is_failure =
-        |entry: &&SkippedEntry| [entries::NO_CODE, entries::NO_PROJECT].contains(&entry.reason.as_str());
+    let is_failure = |entry: &&SkippedEntry| {
+        [entries::NO_CODE, entries::NO_PROJECT].contains(&entry.reason.as_str())
+            || atlantis::is_failure(&entry.reason)
+    };
     let failed = skipped.iter().filter(is_failure).count();
     let mut outcome =
         ImportOutcome { created: Vec::new(), skipped, failed, is_connected, atlantis: found.atlantis };

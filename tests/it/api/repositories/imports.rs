@@ -91,6 +91,18 @@ async fn a_malformed_file_fails_with_its_line_unless_it_is_ignored() {
 }
 
 #[tokio::test]
+async fn a_project_with_a_mistyped_directory_is_a_failure() {
+    let plane = plane().await;
+    let admin = plane.user(Role::Admin).await;
+    let repository = with_config("version: 3\nprojects:\n  - dir: nett\n");
+    let server = GitServer::serve(&repository, None).await;
+
+    let result = plane.short(IMPORT, &admin, json!({ "repo_url": server.url })).await;
+
+    assert_eq!(result["failed"], 1, "{result}");
+}
+
+#[tokio::test]
 async fn a_moved_directory_is_imported_only_on_request() {
     let plane = plane().await;
     let admin = plane.user(Role::Admin).await;

@@ -25,6 +25,8 @@ pub(super) enum Part {
     /// `path.root` or `path.cwd`.
     Root,
     Local(String),
+    /// The name includes `var.`.
+    Variable(String),
     Unknown,
 }
 
@@ -44,6 +46,8 @@ pub(super) struct Strings {
     pub used: BTreeSet<(Vec<Part>, Usage)>,
     /// A local value counts where it is used, so `"${path.module}/../.."` can be a prefix without being an input.
     pub locals: Vec<(String, Vec<Part>)>,
+    /// The literal defaults of variables, named as in [`Part::Variable`].
+    pub defaults: Vec<(String, Vec<Part>)>,
     is_naming: bool,
 }
 
@@ -54,6 +58,13 @@ impl Strings {
             for attribute in block.body.attributes() {
                 match (block.ident.as_str(), attribute.key.as_str()) {
                     ("module", "source") => {}
+                    ("variable", "default") => {
+                        let parts = self.evaluate(&attribute.value);
+                        if let ([label], [Part::Text(_)]) = (&block.labels[..], &parts[..]) {
+                            self.defaults.push((format!("var.{}", label.as_str()), parts.clone()));
+                        }
+                        self.add_text(parts);
+                    }
                     ("locals", name) => {
                         let parts = self.evaluate(&attribute.value);
                         self.locals.push((name.to_owned(), parts));
@@ -101,7 +112,7 @@ impl Strings {
         let may_be_path = |part: &Part| match part {
             Part::Text(text) => text.contains("../"),
             Part::Module | Part::Root | Part::Local(_) => true,
-            Part::Unknown => false,
+            Part::Variable(_) | Part::Unknown => false,
         };
         if !self.is_naming && parts.iter().any(may_be_path) {
             self.used.insert((parts, Usage::Text));
@@ -221,6 +232,7 @@ fn reference(traversal: &Traversal) -> Option<Part> {
     match (traversal.expr.as_variable()?.as_str(), name.as_str()) {
         ("path", "module") => Some(Part::Module),
         ("path", "root" | "cwd") => Some(Part::Root),
+        ("var", name) => Some(Part::Variable(format!("var.{name}"))),
         ("local", name) => Some(Part::Local(name.to_owned())),
         _ => None,
     }

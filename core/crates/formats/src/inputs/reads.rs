@@ -39,12 +39,16 @@ pub(super) fn reads(files: &[&Strings]) -> BTreeSet<Read> {
             redefined.extend([(earlier, &Usage::Text), (parts, &Usage::Text)]);
         }
     }
+    let mut with_defaults = locals.clone();
+    with_defaults
+        .extend(files.iter().flat_map(|file| &file.defaults).map(|(name, parts)| (name.as_str(), parts)));
     let used = files.iter().flat_map(|file| &file.used).map(|(parts, usage)| (parts, usage));
     let mut found = BTreeSet::new();
-    for (parts, usage) in used.chain(redefined) {
-        let parts = substitute(parts, &locals);
+    for (written, usage) in used.chain(redefined) {
+        let parts = substitute(written, &locals);
         match usage {
-            Usage::Path => found.extend(read(&parts)),
+            // A variable may or may not keep its default.
+            Usage::Path => found.extend(read(&parts).or_else(|| read(&substitute(written, &with_defaults)))),
             Usage::Set(pattern) => found.extend(read_set(parts, &substitute(pattern, &locals))),
             Usage::Text => {
                 for word in words(&parts).iter().chain([&parts]) {
@@ -64,13 +68,13 @@ pub(super) fn reads(files: &[&Strings]) -> BTreeSet<Read> {
     found
 }
 
-/// Replaces local values, and joins adjacent texts and adjacent unknown parts.
+/// Replaces local values and variables, and joins adjacent texts and adjacent unknown parts.
 fn substitute(parts: &[Part], locals: &HashMap<&str, &Vec<Part>>) -> Vec<Part> {
     let mut pending: Vec<&Part> = parts.iter().rev().collect();
     let (mut result, mut substitutions) = (Vec::new(), 0);
     while let Some(part) = pending.pop() {
         match (part, result.last_mut()) {
-            (Part::Local(name), _) => {
+            (Part::Local(name) | Part::Variable(name), _) => {
                 substitutions += 1;
                 match locals.get(name.as_str()).filter(|_| substitutions <= SUBSTITUTIONS_MAX) {
                     Some(value) => pending.extend(value.iter().rev()),
@@ -98,7 +102,7 @@ fn words(parts: &[Part]) -> Vec<Vec<Part>> {
                 }
             }
             Part::Module | Part::Root => words.push(std::mem::replace(&mut word, vec![part.clone()])),
-            Part::Local(_) | Part::Unknown => word.push(Part::Unknown),
+            Part::Local(_) | Part::Variable(_) | Part::Unknown => word.push(Part::Unknown),
         }
     }
     words.push(word);
@@ -136,6 +140,25 @@ fn read(parts: &[Part]) -> Option<Read> {
         }
     }
     Some(Read { is_from_root, path: path.to_owned(), pattern })
+}
+
+/// Patterns for the paths whose start is unknown, such as `"${var.root}/shared/tags.json"`. They apply to the whole repository.
+pub(super) fn endings(files: &[&Strings]) -> BTreeSet<String> {
+    let locals =
+        files.iter().flat_map(|file| &file.locals).map(|(name, parts)| (name.as_str(), parts)).collect();
+    let paths = files.iter().flat_map(|file| &file.used).filter(|(_, usage)| *usage == Usage::Path);
+    let ending = |parts: Vec<Part>| {
+        let [Part::Unknown, Part::Text(text), rest @ ..] = &parts[..] else { return None };
+        let (name, goes_up) =
+            text.rsplit_once("/../").map_or((text.strip_prefix('/')?, false), |(_, name)| (name, true));
+        // A file name alone, such as `values.yaml`, would match the files of every other workspace.
+        if !(goes_up || name.contains('/')) {
+            return None;
+        }
+        let read = read(&[&[Part::Text(name.to_owned())], rest].concat()).filter(Read::has_name)?;
+        Some(format!("**/{}/{}", globset::escape(&read.path), read.pattern).trim_end_matches('/').to_owned())
+    };
+    paths.filter_map(|(parts, _)| ending(substitute(parts, &locals))).collect()
 }
 
 fn read_set(mut directory: Vec<Part>, pattern: &[Part]) -> Option<Read> {

@@ -6,7 +6,7 @@ use std::cell::LazyCell;
 use std::ops::Range;
 
 use super::contents::{Contents, Format, Parsed, Request};
-use super::reads::{Read, reads};
+use super::reads::{Read, endings, reads};
 use super::tree::{Tree, join, join_lexically, parent, relative};
 use super::{InputSpec, globs};
 use crate::configurations::is_configuration_file;
@@ -147,6 +147,11 @@ impl<'a, 'c> References<'a, 'c> {
                 let modules = code.sources.iter().filter_map(|source| join_lexically(directory, source));
                 self.nodes.extend(modules.map(Node::Module));
                 strings.push(&code.strings);
+            }
+        }
+        for ending in endings(&strings).iter().filter_map(|pattern| globs::matcher(pattern)) {
+            for at in (0..tree.entries.len()).filter(|at| ending.is_match(&tree.entries[*at].path)) {
+                self.add_range(at..at + 1);
             }
         }
         for read in reads(&strings) {

@@ -69,6 +69,26 @@ fn a_computed_part_matches_any_text() {
 }
 
 #[test]
+fn a_path_with_an_unknown_start_is_found_by_its_default_or_its_ending() {
+    let code = output(
+        r#"[file("${var.up}/a"), file("${var.root}/../b"), file("${trimsuffix(path.cwd, "/app")}/shared/c"),
+            file("${var.root}/config/${var.env}.yaml"), file("${var.root}/values.yaml")]"#,
+    );
+    assert_inputs(
+        &spec("app"),
+        &[
+            ("app/main.tf", &code),
+            ("app/variables.tf", "variable \"up\" {\n  default = \"..\"\n}\n"),
+            ("a", ""),
+            ("b", ""),
+            ("shared/c", ""),
+            ("eu/config/prod.yaml", ""),
+        ],
+        &[("db/a", ""), ("c", ""), ("eu/config/README.md", ""), ("db/values.yaml", "")],
+    );
+}
+
+#[test]
 fn arguments_name_directories_in_both_syntaxes() {
     let json = r#"{"locals": {"top": "${path.module}/.."},
         "data": {"archive_file": {"f": {"source_dir": "${local.top}/lambda"}}}}"#;
