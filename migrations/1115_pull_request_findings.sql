@@ -21,8 +21,3 @@ ALTER TABLE pull_request_commands
     -- The sync that executed it. Comment IDs of different kinds have no common order.
     ADD COLUMN sync_version bigint NOT NULL DEFAULT 0,
     ADD COLUMN is_refused boolean NOT NULL DEFAULT false;
--- A reply is now shown for as long as it is stored.
-UPDATE pull_request_commands c SET reply = NULL
-WHERE reply IS NOT NULL AND EXISTS (
-    SELECT 1 FROM pull_request_commands later
-    WHERE later.pull_request_id = c.pull_request_id AND later.login = c.login AND later.comment_id > c.comment_id);

@@ -240,3 +240,21 @@ async fn a_rule_names_only_what_exists_and_creates_nothing_once_its_variable_set
     assert_says(flow.comment(second).await.body, "variable set of the rule was deleted");
     assert_eq!((flow.verdict("cache", "plan").await.0, flow.count(PROPOSED).await), (Pending, 0));
 }
+
+#[tokio::test]
+async fn no_rule_passes_a_directory_that_may_be_a_move() {
+    let flow = Flow::with_directory_rule().await;
+    flow.set_directory_rule("sandbox", Value::Null).await;
+    let (same, renamed) = (sized(1), "resource \"terraform_data\" \"renamed\" {}\n");
+    flow.forge.commit(ALICE, "hide", &[("app/main.tf", None), ("sandbox/app/main.tf", Some(&same))]).await;
+    flow.forge.open(NewPull::of("hide")).await;
+    flow.forge.commit(ALICE, "rename", &[("db/main.tf", None), ("prod/store/main.tf", Some(renamed))]).await;
+    let number = flow.forge.open(NewPull::of("rename")).await;
+    flow.settle().await;
+
+    assert_eq!(flow.verdict("hide", "plan").await.0, Pending);
+    assert_eq!(flow.verdict("rename", "plan").await.0, Pending);
+    assert_says(flow.comment(number).await.body, "directory is removed too");
+    flow.merge(number).await;
+    assert_eq!(flow.count(ALL).await, 3);
+}

@@ -37,7 +37,7 @@ const HARMLESS: [(&str, &str); 35] = [
     ("SignedCheckpoint.public_key", "public"),
     ("SignedCheckpoint.key_id", "a name"),
     ("Rekey.key_id", "a name"),
-    ("Repository.key", "a host and a path"),
+    ("RepositoryRecord.key", "a host and a path"),
     ("RepositoryChange.api_credential_id", "an ID"),
     ("Delivery.delivery_key", "an ID"),
     ("IssuerKeyView.kms_key", "a name"),

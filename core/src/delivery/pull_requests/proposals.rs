@@ -24,6 +24,8 @@ use crate::targets::workspaces::proposals::{self, Proposal};
 const PROPOSALS_MAX: usize = 20;
 /// Allowance for the forge's clock when a merge is compared with the time of a rule.
 const CLOCK_SKEW: chrono::TimeDelta = chrono::TimeDelta::minutes(5);
+const MAY_BE_MOVE: &str =
+    "a workspace's directory is removed too; if this is its move, update that workspace's directory instead";
 const ADDED: Impact = Impact { base_fingerprint: None, is_removed: false };
 
 /// The pull request's proposals, to be locked and then passed to [`conclude`].
@@ -72,9 +74,12 @@ impl Proposer<'_, '_> {
         } else {
             directory_rules::store::list(tx, self.repository.id).await?
         };
+        let may_hide_move = !rules.is_empty() && self.removes_a_workspace(seen, &entries).await?;
         for entry in &mut entries {
             let rule = rules.iter().find(|rule| patterns::covers(&rule.pattern, &entry.directory));
-            entry.ignored_by = rule.filter(|rule| rule.workspace.is_none()).map(|rule| rule.pattern.clone());
+            // Ignoring a move would orphan its workspace.
+            let ignoring = rule.filter(|rule| rule.workspace.is_none() && entry.moved_from.is_none());
+            entry.ignored_by = ignoring.map(|rule| rule.pattern.clone());
             entry.rule_obstacle = None;
             // A move, or a directory that already exists, may have state.
             let is_new =
@@ -82,7 +87,11 @@ impl Proposer<'_, '_> {
             if let Some((rule, wanted)) = rule.and_then(|rule| Some((rule, rule.workspace.as_ref()?)))
                 && is_new
             {
-                entry.rule_obstacle = self.propose(pull, entry, (rule, wanted), &mut outcome).await?;
+                entry.rule_obstacle = if may_hide_move {
+                    Some(MAY_BE_MOVE.into())
+                } else {
+                    self.propose(pull, entry, (rule, wanted), &mut outcome).await?
+                };
             }
         }
         directories::set(tx, id, &entries, &rules).await?;
@@ -94,6 +103,22 @@ impl Proposer<'_, '_> {
             store::put_workspaces(tx, self.repository.business_unit_id, id, &impacts).await?;
         }
         Ok(outcome)
+    }
+
+    /// Whether a workspace loses its directory without a recognized move. A new workspace could then duplicate its resources.
+    async fn removes_a_workspace(
+        &self,
+        seen: &Seen,
+        entries: &[UnplannedDirectory],
+    ) -> Result<bool, DbError> {
+        let is_lost = |id: WorkspaceId| !entries.iter().any(|entry| entry.workspace_id == Some(id));
+        Ok(match &seen.changes {
+            Some(changes) => changes.impacts.iter().any(|(id, impact)| impact.is_removed && is_lost(*id)),
+            None => {
+                let rows = store::workspaces_of(self.tx, self.id).await?;
+                rows.iter().any(|row| row.is_removed && is_lost(row.workspace_id))
+            }
+        })
     }
 
     /// Keeps or creates the proposal of one directory, or else returns why there is none.
