@@ -244,7 +244,7 @@ async fn a_rule_names_only_what_exists_and_creates_nothing_once_its_variable_set
 #[tokio::test]
 async fn no_rule_passes_a_directory_that_may_be_a_move() {
     let flow = Flow::with_directory_rule().await;
-    flow.set_directory_rule("sandbox", Value::Null).await;
+    flow.change_directory_rules(json!({ "set": [{ "pattern": "sandbox", "ignore": true }] })).await;
     let (same, renamed) = (sized(1), "resource \"terraform_data\" \"renamed\" {}\n");
     flow.forge.commit(ALICE, "hide", &[("app/main.tf", None), ("sandbox/app/main.tf", Some(&same))]).await;
     flow.forge.open(NewPull::of("hide")).await;
