@@ -1,4 +1,4 @@
-//! The users' routes under `/api/v1`: decode, one use case, encode.
+//! The users' routes under `/api/v1`, and Terraform's under `/api/v2`: decode, one use case, encode.
 //!
 //! It may not launch anything, reach the outside, or run tenants' code.
 
@@ -14,6 +14,8 @@ pub mod problem;
 mod refresh_cookie;
 pub mod routes;
 pub mod stages;
+#[doc(hidden)]
+pub mod tfe;
 
 use std::sync::LazyLock;
 
@@ -27,11 +29,10 @@ use plumbline_core::Deps;
 /// If a route has no rule, or a rule no route: neither is ever deployed.
 pub fn router(deps: Deps) -> Router {
     let guarded = ROUTES.clone().layer(from_fn_with_state(deps.clone(), guard::guard));
-    // Not behind the guard, whose rules are those of the API: what clouds read is open to everybody, and metrics
-    // have a token of their own.
-    layers::wrap(
-        guarded.merge(routes::issuer_keys::documents()).merge(routes::metrics::route()).with_state(deps),
-    )
+    // Not behind the guard, whose rules are those of `/api/v1`: what clouds read is open to everybody, metrics have a
+    // token of their own, and `/api/v2` has its own guard.
+    let others = routes::issuer_keys::documents().merge(routes::metrics::route()).merge(tfe::router());
+    layers::wrap(guarded.merge(others).with_state(deps))
 }
 
 static ROUTES: LazyLock<Router<Deps>> = LazyLock::new(|| {

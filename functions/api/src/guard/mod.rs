@@ -58,7 +58,7 @@ pub(crate) async fn guard(
     Ok(next.run(request).await)
 }
 
-async fn limit_rate(deps: &Deps, principal: Uuid) -> Result<(), Problem> {
+pub(crate) async fn limit_rate(deps: &Deps, principal: Uuid) -> Result<(), Problem> {
     if rate_limits::service::admit(deps, principal).await {
         return Ok(());
     }

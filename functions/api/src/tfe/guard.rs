@@ -1,0 +1,141 @@
+//! Applies a route's access rule, with the authentication, rate limit and permissions of `/api/v1`.
+
+use axum::body::Body;
+use axum::extract::{FromRequestParts, Request};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderValue};
+use plumbline_core::Deps;
+use plumbline_core::delivery::runs;
+use plumbline_core::formats::ids::WorkspaceId;
+use plumbline_core::identity::api_keys;
+use plumbline_core::platform::access::{AccessError, Ctx};
+use plumbline_core::platform::business_units;
+use plumbline_core::platform::grants::{Held, Operation, ROLE_REFUSAL};
+use plumbline_core::state_backend::tfstates;
+use plumbline_core::targets::workspaces;
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::{Access, PREFIX, Route, Subject, ids};
+use crate::body::{decode, invalid_field, read_within};
+use crate::caller;
+use crate::guard::limit_rate;
+use crate::problem::{Problem, naming_rights};
+
+/// The workspace of the route's subject. It is in the caller's business unit and within their key's reach.
+#[derive(Clone, Copy, Debug)]
+pub struct Located(pub WorkspaceId);
+
+impl FromRequestParts<Deps> for Located {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, _deps: &Deps) -> Result<Self, Problem> {
+        parts.extensions.get().copied().ok_or_else(Problem::closed)
+    }
+}
+
+/// Whether the bearer token is neither an API key nor a session's JWT.
+pub(super) fn has_run_password(headers: &HeaderMap) -> bool {
+    caller::bearer(headers)
+        .is_ok_and(|token| !token.starts_with(api_keys::TOKEN_PREFIX) && !token.starts_with("eyJ"))
+}
+
+/// Refuses what the route does not allow. Returns the request with the caller and [`Located`] for the handler.
+pub(super) async fn admit(deps: &Deps, route: &Route, mut request: Request) -> Result<Request, Problem> {
+    let (permission, operation) = match route.access {
+        Access::Open | Access::Run => return Ok(request),
+        Access::May(permission) => (permission, None),
+        Access::Granted(operation) => (operation.permission(), Some(operation)),
+    };
+    let organization = parameter(route, &request, "{org}").map(|name| name.to_ascii_lowercase());
+    // A session can act in several business units. An API key ignores the header.
+    if let Some(value) = organization.as_deref().and_then(|name| HeaderValue::from_str(name).ok()) {
+        request.headers_mut().insert(caller::BUSINESS_UNIT, value);
+    }
+    let ctx = caller::authenticate(deps, request.headers()).await?;
+    let principal = ctx.actor.api_key_id().map(Uuid::from).or(ctx.actor.user_id().map(Uuid::from));
+    limit_rate(deps, principal.unwrap_or_default()).await?;
+    if let Some(name) = organization {
+        require_own_organization(deps, &ctx, &name).await?;
+    }
+    let by_grant = match (ctx.require(permission), operation) {
+        (Ok(()), _) => None,
+        (Err(ROLE_REFUSAL), Some(operation)) => Some((held_for(deps, &ctx, operation).await?, operation)),
+        (Err(refusal), _) => return Err(refusal.into()),
+    };
+    let (mut request, workspace) = locate(deps, &ctx, route, request).await?;
+    if let Some((held, operation)) = by_grant {
+        let workspace = workspace.ok_or(ROLE_REFUSAL)?;
+        let conn = deps.db.conn().await?;
+        let decided = held.require::<Problem>(&conn, &ctx, workspace, operation).await;
+        decided.map_err(|error| naming_rights(error, &[operation]))?;
+    }
+    if let Some(workspace) = workspace {
+        request.extensions_mut().insert(Located(workspace));
+    }
+    request.extensions_mut().insert(ctx);
+    Ok(request)
+}
+
+async fn require_own_organization(deps: &Deps, ctx: &Ctx, name: &str) -> Result<(), Problem> {
+    let own = business_units::service::find_slug(&deps.db.conn().await?, ctx.unit()?).await?;
+    if own.as_deref() == Some(name) { Ok(()) } else { Err(Problem::not_found("organization")) }
+}
+
+/// The caller's grants. A caller without one for the operation is refused whatever the request names.
+async fn held_for(deps: &Deps, ctx: &Ctx, operation: Operation) -> Result<Held, Problem> {
+    let held = Held::load(&deps.db.conn().await?, ctx).await?;
+    if held.granted().contains(&operation) {
+        Ok(held)
+    } else {
+        Err(naming_rights(ROLE_REFUSAL, &[operation]))
+    }
+}
+
+/// The subject's workspace, if the route has one. Returns the request, whose body may have been read.
+async fn locate(
+    deps: &Deps,
+    ctx: &Ctx,
+    route: &Route,
+    mut request: Request,
+) -> Result<(Request, Option<WorkspaceId>), Problem> {
+    let id = parameter(route, &request, "{id}").unwrap_or_default();
+    let found = match route.subject {
+        Subject::Unit if ctx.workspaces().is_some() => return Err(AccessError::KeyConfined.into()),
+        Subject::Listed | Subject::Unit => return Ok((request, None)),
+        Subject::Workspace => find_workspace(deps, ctx, &id).await?,
+        Subject::Run(prefix) => {
+            let run = ids::parse(prefix, &id)?;
+            runs::service::find_workspace_of(&deps.db.conn().await?, ctx.unit()?, run).await?
+        }
+        Subject::StateVersion => {
+            let version = ids::parse(ids::STATE_VERSION, &id)?;
+            tfstates::service::find_workspace_of_version(&deps.db.conn().await?, ctx.unit()?, version).await?
+        }
+        Subject::Other(locator) => locator(deps.clone(), ctx.unit()?, id).await?,
+        Subject::Body => {
+            let body = std::mem::take(request.body_mut());
+            let bytes = read_within(body, deps.limits.body_bytes_max).await?;
+            let document: Value = decode(&bytes)?;
+            *request.body_mut() = Body::from(bytes);
+            let id = document["data"]["relationships"]["workspace"]["data"]["id"].as_str();
+            let id = id.ok_or_else(|| invalid_field("data.relationships.workspace", "is required"))?;
+            find_workspace(deps, ctx, id).await?
+        }
+    };
+    let workspace = found.filter(|workspace| ctx.reaches(*workspace)).ok_or_else(ids::not_found)?;
+    Ok((request, Some(workspace)))
+}
+
+async fn find_workspace(deps: &Deps, ctx: &Ctx, id: &str) -> Result<Option<WorkspaceId>, Problem> {
+    let id = ids::parse(ids::WORKSPACE, id)?;
+    let found = workspaces::service::find(&deps.db.conn().await?, ctx.scope, id).await?;
+    Ok(found.map(|workspace| workspace.id))
+}
+
+/// A path parameter as it was sent. No ID or business unit slug needs percent-encoding.
+fn parameter(route: &Route, request: &Request, name: &str) -> Option<String> {
+    let path = request.uri().path().strip_prefix(PREFIX)?;
+    let mut pairs = route.path.split('/').zip(path.split('/'));
+    pairs.find(|(part, _)| *part == name).map(|(_, value)| value.to_owned())
+}
