@@ -118,6 +118,7 @@ migrations! {
     1143 "estate_samples";
     1144 "short_ids";
     1145 "gated_runs";
+    1146 "source_uploads";
 }
 
 const CREATE_TABLE: &str = "
