@@ -152,6 +152,9 @@ ids! {
     CloudAssetId;
     /// ID of an inventory ignore rule.
     IgnoreRuleId;
+    /// ID of an upload of uncommitted code.
+    #[doc(hidden)]
+    SourceUploadId;
 }
 
 /// Makes ids. The only place where ids come from.

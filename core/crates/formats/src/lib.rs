@@ -42,6 +42,8 @@ pub mod states;
 #[doc(hidden)]
 pub mod terragrunt;
 #[doc(hidden)]
+pub mod uploads;
+#[doc(hidden)]
 pub mod variables;
 
 #[cfg(feature = "store")]

@@ -21,6 +21,8 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
     let mut variables = bundle.variables.iter().chain(&bundle.environment_variables);
     Ok(RunExtras {
         is_drift_repair,
+        // Signed after the commit, because signing can call the network.
+        upload: None,
         applied_commit: runs::code::service::find_applied_commit(tx, bundle).await?,
         aws_profiles: aws_profiles(tx, deps, bundle).await?,
         has_secret_files: bundle.kind == WorkspaceKind::Terraform

@@ -78,5 +78,5 @@ ids! {
     ArtifactId SessionId ApiKeyId TrustRuleId JwtSecretId IssuerKeyId GitCredentialId AwsAccountId AzureSubscriptionId
     GcpProjectId StateStoreId ScheduleId ClusterId InstanceId VariableId VariableSetId
     RunCommentId ResourceId GateWaiverId ApprovalRuleId PreviewId PolicyId RepositoryId DeliveryId PullRequestId
-    ForgeIdentityId ChangelogEntryId InventoryScopeId CloudAssetId IgnoreRuleId TeamId
+    ForgeIdentityId ChangelogEntryId InventoryScopeId CloudAssetId IgnoreRuleId TeamId SourceUploadId
 }

@@ -5,7 +5,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::external::ExternalState;
-use super::{Bundle, capabilities};
+use super::{Bundle, Presigned, capabilities};
+use crate::digest::Sha256Digest;
 
 /// The response to the trade of a run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -34,6 +35,8 @@ pub struct RunExtras {
     pub is_drift_repair: bool,
     /// The commit of the workspace's last apply. The plan reports the commits since then.
     pub applied_commit: Option<String>,
+    /// Set if the run uses uploaded code. The executor unpacks it instead of cloning, and reports no commit.
+    pub upload: Option<UploadedSource>,
 }
 
 impl RunExtras {
@@ -52,6 +55,17 @@ impl std::fmt::Debug for RunExtras {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("RunExtras").finish_non_exhaustive()
     }
+}
+
+/// The archive of a run's uploaded code. It requires [`capabilities::UPLOADED_SOURCE`].
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct UploadedSource {
+    /// The digest that the run's approval is bound to.
+    pub sha256: Sha256Digest,
+    /// Size of the archive.
+    pub size_bytes: u64,
+    /// A short-lived request for the archive.
+    pub download: Presigned,
 }
 
 /// How Terragrunt prepares a run.
