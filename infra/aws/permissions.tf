@@ -3,12 +3,12 @@
 locals {
   # Key prefixes in the bucket. A presigned URL has the permissions of the function that signed it.
   objects = {
-    api        = { read = ["states", "runs", "audit"], write = ["states"], delete = ["states"] }
+    api        = { read = ["states", "runs", "audit", "staging", "uploads"], write = ["states", "staging", "uploads"], delete = ["states", "staging", "uploads"] }
     tfstate    = { read = ["states"], write = ["states"], delete = ["states"] }
-    callback   = { read = ["states", "runs", "downloads"], write = ["states", "runs", "downloads"], delete = ["states", "downloads"] }
+    callback   = { read = ["states", "runs", "downloads", "uploads"], write = ["states", "runs", "downloads"], delete = ["states", "downloads"] }
     worker     = { read = ["states", "runs"], write = [], delete = [] }
     outbound   = { read = ["runs"], write = [], delete = [] }
-    reconciler = { read = ["states", "runs", "audit"], write = ["states", "runs", "audit"], delete = ["states", "runs", "downloads"] }
+    reconciler = { read = ["states", "runs", "audit"], write = ["states", "runs", "audit"], delete = ["states", "runs", "downloads", "staging", "uploads"] }
     drift      = { read = ["watchdog"], write = ["watchdog"], delete = ["watchdog"] }
   }
   object_actions = {

@@ -113,7 +113,7 @@ async fn upload(
         hasher.update(&chunk);
         writer.write(chunk).await?;
     }
-    if size_bytes != grant.size_bytes || grant.sha256 != Some(hasher.finish()) {
+    if !grant.accepts(size_bytes, hasher.finish()) {
         return Err(GrantError::OtherBytes.into());
     }
     Ok(writer.finish().await?)
@@ -198,5 +198,11 @@ mod tests {
             assert_eq!(send("GET", &url, &[]).await.0, 403, "{url}");
         }
         assert_eq!(send("PUT", &get, &[]).await.0, 403);
+
+        let staging = store.presign_staging_put("staging/a", MINUTE).await.unwrap().url;
+        assert_eq!(send("PUT", &staging.replace("size=", "size=9"), &["any"]).await.0, 403);
+        assert_eq!(send("GET", &staging, &[]).await.0, 403);
+        assert_eq!(send("PUT", &staging, &["any", "thing"]).await.0, 200);
+        assert_eq!(store.get("staging/a").await.unwrap(), "anything");
     }
 }

@@ -11,6 +11,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use plumbline_api::problem::Problem;
+use plumbline_core::platform::ports::STAGED_BYTES_MAX;
 use plumbline_s3::RelayKey;
 
 /// The path below which objects are served.
@@ -60,9 +61,19 @@ async fn forward(
     let signed =
         url::form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "X-Amz-SignedHeaders");
     let signed = signed.unwrap_or_default().1;
+    // A staging URL does not sign the length, which the store needs and cannot limit.
+    let is_staging = parts.method == Method::PUT && !signed.split(';').any(|name| name == "content-length");
+    let length = parts.headers.get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok());
+    let length = length.and_then(|text| text.parse::<u64>().ok());
+    if is_staging && length.is_none_or(|length| length > STAGED_BYTES_MAX) {
+        let reason = format!("an upload needs a Content-Length of at most {} MiB", STAGED_BYTES_MAX >> 20);
+        return Ok((axum::http::StatusCode::BAD_REQUEST, reason).into_response());
+    }
     // Not Authorization, which Terraform keeps when it follows a redirect to the same host.
     let is_forwarded = |name: &HeaderName| {
-        name == header::RANGE || name != header::HOST && signed.split(';').any(|signed| name == signed)
+        name == header::RANGE
+            || (is_staging && name == header::CONTENT_LENGTH)
+            || name != header::HOST && signed.split(';').any(|signed| name == signed)
     };
     let url = format!("{}/{key}?{query}", relay.bucket_url);
     let mut request =

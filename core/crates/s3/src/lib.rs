@@ -269,6 +269,14 @@ impl BlobStore for S3Store {
         Ok(self.presigned("PUT", &full, &signed))
     }
 
+    async fn presign_staging_put(&self, key: &str, age: Duration) -> Result<Presigned, BlobError> {
+        let full = self.prefix.full(key)?;
+        // Naming a KMS key would need a header, so the object gets the bucket's default encryption.
+        let request = self.client.put_object().bucket(&self.bucket).key(&full);
+        let signed = request.presigned(terms_of(age)?).await.map_err(|error| self.error(key, &error))?;
+        Ok(self.presigned("PUT", &full, &signed))
+    }
+
     async fn presign_get(&self, key: &str, age: Duration) -> Result<Presigned, BlobError> {
         let full = self.prefix.full(key)?;
         // A browser would otherwise display a state, with its secrets, instead of saving it.

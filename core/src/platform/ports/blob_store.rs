@@ -9,6 +9,10 @@ use bytes::Bytes;
 use crate::formats::digest::{Sha256Digest, Sha256Hasher};
 use crate::formats::protocol::Presigned;
 
+/// The largest object that is accepted from a staging key.
+#[doc(hidden)]
+pub const STAGED_BYTES_MAX: u64 = 100 << 20;
+
 /// What an upload URL is good for: exactly these bytes under exactly this key.
 #[derive(Clone, Debug)]
 pub struct UploadTerms {
@@ -105,6 +109,15 @@ pub trait BlobStore: Send + Sync + std::fmt::Debug {
         terms: &UploadTerms,
         age: Duration,
     ) -> Result<Presigned, BlobError>;
+
+    /// A URL for a client that cannot announce what it will write. It signs only the key, and needs no header.
+    ///
+    /// The object is untrusted, can exceed [`STAGED_BYTES_MAX`], and can be replaced until the URL expires. Read it once,
+    /// use only what was read, and delete it. A store that wraps another must forward the call.
+    #[doc(hidden)]
+    async fn presign_staging_put(&self, _key: &str, _age: Duration) -> Result<Presigned, BlobError> {
+        Err(BlobError::Refused("this store accepts only uploads with a checksum".into()))
+    }
 
     /// A URL to read the object.
     async fn presign_get(&self, key: &str, age: Duration) -> Result<Presigned, BlobError>;

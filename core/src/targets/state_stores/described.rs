@@ -77,6 +77,10 @@ impl BlobStore for Described {
         self.blobs.presign_put(key, terms, age).await.map_err(|error| told(&self.name, error))
     }
 
+    async fn presign_staging_put(&self, key: &str, age: Duration) -> Result<Presigned, BlobError> {
+        self.blobs.presign_staging_put(key, age).await.map_err(|error| told(&self.name, error))
+    }
+
     async fn presign_get(&self, key: &str, age: Duration) -> Result<Presigned, BlobError> {
         self.blobs.presign_get(key, age).await.map_err(|error| told(&self.name, error))
     }

@@ -15,7 +15,7 @@ use bytes::Bytes;
 
 use crate::formats::digest::Sha256Digest;
 use crate::formats::protocol::Presigned;
-use crate::platform::ports::{BlobError, BlobHead, BlobStore, PartWriter, UploadTerms};
+use crate::platform::ports::{BlobError, BlobHead, BlobStore, PartWriter, STAGED_BYTES_MAX, UploadTerms};
 
 pub use signed::{Grant, GrantError};
 
@@ -47,7 +47,7 @@ impl DirectoryStore {
     /// Answers a signed PUT: for whoever serves `base_url`.
     pub async fn accept_put(&self, key: &str, query: &str, bytes: Bytes) -> Result<(), GrantError> {
         let grant = self.verify("PUT", key, query, signed::now_unix())?;
-        if grant.size_bytes != bytes.len() as u64 || grant.sha256 != Some(Sha256Digest::of(&bytes)) {
+        if !grant.accepts(bytes.len() as u64, Sha256Digest::of(&bytes)) {
             return Err(GrantError::OtherBytes);
         }
         Ok(self.put(key, bytes, "application/octet-stream").await?)
@@ -130,6 +130,14 @@ impl BlobStore for DirectoryStore {
         let url = self.url(key, &signed::query(&self.key, "PUT", key, &grant));
         let headers = [("content-type".to_owned(), terms.content_type.clone())].into();
         Ok(Presigned { method: "PUT".into(), url, headers })
+    }
+
+    async fn presign_staging_put(&self, key: &str, age: Duration) -> Result<Presigned, BlobError> {
+        crate::platform::ports::check_key(key)?;
+        let grant =
+            Grant { size_bytes: STAGED_BYTES_MAX, sha256: None, expires_at_unix: signed::expiry(age) };
+        let url = self.url(key, &signed::query(&self.key, "PUT", key, &grant));
+        Ok(Presigned { method: "PUT".into(), url, headers: Default::default() })
     }
 
     async fn presign_get(&self, key: &str, age: Duration) -> Result<Presigned, BlobError> {

@@ -15,12 +15,23 @@ use crate::platform::ports::BlobError;
 /// What a signed URL lets its holder do.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Grant {
-    /// Length of the bytes that may be written; 0 in a GET.
+    /// Length of the bytes that may be written, or their limit in a staging PUT; 0 in a GET.
     pub size_bytes: u64,
-    /// Digest of the bytes that may be written; `None` in a GET.
+    /// Digest of the bytes that may be written; `None` in a GET and in a staging PUT.
     pub sha256: Option<Sha256Digest>,
     /// Seconds since 1970.
     pub expires_at_unix: i64,
+}
+
+impl Grant {
+    /// Whether a PUT may store a body of this length and digest.
+    #[doc(hidden)]
+    pub fn accepts(&self, size_bytes: u64, sha256: Sha256Digest) -> bool {
+        match self.sha256 {
+            Some(signed) => size_bytes == self.size_bytes && sha256 == signed,
+            None => size_bytes <= self.size_bytes,
+        }
+    }
 }
 
 /// Why a signed request was refused.
@@ -51,8 +62,10 @@ pub(super) fn expiry(age: Duration) -> i64 {
 pub(super) fn query(secret: &[u8; 32], method: &str, key: &str, grant: &Grant) -> String {
     let mut query = form_urlencoded::Serializer::new(String::new());
     query.append_pair("expires", &grant.expires_at_unix.to_string());
-    if let Some(sha256) = grant.sha256 {
+    if method == "PUT" {
         query.append_pair("size", &grant.size_bytes.to_string());
+    }
+    if let Some(sha256) = grant.sha256 {
         query.append_pair("sha256", &sha256.to_string());
     }
     query.append_pair("signature", &hex::encode(mac(secret, method, key, grant).finalize().into_bytes()));
