@@ -74,6 +74,7 @@ GRANT INSERT, UPDATE ON business_units, user_presence, sessions, login_attempts,
 GRANT INSERT, UPDATE, DELETE ON users, memberships, invites TO plumbline_api;
 GRANT INSERT ON api_key_workspaces, ci_trust_rule_workspaces TO plumbline_api;
 GRANT INSERT, DELETE ON ci_trust_rules TO plumbline_api;
+GRANT SELECT, INSERT, UPDATE, DELETE ON terraform_login_codes TO plumbline_api;
 -- That an issuer's keys are wanted; the keys themselves are for outbound to write.
 GRANT INSERT (issuer) ON ci_issuers TO plumbline_api;
 GRANT SELECT, INSERT, UPDATE (asked_at) ON ci_issuer_wishes TO plumbline_api;
