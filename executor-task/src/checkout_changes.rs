@@ -49,7 +49,8 @@ pub(crate) async fn hide_from_git(session: &Session, log: &Log) -> Result<(), St
     let is_downloaded = |path: &PathBuf| path.to_string_lossy().contains("/.terraform/modules/");
     let paths: Vec<OsString> =
         changed().into_iter().filter(|path| !is_downloaded(path)).map(Into::into).collect();
-    if paths.is_empty() {
+    // Uploaded code has no commit to differ from.
+    if paths.is_empty() || session.extras.upload.is_some() {
         return Ok(());
     }
     let program = Program {

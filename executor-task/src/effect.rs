@@ -25,7 +25,8 @@ const MODULES_DIRECTORY: &str = ".terraform/modules";
 /// Starts the effect if the bundle asks for one. It runs git in the clone, so no repository code may have run yet.
 pub(crate) async fn begin(session: &Session, log: &Log) -> Result<Option<EffectBuilder>, StepError> {
     let bundle = &session.bundle;
-    let Some(settings) = &bundle.effect else { return Ok(None) };
+    // No approval carries over to or from uploaded code.
+    let (Some(settings), None) = (&bundle.effect, &session.extras.upload) else { return Ok(None) };
     let fingerprint = inputs::fingerprint(session, log, &settings.inputs).await?;
     let mut effect = EffectBuilder::new(&settings.key);
     effect.add("files", fingerprint.0);

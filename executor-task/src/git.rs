@@ -68,6 +68,16 @@ pub(crate) async fn clone(session: &Session, log: &Log) -> Result<String, StepEr
     clone_into(session, log, source, &session.git_access, into, checkout, 0).await
 }
 
+/// Makes unpacked code a Git work tree, for Terragrunt's `get_repo_root` and for scripts. It gets no commit, whose ID could
+/// pass for one of the repository. Like [`read`], it must precede any repository code.
+pub(crate) async fn init_without_commit(session: &Session, log: &Log) -> Result<(), StepError> {
+    let remote = Remote { url: String::new(), protocol: "none", host: None };
+    let (into, checkout) = (&session.layout.repo, Checkout::Branch);
+    let git = Git { session, log, remote: &remote, into, checkout, answers: None, key: None };
+    git.need(&["init", "--quiet", "--template=", "."]).await?;
+    git.need(&["add", "--intent-to-add", "--force", "--all"]).await
+}
+
 /// Runs a local git command in the workspace's clone and returns its exact output. Git is not isolated, so no repository
 /// code may have run yet.
 pub(crate) async fn read(session: &Session, log: &Log, args: &[&str]) -> Result<Vec<u8>, StepError> {
@@ -78,12 +88,13 @@ pub(crate) async fn read(session: &Session, log: &Log, args: &[&str]) -> Result<
 }
 
 /// Reports a commit in the workspace's clone with its history, and returns its subject. Like [`read`], it must precede any
-/// repository code.
+/// repository code. Uploaded code has no commit.
 pub(crate) async fn describe(
     session: &Session,
     log: &Log,
-    commit: &str,
+    commit: Option<&str>,
 ) -> Result<Option<String>, StepError> {
+    let Some(commit) = commit else { return Ok(None) };
     let (subject, author) = details(session, log, commit).await.unwrap_or_default();
     Box::pin(history::report(session, log, commit, author.as_deref())).await?;
     Ok(subject)

@@ -81,6 +81,7 @@ mod terragrunt;
 mod token_files;
 mod tools;
 mod touched;
+mod uploaded_code;
 mod uploads;
 mod upstreams;
 mod variables;

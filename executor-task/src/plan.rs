@@ -49,8 +49,8 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
             cli_config::write(session)?;
             let clone = async {
                 let (directory, commit) = terraform::clone(session, log).await?;
-                report.commit_subject = git::describe(session, log, &commit).await?;
-                report.commit = Some(commit);
+                report.commit_subject = git::describe(session, log, commit.as_deref()).await?;
+                report.commit = commit;
                 Ok(directory)
             };
             let (cloned, asked) = tokio::join!(clone, tools::ask_versions(session, log));

@@ -66,8 +66,11 @@ pub(crate) struct Terraform<'a> {
     record: Option<Box<Record>>,
 }
 
-/// Clones and checks the working directory. Returns it with the commit.
-pub(crate) async fn clone(session: &Session, log: &Log) -> Result<(PathBuf, String), StepError> {
+/// Clones, or unpacks the run's upload, and checks the working directory. Returns it with the commit; an upload has none.
+pub(crate) async fn clone(session: &Session, log: &Log) -> Result<(PathBuf, Option<String>), StepError> {
+    if let Some(upload) = &session.extras.upload {
+        return Ok((Box::pin(crate::uploaded_code::check_out(session, upload, log)).await?, None));
+    }
     let commit = git::clone(session, log).await?;
     log.line(&format!("At commit {commit}"));
     let directory =
@@ -80,7 +83,7 @@ pub(crate) async fn clone(session: &Session, log: &Log) -> Result<(PathBuf, Stri
             };
             error.reworded(|cause| format!("{cause} at commit {commit:.12}{hint}"))
         })?;
-    Ok((directory, commit))
+    Ok((directory, Some(commit)))
 }
 
 /// Makes a fresh clone ready for `init`.

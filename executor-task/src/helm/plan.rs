@@ -36,8 +36,8 @@ pub(crate) async fn run(session: &Session) -> Result<(), StepError> {
     let (directory, mut effect) = session
         .step(names::CLONE, async |log, report| {
             let (directory, commit) = terraform::clone(session, log).await?;
-            report.commit_subject = git::describe(session, log, &commit).await?;
-            report.commit = Some(commit);
+            report.commit_subject = git::describe(session, log, commit.as_deref()).await?;
+            report.commit = commit;
             Ok((directory, effect::begin(session, log).await?))
         })
         .await?;

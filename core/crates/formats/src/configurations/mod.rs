@@ -17,6 +17,7 @@ mod syntax;
 mod templates;
 #[cfg(test)]
 mod tests;
+mod uploads;
 mod upstreams;
 mod variables;
 mod versions;
@@ -46,6 +47,8 @@ pub use syntax::parse_literals;
 pub(crate) use syntax::parse_native;
 #[doc(hidden)]
 pub use templates::parse_templates;
+#[doc(hidden)]
+pub use uploads::{is_dropped_from_upload, is_workspace_file};
 #[doc(hidden)]
 pub use upstreams::{StateIdentity, tfe_readers, upstream_reads};
 #[doc(hidden)]
