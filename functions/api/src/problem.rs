@@ -20,6 +20,7 @@ mod resources;
 mod schedules;
 mod tasks;
 mod teams;
+mod terraform_logins;
 mod tfstates;
 mod variables;
 mod webhooks;

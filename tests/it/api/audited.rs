@@ -204,8 +204,8 @@ async fn request_of_people(stage: &AuditFixture, route: &Route, outsider: &str) 
     let own = ["auth/", "me", "sessions", "health/", "openapi.json", "server-info", "presence"];
     let below = route.pattern.trim_start_matches("/api/v1/");
     // What is everybody's own, or open, nobody is refused for being somebody else.
-    let is_own =
-        own.iter().any(|one| below.starts_with(one)) || below == "business-units" && route.method == "GET";
+    let is_own = own.iter().any(|one| below.starts_with(one))
+        || ["business-units", "terraform-logins"].contains(&below) && route.method == "GET";
     if !route.open() {
         refused(stage, &request, "nonsense").await;
         if !is_own {

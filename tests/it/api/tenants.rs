@@ -121,6 +121,7 @@ impl Foreign {
             ("policies", text(&policy["id"])),
             ("quarantined-states", text(&quarantined)),
         ]);
+        ids.insert("terraform-logins", super::terraform_logins::log_in(&backend.plane, token).await.0);
         ids.insert("grants", GRANT.to_owned());
         ids.extend(accounts);
         ids.extend(variables);

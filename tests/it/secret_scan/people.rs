@@ -7,6 +7,7 @@ use http::Method;
 use serde_json::{Value, json};
 
 use super::stage::{SecretScanFixture, id};
+use crate::api::terraform_logins;
 use crate::idp::Idp;
 use crate::polling::poll;
 
@@ -93,6 +94,7 @@ pub async fn keys(stage: &SecretScanFixture, workspace: &str) {
     tokens.push(stage.given("MintedKey.token", "made again", &key["token"]));
     let key = stage.post(&format!("{path}/rotate"), json!({})).await;
     tokens.push(stage.given("MintedKey.token", "that follows", &key["token"]));
+    terraform_login(stage).await;
     stage.know("a key that is mistyped", "plb_pl4ntedPl4ntedPl4nted7");
     tokens.push("plb_pl4ntedPl4ntedPl4nted7pl4nted".into());
     for (token, good) in tokens.iter().zip([false, true, true, false]) {
@@ -101,6 +103,18 @@ pub async fn keys(stage: &SecretScanFixture, workspace: &str) {
         let (status, answer) = stage.call_as_terraform(&state, token).await;
         assert_eq!(matches!(status, 200 | 204), good, "{status} {answer}");
     }
+}
+
+/// The code of `terraform login`, and the key that it becomes.
+async fn terraform_login(stage: &SecretScanFixture) {
+    let consented = stage.post("terraform-logins", terraform_logins::consent()).await;
+    stage.given("TerraformRedirect.redirect_url", "a code", &consented["redirect_url"]);
+    let url = format!("{}/api/oauth/token", stage.up.facts().url);
+    let request = crate::emulator::session::client().post(url).body(terraform_logins::token_form(&consented));
+    let (status, issued) = stage.send(request, "POST /api/oauth/token").await;
+    assert_eq!(status, 200, "{issued}");
+    let key = stage.given("OAuth.access_token", "of terraform login", &issued["access_token"]);
+    assert_eq!(stage.call(Method::GET, "workspaces", &key, None).await.0, 200);
 }
 
 /// A job's token is traded for a key; another one's is refused.

@@ -70,6 +70,11 @@ pub(super) fn check_expiry(expires_at: Option<DateTime<Utc>>) -> Result<(), ApiK
     })
 }
 
+/// Names the user, because runs and approvals show only the name of a key.
+pub(super) fn login_key_name(email: &str) -> String {
+    format!("terraform login ({email})").chars().take(NAME_CHARS_MAX).collect()
+}
+
 /// The listed workspaces, each once.
 pub fn distinct(ids: &[WorkspaceId]) -> Vec<uuid::Uuid> {
     ids.iter().map(|id| id.0).collect::<BTreeSet<_>>().into_iter().collect()

@@ -11,7 +11,7 @@ use crate::Deps;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{ApiKeyId, BusinessUnitId, UserId};
 use crate::identity::sessions::SessionError;
-use crate::platform::access::{Actor, Credential, Ctx, Permission, Scope};
+use crate::platform::access::{Actor, Capability, Credential, Ctx, Permission, Scope};
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Tx};
@@ -191,6 +191,43 @@ pub async fn create_for_rule(tx: &Tx<'_>, deps: &Deps, new: &KeyOfRule<'_>) -> R
         store::confine(tx, new.unit, id, rules::distinct(listed)).await?;
     }
     Ok(RuleKey { id, token, token_prefix: secret.prefix, expires_at })
+}
+
+/// Creates and audits the key of a `terraform login`, and returns its token. The caller has checked that the user may act
+/// in the unit.
+pub(crate) async fn create_for_login(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    unit: BusinessUnitId,
+    owner: UserId,
+    email: String,
+) -> Result<String, DbError> {
+    let id: ApiKeyId = deps.ids.mint();
+    let (secret, token) = mint();
+    let name = rules::login_key_name(&email);
+    let expires_at = store::insert_of_login(tx, id, unit, &name, &secret, owner).await?;
+    let details = json!({
+        "name": name, "token_prefix": secret.prefix, "capability": Capability::Admin, "workspace_ids": null,
+        "expires_at": expires_at, "source": "terraform_login",
+    });
+    let actor = Actor::User { id: owner, email };
+    audit::service::record(tx, &entry(actor, Action::ApiKeyCreate, unit, id, details)).await?;
+    Ok(token)
+}
+
+/// Revokes and audits a key. The caller has checked that it belongs to the actor.
+pub(crate) async fn revoke_for_owner(
+    tx: &Tx<'_>,
+    actor: Actor,
+    unit: BusinessUnitId,
+    id: ApiKeyId,
+) -> Result<(), DbError> {
+    const REASON: &str = "revoked by its owner";
+    if store::revoke(tx, unit, id, REASON).await? {
+        let details = json!({ "reason": REASON });
+        audit::service::record(tx, &entry(actor, Action::ApiKeyRevoke, unit, id, details)).await?;
+    }
+    Ok(())
 }
 
 /// Removes the keys of CI systems that are over for good. Returns how many rows went.

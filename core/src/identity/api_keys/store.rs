@@ -152,6 +152,28 @@ pub(super) async fn insert_of_rule(
     Ok(row.get("expires_at"))
 }
 
+// The highest capability, so that the owner's role and grants alone decide.
+const INSERT_OF_LOGIN: &str = "
+    INSERT INTO api_keys (id, business_unit_id, name, token_prefix, token_hash, capability, confined, user_id,
+                          created_by, is_terraform_login, expires_at, epoch)
+    SELECT $1, $2, $3, $4, $5, 'admin', false, $6, $6, true, plumbline_now() + interval '720 hours', epoch
+    FROM installation
+    RETURNING expires_at";
+
+/// Creates the 30-day key of a `terraform login`, and returns its expiry.
+pub(super) async fn insert_of_login(
+    tx: &Tx<'_>,
+    id: ApiKeyId,
+    unit: BusinessUnitId,
+    name: &str,
+    secret: &Secret,
+    owner: UserId,
+) -> Result<DateTime<Utc>, DbError> {
+    let hash = &secret.hash.0[..];
+    let row = tx.query_one(INSERT_OF_LOGIN, &[&id, &unit, &name, &secret.prefix, &hash, &owner]).await?;
+    Ok(row.get("expires_at"))
+}
+
 const FORGET: &str = "
     DELETE FROM api_keys
     WHERE trust_rule_id IS NOT NULL AND expires_at < (SELECT plumbline_now()) - interval '1 day'";

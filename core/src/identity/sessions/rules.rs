@@ -83,7 +83,7 @@ pub fn resolve_scope(standing: &Standing, requested: Requested<'_>) -> Result<Pl
 
 impl Bearer {
     /// Refuses somebody who must change their password first.
-    pub(super) fn require_settled(&self) -> Result<(), SessionError> {
+    pub(crate) fn require_settled(&self) -> Result<(), SessionError> {
         if self.must_change_password { Err(SessionError::PasswordChangeRequired) } else { Ok(()) }
     }
 }

@@ -58,6 +58,7 @@ mod state_resources;
 mod state_versions;
 mod tasks;
 mod teams;
+pub(crate) mod terraform_logins;
 mod users;
 mod variable_imports;
 mod variable_sets;
@@ -131,6 +132,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         state_versions::routes(),
         tasks::routes(),
         teams::routes(),
+        terraform_logins::routes(),
         users::routes(),
         variable_imports::routes(),
         variable_sets::routes(),

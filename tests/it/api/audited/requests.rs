@@ -10,6 +10,7 @@ use super::super::inventory_rows::{self, ignore_rule};
 use super::super::schedules::schedule;
 use super::super::shell::Route;
 use super::super::tenants::path_with;
+use super::super::terraform_logins;
 use super::stage::{AuditFixture, Person, Unit, text};
 use crate::instances::seeds;
 use crate::plane::PASSWORD;
@@ -64,7 +65,7 @@ pub(super) async fn request(stage: &AuditFixture, route: &Route) -> Request {
     }
     let feature = path.split('/').next().unwrap_or_default();
     match feature {
-        "auth" | "me" | "sessions" => sign_in(stage, unit, &route.method, path).await,
+        "auth" | "me" | "sessions" | "terraform-logins" => sign_in(stage, unit, &route.method, path).await,
         "teams" => super::teams::request(stage, unit, &route.method, path).await,
         "users" => people(stage, unit, &route.method, path).await,
         "aws-accounts" | "azure-subscriptions" | "gcp-projects" | "clusters" => {
@@ -123,6 +124,11 @@ async fn sign_in(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) ->
         }
         "auth/token" => request.unsigned().with(credentials),
         "me/password" => request.with(json!({ "current_password": PASSWORD, "new_password": OWN })),
+        "terraform-logins" => request.with(terraform_logins::consent()),
+        "terraform-logins/{id}" => {
+            let (id, _) = terraform_logins::log_in(stage.plane(), &member.token).await;
+            Request::of(&member, unit, method, &format!("terraform-logins/{id}"))
+        }
         "sessions/{id}" => {
             let (_, _, sessions) =
                 stage.plane().call("GET", "/api/v1/sessions", member.token.as_str(), None).await;

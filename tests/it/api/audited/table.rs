@@ -76,6 +76,7 @@ const TEAM_UPDATE: &str = "team.update";
 const TEAM_DELETE: &str = "team.delete";
 const TEAM_MEMBER_ADD: &str = "team.member_add";
 const TEAM_MEMBER_REMOVE: &str = "team.member_remove";
+const TERRAFORM_CONSENT: &str = "terraform_login.consent";
 const GRANT_CREATE: &str = "grant.create";
 const GRANT_UPDATE: &str = "grant.update";
 const GRANT_DELETE: &str = "grant.delete";
@@ -390,6 +391,9 @@ rows! {
     "DELETE /api/v1/teams/{id}"                                        named TEAM_DELETE;
     "PUT /api/v1/teams/{id}/members/{user_id}"                         named TEAM_MEMBER_ADD;
     "DELETE /api/v1/teams/{id}/members/{user_id}"                      named TEAM_MEMBER_REMOVE;
+    "GET /api/v1/terraform-logins"                                     nothing OWN;
+    "POST /api/v1/terraform-logins"                                    named TERRAFORM_CONSENT;
+    "DELETE /api/v1/terraform-logins/{id}"                             unit ApiKeyRevoke;
     "GET /api/v1/user-names"                                           nothing NAMES;
     "GET /api/v1/users"                                                nothing NAMES;
     "POST /api/v1/users"                                               person UserCreate MembershipGrant;
