@@ -9,6 +9,9 @@ pub mod scrapes;
 pub mod archiving;
 #[cfg(feature = "store")]
 #[doc(hidden)]
+pub mod auto_approvals;
+#[cfg(feature = "store")]
+#[doc(hidden)]
 pub mod deployments;
 #[cfg(feature = "store")]
 pub mod dispatch;

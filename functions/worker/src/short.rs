@@ -10,7 +10,7 @@ use futures::{FutureExt, StreamExt};
 use plumbline_core::Deps;
 use plumbline_core::delivery::drift::additions;
 use plumbline_core::delivery::{pull_requests, repositories};
-use plumbline_core::orchestration::{dispatch, scan_dispatch};
+use plumbline_core::orchestration::{auto_approvals, dispatch, scan_dispatch};
 use plumbline_core::platform::db::DbError;
 use plumbline_core::platform::tasks::{
     self, ClaimedTask, FailedAttempt, FinishedOutcome, Lease, TaskClass, TaskError, TaskKind,
@@ -127,6 +127,10 @@ async fn work(
     if instances::tasks::operation_of(task.kind).is_some() {
         let advanced = instances::modules::advance(deps, task).await;
         return advanced.map(|()| None).map_err(|error| FailedAttempt::Retry(error.to_string()));
+    }
+    if auto_approvals::is_vote(task) {
+        let voted = auto_approvals::complete(deps, task).await;
+        return voted.map(|()| None).map_err(|error| FailedAttempt::Retry(error.to_string()));
     }
     // These change runs, in the transaction that also finishes the task.
     let settled = match task.kind {
