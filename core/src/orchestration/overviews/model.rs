@@ -38,6 +38,8 @@ pub struct AssessedWorkspace {
     pub description: Option<String>,
     /// Executor profile of new runs. Null for the default profile.
     pub executor_profile: Option<String>,
+    /// What the workspace does with uploaded code.
+    pub uploads: crate::formats::uploads::UploadMode,
     /// Where its state is stored.
     #[serde(flatten)]
     pub backend: Backend,

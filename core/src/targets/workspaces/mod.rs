@@ -62,6 +62,9 @@ mod store;
 pub mod tasks;
 #[cfg(test)]
 mod tests;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod upload_modes;
 
 pub use crate::formats::fields::InvalidField;
 pub use crate::formats::repositories::{

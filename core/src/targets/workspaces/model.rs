@@ -83,7 +83,7 @@ pub struct Workspace {
     pub aws_account_id: String,
     /// Region, such as `eu-west-1`, or `global`.
     pub region: String,
-    /// Git repository URL.
+    /// Git repository URL. Empty if the workspace runs only uploaded code.
     pub repo_url: String,
     /// Default branch or tag for runs.
     pub repo_ref: String,

@@ -25,7 +25,7 @@ pub struct Settings {
     environment: String,
     aws_account_id: String,
     region: String,
-    repo_url: RepoUrl,
+    repo_url: Option<RepoUrl>,
     repo_ref: String,
     tf_working_dir: String,
     var_files: Vec<String>,
@@ -53,6 +53,15 @@ pub struct Links {
 impl Settings {
     /// Checks and normalises every field.
     pub fn validate(new: NewWorkspace, local: LocalRepos) -> Result<Self, InvalidField> {
+        Self::validate_with(new, local, true)
+    }
+
+    /// Unless `needs_repository`, an empty `repo_url` is a workspace that runs only uploaded code.
+    pub(super) fn validate_with(
+        new: NewWorkspace,
+        local: LocalRepos,
+        needs_repository: bool,
+    ) -> Result<Self, InvalidField> {
         check_name(&new.name).map_err(|reason| InvalidField::new("name", reason))?;
         check_environment(&new.environment).map_err(|reason| InvalidField::new("environment", reason))?;
         check_account(&new.aws_account_id).map_err(|reason| InvalidField::new("aws_account_id", reason))?;
@@ -65,7 +74,9 @@ impl Settings {
             .map_err(|reason| InvalidField::new("tf_working_dir", reason))?;
         inputs::check_kind(&new)?;
         Ok(Self {
-            repo_url: RepoUrl::parse(&new.repo_url, local)
+            repo_url: (needs_repository || !new.repo_url.is_empty())
+                .then(|| RepoUrl::parse(&new.repo_url, local))
+                .transpose()
                 .map_err(|reason| InvalidField::new("repo_url", reason))?,
             var_files: inputs::check_var_files(&new.var_files, &tf_working_dir)?,
             terraform_workspace: inputs::check_terraform_workspace(new.terraform_workspace.as_deref())?,
@@ -113,7 +124,7 @@ impl Settings {
     }
 
     pub fn repo_url(&self) -> &str {
-        self.repo_url.as_str()
+        self.repo_url.as_ref().map_or("", RepoUrl::as_str)
     }
 
     pub fn repo_ref(&self) -> &str {

@@ -41,7 +41,7 @@ pub async fn insert(
     unit: BusinessUnitId,
     new: NewWorkspace,
 ) -> Result<Workspace, WorkspaceError> {
-    let settings = Settings::validate(new, deps.local_repos())?;
+    let settings = Settings::validate_with(new, deps.local_repos(), false)?;
     let id: WorkspaceId = deps.ids.mint();
     store::insert(tx, id, unit, ctx.actor.user_id(), None, &settings).await?;
     store::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)
@@ -109,7 +109,8 @@ pub(super) async fn update_locked(
     let confirms = change.environment.is_some() && super::guesses::is_guess(tx, id).await?;
     let sets_name = change.name.is_some();
     let covered = selections::covering(tx, all, id).await?;
-    let settings = Settings::validate(change.over(before.clone()), local)?;
+    // A workspace can get a repository, but not lose it.
+    let settings = Settings::validate_with(change.over(before.clone()), local, !before.repo_url.is_empty())?;
     // A key of some workspaces could reach the clouds of all others by it.
     if ctx.workspaces().is_some() && changes_credentials(&before, &settings) {
         return Err(AccessError::KeyConfined.into());
@@ -212,6 +213,9 @@ async fn request_read(
     ctx.require(Permission::Read)?;
     let workspace = store::find(tx, ctx.scope, id).await?.ok_or(WorkspaceError::NotFound)?;
     business_units::service::require_in_use::<WorkspaceError>(tx, ctx, workspace.business_unit_id).await?;
+    if workspace.repo_url.is_empty() {
+        return Err(super::InvalidField::new("id", "the workspace has no repository").into());
+    }
     // Only who asked may read the result, so two people's requests are two tasks.
     let asked_by = ctx.person()?;
     let kind = TaskKind::WorkspaceBranches;

@@ -55,7 +55,8 @@ pub struct NewWorkspace {
     pub name: String,
     /// Environment, such as `dev` or `prod`.
     pub environment: String,
-    /// Git repository URL (`https`, `http`, `ssh` or `user@host:path`). Must not contain a password.
+    /// Git repository URL (`https`, `http`, `ssh` or `user@host:path`). Must not contain a password. Empty for a workspace
+    /// that runs only uploaded code.
     pub repo_url: String,
     /// Type of code in the directory. Default: `terraform`.
     #[serde(default = "terraform_kind")]

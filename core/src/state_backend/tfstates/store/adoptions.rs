@@ -101,7 +101,7 @@ pub(in crate::state_backend::tfstates) struct Adopted {
 
 const LIST: &str = "
     SELECT w.id, w.name, t.adopted_from, t.head_version_id,
-           (w.repo_url = reader.repo_url OR w.repository_id = reader.repository_id) IS TRUE AS is_same_repository,
+           (w.repo_url = nullif(reader.repo_url, '') OR w.repository_id = reader.repository_id) IS TRUE AS is_same_repository,
            (SELECT v.id FROM state_versions v
             WHERE v.workspace_id = t.workspace_id AND v.lineage = t.adopted_lineage AND v.serial = t.adopted_serial
             ORDER BY v.id DESC LIMIT 1) AS adopted_version_id

@@ -14,7 +14,7 @@ const LIST: &str = "
     SELECT w.id, w.name, w.state_mode = 'managed' AS is_managed, w.repo_ref = reader.repo_ref AS tracks_same_branch
     FROM workspaces reader JOIN workspaces w ON w.business_unit_id = reader.business_unit_id AND w.id <> reader.id
     WHERE reader.id = $1 AND w.kind = 'terraform' AND w.tf_working_dir = $2
-      AND (w.repo_url = reader.repo_url OR w.repository_id = reader.repository_id)
+      AND (w.repo_url = nullif(reader.repo_url, '') OR w.repository_id = reader.repository_id)
     ORDER BY w.name";
 
 pub(in crate::state_backend::tfstates) async fn list_units(
