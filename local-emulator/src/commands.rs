@@ -19,6 +19,7 @@ use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::Instant;
 
+use crate::https::CERTIFICATE_FILE;
 use crate::logs::{self, Format};
 use crate::{
     Emulator, Facts, GatewayMode, GitServer, Hosting, Options, Wakes, examples, find_running, scanner,
@@ -115,7 +116,7 @@ struct Up {
     /// Serve an example repository and chart, and register them as workspace `example` and service `web`.
     #[arg(long)]
     examples: bool,
-    /// API port; 0 selects a free port.
+    /// API port, for HTTP and HTTPS; 0 selects a free port.
     #[arg(long, default_value_t = 8080)]
     port: u16,
     /// Object store port; 0 selects a free port.
@@ -333,7 +334,10 @@ fn greeting(facts: &Facts, new_password: Option<&str>, unscanned: Option<&str>, 
         "\nPlumbline is ready.\n\n  console   {url}/\n  API       {url}\n  \
          user      {user}\n  password  {password}\n\n\
          Next:\n  plumb login --server {url} --email {user} --password-stdin < {file}\n  \
-         plumb {next}\n{scan}\nCtrl-C stops everything.\n",
+         plumb {next}\n\nFor Terraform's cloud block, trust the certificate and log in:\n  \
+         export SSL_CERT_FILE={certificate}\n  terraform login {host}\n{scan}\nCtrl-C stops everything.\n",
+        certificate = facts.password_file.with_file_name(CERTIFICATE_FILE).display(),
+        host = facts.url.trim_start_matches("http://"),
         url = facts.url,
         user = facts.admin_email,
     )

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use axum::serve::ListenerExt as _;
+use axum::serve::{Listener as _, ListenerExt as _};
 use plumbline_core::formats::ids::IdSource;
 use plumbline_core::identity::users::{UserError, service::bootstrap_admin};
 use plumbline_core::platform::adapters::{InProcessWaker, LocalLauncher};
@@ -25,6 +25,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::home::{Facts, Home};
 use crate::hosted::Hosted;
+use crate::https::{self, DualListener};
 use crate::launching::stop_all;
 use crate::object_store::{self, Access};
 use crate::options::{Hosting, Options, Wakes};
@@ -69,7 +70,7 @@ struct Running {
 
 /// Loopback sockets, taken before anything is started: a busy port is said at once.
 struct Sockets {
-    gateway: TcpListener,
+    gateway: DualListener,
     store: TcpListener,
 }
 
@@ -92,7 +93,7 @@ impl Emulator {
             );
         }
         let sockets = Sockets {
-            gateway: ports::listen(options.port, "--port").await?,
+            gateway: DualListener::new(ports::listen(options.port, "--port").await?, &home)?,
             store: ports::listen(options.store_port, "--store-port").await?,
         };
         // Before anything is started: a damaged root key is said at once.
@@ -135,6 +136,12 @@ impl Emulator {
     /// The file with the admin's password.
     pub fn password_file(&self) -> PathBuf {
         self.facts.password_file.clone()
+    }
+
+    /// Internal: the certificate with which the gateway also serves HTTPS.
+    #[doc(hidden)]
+    pub fn certificate_file(&self) -> PathBuf {
+        self.home.path(https::CERTIFICATE_FILE)
     }
 
     /// Resolves when a part that everything needs has ended by itself.
@@ -331,11 +338,11 @@ async fn ensure_admin(deps: &Deps, password: &str) -> anyhow::Result<Option<Stri
     }
 }
 
-async fn serve(listener: TcpListener, router: axum::Router, stop: CancellationToken) {
+async fn serve(listener: DualListener, router: axum::Router, stop: CancellationToken) {
     let service = router.into_make_service_with_connect_info::<SocketAddr>();
-    let served = axum::serve(listener.tap_io(send_at_once), service)
-        .with_graceful_shutdown(async move { stop.cancelled().await })
-        .await;
+    let listener = listener.tap_io(|connection| send_at_once(https::socket_of(connection)));
+    let served =
+        axum::serve(listener, service).with_graceful_shutdown(async move { stop.cancelled().await }).await;
     if let Err(error) = served {
         tracing::error!(error = %error, "the gateway failed");
     }

@@ -11,6 +11,7 @@ mod gateway;
 mod git_server;
 mod home;
 mod hosted;
+mod https;
 mod lambda_host;
 mod launching;
 mod logs;
