@@ -59,7 +59,7 @@ const SECTIONS: Record<string, Entry[]> = {
 };
 
 const APPROVALS: Entry = ["Approvals", "/approvals", "waiting for me"];
-const ACCOUNT: Entry = ["Account", "/account", "profile, password, sessions, Git accounts"];
+const ACCOUNT: Entry = ["Account", "/account", "profile, password, sessions, Terraform logins, Git accounts"];
 const ADMINISTRATION: Entry[] = [
   ["Business units", "/admin?tab=units", "tenants, organizations"],
   ["Users", "/admin?tab=users", "superadmins"],

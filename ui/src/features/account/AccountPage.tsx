@@ -10,6 +10,7 @@ import { PagedTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
 import { ChangePasswordForm } from "@/features/signin/PasswordForms";
 import { ForgeLinks } from "./ForgeLinks";
+import { TerraformLogins } from "./TerraformLogins";
 
 export default function AccountPage(): ReactNode {
   const { me } = useUser();
@@ -38,6 +39,7 @@ export default function AccountPage(): ReactNode {
           <ChangePasswordForm />
         </Section>
         <Sessions />
+        <TerraformLogins />
         {unit && (
           <UnitSlug value={unit}>
             <ForgeLinks />
