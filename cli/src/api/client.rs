@@ -12,7 +12,7 @@ use super::server::Server;
 use super::{Call, Document};
 use crate::session::{Session, SessionStore};
 
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Between two bytes of an answer; the server gives up on a request after 30 seconds.
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 

@@ -12,6 +12,7 @@ mod problem;
 pub mod routes;
 mod server;
 mod state_upstream;
+mod upload;
 pub mod views;
 
 pub use call::{Call, given};

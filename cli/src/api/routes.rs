@@ -191,6 +191,10 @@ routes! {
     CHANGE_BACKEND: 1 = Put "/api/v1/workspaces/{id}/backend";
     ACCEPT_BACKEND: 1 = Post "/api/v1/workspaces/{id}/backend/accept";
     SELECT_EXECUTOR_PROFILE: 1 = Put "/api/v1/workspaces/{id}/executor-profile";
+    SET_UPLOAD_MODE: 1 = Put "/api/v1/workspaces/{id}/upload-mode";
+    CREATE_SOURCE_UPLOAD: 1 = Post "/api/v1/workspaces/{id}/uploads";
+    FINISH_SOURCE_UPLOAD: 2 = Post "/api/v1/workspaces/{id}/uploads/{upload_id}/finish";
+    DOWNLOAD_SOURCE_UPLOAD: 2 = Get "/api/v1/workspaces/{id}/uploads/{upload_id}/download";
     SET_WORKSPACE_DESCRIPTION: 1 = Put "/api/v1/workspaces/{id}/description";
     GET_WORKSPACE_DEPLOYMENT: 1 = Get "/api/v1/workspaces/{id}/deployment";
     LIST_STATE_CONSUMERS: 1 = Get "/api/v1/workspaces/{id}/state-consumers";

@@ -39,6 +39,7 @@ pub mod runs;
 pub mod schedules;
 pub(crate) mod selector;
 pub mod sessions;
+pub(crate) mod source_uploads;
 pub mod state_locks;
 pub(crate) mod status;
 pub mod tasks;

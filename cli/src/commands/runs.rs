@@ -41,6 +41,7 @@ Exit codes: 0 success, 1 failure, 3 plan awaiting approval.
 Examples:
   plumb run apply web-prod
   plumb run apply web-prod --branch feature/cache --var replicas=3
+  plumb run plan web-prod --local-dir .
   plumb run plan web-prod --json | jq .plan_summary";
 
 /// `plumb run …`
@@ -158,14 +159,15 @@ them again. Import them, then run `plumb workspace unblock`."
         /// Run ID or short ID.
         run: Uuid,
     },
-    /// Download a run's artifact or the complete log of a step.
+    /// Download a run's artifact, its uncommitted code or the complete log of a step.
     #[command(after_help = "Examples:
   plumb run download 6a1b8c4e plan_text -o plan.txt
+  plumb run download 6a1b8c4e source -o code.tar.gz
   plumb run download 6a1b8c4e log-9 -o apply.log")]
     Download {
         /// Run ID or short ID.
         run: Uuid,
-        /// Artifact kind, as listed by `plumb run artifacts`.
+        /// Artifact kind, as listed by `plumb run artifacts`, or `source` for uncommitted code.
         kind: String,
         /// File to write, or `-` for stdout.
         #[arg(long, short, value_name = "FILE", default_value = "-")]
@@ -254,8 +256,11 @@ pub async fn run(app: &App, command: RunCommand) -> anyhow::Result<Outcome> {
             app.show(&artifacts, |screen, page: Page<Artifact>| view::artifacts(screen, page.items))
         }
         RunCommand::Download { run, kind, output } => {
-            let response =
-                app.client.call(routes::DOWNLOAD_ARTIFACT, [&run.to_string(), &kind]).download().await?;
+            let response = if kind == "source" {
+                Box::pin(super::source_uploads::download(app, &run.to_string())).await?
+            } else {
+                app.client.call(routes::DOWNLOAD_ARTIFACT, [&run.to_string(), &kind]).download().await?
+            };
             let bytes = save(response, &output).await?;
             app.screen.note(&format!("Downloaded {bytes} bytes."));
             Ok(Outcome::Done)

@@ -156,7 +156,7 @@ pub struct Fields {
     /// Environment name, such as `prod`. Required for a new workspace. With `update`, it also confirms a guess.
     #[arg(long)]
     environment: Option<String>,
-    /// Git repository URL. Required for a new workspace.
+    /// Git repository URL. Required for a new workspace, unless --uploads is `plan` or `apply`.
     #[arg(long, value_name = "URL")]
     repo_url: Option<String>,
     /// Branch or tag to clone (default for a new workspace: the repository's default branch).
@@ -207,6 +207,10 @@ pub struct Fields {
     /// Executor profile of new runs, from `plumb workspace profiles`; `default` returns to the standard executor.
     #[arg(long, value_name = "NAME")]
     profile: Option<String>,
+    /// What runs can do with uncommitted code, which can read the workspace's secrets and state (default: `off`, or
+    /// `apply` without a repository).
+    #[arg(long, value_name = "MODE", value_parser = ["off", "plan", "apply"])]
+    uploads: Option<String>,
     /// Workspace tag; repeat for more. With `update`, replaces all existing tags.
     #[arg(long = "tag", value_name = "KEY=VALUE", value_parser = pair)]
     tags: Vec<(String, String)>,
@@ -327,7 +331,7 @@ async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
 async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) -> anyhow::Result<Outcome> {
     let (named, profile) = (fields.named(app, name).await?, fields.profile.as_deref());
     let backend = fields.backend.change();
-    let has_more = profile.is_some() || !backend.is_empty();
+    let has_more = fields.uploads.is_some() || profile.is_some() || !backend.is_empty();
     let body = if named.is_empty() && has_more { None } else { Some(require_changes(named)?) };
     profiles::require_available(app, profile).await?;
     let mut document = get(app, text).await?;
@@ -341,6 +345,10 @@ async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) ->
     }
     if let Some(profile) = profile {
         document = profiles::select(app, &current.id, profile).await?;
+    }
+    if let Some(mode) = &fields.uploads {
+        super::source_uploads::set_mode(app, &current.id, mode).await?;
+        document = get(app, &current.id).await?;
     }
     view::show(app, &document).await
 }

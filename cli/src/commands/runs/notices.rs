@@ -5,6 +5,7 @@ use plumbline_core::formats::runs::RunOptions;
 use serde::Deserialize;
 use serde_json::Value;
 
+use crate::commands::source_uploads::RunUpload;
 use crate::output::{Screen, Tone};
 
 /// Lines of a warning's detail. An error's detail is shown in full.
@@ -21,6 +22,8 @@ pub(in crate::commands) struct Review {
     one_off_variables: Vec<String>,
     options: Value,
     code: Value,
+    #[serde(flatten)]
+    upload: RunUpload,
     command: String,
     planned_at: Option<String>,
     gates: Option<Vec<Value>>,
@@ -56,7 +59,8 @@ impl Review {
             ("Forced replacements", &options.replace),
         ];
         let lists = lists.into_iter().filter(|(_, names)| !names.is_empty());
-        let mut lines = Vec::from_iter(lists.map(|(label, names)| format!("{label}: {}", names.join(", "))));
+        let mut lines = Vec::from_iter(self.upload.describe(&self.id));
+        lines.extend(lists.map(|(label, names)| format!("{label}: {}", names.join(", "))));
         let missing = self.code["since_last_apply"]["missing"].as_u64().filter(|missing| *missing > 0);
         lines.extend(missing.map(|missing| format!("Applied commits that this run lacks: {missing}")));
         let is_unchecked = self.planned_at.is_some()

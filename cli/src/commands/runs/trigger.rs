@@ -1,5 +1,7 @@
 //! Asking for a run.
 
+use std::path::PathBuf;
+
 use clap::Args;
 use plumbline_core::delivery::runs::RunOptions;
 use serde_json::{Value, json};
@@ -9,6 +11,7 @@ use super::follow::{Follow, Logs, outcome_of, watch_and_report};
 use crate::api::views::Run;
 use crate::api::{Document, routes};
 use crate::app::App;
+use crate::commands::source_uploads;
 use crate::commands::workspaces::{self, pair};
 use crate::failure::Usage;
 use crate::outcome::Outcome;
@@ -22,6 +25,10 @@ pub struct TriggerArgs {
     /// applied commit).
     #[arg(long, short)]
     branch: Option<String>,
+    /// Upload and run the uncommitted code in this directory: the workspace's directory or the repository's root. Files
+    /// that Git or .terraformignore ignores are left out.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["branch", "idempotency_key"])]
+    local_dir: Option<PathBuf>,
     /// Message that describes the run.
     #[arg(long, short)]
     message: Option<String>,
@@ -81,6 +88,9 @@ pub struct TriggerArgs {
 
 /// Asks for the run and follows it.
 pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> anyhow::Result<Outcome> {
+    if command == "drift" && args.local_dir.is_some() {
+        return Err(Usage::error("a drift check cannot use --local-dir; run `plumb run plan` with it"));
+    }
     let workspace_id = workspaces::find_id(app, &args.workspace).await?;
     let options = RunOptions {
         targets: args.targets.clone(),
@@ -90,7 +100,7 @@ pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> any
         parallelism: args.parallelism,
         lock_timeout_seconds: args.lock_timeout,
     };
-    let body = json!({
+    let mut body = json!({
         "workspace_id": workspace_id, "command": command, "variables": variables(args)?,
         "branch": args.branch, "message": args.message, "break_glass": args.break_glass,
         "auto_approve_if_no_changes": args.auto_approve_if_no_changes,
@@ -98,6 +108,10 @@ pub(super) async fn trigger(app: &App, command: &str, args: &TriggerArgs) -> any
         "allow_destroy": args.allow_destroy || command == "destroy",
         "options": (options != RunOptions::default()).then_some(options),
     });
+    if let Some(directory) = &args.local_dir {
+        let upload = Box::pin(source_uploads::send_directory(app, &workspace_id, command, directory));
+        body["upload_id"] = upload.await?.into();
+    }
     let call = app.client.call(routes::TRIGGER_RUN, []).fields(body).creates(args.idempotency_key.clone());
     let document = call.send().await?;
     started(app, &document, args.no_wait).await

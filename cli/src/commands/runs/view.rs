@@ -10,6 +10,7 @@ use super::plans::plan;
 use crate::api::views::{Artifact, CarryOver, PlanSummary, Run, RunCredential, Step, Unrecorded, Waiting};
 use crate::api::{Document, Page};
 use crate::app::App;
+use crate::commands::source_uploads::branch_label;
 use crate::output::{Screen, Table, Tone, ago, bytes, facts, seconds};
 
 /// The fields of a run that can contain IDs to show as names.
@@ -80,7 +81,7 @@ pub(super) fn table(screen: &Screen, page: Page<ListedRun>) -> anyhow::Result<()
             screen.status(&run.status),
             changes,
             ago(run.created_at, now),
-            run.branch.unwrap_or_default(),
+            run.branch.map(branch_label).unwrap_or_default(),
             run.message.unwrap_or_default(),
         ]);
     }
@@ -151,7 +152,7 @@ pub(super) fn describe(app: &App, run: &Run, names: &Names) -> String {
         ("reason", run.status_reason.clone()),
         ("error", error),
         ("waiting", run.waiting.as_ref().map(|one| screen.named(&waiting(one)))),
-        ("branch", run.branch.clone()),
+        ("branch", run.branch.clone().map(branch_label)),
         ("commit", run.commit_sha.clone()),
         ("pull request", pull.or_else(|| run.pull_request_id.clone())),
         ("base commit", run.base_sha.clone()),

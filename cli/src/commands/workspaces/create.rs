@@ -12,7 +12,7 @@ use super::{Fields, backends, default_branch, profiles};
 use crate::api::views::Workspace;
 use crate::api::{given, routes};
 use crate::app::App;
-use crate::commands::tasks;
+use crate::commands::{source_uploads, tasks};
 use crate::failure::Usage;
 use crate::outcome::Outcome;
 
@@ -32,13 +32,21 @@ pub(super) async fn run(
     kind: Option<Kind>,
     fields: &Fields,
 ) -> anyhow::Result<Outcome> {
-    if fields.environment.is_none() || fields.repo_url.is_none() {
-        return Err(Usage::error("a new workspace requires --environment and --repo-url"));
+    let has_repository = fields.repo_url.is_some();
+    let takes_uploads = fields.uploads.as_ref().is_some_and(|mode| mode != "off");
+    if fields.environment.is_none() || !(has_repository || takes_uploads) {
+        return Err(Usage::error(
+            "a new workspace requires --environment and --repo-url, or --uploads instead of a repository",
+        ));
     }
     profiles::require_available(app, fields.profile.as_deref()).await?;
     let mut body = fields.named(app, Some(name)).await?;
     let has_cluster = body.get("cluster_id").is_some_and(|id| !id.is_null());
+    body.entry("repo_url").or_insert_with(|| json!(""));
     let kind = match kind {
+        None if has_cluster && !has_repository => {
+            return Err(Usage::error("a workspace with a cluster and no repository requires --kind"));
+        }
         None if has_cluster => {
             let found = tokio::time::timeout(default_branch::WAIT_MAX, detect_kind(app, fields)).await;
             found.unwrap_or_else(|_| Err(anyhow::anyhow!("the repository did not respond in time"))).map(Some)
@@ -58,6 +66,12 @@ pub(super) async fn run(
     if let Some(profile) = &fields.profile {
         created = profiles::select(app, &created.read::<Workspace>()?.id, profile).await?;
     }
+    if let Some(mode) = &fields.uploads {
+        let id = created.read::<Workspace>()?.id;
+        let set = source_uploads::set_mode(app, &id, mode).await;
+        set.context("the workspace was created; complete it with `plumb workspace update --uploads`")?;
+        created = super::get(app, &id).await?;
+    }
     if let Err(error) = &kind {
         // Printed even with --quiet: the default may be wrong, and it is permanent.
         eprintln!(
@@ -66,7 +80,7 @@ pub(super) async fn run(
         );
         app.screen.note(&format!("Cause: {error}"));
     }
-    if fields.repo_ref.is_none() {
+    if has_repository && fields.repo_ref.is_none() {
         created = default_branch::select(app, created).await?;
     }
     app.show(&created, |screen, Workspace { id, name, kind, .. }: Workspace| {
@@ -79,7 +93,8 @@ pub(super) async fn run(
         if kind == "helm" && !has_cluster {
             screen.note(&format!("Runs need a cluster: plumb workspace update {name} --cluster CLUSTER"));
         }
-        screen.note(&format!("Next: plumb run plan {name}"));
+        let code = if has_repository { "" } else { " --local-dir DIR" };
+        screen.note(&format!("Next: plumb run plan {name}{code}"));
         Ok(())
     })
 }

@@ -7,6 +7,7 @@ use serde_json::json;
 
 use crate::api::routes;
 use crate::app::App;
+use crate::commands::source_uploads::Upload;
 use crate::outcome::Outcome;
 use crate::output::{Screen, ago, facts};
 
@@ -41,6 +42,7 @@ struct Applied {
     is_targeted: bool,
     commit_sha: Option<String>,
     commit_subject: Option<String>,
+    upload: Option<Upload>,
     cost: Option<Cost>,
 }
 
@@ -91,7 +93,8 @@ fn print(
         screen.note(&format!("Run {run} stopped during its apply, and may have changed what is deployed."));
     }
     let Some(applied) = applied else { return screen.print("No apply has succeeded yet.") };
-    let commit = [applied.commit_sha, applied.commit_subject].into_iter().flatten();
+    let upload = applied.upload.as_ref().map(Upload::label);
+    let commit = [upload, applied.commit_sha, applied.commit_subject].into_iter().flatten();
     let cost = applied.cost.map_or_else(
         || "-".to_owned(),
         |Cost { monthly, currency, unpriced }| match unpriced {

@@ -20,6 +20,7 @@ pub(super) struct Assessed {
     drift_verdict: Option<DriftVerdict>,
     description: Option<String>,
     executor_profile: Option<String>,
+    uploads: Option<String>,
     #[serde(flatten)]
     kept: super::backends::KeptBackend,
     #[serde(default)]
@@ -141,6 +142,7 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         drift_verdict,
         aws_profiles,
         executor_profile,
+        uploads,
         description,
     } = assessed;
     let is_helm = workspace.kind == "helm";
@@ -167,6 +169,7 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         let hint = " (a guess; confirm or correct it with plumb workspace update --environment)";
         environment += &screen.paint(Tone::Attention, hint);
     }
+    let repository = format!("{} at {}", workspace.repo_url, workspace.repo_ref);
     let stored_drift = || workspace.drift_status.as_ref().map(|status| drift(&workspace, status, now));
     facts(&[
         ("workspace", Some(workspace.name.clone())),
@@ -178,7 +181,8 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         ("region", Some(workspace.region.clone())),
         ("account", Some(workspace.aws_account_id.clone())),
         ("AWS profiles", (!profiles.is_empty()).then(|| profiles.join(", "))),
-        ("repository", Some(format!("{} at {}", workspace.repo_url, workspace.repo_ref))),
+        ("repository", (!workspace.repo_url.is_empty()).then_some(repository)),
+        ("uploads", uploads.filter(|mode| mode != "off")),
         ("directory", Some(workspace.tf_working_dir.clone())),
         ("var files", (!workspace.var_files.is_empty()).then(|| workspace.var_files.join(", "))),
         ("terraform.workspace", workspace.terraform_workspace.clone()),
