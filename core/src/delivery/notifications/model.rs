@@ -210,6 +210,14 @@ pub(crate) struct RuleDecision {
     pub(crate) automatic_refusal: Option<AutomaticRefusal>,
 }
 
+/// The uncommitted code of a run.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct UploadFacts {
+    pub(crate) id: Uuid,
+    pub(crate) sha256: String,
+    pub(crate) uploaded_by_name: Option<String>,
+}
+
 /// The payload of a task: one message on one channel.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Errand {

@@ -3,7 +3,7 @@
 use chrono::{DateTime, Utc};
 
 use super::WorkspaceFacts;
-use super::model::RuleDecision;
+use super::model::{RuleDecision, UploadFacts};
 use super::rules::leaf_path;
 use crate::formats::ids::{BusinessUnitId, RunId, UserId};
 use crate::platform::db::{DbError, Query, Row};
@@ -64,6 +64,17 @@ const NAME: &str = "SELECT coalesce(nullif(display_name, ''), email) FROM users 
 /// What people call somebody; `None` if they are gone.
 pub(super) async fn name(query: &impl Query, user: UserId) -> Result<Option<String>, DbError> {
     Ok(query.query_opt(NAME, &[&user]).await?.map(|row| row.get(0)))
+}
+
+const UPLOAD: &str = "
+    SELECT s.id, encode(r.upload_sha256, 'hex'), coalesce(nullif(u.display_name, ''), u.email)
+    FROM runs r JOIN source_uploads s ON s.id = r.upload_id LEFT JOIN users u ON u.id = s.uploaded_by
+    WHERE r.id = $1 AND r.upload_sha256 IS NOT NULL";
+
+/// A run's upload; `None` if it has none, or was deleted.
+pub(super) async fn find_upload(query: &impl Query, run: RunId) -> Result<Option<UploadFacts>, DbError> {
+    let row = query.query_opt(UPLOAD, &[&run]).await?;
+    Ok(row.map(|row| UploadFacts { id: row.get(0), sha256: row.get(1), uploaded_by_name: row.get(2) }))
 }
 
 const SLUG: &str = "SELECT slug FROM business_units WHERE id = $1";

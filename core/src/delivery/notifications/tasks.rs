@@ -182,6 +182,12 @@ async fn say(deps: &Deps, task: &ClaimedTask, errand: &Errand) -> Result<Said, F
         message.add_decision(notice, &decision);
         webhook::add_decision(&mut for_programs, &decision);
     }
+    if notice.run.branch == crate::formats::uploads::BRANCH
+        && let Some(upload) = store::find_upload(&conn, notice.run.id).await.map_err(database)?
+    {
+        message.add_upload(&upload);
+        webhook::add_upload(&mut for_programs, &upload);
+    }
     Ok(Said { id: notice.id, message, for_programs })
 }
 

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::messages::{Message, mail, slack, teams, webhook};
+use super::model::UploadFacts;
 use super::redaction::redact;
 use super::rules::{events, excerpt, is_wanted, leaf_path, needs};
 use super::{
@@ -237,6 +238,20 @@ fn a_program_gets_facts_by_name_and_who_asked() {
     assert_eq!(body["run"]["reason"], "timed_out");
     let own = Notice { run: RunFacts { triggered_by: None, ..notice().run }, ..notice() };
     assert_eq!(webhook::render(&own, None, URL)["run"]["triggered_by"], Value::Null);
+}
+
+#[test]
+fn uncommitted_code_is_named_with_its_digest_and_uploader_instead_of_a_branch() {
+    let run = RunFacts { branch: crate::formats::uploads::BRANCH.into(), ..notice().run };
+    let mut message = Message::of(&Notice { run, ..notice() }, None, URL);
+    message.add_upload(&UploadFacts {
+        id: ID,
+        sha256: "ab".repeat(32),
+        uploaded_by_name: Some("Ada".into()),
+    });
+    let text = format!("{message:?}");
+    assert!(text.contains("Uncommitted code, sha256 abababababab, uploaded by Ada"), "{text}");
+    assert!(!text.contains("Branch"), "{text}");
 }
 
 #[test]

@@ -10,7 +10,7 @@ pub mod slack;
 pub mod teams;
 pub mod webhook;
 
-use super::model::RuleDecision;
+use super::model::{RuleDecision, UploadFacts};
 use super::{DriftFacts, DriftedResource, Event, Notice};
 use crate::delivery::drift::repairs;
 use crate::delivery::runs::EndReason;
@@ -19,9 +19,13 @@ use crate::formats::notices::Notices;
 use crate::formats::plans::DriftType;
 use crate::formats::protocol::RunCommand;
 use crate::formats::text::is_displayable;
+use crate::formats::uploads;
 
 /// Longest line about a drifted resource, in characters.
 const RESOURCE_CHARS_MAX: usize = 250;
+
+/// The name of the fact that takes the place of the branch for uncommitted code.
+const SOURCE: &str = "Source";
 
 /// A message for people.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,7 +63,11 @@ impl Message {
             ("Workspace", Some(place)),
             ("Path", workspace.path.clone()),
             ("Region", workspace.region.clone()),
-            ("Branch", Some(run.branch.clone())),
+            if run.branch == uploads::BRANCH {
+                (SOURCE, Some("Uncommitted code".to_owned()))
+            } else {
+                ("Branch", Some(run.branch.clone()))
+            },
             ("Command", Some(run.command.as_str().to_owned())),
             ("Plan", run.plan.filter(|_| run.command != RunCommand::Drift).map(|plan| plan.to_string())),
             ("Drifted resources", drifted),
@@ -109,6 +117,14 @@ impl Message {
             let text =
                 format!("Rule \"{}\" did not approve it: {}.", refusal.rule, refusal.reasons.join("; "));
             self.note = Some(displayable(&super::rules::excerpt(&text)));
+        }
+    }
+
+    /// Adds the uploader and the digest of uncommitted code.
+    pub(crate) fn add_upload(&mut self, upload: &UploadFacts) {
+        if let Some((_, text)) = self.facts.iter_mut().find(|(name, _)| *name == SOURCE) {
+            let by = upload.uploaded_by_name.as_ref().map(|name| format!(", uploaded by {name}"));
+            *text = displayable(&format!("{text}, sha256 {:.12}{}", upload.sha256, by.unwrap_or_default()));
         }
     }
 

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use sha2::Sha256;
 use uuid::Uuid;
 
-use crate::delivery::notifications::model::RuleDecision;
+use crate::delivery::notifications::model::{RuleDecision, UploadFacts};
 use crate::delivery::notifications::{Notice, ServiceNotice};
 use crate::formats::links;
 use crate::formats::notices::Notices;
@@ -35,6 +35,11 @@ pub(crate) fn add_notices(body: &mut Value, list: &Notices) {
 pub(crate) fn add_decision(body: &mut Value, decision: &RuleDecision) {
     body["run"]["automatic_approval"] = json!(decision.automatic_approval);
     body["run"]["automatic_refusal"] = json!(decision.automatic_refusal);
+}
+
+/// Adds a run's uncommitted code.
+pub(crate) fn add_upload(body: &mut Value, upload: &UploadFacts) {
+    body["run"]["upload"] = json!(upload);
 }
 
 /// The body for an event of an instance or a rollout.
