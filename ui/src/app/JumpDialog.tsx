@@ -7,7 +7,7 @@ import { Dialog } from "@/components/Dialog";
 import menuStyles from "@/components/Dialog.module.css";
 import formStyles from "@/components/Form.module.css";
 import { useSettled } from "@/components/useSettled";
-import { COMMANDS } from "@/features/runs/labels";
+import { branchLabel, COMMANDS } from "@/features/runs/labels";
 import { count, shortSha, words } from "@/text/format";
 import { findPages } from "./destinations";
 import { unitQuery } from "./UnitGate";
@@ -114,7 +114,7 @@ function useObjects(slug: string, q: string) {
       .map(({ id, description }) => ({ label: description, note: "Run", href: `/runs/${id}` })),
     ...(runs.data?.items ?? []).map((run) => ({
       label: `${COMMANDS[run.command]} of ${run.workspace_name}`,
-      note: `Run · ${words(run.status)} · ${shortSha(run.commit_sha ?? run.branch)}`,
+      note: `Run · ${words(run.status)} · ${run.commit_sha ? shortSha(run.commit_sha) : branchLabel(run)}`,
       href: unitPath(slug, `runs/${run.id}`),
     })),
     ...more(runs.data?.next_cursor, "runs", "runs"),

@@ -6,6 +6,7 @@ import { Facts, Section } from "@/components/Page";
 import { Notice, Status, Tag } from "@/components/Status";
 import { Table } from "@/components/Table";
 import { Time } from "@/components/Time";
+import { isUploaded, UNCOMMITTED } from "@/features/runs/labels";
 import { revealHidden } from "@/text/diff";
 import { capitalize, count, duration, words } from "@/text/format";
 import { Artifacts } from "./Artifacts";
@@ -48,7 +49,7 @@ function Options({ run }: { run: Run }): ReactNode {
     <Facts
       items={[
         ["Command", words(run.command)],
-        ["Branch", code([run.branch])],
+        isUploaded(run) ? ["Source", UNCOMMITTED] : ["Branch", code([run.branch])],
         ["Commit", code([run.commit_sha])],
         ["Commit subject", run.commit_subject],
         ["Merged into", code([run.base_sha])],

@@ -10,6 +10,7 @@ import { shortSha, words } from "@/text/format";
 import { Commits } from "./Commits";
 import type { Run } from "./queries";
 import { targetText } from "./target";
+import { UncommittedCode } from "./UncommittedCode";
 
 const TRIGGERS: Partial<Record<string, string>> = {
   user: "Started",
@@ -52,26 +53,28 @@ export function RunPage({ run, children }: { run: Run; children: ReactNode }): R
       }
       description={
         <div className="stack tight">
-          <p className="prose">
-            <ExternalLink href={run.code.commit_url}>
-              <code title={sha ?? undefined}>
-                {pullRequest ? `#${pullRequest.number}` : run.branch}
-                {sha && `@${shortSha(sha)}`}
-              </code>
-            </ExternalLink>
-            {run.commit_subject && ` ${run.commit_subject}`}
-            {run.code.commit_author && ` · authored by ${run.code.commit_author}`}
-            {pullRequest && (
-              <>
-                {" · "}
-                <Link href={path(`repositories/pull-requests/${pullRequest.id}`)}>
-                  #{pullRequest.number} {pullRequest.title}
-                </Link>
-                {" into "}
-                <code>{run.branch}</code>
-              </>
-            )}
-          </p>
+          {!run.upload && (
+            <p className="prose">
+              <ExternalLink href={run.code.commit_url}>
+                <code title={sha ?? undefined}>
+                  {pullRequest ? `#${pullRequest.number}` : run.branch}
+                  {sha && `@${shortSha(sha)}`}
+                </code>
+              </ExternalLink>
+              {run.commit_subject && ` ${run.commit_subject}`}
+              {run.code.commit_author && ` · authored by ${run.code.commit_author}`}
+              {pullRequest && (
+                <>
+                  {" · "}
+                  <Link href={path(`repositories/pull-requests/${pullRequest.id}`)}>
+                    #{pullRequest.number} {pullRequest.title}
+                  </Link>
+                  {" into "}
+                  <code>{run.branch}</code>
+                </>
+              )}
+            </p>
+          )}
           <p className="prose">
             {TRIGGERS[run.trigger_source] ?? words(run.trigger_source)}
             {run.triggered_by_name && ` by ${run.triggered_by_name}`} <Time at={run.created_at} />
@@ -79,7 +82,7 @@ export function RunPage({ run, children }: { run: Run; children: ReactNode }): R
             {message && ` · ${message}`}
           </p>
           {target && <p className="prose">Target: {target}</p>}
-          <Commits run={run} />
+          {run.upload ? <UncommittedCode run={run} /> : <Commits run={run} />}
         </div>
       }
     >

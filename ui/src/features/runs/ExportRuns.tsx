@@ -4,6 +4,7 @@ import type { Options, Schema } from "@/api/types";
 import type { CsvSource } from "@/components/csvExport";
 import { ExportCsvButton } from "@/components/ExportCsvButton";
 import { csvTime } from "@/text/csv";
+import { branchLabel } from "./labels";
 
 export const COLUMNS: CsvSource<Schema<"Run">>["columns"] = {
   Workspace: (row) => row.workspace_name,
@@ -12,7 +13,7 @@ export const COLUMNS: CsvSource<Schema<"Run">>["columns"] = {
   Status: (row) => row.status,
   Reason: (row) => row.status_reason,
   Message: (row) => row.message ?? row.commit_subject,
-  Branch: (row) => row.branch,
+  Branch: branchLabel,
   Commit: (row) => row.commit_sha,
   "Pull request": (row) => row.pull_request?.number,
   Trigger: (row) => row.trigger_source,

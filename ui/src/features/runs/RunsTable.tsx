@@ -8,7 +8,7 @@ import { Time } from "@/components/Time";
 import { WorkspaceLink } from "@/features/workspaces/WorkspaceLink";
 import { shortSha, words } from "@/text/format";
 import { ChangeCounts } from "./ChangeCounts";
-import { COMMANDS, runTitle, TRIGGERS } from "./labels";
+import { branchLabel, COMMANDS, runTitle, TRIGGERS } from "./labels";
 import styles from "./Runs.module.css";
 import { RunStatus } from "./RunStatus";
 
@@ -86,7 +86,9 @@ function RunTitle({ run }: { run: Run }): ReactNode {
         <span className={styles.narrowOnly}>{run.workspace_name} · </span>
         {[
           title && COMMANDS[run.command],
-          run.pull_request ? `#${run.pull_request.number}` : run.branch !== run.commit_sha && run.branch,
+          run.pull_request
+            ? `#${run.pull_request.number}`
+            : run.branch !== run.commit_sha && branchLabel(run),
           run.commit_sha && shortSha(run.commit_sha),
         ]
           .filter(Boolean)

@@ -5,6 +5,17 @@ import { capitalize, money, number } from "@/text/format";
 
 type Run = Pick<Schema<"Run">, "trigger_source" | "message" | "commit_subject" | "pull_request" | "command">;
 
+export const UNCOMMITTED = "Uncommitted code";
+
+/** Whether a run's code was uploaded. No Git branch can have this name. */
+export function isUploaded({ branch }: Pick<Schema<"Run">, "branch">): boolean {
+  return branch === "~upload";
+}
+
+export function branchLabel(run: Pick<Schema<"Run">, "branch">): string {
+  return isUploaded(run) ? UNCOMMITTED : run.branch;
+}
+
 export const COMMANDS: Record<Schema<"RunCommand">, string> = {
   plan: "Plan",
   apply: "Apply",

@@ -9,6 +9,7 @@ import { Facts } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { LongTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
+import { UNCOMMITTED } from "@/features/runs/labels";
 import { count, money, number, shortSha } from "@/text/format";
 import { commandName } from "./commandName";
 
@@ -34,6 +35,8 @@ export function DeployedCommit({ query: { data, error } }: { query: UseQueryResu
         <div title={applied.commit_subject ?? undefined}>
           {applied.is_destroy ? (
             "Destroyed"
+          ) : applied.upload ? (
+            <span title={`SHA-256 ${applied.upload.sha256 ?? "unknown"}`}>{UNCOMMITTED}</span>
           ) : (
             <ExternalLink href={applied.commit_url}>
               <code>{shortSha(applied.commit_sha ?? "")}</code>

@@ -19,6 +19,7 @@ import { ExecutorProfile } from "./ExecutorProfile";
 import { GitSettings } from "./GitSettings";
 import { Promotion } from "./Promotion";
 import styles from "./SettingsTab.module.css";
+import { Uploads } from "./Uploads";
 
 type Props = { workspace: Schema<"Workspace"> };
 
@@ -35,7 +36,8 @@ export function SettingsTab({ workspace }: Props): ReactNode {
   return (
     <div className={styles.sections}>
       <General workspace={workspace} />
-      <GitSettings id={workspace.id} />
+      {workspace.repo_url && <GitSettings id={workspace.id} />}
+      <Uploads workspace={workspace} />
       {workspace.kind === "terraform" && <AwsProfiles workspace={workspace} />}
       {workspace.kind === "terraform" && <BackendSettings workspace={workspace} />}
       <ExecutorProfile workspace={workspace} />
@@ -96,8 +98,8 @@ function General({ workspace }: Props): ReactNode {
               {code(id)} <CopyButton text={id} label="Copy ID" />
             </span>,
           ],
-          ["Repository", code(workspace.repo_url)],
-          ["Branch", code(workspace.repo_ref)],
+          ["Repository", code(workspace.repo_url) || "None"],
+          ["Branch", workspace.repo_url && code(workspace.repo_ref)],
           ["Directory", code(workspace.tf_working_dir)],
           ["Var files", code(workspace.var_files?.join("\n"))],
           ["Terraform workspace", code(workspace.terraform_workspace)],

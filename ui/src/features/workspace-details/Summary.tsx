@@ -21,10 +21,14 @@ export function Summary({ workspace }: { workspace: Schema<"Workspace"> }): Reac
     [
       "Source",
       <>
-        <div title={repo_url}>
-          <ExternalLink href={repo_url}>{repository}</ExternalLink> <span className="muted">on</span>{" "}
-          {workspace.repo_ref}
-        </div>
+        {repo_url ? (
+          <div title={repo_url}>
+            <ExternalLink href={repo_url}>{repository}</ExternalLink> <span className="muted">on</span>{" "}
+            {workspace.repo_ref}
+          </div>
+        ) : (
+          <div>Uploads only</div>
+        )}
         {workspace.tf_working_dir !== "." && <code>{workspace.tf_working_dir}</code>}
       </>,
     ],

@@ -58,7 +58,7 @@ export function WorkspaceFields({ kind, workspace }: { kind: Kind; workspace?: W
         {...field("repo_url", "Repository URL")}
         suggestions={repositories.data?.items.map(({ url }) => url) ?? []}
         placeholder="https://git.example.com/infrastructure.git"
-        required
+        required={workspace?.repo_url !== ""}
         mono
       />
       <FieldRow>

@@ -14,6 +14,7 @@ import { NoticeList } from "../NoticeList";
 import { hasNotice, type Run } from "../queries";
 import { planSentence, violations } from "../sentences";
 import { targetText } from "../target";
+import { UncommittedCode } from "../UncommittedCode";
 import type { DialogProps } from "./Actions";
 import { mayNeedMore } from "./standing";
 
@@ -138,6 +139,7 @@ function Effect({ run, plan, leading, seen }: DialogProps): ReactNode {
         {isUnchecked(run) && <p>No checks ran</p>}
         {cost && <p>Monthly cost change: {costText(cost)}</p>}
       </Notice>
+      <UncommittedCode run={run} />
       <Conditions run={run} />
       <NoticeList run={run} />
     </>

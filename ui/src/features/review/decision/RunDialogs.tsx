@@ -5,6 +5,7 @@ import { useGoTo } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { FormDialog } from "@/components/Dialog";
 import { Checkbox, TextArea, TextField } from "@/components/Fields";
+import { isUploaded } from "@/features/runs/labels";
 import { shortSha } from "@/text/format";
 import type { DialogProps } from "./Actions";
 
@@ -52,8 +53,8 @@ export function RepeatDialog({ run, onClose }: DialogProps): ReactNode {
     >
       <p>
         {run.completed_at ? "Starts" : "Cancels this run and starts"} a new {run.command} run of{" "}
-        <code>{run.branch}</code> against the current state, with the current workspace variables. It keeps
-        this run’s options and one-off variables.
+        {isUploaded(run) ? "the same uncommitted code" : <code>{run.branch}</code>} against the current state,
+        with the current workspace variables. It keeps this run’s options and one-off variables.
       </p>
       {run.commit_sha && (
         <Checkbox
@@ -113,7 +114,8 @@ export function PromoteDialog({ run, onClose }: DialogProps): ReactNode {
       }
     >
       <p>
-        Starts an apply run with this commit and these run variables. It plans again and waits for approval.
+        Starts an apply run with this {isUploaded(run) ? "uncommitted code" : "commit"} and these run
+        variables. It plans again and waits for approval.
       </p>
     </FormDialog>
   );
