@@ -12,6 +12,7 @@ mod overlays;
 mod profiles;
 mod repairs;
 mod terragrunt;
+mod uploads;
 mod upstreams;
 
 use std::path::PathBuf;

@@ -30,12 +30,13 @@ mod services;
 mod state;
 mod terraform;
 mod terragrunt;
+mod uploads;
 
 use std::process::ExitCode;
 
 use harness::Report;
 
-const GROUPS: [&str; 20] = [
+const GROUPS: [&str; 21] = [
     "policy",
     "queue",
     "state",
@@ -50,6 +51,7 @@ const GROUPS: [&str; 20] = [
     "audit",
     "login",
     "functions",
+    "uploads",
     "services",
     "emulator",
     "git",
@@ -104,6 +106,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         }
         "login" => login::run(report).await,
         "functions" => functions::run(report).await,
+        "uploads" => uploads::run(report).await,
         "services" => services::run(report).await,
         "emulator" => emulator::run(report).await,
         "git" => git::run(report).await,

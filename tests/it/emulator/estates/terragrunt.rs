@@ -74,6 +74,11 @@ async fn after_a_chain_of_units_is_applied_terragrunt_itself_plans_no_changes() 
         estate.apply(unit).await;
     }
 
+    // `db` calls `get_repo_root`, which needs a Git work tree.
+    estate.plumb("workspace update db --uploads plan", 0).await;
+    let upload = format!("run plan db --local-dir {}/db", estate.work_tree().display());
+    estate.expect(&upload, 0, &["files of uncommitted code", "No changes"]).await;
+
     let state = bucket.find("app.tfstate").await.expect("the state is in the bucket");
     assert_eq!(state["outputs"]["id"]["value"], "app-of-db-of-vpc-of-none");
     // With changes, the exit code would be 2.
