@@ -3,14 +3,14 @@
 //! The old state and the user's checkout are only read. The server decides what may be stored, so the command keeps no
 //! progress file: running it again resumes it.
 
-mod backend_config;
+pub(crate) mod backend_config;
 mod checkouts;
 mod dependents;
 mod old_state;
-mod plans;
+pub(crate) mod plans;
 mod pull;
 mod readers;
-mod report;
+pub(crate) mod report;
 mod workspace;
 
 use std::path::Path;
@@ -146,11 +146,7 @@ impl Adopter<'_> {
         let scratch = self.checkouts.scratch()?;
         let file = scratch.path().join("old.tfstate");
         if self.args.start_empty {
-            let lineage = uuid::Uuid::new_v4().to_string();
-            let empty =
-                json!({ "version": 4, "serial": 1, "lineage": lineage, "outputs": {}, "resources": [] });
-            std::fs::write(&file, empty.to_string())?;
-            item.effect = Some(self.store(workspace, &file, None).await?.0);
+            item.effect = Some(store_empty(self.app, &workspace.id, &file).await?);
             item.status = Status::StartedEmpty;
             return Ok(());
         }
@@ -163,7 +159,7 @@ impl Adopter<'_> {
             return Ok(());
         };
         item.source = Some(location.to_string());
-        let (effect, version) = self.store(workspace, &file, item.source.clone()).await?;
+        let (effect, version) = store(self.app, &workspace.id, &file, item.source.clone()).await?;
         let cloud_name = location.backend.cloud_workspace().map(str::to_owned);
         (item.effect, item.location, item.status) = (Some(effect), Some(location), Status::AlreadyAdopted);
         // Once a run has applied, another name could replace resources.
@@ -174,7 +170,7 @@ impl Adopter<'_> {
                     self.app.client.call(routes::UPDATE_WORKSPACE, [&workspace.id]).if_match(&document);
                 call.body(json!({ "terraform_workspace": name })).send().await?;
             }
-            item.run_id = Some(plans::start(self.app, workspace, &version, effect).await?);
+            item.run_id = Some(plans::start(self.app, &workspace.id, &version, effect).await?);
             item.status = Status::Planning;
         }
         Ok(())
@@ -236,25 +232,36 @@ impl Adopter<'_> {
             workspace.name
         )
     }
+}
 
-    /// Returns the effect, and the serial and lineage as text.
-    async fn store(
-        &self,
-        workspace: &Workspace,
-        file: &Path,
-        source: Option<String>,
-    ) -> anyhow::Result<(AdoptionEffect, String)> {
-        let copy = utf8_copy(file)?;
-        let file = copy.as_ref().map_or(file, tempfile::NamedTempFile::path);
-        let owned = file.to_owned();
-        let read = move || Ok::<_, std::io::Error>((check_file(&owned)?, digests(&owned)?));
-        let (facts, found) = tokio::task::spawn_blocking(read).await??;
-        let facts =
-            facts.context("the old state is not a valid Terraform state; repair it and adopt again")?;
-        let upstream = StateUpstream::new(self.app.client.clone(), &workspace.id);
-        let effect = adopt_file(&upstream, file, &found, source).await?;
-        Ok((effect, format!("serial {}, lineage {}", facts.serial, facts.lineage)))
-    }
+/// Adopts a state file. Returns the effect, and the serial and lineage as text.
+pub(crate) async fn store(
+    app: &App,
+    workspace_id: &str,
+    file: &Path,
+    source: Option<String>,
+) -> anyhow::Result<(AdoptionEffect, String)> {
+    let copy = utf8_copy(file)?;
+    let file = copy.as_ref().map_or(file, tempfile::NamedTempFile::path);
+    let owned = file.to_owned();
+    let read = move || Ok::<_, std::io::Error>((check_file(&owned)?, digests(&owned)?));
+    let (facts, found) = tokio::task::spawn_blocking(read).await??;
+    let facts = facts.context("the old state is not a valid Terraform state; repair it and adopt again")?;
+    let upstream = StateUpstream::new(app.client.clone(), workspace_id);
+    let effect = adopt_file(&upstream, file, &found, source).await?;
+    Ok((effect, format!("serial {}, lineage {}", facts.serial, facts.lineage)))
+}
+
+/// Adopts an empty state, which is written to `file` first.
+pub(crate) async fn store_empty(
+    app: &App,
+    workspace_id: &str,
+    file: &Path,
+) -> anyhow::Result<AdoptionEffect> {
+    let lineage = uuid::Uuid::new_v4().to_string();
+    let empty = json!({ "version": 4, "serial": 1, "lineage": lineage, "outputs": {}, "resources": [] });
+    std::fs::write(file, empty.to_string())?;
+    Ok(store(app, workspace_id, file, None).await?.0)
 }
 
 async fn get_named(app: &App, names: &[String]) -> anyhow::Result<Vec<Workspace>> {

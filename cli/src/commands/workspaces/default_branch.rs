@@ -12,7 +12,7 @@ use crate::app::App;
 use crate::commands::tasks;
 
 /// Covers the server's time limit for one Git command.
-pub(super) const WAIT_MAX: Duration = Duration::from_secs(45);
+pub(crate) const WAIT_MAX: Duration = Duration::from_secs(45);
 
 /// The workspace after the change. If the repository cannot be read, the workspace keeps its ref and the user is warned.
 pub(super) async fn select(app: &App, created: Document) -> anyhow::Result<Document> {
@@ -35,7 +35,7 @@ pub(super) async fn select(app: &App, created: Document) -> anyhow::Result<Docum
     }
 }
 
-async fn find(app: &App, workspace_id: &str) -> anyhow::Result<String> {
+pub(crate) async fn find(app: &App, workspace_id: &str) -> anyhow::Result<String> {
     let started = app.client.call(routes::LIST_BRANCHES, [workspace_id]).creates(None).send().await?;
     let (_, task) = tasks::wait_for_first_attempt(app, &started, "reading the default branch").await?;
     let branch = task.result.as_ref().and_then(|result| result["default_branch"].as_str());

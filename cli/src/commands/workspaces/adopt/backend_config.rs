@@ -32,7 +32,7 @@ fn matching_file(workspace: &Workspace, root: &Path) -> Option<String> {
 }
 
 /// The wanted files below `top`, relative to `root`. Hidden and unreadable directories are left out.
-pub(super) fn list(root: &Path, top: &Path, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
+pub(crate) fn list(root: &Path, top: &Path, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
     let (mut files, mut pending) = (Vec::new(), vec![PathBuf::from(top)]);
     while let Some(directory) = pending.pop() {
         for entry in std::fs::read_dir(root.join(&directory)).into_iter().flatten().flatten() {

@@ -16,7 +16,7 @@ use crate::input::{read_text, utf8_copy};
 
 /// Where a state was read.
 #[derive(Clone, Debug)]
-pub(super) struct Location {
+pub(crate) struct Location {
     /// With partial configuration filled in. The `path` of a local backend is relative to the repository root.
     pub backend: Backend,
     /// `None` for the default workspace.

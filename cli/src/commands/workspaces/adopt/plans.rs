@@ -11,7 +11,7 @@ use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use super::report::{Change, Item, Status};
-use crate::api::views::{PlanChange, Run, Workspace};
+use crate::api::views::{PlanChange, Run};
 use crate::api::{Page, routes};
 use crate::app::App;
 use crate::commands::runs;
@@ -21,30 +21,39 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// Starts a plan, or finds the one that an earlier invocation started for the same state. Returns the run's ID.
 ///
 /// A plan that failed or had changes is repeated: the user may have corrected variables or code since.
-pub(super) async fn start(
+pub(crate) async fn start(
     app: &App,
-    workspace: &Workspace,
+    workspace_id: &str,
     version: &str,
     effect: AdoptionEffect,
 ) -> anyhow::Result<String> {
     let message = format!("Verify the adopted state ({version})");
-    if effect == AdoptionEffect::Unchanged {
-        let call = app.client.call(routes::LIST_RUNS, []).query("workspace_id", Some(&workspace.id));
-        let runs: Page<Value> = call.query("command", Some("drift")).send().await?.read()?;
-        if let Some(earlier) = runs.items.iter().find(|run| run["message"] == message.as_str()) {
-            let run = Run::deserialize(earlier)?;
-            if !run.is_settled() || has_changes(&earlier["plan_summary"]) == Some(false) {
-                return Ok(run.id);
-            }
-        }
+    if effect == AdoptionEffect::Unchanged
+        && let Some(id) = find(app, workspace_id, "drift", &message).await?
+    {
+        return Ok(id);
     }
-    let body = json!({ "workspace_id": workspace.id, "command": "drift", "message": message });
+    let body = json!({ "workspace_id": workspace_id, "command": "drift", "message": message });
     let run: Run = app.client.call(routes::TRIGGER_RUN, []).body(body).creates(None).send().await?.read()?;
     Ok(run.id)
 }
 
+/// The ID of the latest run with this message, if it is in progress or had no changes.
+pub(crate) async fn find(
+    app: &App,
+    workspace_id: &str,
+    command: &str,
+    message: &str,
+) -> anyhow::Result<Option<String>> {
+    let call = app.client.call(routes::LIST_RUNS, []).query("workspace_id", Some(workspace_id));
+    let runs: Page<Value> = call.query("command", Some(command)).send().await?.read()?;
+    let Some(earlier) = runs.items.iter().find(|run| run["message"] == message) else { return Ok(None) };
+    let run = Run::deserialize(earlier)?;
+    Ok((!run.is_settled() || has_changes(&earlier["plan_summary"]) == Some(false)).then_some(run.id))
+}
+
 /// Waits for the item's plan and records its result.
-pub(super) async fn finish(app: &App, item: &mut Item) -> anyhow::Result<()> {
+pub(crate) async fn finish(app: &App, item: &mut Item) -> anyhow::Result<()> {
     let id = item.run_id.clone().unwrap_or_default();
     let (document, run) = loop {
         let document = app.client.call(routes::GET_RUN, [&id]).send().await?;

@@ -21,7 +21,7 @@ pub(super) struct Report {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Status {
+pub(crate) enum Status {
     /// The state is stored and its plan is running. No final report has this status.
     Planning,
     NoChanges,
@@ -30,6 +30,8 @@ pub(super) enum Status {
     PlanFailed,
     /// The state has changed in Plumbline since its adoption, and the old state has not.
     AlreadyAdopted,
+    /// Only in a migration: the state is stored, and no plan was started.
+    NotPlanned,
     StartedEmpty,
     Skipped,
     #[default]
@@ -38,7 +40,7 @@ pub(super) enum Status {
 
 /// The result for one workspace.
 #[derive(Debug, Default, Serialize)]
-pub(super) struct Item {
+pub(crate) struct Item {
     pub workspace_id: String,
     pub name: String,
     pub status: Status,
@@ -63,14 +65,14 @@ pub(super) struct Item {
 }
 
 #[derive(Debug, Serialize)]
-pub(super) struct Change {
+pub(crate) struct Change {
     pub address: String,
     pub action: String,
 }
 
 /// A data source or Terragrunt dependency that reads the old location.
 #[derive(Debug, Serialize)]
-pub(super) struct Reader {
+pub(crate) struct Reader {
     pub repo_url: String,
     pub repo_ref: String,
     pub directory: String,
@@ -88,12 +90,12 @@ impl Item {
         Self { workspace_id: workspace.id.clone(), name: workspace.name.clone(), unit, ..Self::default() }
     }
 
-    pub(super) fn fail(&mut self, reason: String) {
+    pub(crate) fn fail(&mut self, reason: String) {
         self.status = if self.effect.is_some() { Status::PlanFailed } else { Status::Failed };
         self.detail = Some(reason);
     }
 
-    pub(super) fn headline(&self) -> String {
+    pub(crate) fn headline(&self) -> String {
         let adopted = match self.effect {
             Some(AdoptionEffect::Updated) => "adopted again (the old state had changed)",
             Some(AdoptionEffect::Unchanged) => "already adopted",
@@ -104,6 +106,7 @@ impl Item {
             Status::NoChanges => format!("{adopted}, no changes"),
             Status::Changes => format!("{adopted}, but the plan has changes"),
             Status::PlanFailed => format!("{adopted}, but the plan failed"),
+            Status::NotPlanned => format!("{adopted}, not planned"),
             Status::AlreadyAdopted => "already adopted; the state in Plumbline is newer".into(),
             Status::StartedEmpty => "starts with an empty state".into(),
             Status::Skipped => "skipped".into(),
@@ -111,7 +114,7 @@ impl Item {
         }
     }
 
-    fn describe(&self, screen: &Screen) -> String {
+    pub(crate) fn describe(&self, screen: &Screen) -> String {
         let mut lines: Vec<String> =
             self.source.iter().map(|source| format!("Old state: {source}")).collect();
         lines.extend(self.detail.iter().chain(&self.plan_text).cloned());
@@ -137,7 +140,7 @@ impl Item {
         }
         let tone = match self.status {
             Status::Failed | Status::PlanFailed => Tone::Bad,
-            Status::Changes | Status::Planning => Tone::Attention,
+            Status::Changes | Status::Planning | Status::NotPlanned => Tone::Attention,
             Status::Skipped => Tone::Faint,
             Status::NoChanges | Status::AlreadyAdopted | Status::StartedEmpty => Tone::Good,
         };
