@@ -40,6 +40,7 @@ Run `plumb help COMMAND` for the options of a command.";
 #[command(subcommands([crate::commands::status::command()]))]
 #[command(subcommands([crate::extensions::resource()]))]
 #[command(subcommands([crate::extensions::auto_apply()]))]
+#[command(subcommands([crate::extensions::migrate()]))]
 pub struct Args {
     #[command(flatten)]
     pub global: GlobalArgs,

@@ -8,6 +8,7 @@ use crate::commands::auto_apply::{self, AutoApplyCommand};
 use crate::commands::drift::additions::{self, AdditionCommand};
 use crate::commands::drift::repairs::{self, RepairCommand};
 use crate::commands::grants::{self, GrantExtension};
+use crate::commands::migrate::{self, MigrateCommand};
 use crate::commands::repositories::rules::{self, RuleExtension};
 use crate::commands::resource_details::{self, ResourceCommand};
 use crate::commands::teams::{self, TeamCommand};
@@ -33,6 +34,11 @@ pub(crate) fn grants() -> Vec<Command> {
 /// `plumb auto-apply`.
 pub(crate) fn auto_apply() -> Command {
     <AutoApplyCommand as clap::CommandFactory>::command()
+}
+
+/// `plumb migrate`.
+pub(crate) fn migrate() -> Command {
+    <MigrateCommand as clap::CommandFactory>::command()
 }
 
 /// `plumb resource`.
@@ -114,6 +120,10 @@ pub(crate) async fn run(matches: &ArgMatches, global: &GlobalArgs) -> anyhow::Re
         Some(("auto-apply", inner)) => {
             let command = AutoApplyCommand::from_arg_matches(inner).unwrap_or_else(|error| error.exit());
             auto_apply::run(&App::new(global)?, command).await
+        }
+        Some(("migrate", inner)) => {
+            let command = MigrateCommand::from_arg_matches(inner).unwrap_or_else(|error| error.exit());
+            migrate::run(&App::new(global)?, command).await
         }
         Some(("team", inner)) => {
             let command = TeamCommand::from_arg_matches(inner).unwrap_or_else(|error| error.exit());

@@ -6,7 +6,7 @@ use crate::args::Args;
 
 /// Each heading and its commands, in display order.
 const GROUPS: [(&str, &[&str]); 9] = [
-    ("Get started", &["login", "logout", "whoami", "doctor", "accept-invite", "completions"]),
+    ("Get started", &["login", "logout", "whoami", "doctor", "accept-invite", "migrate", "completions"]),
     (
         "Workspaces and runs",
         &["status", "workspace", "run", "approve", "reject", "schedule", "var", "variable-set"],

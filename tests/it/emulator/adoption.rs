@@ -5,6 +5,7 @@
 mod cloud;
 mod environments;
 mod local_plans;
+mod migration;
 mod stage;
 
 use serde_json::{Value, json};

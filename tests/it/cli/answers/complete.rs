@@ -28,6 +28,8 @@ fn no_command_is_without_its_row() {
     for own in ["tf", "backend-config", "state push", "workspace adopt"] {
         assert!(all.remove(own), "{own}");
     }
+    // `tests/it/emulator/adoption/migration.rs` covers it.
+    assert!(all.remove("migrate hcp"));
     // `tests/it/cli/doctor.rs` covers it.
     assert!(all.remove("doctor"));
     let lines: Vec<&str> = rows().iter().map(|row| row.0).collect();

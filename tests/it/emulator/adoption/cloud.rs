@@ -1,4 +1,6 @@
-//! The part of the HCP Terraform API that a `cloud` block needs in order to read one workspace's state.
+//! Fakes of HCP Terraform: what a `cloud` block needs to read one workspace's state, and a whole [`organization`].
+
+pub mod organization;
 
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -15,20 +17,11 @@ use crate::certificates;
 
 /// Serves workspace `app` of organization `acme`, and writes `ca.pem`. Returns the host name and the methods of all requests.
 pub async fn serve(directory: &Path, tfstate: Value) -> (String, Arc<Mutex<Vec<String>>>) {
-    certificates::authority(directory, "ca");
-    certificates::certificate(directory, "cloud", Some("127.0.0.1"));
-    let (chain, key) = (
-        certificates::read(&directory.join("cloud.pem")),
-        certificates::read_key(&directory.join("cloud.key")),
-    );
-    let config = rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key).unwrap();
-    let acceptor = TlsAcceptor::from(Arc::new(config));
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let host = listener.local_addr().unwrap().to_string();
     let methods = Arc::new(Mutex::new(Vec::new()));
-    let (seen, download) = (Arc::clone(&methods), format!("https://{host}/download"));
+    let seen = Arc::clone(&methods);
     let router = Router::new().fallback(async move |request: Request| {
         seen.lock().unwrap().push(request.method().to_string());
+        let download = format!("https://{}/download", request.headers()["host"].to_str().unwrap());
         let object =
             |kind, attributes| json!({ "data": { "id": "id-1", "type": kind, "attributes": attributes } });
         let body = match request.uri().path().trim_start_matches("/api/v2") {
@@ -48,6 +41,25 @@ pub async fn serve(directory: &Path, tfstate: Value) -> (String, Arc<Mutex<Vec<S
         };
         ([("tfp-api-version", "2.6")], Json(body)).into_response()
     });
+    (listen(certify(directory), router).await, methods)
+}
+
+/// Writes `ca.pem`, and returns the TLS setup of a server on 127.0.0.1.
+fn certify(directory: &Path) -> TlsAcceptor {
+    certificates::authority(directory, "ca");
+    certificates::certificate(directory, "cloud", Some("127.0.0.1"));
+    let (chain, key) = (
+        certificates::read(&directory.join("cloud.pem")),
+        certificates::read_key(&directory.join("cloud.key")),
+    );
+    let config = rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key).unwrap();
+    TlsAcceptor::from(Arc::new(config))
+}
+
+/// Returns the host name.
+async fn listen(acceptor: TlsAcceptor, router: Router) -> String {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let host = listener.local_addr().unwrap().to_string();
     tokio::spawn(async move {
         while let Ok((socket, _)) = listener.accept().await {
             let (acceptor, service) = (acceptor.clone(), TowerToHyperService::new(router.clone()));
@@ -59,5 +71,5 @@ pub async fn serve(directory: &Path, tfstate: Value) -> (String, Arc<Mutex<Vec<S
             });
         }
     });
-    (host, methods)
+    host
 }

@@ -1,0 +1,73 @@
+//! `--rewrite`: points the organization's `cloud` blocks and `remote` backends in a checkout at Plumbline.
+
+use std::io::Write as _;
+use std::path::Path;
+
+use anyhow::Context as _;
+use plumbline_core::formats::configurations::{Module, is_configuration_file, retarget_cloud_block};
+
+use super::report::{Item, Report, Stage};
+use super::{DEFAULT_HOST, Migration};
+use crate::commands::workspaces::adopt::backend_config::list;
+
+impl Migration<'_> {
+    /// `unit` is the business unit's slug.
+    pub(super) fn rewrite(&self, root: &Path, unit: &str, report: &mut Report) {
+        let server = self.app.server().to_string();
+        let hostname = server.split('/').nth(2).unwrap_or_default();
+        let is_wanted = |path: &str| path.rsplit('/').next().is_some_and(is_configuration_file);
+        for name in list(root, Path::new(""), is_wanted) {
+            let result = self.rewrite_file(&root.join(&name), (hostname, unit), &report.items);
+            let result = result.with_context(|| format!("{name} was not rewritten"));
+            let result = result.map(|is_rewritten| report.rewritten.extend(is_rewritten.then_some(name)));
+            report.organization.attempted(result);
+        }
+        if !report.rewritten.is_empty() && !server.starts_with("https:") {
+            self.progress
+                .line(&format!("warning: Terraform needs HTTPS, and {server} has none; correct `hostname`"));
+        }
+    }
+
+    /// `false` if the file has no block of the organization.
+    fn rewrite_file(
+        &self,
+        path: &Path,
+        (hostname, unit): (&str, &str),
+        items: &[Item],
+    ) -> anyhow::Result<bool> {
+        // A link's target is rewritten where it is, if that is in the directory.
+        let metadata = path.symlink_metadata()?;
+        if !metadata.is_file() {
+            return Ok(false);
+        }
+        let (name, bytes) = (path.file_name().unwrap_or_default().to_string_lossy(), std::fs::read(path)?);
+        let backend = Module::parse([(&*name, bytes.as_slice())]).backend;
+        let Some(backend) = backend.filter(|it| matches!(it.kind.as_str(), "cloud" | "remote")) else {
+            return Ok(false);
+        };
+        let setting = |name: &str| backend.settings.get(name).map(String::as_str);
+        if !setting("hostname").unwrap_or(DEFAULT_HOST).eq_ignore_ascii_case(&self.args.host) {
+            return Ok(false);
+        }
+        let organization =
+            setting("organization").context("cannot read its organization; edit the block yourself")?;
+        if !organization.eq_ignore_ascii_case(&self.args.organization) {
+            return Ok(false);
+        }
+        // `terraform init` would create an empty workspace in its place.
+        if let Some(workspace) = setting("workspaces.name") {
+            let is_copy = |it: &Item| it.adoption.name == workspace && it.stage != Stage::NotCopied;
+            anyhow::ensure!(items.iter().any(is_copy), "the workspace {workspace} was not copied");
+        }
+        anyhow::ensure!(!name.ends_with(".json"), "it has the JSON syntax; edit the block yourself");
+        let text = retarget_cloud_block(std::str::from_utf8(&bytes)?, hostname, unit)
+            .map_err(|reason| anyhow::anyhow!("{reason}; edit the block yourself"))?;
+        if !self.args.dry_run {
+            let mut file = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(Path::new(".")))?;
+            file.write_all(text.as_bytes())?;
+            file.as_file().set_permissions(metadata.permissions())?;
+            file.persist(path)?;
+        }
+        Ok(true)
+    }
+}

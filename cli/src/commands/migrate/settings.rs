@@ -1,0 +1,167 @@
+//! Translates the settings of an HCP Terraform workspace.
+
+use std::collections::BTreeMap;
+
+use plumbline_core::formats::workspaces::check_environment;
+use serde_json::{Value, json};
+
+use super::organization::Workspace;
+
+/// The tag with the ID of the source workspace. It is set in the request that creates the copy.
+pub(super) const SOURCE_TAG: &str = "hcp-workspace";
+/// A workspace has this tag until the last step of its cutover.
+pub(super) const PENDING_TAG: &str = "hcp-cutover";
+/// The branch of a new workspace, until its repository's default branch is known.
+pub(super) const INITIAL_BRANCH: &str = "main";
+
+/// Plumbline's limit, less the two tags above.
+const TAGS_MAX: usize = 48;
+const TAG_KEY_BYTES_MAX: usize = 63;
+/// The environment with the strictest rules, usually.
+const DEFAULT_ENVIRONMENT: &str = "prod";
+
+pub(super) struct Settings {
+    /// Fields of the requests that create and update a workspace, except the branch.
+    pub fields: Value,
+    pub trigger_paths: Vec<String>,
+    pub not_copied: Vec<String>,
+}
+
+impl Settings {
+    pub(super) fn of(source: &Workspace) -> Self {
+        let object = &source.object;
+        let mut not_copied = unsupported(source);
+        let mut tags = tags(source, &mut not_copied);
+        tags.extend([
+            (SOURCE_TAG.to_owned(), object.id.clone()),
+            (PENDING_TAG.to_owned(), "pending".to_owned()),
+        ]);
+        let version = object.text("terraform-version");
+        if !is_exact(version) && !matches!(version, "" | "latest") {
+            not_copied.push(format!("the version constraint {version}; runs follow required_version"));
+        }
+        let directory = normalize(object.text("working-directory"));
+        let fields = json!({
+            "name": source.name,
+            "environment": environment(&tags),
+            "tags": tags,
+            "repo_url": source.repo_url(),
+            "tf_working_dir": if directory.is_empty() { "." } else { directory.as_str() },
+            "terraform_workspace": (source.name != "default").then_some(&source.name),
+            "tool_version": is_exact(version).then_some(version),
+            "state_writes": if source.is_local() { "runs_and_people" } else { "runs_only" },
+        });
+        let mut trigger_paths = Vec::new();
+        if object.is("file-triggers-enabled") && !source.repo_url().is_empty() {
+            let paths = ["trigger-patterns", "trigger-prefixes"].map(|name| texts(&object.attributes[name]));
+            trigger_paths.extend(paths.into_iter().flatten().map(normalize).filter(|path| !path.is_empty()));
+        }
+        Self { fields, trigger_paths, not_copied }
+    }
+}
+
+/// The strings of a JSON array.
+pub(super) fn texts(list: &Value) -> Vec<&str> {
+    list.as_array().into_iter().flatten().filter_map(Value::as_str).collect()
+}
+
+fn normalize(path: &str) -> String {
+    Vec::from_iter(path.split('/').filter(|part| !matches!(*part, "" | "."))).join("/")
+}
+
+fn is_exact(version: &str) -> bool {
+    let release = version.split('-').next().unwrap_or_default();
+    release.split('.').count() == 3 && release.split('.').all(|part| part.parse::<u32>().is_ok())
+}
+
+fn tags(source: &Workspace, not_copied: &mut Vec<String>) -> BTreeMap<String, String> {
+    let project = source.project.iter().map(|name| ("project", name.as_str()));
+    let bound = source.tag_bindings.iter().map(|binding| (binding.text("key"), binding.text("value")));
+    let plain = texts(&source.object.attributes["tag-names"]).into_iter().map(|name| (name, ""));
+    let mut tags = BTreeMap::<String, String>::new();
+    for (key, value) in project.chain(bound).chain(plain) {
+        let key = key.to_ascii_lowercase();
+        let is_valid = (1..=TAG_KEY_BYTES_MAX).contains(&key.len())
+            && key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_./-:".contains(&byte))
+            && ![SOURCE_TAG, PENDING_TAG].contains(&key.as_str());
+        match tags.get(&key) {
+            Some(known) if known == value || value.is_empty() => {}
+            None if is_valid && tags.len() < TAGS_MAX => drop(tags.insert(key, value.to_owned())),
+            _ => not_copied.push(format!("the tag {key}, which is invalid, repeated or over the limit")),
+        }
+    }
+    tags
+}
+
+/// From a tag such as `environment=dev`, or the plain tag `env:dev`.
+fn environment(tags: &BTreeMap<String, String>) -> &str {
+    let mut pairs =
+        tags.iter().map(|(key, value)| key.split_once(':').unwrap_or((key.as_str(), value.as_str())));
+    let found =
+        pairs.find(|(key, value)| matches!(*key, "environment" | "env") && check_environment(value).is_ok());
+    found.map_or(DEFAULT_ENVIRONMENT, |(_, value)| value)
+}
+
+fn unsupported(source: &Workspace) -> Vec<String> {
+    let object = &source.object;
+    let is_set = |name: &str| !object.text(name).is_empty();
+    let settings = [
+        (
+            object.is("auto-apply") || object.is("auto-apply-run-trigger"),
+            "auto-apply; see `plumb auto-apply`",
+        ),
+        (object.text("execution-mode") == "agent", "the agent pool; select an executor profile"),
+        (
+            is_set("auto-destroy-at") || is_set("auto-destroy-activity-duration"),
+            "auto-destroy; see `plumb schedule`",
+        ),
+        (object.is("assessments-enabled"), "health assessments; see `plumb drift`"),
+        (object.related("ssh-key").is_some(), "the SSH key; see `plumb git-credential`"),
+        (!source.vcs("tags-regex").is_empty(), "runs for Git tags; pushes will start no runs"),
+        (source.has_notifications, "notifications; see `plumb integration`"),
+    ];
+    settings.into_iter().filter(|(is_used, _)| *is_used).map(|(_, text)| text.to_owned()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::hcp::Object;
+    use super::*;
+
+    fn settings(attributes: Value) -> Settings {
+        let object = Object { attributes, ..Object::default() };
+        Settings::of(&Workspace {
+            name: "web".into(),
+            project: Some("Shop".into()),
+            object,
+            ..Workspace::default()
+        })
+    }
+
+    #[test]
+    fn settings_get_the_form_that_the_server_stores() {
+        let found = settings(json!({
+            "working-directory": "/stacks/./web/", "terraform-version": "1.9.8", "tag-names": ["env:dev", "App"],
+            "vcs-repo": { "repository-http-url": "https://git.example.com/a" }, "file-triggers-enabled": true,
+            "trigger-patterns": ["/modules/**/*.tf"], "trigger-prefixes": ["shared/"],
+        }));
+
+        let fields = ["tf_working_dir", "tool_version", "environment"].map(|name| found.fields[name].clone());
+        assert_eq!(fields, ["stacks/web", "1.9.8", "dev"]);
+        let tags =
+            json!({ "app": "", "env:dev": "", "project": "Shop", SOURCE_TAG: "", PENDING_TAG: "pending" });
+        assert_eq!(found.fields["tags"], tags);
+        assert_eq!(found.trigger_paths, ["modules/**/*.tf", "shared"]);
+        assert_eq!(found.not_copied, Vec::<String>::new());
+    }
+
+    #[test]
+    fn what_has_no_equivalent_is_listed() {
+        let found =
+            settings(json!({ "terraform-version": "~> 1.9.0", "auto-apply": true, "tag-names": ["a b"] }));
+
+        assert_eq!(found.fields["tool_version"], Value::Null);
+        assert_eq!(found.fields["environment"], "prod");
+        assert_eq!(found.not_copied.len(), 3, "{:?}", found.not_copied);
+    }
+}

@@ -1,0 +1,135 @@
+//! Creates and locks the copy of a workspace, and keeps its settings current until the cutover.
+
+use serde_json::{Value, json};
+
+use super::Migration;
+use super::journal::Field;
+use super::organization::Workspace;
+use super::report::{Item, Notes, Stage};
+use super::settings::{INITIAL_BRANCH, PENDING_TAG, SOURCE_TAG, Settings};
+use super::variables::Owner;
+use crate::api::routes;
+use crate::commands::workspaces::default_branch;
+use crate::failure::sentence;
+
+pub(super) const LOCK_REASON: &str = "Migration from HCP Terraform: waiting for the cutover";
+
+impl Migration<'_> {
+    /// `existing` lists the business unit's workspaces.
+    pub(super) async fn copy_workspace(
+        &mut self,
+        source: &Workspace,
+        existing: &[Value],
+        item: &mut Item,
+    ) -> anyhow::Result<()> {
+        let settings = Settings::of(source);
+        item.notes.not_copied.clone_from(&settings.not_copied);
+        // A promotion copies tags. IDs are ordered by time, so the first is the original.
+        let copies = existing.iter().filter(|it| it["tags"][SOURCE_TAG] == source.object.id.as_str());
+        let mut copy = copies.min_by_key(|it| it["id"].as_str().unwrap_or_default().to_owned()).cloned();
+        anyhow::ensure!(
+            copy.is_some() || existing.iter().all(|it| it["name"] != source.name.as_str()),
+            "the business unit has another workspace of this name; rename one of them"
+        );
+        let mut body = settings.fields.clone();
+        body["repo_ref"] =
+            json!(Some(source.vcs("branch")).filter(|it| !it.is_empty()).unwrap_or(INITIAL_BRANCH));
+        let call = self.app.client.call(routes::CREATE_WORKSPACE, []).fields(body).creates(None);
+        let field = Field::presence(&source.object.id, "the workspace", copy.is_some());
+        if let Some(created) = self.journal.copy(&mut item.notes, field, call).await? {
+            copy = Some(created.read()?);
+        }
+        let Some(copy) = copy else {
+            // A dry run would have created it. Otherwise a user has deleted it.
+            if !item.notes.copied.is_empty() {
+                item.stage = Stage::Pending;
+                self.copy_variables(Owner::Workspace, ("", &source.name), &source.variables, &mut item.notes)
+                    .await?;
+            }
+            return Ok(());
+        };
+        let id = copy["id"].as_str().unwrap_or_default();
+        id.clone_into(&mut item.adoption.workspace_id);
+        if copy["tags"][PENDING_TAG].is_null() {
+            item.stage = Stage::CutOver;
+            return Ok(());
+        }
+        item.stage = Stage::Pending;
+        let call = self.app.client.call(routes::LOCK_WORKSPACE, [id]).body(json!({ "reason": LOCK_REASON }));
+        let field = Field::presence(id, "the lock", !copy["locked"].is_null());
+        self.journal.copy(&mut item.notes, field, call).await?;
+        self.copy_variables(Owner::Workspace, (id, &source.name), &source.variables, &mut item.notes).await?;
+        Box::pin(self.copy_settings(source, id, settings.fields, &mut item.notes)).await
+    }
+
+    async fn copy_settings(
+        &mut self,
+        source: &Workspace,
+        id: &str,
+        mut fields: Value,
+        notes: &mut Notes,
+    ) -> anyhow::Result<()> {
+        let app = self.app;
+        match self.branch(source, id).await {
+            Ok(Some(branch)) => fields["repo_ref"] = json!(branch),
+            Ok(None) => {}
+            Err(reason) => notes.problems.push(reason),
+        }
+        // Local execution is valid only together with `state_writes`, which is among the fields.
+        if !source.is_local() {
+            self.copy_execution_mode(id, "remote", notes).await?;
+        }
+        let mut document = app.client.call(routes::GET_WORKSPACE, [id]).send().await?;
+        let mut copy: Value = document.read()?;
+        for (name, value) in fields.as_object().into_iter().flatten() {
+            let call = app.client.call(routes::UPDATE_WORKSPACE, [id]).if_match(&document);
+            let initial = json!((name == "repo_ref").then_some(INITIAL_BRANCH));
+            let field = Field::new(id, &format!("the setting {name}"), value.clone(), copy[name].clone());
+            let call = call.body(json!({ name.as_str(): value }));
+            if self.journal.copy(notes, field.initially(initial), call).await?.is_some() {
+                document = app.client.call(routes::GET_WORKSPACE, [id]).send().await?;
+                copy = document.read()?;
+            }
+        }
+        if source.is_local() {
+            self.copy_execution_mode(id, "local", notes).await?;
+        }
+        let text = source.object.text("description").trim().replace("\r\n", "\n");
+        let current = copy["description"].as_str().unwrap_or_default();
+        let field = Field::new(id, "the description", json!(text), json!(current)).initially(json!(""));
+        let call =
+            app.client.call(routes::SET_WORKSPACE_DESCRIPTION, [id]).body(json!({ "description": text }));
+        let result = self.journal.copy(notes, field, call).await;
+        notes.unless_invalid(result)
+    }
+
+    async fn copy_execution_mode(&mut self, id: &str, mode: &str, notes: &mut Notes) -> anyhow::Result<()> {
+        let client = &self.app.client;
+        let copy: Value = client.call(routes::GET_WORKSPACE, [id]).send().await?.read()?;
+        let field = Field::new(id, "the execution mode", json!(mode), copy["execution_mode"].clone());
+        let call =
+            client.call(routes::SET_WORKSPACE_EXECUTION_MODE, [id]).body(json!({ "execution_mode": mode }));
+        self.journal.copy(notes, field.initially(json!("remote")), call).await.map(drop)
+    }
+
+    /// `None` without a repository, and where a dry run would have to start a task to find out.
+    async fn branch(&mut self, source: &Workspace, id: &str) -> Result<Option<String>, String> {
+        let (url, branch) = (source.repo_url(), source.vcs("branch"));
+        if !branch.is_empty() {
+            return Ok(Some(branch.to_owned()));
+        }
+        if url.is_empty() || self.args.dry_run {
+            return Ok(None);
+        }
+        if !self.default_branches.contains_key(url) {
+            let found =
+                tokio::time::timeout(default_branch::WAIT_MAX, default_branch::find(self.app, id)).await;
+            let found =
+                found.unwrap_or_else(|_| Err(anyhow::anyhow!("the repository did not respond in time")));
+            let found =
+                found.map_err(|error| format!("{}. Check `plumb git-credential list`", sentence(&error)));
+            self.default_branches.insert(url.to_owned(), found);
+        }
+        self.default_branches[url].clone().map(Some)
+    }
+}
