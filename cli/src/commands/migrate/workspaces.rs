@@ -43,8 +43,13 @@ impl Migration<'_> {
             // A dry run would have created it. Otherwise a user has deleted it.
             if !item.notes.copied.is_empty() {
                 item.stage = Stage::Pending;
-                self.copy_variables(Owner::Workspace, ("", &source.name), &source.variables, &mut item.notes)
-                    .await?;
+                self.copy_variables(
+                    Owner::Workspace,
+                    ("", source.name.as_str()),
+                    &source.variables,
+                    &mut item.notes,
+                )
+                .await?;
             }
             return Ok(());
         };
@@ -58,7 +63,8 @@ impl Migration<'_> {
         let call = self.app.client.call(routes::LOCK_WORKSPACE, [id]).body(json!({ "reason": LOCK_REASON }));
         let field = Field::presence(id, "the lock", !copy["locked"].is_null());
         self.journal.copy(&mut item.notes, field, call).await?;
-        self.copy_variables(Owner::Workspace, (id, &source.name), &source.variables, &mut item.notes).await?;
+        self.copy_variables(Owner::Workspace, (id, source.name.as_str()), &source.variables, &mut item.notes)
+            .await?;
         Box::pin(self.copy_settings(source, id, settings.fields, &mut item.notes)).await
     }
 
