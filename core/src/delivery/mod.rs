@@ -23,4 +23,7 @@ pub mod identity_tokens;
 #[cfg(feature = "store")]
 pub mod pull_requests;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod source_uploads;
+#[cfg(feature = "store")]
 pub mod workspace_locks;

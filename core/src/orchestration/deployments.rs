@@ -7,6 +7,7 @@ use serde_json::Value;
 use crate::Deps;
 use crate::delivery::runs::code;
 use crate::delivery::runs::pipeline::names;
+use crate::delivery::source_uploads::{self, SourceUpload};
 use crate::formats::costs::Decimal;
 use crate::formats::ids::{RunId, WorkspaceId};
 use crate::formats::repositories::CodeLinks;
@@ -38,6 +39,8 @@ pub struct DeployedRun {
     pub is_targeted: bool,
     /// The commit that it applied.
     pub commit_sha: Option<String>,
+    /// The uploaded code that it applied instead of a commit.
+    pub upload: Option<SourceUpload>,
     /// Web address of the commit, if the Git host is known.
     pub commit_url: Option<String>,
     /// First line of the commit message.
@@ -109,7 +112,10 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: WorkspaceId) -> Result<WorkspaceDep
     let conn = deps.db.conn().await?;
     let links = code::service::find_links(&conn, id).await?;
     let applied = conn.query_opt(APPLIED, &[&workspace.id, &names::COST]).await?;
-    let applied = applied.map(|row| deployed_run(&row, links.as_ref()));
+    let mut applied = applied.map(|row| deployed_run(&row, links.as_ref()));
+    if let Some(run) = applied.as_mut().filter(|run| run.commit_sha.is_none()) {
+        run.upload = source_uploads::service::find_of_run(&conn, run.run_id).await?;
+    }
     let since = applied.as_ref().map(|run| run.run_id);
     let incomplete_run_id = conn.query_opt(INCOMPLETE, &[&id, &since]).await?.map(|row| row.get(0));
     Ok(WorkspaceDeployment { applied, incomplete_run_id, release: release(&conn, id).await? })
@@ -125,6 +131,7 @@ fn deployed_run(row: &Row, links: Option<&CodeLinks>) -> DeployedRun {
         is_targeted,
         commit_url: links.zip(commit_sha.as_deref()).map(|(links, commit)| links.commit(commit)),
         commit_sha,
+        upload: None,
         commit_subject: row.get("commit_subject"),
         cost: row.get::<_, Option<Value>>("cost").filter(|_| !is_targeted).as_ref().and_then(cost),
     }

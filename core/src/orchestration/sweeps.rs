@@ -68,6 +68,7 @@ pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
         run("rekeys.reseal", rekeys::sweeps::reseal(deps)).await,
         run("tfstates.retention", tfstates::service::sweep_versions(deps)).await,
         run("runs.retention", runs::retention::sweep(deps)).await,
+        run("source_uploads.retention", crate::delivery::source_uploads::sweeps::expire(deps)).await,
         run("downloads.retention", downloads::service::sweep(deps)).await,
         run("estate.samples", estate::sweeps::sample(deps)).await,
         run("estate.retention", async { estate::sweeps::purge(deps).await.map(rows) }).await,

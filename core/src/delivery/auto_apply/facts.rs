@@ -66,6 +66,8 @@ pub enum Revision {
     Promotion,
     /// The commit of an earlier run.
     Repeated,
+    /// Uploaded code.
+    Uploaded,
 }
 
 /// The tool of a workspace.

@@ -144,6 +144,7 @@ pub fn blockers(facts: &Facts) -> Objections {
         }
     }
     found.add_if(facts.subject.is_environment_guessed, "the workspace's environment is a guess");
+    found.add_if(facts.revision == Revision::Uploaded, "the run uses uploaded code");
     found.add_if(facts.has_one_off_variables, "the run has one-off variables");
     found.add_if(facts.is_break_glass, "the run uses break-glass");
     found.add_if(
@@ -165,7 +166,8 @@ fn check_request(found: &mut Objections, facts: &Facts) {
         found.add(format!("it is a {} run", facts.command.as_str()));
     }
     match facts.revision {
-        Revision::Head => {}
+        // `blockers` objects to an upload.
+        Revision::Head | Revision::Uploaded => {}
         Revision::Outdated => found.add("the branch has a newer commit"),
         Revision::Unknown => found.lack("whether the commit was the head of the branch"),
         Revision::OtherBranch => found.add("the run does not use the tracked branch"),

@@ -37,7 +37,7 @@ const CHANGES: [Change; 14] = [
 ];
 
 /// Each needs a user, whatever the rule.
-const FAULTS: [fn(&mut Facts); 33] = [
+const FAULTS: [fn(&mut Facts); 34] = [
     |facts| facts.command = RunCommand::Destroy,
     |facts| facts.command = RunCommand::Plan,
     |facts| facts.revision = Revision::Outdated,
@@ -46,6 +46,7 @@ const FAULTS: [fn(&mut Facts); 33] = [
     |facts| facts.revision = Revision::PullRequest,
     |facts| facts.revision = Revision::Promotion,
     |facts| facts.revision = Revision::Repeated,
+    |facts| facts.revision = Revision::Uploaded,
     |facts| facts.options.targets.push("a.b".into()),
     |facts| facts.options.replace.push("a.b".into()),
     |facts| facts.options.refresh_only = true,

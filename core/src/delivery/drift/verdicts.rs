@@ -32,6 +32,7 @@ impl Obstacle {
             ("blocked", "it is blocked"),
             ("directory_missing", "its directory is missing"),
             ("not_applied", "it has no applied resources"),
+            ("no_code", "it has no repository, and no upload has been applied"),
             ("held", "a pull request holds it"),
             ("busy", "another run is active"),
             ("state_locked", "its state is locked"),

@@ -168,8 +168,8 @@ pub struct SkippedWorkspace {
     pub workspace_id: WorkspaceId,
     /// Workspace name.
     pub workspace_name: String,
-    /// `already_running`, `busy`, `state_locked`, `held`, `blocked`, `directory_missing` or `not_applied`. Later releases
-    /// can add codes.
+    /// `already_running`, `busy`, `state_locked`, `held`, `blocked`, `directory_missing`, `not_applied` or `no_code`.
+    /// Later releases can add codes.
     pub code: String,
     /// The reason as text.
     pub reason: String,

@@ -95,6 +95,9 @@ async fn last_applied(query: &impl Query, source: WorkspaceId) -> Result<Run, Pr
         RunCommand::Destroy => {
             Err(PromotionError::NothingApplied("the workspace's last applied run was a destroy"))
         }
+        _ if run.branch == crate::formats::uploads::BRANCH => {
+            Err(PromotionError::NothingApplied("the workspace's last applied run used uploaded code"))
+        }
         RunCommand::Plan | RunCommand::Apply | RunCommand::Drift => Ok(run),
     }
 }

@@ -18,7 +18,7 @@ pub(super) async fn mark(tx: &Tx<'_>, id: PullRequestId, workspace: WorkspaceId)
 const OF: &str = "
     SELECT l.workspace_id, w.push_run_id, (
         SELECT r.id FROM runs r
-        WHERE r.workspace_id = w.id AND r.created_at >= l.released_at
+        WHERE r.workspace_id = w.id AND r.created_at >= l.released_at AND r.upload_id IS NULL
           AND (r.status = 'applied' OR (r.command = 'apply' AND r.status_reason = 'no_changes'))
         ORDER BY r.id LIMIT 1)
     FROM pull_request_workspaces l JOIN workspaces w ON w.id = l.workspace_id

@@ -119,11 +119,11 @@ pub struct Run {
     pub status_reason: Option<EndReason>,
     /// Error message, if the run did not succeed.
     pub error: Option<String>,
-    /// The branch that was cloned.
+    /// The branch that was cloned, or `~upload` if the run uses uploaded code.
     pub branch: String,
     /// Message given when the run was started.
     pub message: Option<String>,
-    /// The commit used by both plan and apply. Set after the first clone.
+    /// The commit used by both plan and apply. Set after the first clone. Null for uploaded code.
     pub commit_sha: Option<String>,
     /// `terraform` or `tofu`.
     pub tool: Option<String>,

@@ -4,10 +4,13 @@ use super::ExecutorError;
 use crate::Deps;
 use crate::delivery::repositories::dependencies;
 use crate::delivery::runs;
+use crate::delivery::source_uploads;
 use crate::formats::protocol::AwsCredentials;
 use crate::formats::protocol::Bundle;
+use crate::formats::protocol::capabilities;
 use crate::formats::protocol::external::ExternalState;
-use crate::formats::protocol::extras::{RunExtras, TerragruntSettings};
+use crate::formats::protocol::extras::{ExtendedBundle, RunExtras, TerragruntSettings};
+use crate::formats::uploads;
 use crate::formats::variables::files;
 use crate::platform::access::Scope;
 use crate::platform::db::Tx;
@@ -35,6 +38,21 @@ pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<Ru
         },
         external: backend.is_external().then_some(ExternalState { backend_config: backend.backend_config }),
     })
+}
+
+/// The capabilities without which an executor would do the run incorrectly.
+pub(super) fn required_capabilities(run: &ExtendedBundle) -> Vec<&'static str> {
+    let mut required = run.extras.required_capabilities();
+    required.extend((run.bundle.source.branch == uploads::BRANCH).then_some(capabilities::UPLOADED_SOURCE));
+    required
+}
+
+/// Adds the run's uploaded code, after the trade has committed.
+pub(super) async fn add_upload(deps: &Deps, run: &mut ExtendedBundle) -> Result<(), ExecutorError> {
+    if run.bundle.source.branch == uploads::BRANCH {
+        run.extras.upload = Some(source_uploads::service::for_executor(deps, run.bundle.run_id).await?);
+    }
+    Ok(())
 }
 
 async fn aws_profiles(

@@ -85,7 +85,7 @@ pub async fn trade_with(
     }
     let unissued = match issue(&tx, deps, &ticket, task, request).await {
         Ok(Traded::Run(run))
-            if let Err(why) = capabilities::require(reported, &run.extras.required_capabilities()) =>
+            if let Err(why) = capabilities::require(reported, &extras::required_capabilities(&run)) =>
         {
             Unissued::Impossible(why)
         }
@@ -95,6 +95,7 @@ pub async fn trade_with(
             // After the commit: its foreign key locks the workspace, which comes before the run in the lock order.
             if let Traded::Run(run) = &mut traded {
                 runs::service::secrets::complete_bundle(deps, &mut run.bundle).await?;
+                extras::add_upload(deps, run).await?;
             }
             return Ok(traded);
         }

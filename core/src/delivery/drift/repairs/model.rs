@@ -45,7 +45,7 @@ pub struct DriftRepairRule {
 /// How a workspace's drift can be reverted.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct DriftRepair {
-    /// The last applied commit, which a repair plans. Null if none is known.
+    /// The last applied commit, which a repair plans. Null if none is known, or if uploaded code was applied last.
     pub commit_sha: Option<String>,
     /// Why no repair can be started now. Null if one can.
     pub unavailable_reason: Option<String>,

@@ -8,6 +8,7 @@ use super::paths::AttributePath;
 use super::{DriftRepair, DriftRepairRule, DriftRepairRun, DriftRepairStop, NewDriftRepairRule};
 use crate::delivery::drift::DriftFinding;
 use crate::delivery::runs::RunStatus;
+use crate::formats::ids::SourceUploadId;
 use crate::formats::plans::{DriftType, Restoration, RestoredAttribute};
 use crate::formats::text::{is_line, matches_wildcard};
 
@@ -46,7 +47,9 @@ pub(super) struct Facts {
 /// The code of the last successful apply of the whole workspace.
 pub(super) struct Applied {
     pub(super) branch: String,
+    /// For an upload, `upload:` and its digest.
     pub(super) commit: String,
+    pub(super) upload: Option<SourceUploadId>,
     /// Why this code alone may not describe what is deployed.
     pub(super) caveat: Option<&'static str>,
 }
@@ -170,6 +173,10 @@ impl Facts {
             self.stop.as_ref().map(|_| "automatic repair is stopped"),
             self.startable().err(),
             self.applied.as_ref().and_then(|applied| applied.caveat),
+            self.applied
+                .as_ref()
+                .and_then(|applied| applied.upload)
+                .map(|_| "uploaded code is never applied automatically"),
             self.is_report_doubtful.then_some("the drift report is stale or incomplete"),
             self.is_held_back().then_some("the last repair of this drift did not revert it"),
         ];
@@ -206,7 +213,11 @@ impl Facts {
             None => self.refusals(rules),
         };
         DriftRepair {
-            commit_sha: self.applied.as_ref().map(|applied| applied.commit.clone()),
+            commit_sha: self
+                .applied
+                .as_ref()
+                .filter(|applied| applied.upload.is_none())
+                .map(|applied| applied.commit.clone()),
             unavailable_reason: self.startable().err().map(str::to_owned),
             warning: self.applied.as_ref().and_then(|applied| applied.caveat).map(str::to_owned),
             rules: rules.iter().map(|rule| rule.name.clone()).collect(),

@@ -51,7 +51,16 @@ pub(super) async fn create(
     facts: &Facts,
     applied: &Applied,
 ) -> Result<Run, RunError> {
-    let run = runs::repairs::trigger(tx, deps, workspace, starter, &applied.branch, &applied.commit).await?;
+    let run = runs::repairs::trigger(
+        tx,
+        deps,
+        workspace,
+        starter,
+        &applied.branch,
+        &applied.commit,
+        applied.upload,
+    )
+    .await?;
     store::insert(tx, &run, starter.rule(), &facts.drift()).await?;
     if let Some(caveat) = applied.caveat {
         let notice =

@@ -44,7 +44,7 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
             WHEN (SELECT p.has_changes FROM runs p
                   WHERE p.workspace_id = f.id AND p.id > x.id AND p.started_at > x.completed_at AND p.has_changes
                     AND p.command IN ('plan', 'apply') AND p.branch = x.branch AND p.pull_request_id IS NULL
-                    AND NOT p.options ?| '{replace,refresh_only}'
+                    AND p.upload_sha256 IS NOT DISTINCT FROM x.upload_sha256 AND NOT p.options ?| '{replace,refresh_only}'
                     AND NOT coalesce(p.pinned_variables @> '[{"source": {"scope": "run"}}]', false)
                   ORDER BY p.id DESC LIMIT 1) THEN 'plan' END AS changed_input
 FROM unnest((SELECT $3::uuid[])) AS wanted (id)

@@ -19,7 +19,8 @@ WITH facts AS (
                    WHERE s.workspace_id = w.id AND s.command = 'drift' AND s.next_due_at IS NOT NULL) AS has_schedule,
            EXISTS (SELECT 1 FROM runs x
                    WHERE x.business_unit_id = w.business_unit_id AND x.status IN ('pending', 'running', 'planning')
-                     AND x.workspace_id = w.id AND x.command = 'drift' AND x.branch = w.repo_ref) AS is_under_way,
+                     AND x.workspace_id = w.id AND x.command = 'drift'
+                     AND (x.branch = w.repo_ref OR w.repo_url = '')) AS is_under_way,
            -- Why no background check can start: a word of `Obstacle`.
            CASE WHEN u.archived_at IS NOT NULL THEN 'archived'
                 WHEN w.instance_id IS NOT NULL THEN 'instance'
@@ -30,6 +31,9 @@ WITH facts AS (
                           ORDER BY x.id DESC LIMIT 1) IS DISTINCT FROM 'apply'
                     -- The resources of an encrypted state cannot be counted.
                     ELSE t.head_version_id IS NULL OR t.head_resource_count IS NOT DISTINCT FROM 0 END THEN 'not_applied'
+                -- Its state can have been migrated or pushed without a run.
+                WHEN w.repo_url = '' AND (SELECT x.id FROM runs x WHERE x.workspace_id = w.id AND x.status = 'applied' LIMIT 1) IS NULL
+                    THEN 'no_code'
                 WHEN w.held_by_pull_request_id IS NOT NULL THEN 'held'
                 WHEN w.active_run_id IS NOT NULL THEN 'busy'
                 WHEN t.lock_id IS NOT NULL THEN 'state_locked' END AS obstacle

@@ -21,7 +21,7 @@ LEFT JOIN LATERAL (
         NOT EXISTS (
             SELECT 1 FROM runs r
             WHERE r.workspace_id = w.id AND r.id >= latest.id AND r.status = 'applied' AND r.trigger_source <> 'drift_repair'
-              AND NOT r.options ?| ARRAY['targets', 'refresh_only'])
+              AND r.upload_id IS NULL AND NOT r.options ?| ARRAY['targets', 'refresh_only'])
         -- Its check may yet start a run in a workspace between the two.
         OR EXISTS (SELECT 1 FROM tasks t WHERE t.subject_id = w.id AND t.kind = 'dependency_check' AND t.id IS DISTINCT FROM $2))
     ORDER BY latest.status IN ('failed', 'cancelled') DESC, w.name

@@ -17,12 +17,15 @@ use crate::platform::access::{Ctx, Permission};
 use crate::platform::attempts::ExecutorCaller;
 use crate::platform::db::{DbError, Query};
 
-/// The commit with which a plan's executor compares its own. `None` for a drift check, and if nothing is deployed.
+/// The commit with which a plan's executor compares its own. `None` for a drift check or an upload, and if nothing is deployed.
 pub(crate) async fn find_applied_commit(
     query: &impl Query,
     bundle: &Bundle,
 ) -> Result<Option<String>, DbError> {
-    if bundle.phase != RunPhase::Plan || bundle.command == RunCommand::Drift {
+    if bundle.phase != RunPhase::Plan
+        || bundle.command == RunCommand::Drift
+        || bundle.source.branch == crate::formats::uploads::BRANCH
+    {
         return Ok(None);
     }
     let last = find_last_applied(query, bundle.workspace_id).await?;

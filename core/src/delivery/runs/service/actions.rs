@@ -128,6 +128,9 @@ impl<Q: Query> Caller<'_, Q> {
             checked => checked?,
         }
         self.require_unit_in_use().await?;
+        if let Some(upload) = super::uploaded::reused(self.run) {
+            super::uploaded::admit(self.query, self.ctx, self.workspace, upload, command).await?;
+        }
         checks::admit(self.query, self.deps, self.workspace, command).await?;
         Ok(())
     }

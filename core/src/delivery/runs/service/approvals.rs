@@ -154,6 +154,7 @@ pub(super) async fn check_approvable(
     if !is_in_advance && !run.run.status.may_become(RunStatus::Applying) {
         return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Applying });
     }
+    super::uploaded::check_approvable(query, run, workspace).await?;
     if super::notices::uses_mock_outputs(query, run.run.id).await? {
         let reason = "uses mock outputs, so it cannot be approved; apply its upstream units and plan again";
         return Err(RunError::Invalid { field: "run".into(), reason: reason.into() });

@@ -130,6 +130,9 @@ fn revision(run: &Run, workspace: &Workspace, seen: &Circumstances, moment: Mome
     if run.pull_request_id.is_some() {
         return Revision::PullRequest;
     }
+    if run.branch == crate::formats::uploads::BRANCH {
+        return Revision::Uploaded;
+    }
     if run.branch != workspace.repo_ref {
         return Revision::OtherBranch;
     }

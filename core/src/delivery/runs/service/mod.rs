@@ -51,6 +51,8 @@ pub mod secrets;
 pub mod steps;
 pub mod sweeps;
 pub mod touched;
+#[doc(hidden)]
+pub mod uploaded;
 pub mod variables;
 pub mod views;
 
@@ -66,7 +68,7 @@ use super::store::insertion::{self, InsertRun};
 use super::store::{self, StoredRun};
 use super::{EndReason, NewRun, Run, RunError, RunFilter, RunSearch, RunStatus, Step, Waiting, rules};
 use crate::Deps;
-use crate::formats::ids::{BusinessUnitId, RunId, UserId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, RunId, SourceUploadId, UserId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::{Actor, Ctx, Permission, Scope, TraceParent};
 use crate::platform::audit::{self, Action};
@@ -82,6 +84,13 @@ use crate::targets::workspaces::{self, Workspace};
 /// waits while another holds it or a person has locked it. Wake the worker after the commit.
 #[plumbline_macros::boxed]
 pub async fn trigger(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewRun) -> Result<Run, RunError> {
+    authorize_trigger(tx, ctx, new).await?;
+    validate(new)?;
+    let origin = Origin { source: "user", from: None, commit: None, upload: None };
+    create(tx, deps, ctx, new, &origin, Vec::new()).await
+}
+
+async fn authorize_trigger(tx: &Tx<'_>, ctx: &Ctx, new: &NewRun) -> Result<(), RunError> {
     grants::service::require::<RunError>(tx, ctx, new.workspace_id, operation_for(new.command)).await?;
     if new.command.mutates() && new.auto_approve_if_no_changes {
         // This approves in advance, and lets the run's code reach the apply phase without a review.
@@ -90,8 +99,7 @@ pub async fn trigger(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, new: &NewRun) -> Resul
     if new.break_glass.is_some() {
         ctx.require(Permission::BreakGlass)?;
     }
-    validate(new)?;
-    create(tx, deps, ctx, new, &Origin { source: "user", from: None, commit: None }, Vec::new()).await
+    Ok(())
 }
 
 /// Asks for a run that takes a change to another workspace: at the commit of the run that proved it, or else at the newest
@@ -106,7 +114,7 @@ pub async fn trigger_proven(
     ctx.require(permission_for(new.command))?;
     validate(new)?;
     let commit = proven.and_then(|run| run.commit_sha.as_deref());
-    let origin = Origin { source: "promotion", from: proven.map(|run| run.id), commit };
+    let origin = Origin { source: "promotion", from: proven.map(|run| run.id), commit, upload: None };
     create(tx, deps, ctx, new, &origin, Vec::new()).await
 }
 
@@ -125,7 +133,7 @@ pub async fn promote(tx: &Tx<'_>, deps: &Deps, ctx: &Ctx, id: RunId) -> Result<R
         ..as_asked(tx, deps, &from).await?
     };
     let commit = from.run.commit_sha.as_deref();
-    let origin = Origin { source: "promotion", from: Some(id), commit };
+    let origin = Origin { source: "promotion", from: Some(id), commit, upload: uploaded::reused(&from) };
     create(tx, deps, ctx, &new, &origin, input_author(&from.run, &new)).await
 }
 
@@ -167,11 +175,11 @@ pub async fn repeat_with(
             grants::service::allows(tx, ctx, workspace, Operation::Approve).await?;
     }
     let commit = from.run.commit_sha.as_deref().filter(|_| at_same_commit);
-    if at_same_commit && commit.is_none() {
+    if at_same_commit && commit.is_none() && from.upload_id.is_none() {
         let reason = "the original run ended before it resolved a commit".into();
         return Err(RunError::Invalid { field: "at_same_commit".into(), reason });
     }
-    let origin = Origin { source: "repetition", from: Some(id), commit };
+    let origin = Origin { source: "repetition", from: Some(id), commit, upload: uploaded::reused(&from) };
     create(tx, deps, ctx, &new, &origin, input_author(&from.run, &new)).await
 }
 
@@ -181,7 +189,7 @@ async fn as_asked(tx: &Tx<'_>, deps: &Deps, from: &StoredRun) -> Result<NewRun, 
     Ok(NewRun {
         workspace_id: from.run.workspace_id,
         command: from.run.command,
-        branch: Some(from.run.branch.clone()),
+        branch: from.upload_id.is_none().then(|| from.run.branch.clone()),
         message: from.run.message.clone(),
         variables: variables::all_own(tx, deps, &from.run).await?,
         auto_approve_if_no_changes: from.run.auto_approve_if_no_changes,
@@ -198,6 +206,8 @@ struct Origin<'a> {
     source: &'a str,
     from: Option<RunId>,
     commit: Option<&'a str>,
+    /// Replaces the branch and the commit.
+    upload: Option<SourceUploadId>,
 }
 
 /// Who asks for a run.
@@ -230,13 +240,16 @@ async fn create(
     ctx: &Ctx,
     new: &NewRun,
     origin: &Origin<'_>,
-    authors: Vec<String>,
+    mut authors: Vec<String>,
 ) -> Result<Run, RunError> {
     // The workspace's row lock serialises this with the end of the run that holds it: no wake-up is lost.
     let workspace = workspaces::service::lock(tx, ctx.scope, new.workspace_id)
         .await?
         .ok_or(RunError::NotFound("workspace"))?;
     business_units::service::require_in_use::<RunError>(tx, ctx, workspace.business_unit_id).await?;
+    if let Some(upload) = origin.upload {
+        authors.extend(uploaded::admit(tx, ctx, &workspace, upload, new.command).await?);
+    }
     let asker = Asker {
         run_id: deps.ids.mint(),
         actor: ctx.actor.clone(),
@@ -262,7 +275,9 @@ async fn create_in(
     crate::targets::variables::effective::measure(tx, unit, workspace.id, &new.variables).await?;
     let id = asker.run_id;
     let sealed = variables::seal_own(deps, id, &new.variables)?;
-    let (branch, commit) = revisions::choose(tx, workspace, new, origin).await?;
+    let revisions::Code { branch, commit, upload } = revisions::choose(tx, workspace, new, origin).await?;
+    // Uploaded code never reaches the apply phase without an approval.
+    let skips_apply = new.auto_approve_skip_apply || upload.is_some();
     let insert = InsertRun {
         id,
         unit,
@@ -274,7 +289,7 @@ async fn create_in(
         message: new.message.as_deref(),
         variables_sealed: sealed.as_deref(),
         auto_approve_if_no_changes: mutates && new.auto_approve_if_no_changes,
-        auto_approve_skip_apply: mutates && new.auto_approve_if_no_changes && new.auto_approve_skip_apply,
+        auto_approve_skip_apply: mutates && new.auto_approve_if_no_changes && skips_apply,
         allow_destroy: new.allow_destroy,
         triggered_by: asker.actor.user_id(),
         triggered_by_key: if let Actor::Key { id: key, .. } = &asker.actor { Some(*key) } else { None },
@@ -284,6 +299,7 @@ async fn create_in(
         break_glass: new.break_glass.as_deref(),
         options: &new.options,
         commit: commit.as_deref(),
+        upload,
         authors: asker.authors,
     };
     insertion::insert(tx, &insert).await?;
@@ -297,13 +313,18 @@ async fn create_in(
         }
         tasks::service::enqueue(tx, deps.ids, &task).await?;
     }
-    let run = store::find(tx, None, id).await?.ok_or(RunError::NotFound("run"))?.run;
+    let StoredRun { run, upload_sha256, .. } =
+        store::find(tx, None, id).await?.ok_or(RunError::NotFound("run"))?;
     if let Some(reason) = &new.break_glass {
         approvals::record_break_glass(tx, &run, asker.actor.clone(), reason).await?;
     }
     let mut details = asker.details;
     details["command"] = json!(run.command);
     details["branch"] = json!(run.branch);
+    if let Some(sha256) = upload_sha256 {
+        details["upload_id"] = json!(upload);
+        details["upload_sha256"] = json!(sha256);
+    }
     details["waiting"] = json!(waiting);
     details["source"] = json!(origin.source);
     audit::service::record(tx, &ending::entry(&run, asker.actor, Action::RunTrigger, details)).await?;

@@ -60,9 +60,15 @@ pub(crate) async fn trigger(
         details: json!({ "instance_id": task.subject_id }),
         authors: author(task.requested_by),
     };
-    let run =
-        create_in(tx, deps, workspace, asker, &new, &Origin { source: SOURCE, from: None, commit: None })
-            .await?;
+    let run = create_in(
+        tx,
+        deps,
+        workspace,
+        asker,
+        &new,
+        &Origin { source: SOURCE, from: None, commit: None, upload: None },
+    )
+    .await?;
     store::ordered::insert(tx, &run, task, &order.module).await?;
     Ok(run.id)
 }

@@ -1,13 +1,15 @@
 //! Loads what policies know about a run, for its plan and for a policy test.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::variables::pinned_variables;
 use crate::delivery::gates::service::{Facts, policy_facts};
 use crate::delivery::policies::context::RunContext;
 use crate::delivery::runs::Run;
 use crate::delivery::runs::store::{self, StoredRun};
+use crate::delivery::source_uploads;
 use crate::formats::ids::{BusinessUnitId, RunId};
+use crate::formats::uploads;
 use crate::platform::access::Scope;
 use crate::platform::business_units;
 use crate::platform::db::{DbError, Query};
@@ -38,7 +40,13 @@ pub(super) async fn context(query: &impl Query, run: &Run, workspace: &Workspace
         created_by: starter.map(|row| (row.get(0), row.get(1))),
         pull_request: pull_request.map(|row| (row.get(0), row.get(1))),
     };
-    Ok(context.to_json())
+    let mut context = context.to_json();
+    if run.branch == uploads::BRANCH
+        && let Some(upload) = source_uploads::service::find_of_run(query, run.id).await?
+    {
+        context["run"]["upload"] = json!({ "id": upload.id, "sha256": upload.sha256 });
+    }
+    Ok(context)
 }
 
 /// All of `input.plumbline` for a test against the run's plan. `None` if the business unit has no such run.

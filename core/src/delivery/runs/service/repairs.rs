@@ -6,6 +6,7 @@ use super::{Asker, Origin, create_in};
 use crate::Deps;
 use crate::delivery::drift::repairs::SOURCE;
 use crate::delivery::runs::{NewRun, Run, RunError};
+use crate::formats::ids::SourceUploadId;
 use crate::formats::protocol::RunCommand;
 use crate::platform::access::{Actor, Ctx};
 use crate::platform::db::Tx;
@@ -28,7 +29,7 @@ impl<'a> Starter<'a> {
     }
 }
 
-/// Starts a repair. The caller has locked the workspace, which is free and whose unit is in use.
+/// Starts a repair of the upload, or else of the commit. The caller has locked the workspace, which is free and whose unit is in use.
 #[plumbline_macros::boxed]
 pub(crate) async fn trigger(
     tx: &Tx<'_>,
@@ -37,6 +38,7 @@ pub(crate) async fn trigger(
     starter: Starter<'_>,
     branch: &str,
     commit: &str,
+    upload: Option<SourceUploadId>,
 ) -> Result<Run, RunError> {
     let new = NewRun {
         command: RunCommand::Apply,
@@ -52,6 +54,6 @@ pub(crate) async fn trigger(
     };
     let details = json!({ "commit": commit, "rule": starter.rule() });
     let asker = Asker { run_id: deps.ids.mint(), actor, traceparent, details, authors: Vec::new() };
-    let origin = Origin { source: SOURCE, from: None, commit: Some(commit) };
+    let origin = Origin { source: SOURCE, from: None, commit: Some(commit), upload };
     create_in(tx, deps, workspace, asker, &new, &origin).await
 }

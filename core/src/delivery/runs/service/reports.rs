@@ -116,9 +116,12 @@ pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) ->
     if planned.run.command == RunCommand::Drift {
         Box::pin(drift::conclude(&tx, deps, &planned, done)).await?;
     }
-    let details = json!({
+    let mut details = json!({
         "status": to, "plan_sha256": done.plan_sha256, "summary": done.summary, "commit": planned.run.commit_sha,
     });
+    if let Some(sha256) = planned.upload_sha256 {
+        details["upload_sha256"] = json!(sha256);
+    }
     audit::service::record(&tx, &ending::entry(&planned.run, Actor::System, Action::RunPlanned, details))
         .await?;
     if to == RunStatus::AwaitingApproval {
@@ -187,7 +190,7 @@ async fn check_plan(
             reason: "needs a newer executor for a pull request",
         });
     }
-    if run.run.commit_sha.is_none() || run.run.tool_version.is_none() {
+    if (run.run.commit_sha.is_none() && run.upload_id.is_none()) || run.run.tool_version.is_none() {
         return Err(RunError::Artifact {
             kind: "plan_file",
             reason: "commit and tool version were not reported",

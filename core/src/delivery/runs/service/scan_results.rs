@@ -76,8 +76,11 @@ pub async fn save(deps: &Deps, caller: &ExecutorCaller, result: &ScanResult) -> 
     Ok(())
 }
 
-/// The `branch` of a pull request's run is its target, which does not have its code.
+/// The `branch` of a pull request's run is its target, which does not have its code. All uploads have the same `branch`.
 fn origin(run: &StoredRun) -> String {
+    if let Some(sha256) = run.upload_sha256 {
+        return format!("upload:{sha256}");
+    }
     match &run.head_ref {
         Some(head_ref) => format!("pull:{head_ref}"),
         None => format!("branch:{}", run.run.branch),

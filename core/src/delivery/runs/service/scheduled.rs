@@ -55,7 +55,7 @@ pub async fn trigger(
         details: json!({ "schedule": { "id": scheduled.schedule_id, "name": scheduled.name } }),
         authors: authors(tx, scheduled.schedule_id).await?,
     };
-    let origin = Origin { source: "schedule", from: None, commit: None };
+    let origin = Origin { source: "schedule", from: None, commit: None, upload: None };
     create_in(tx, deps, workspace, asker, &new, &origin).await?;
     Ok(())
 }
@@ -73,7 +73,7 @@ pub(crate) async fn trigger_drift_check(
         details: json!({}),
         authors: Vec::new(),
     };
-    let origin = Origin { source: DRIFT_SOURCE, from: None, commit: None };
+    let origin = Origin { source: DRIFT_SOURCE, from: None, commit: None, upload: None };
     create_in(tx, deps, workspace, asker, &NewRun::drift_check(workspace.id), &origin).await.map(drop)
 }
 

@@ -81,7 +81,7 @@ const PIN: &str = "
     SET commit_sha = coalesce(commit_sha, $2), tool_version = coalesce(tool_version, $3), tool = coalesce(tool, $4),
         commit_subject = coalesce(commit_subject, $5)
     WHERE id = $1 AND coalesce(commit_sha = $2, true) AND coalesce(tool_version = $3, true)
-      AND coalesce(tool = $4, true)";
+      AND coalesce(tool = $4, true) AND (upload_id IS NULL OR $2 IS NULL)";
 
 /// Pins the commit and the tool at the first report; later attempts must report the same.
 async fn pin(

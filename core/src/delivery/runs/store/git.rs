@@ -106,7 +106,7 @@ const SHOWING: &str = "
         -- It shows the run that reverts it, until an earlier run has done so.
         OR (l.released_at IS NOT NULL AND NOT EXISTS (
             SELECT 1 FROM runs r
-            WHERE r.workspace_id = l.workspace_id AND r.created_at >= l.released_at AND r.id <> ALL ($2)
+            WHERE r.workspace_id = l.workspace_id AND r.created_at >= l.released_at AND r.id <> ALL ($2) AND r.upload_id IS NULL
               AND (r.status = 'applied' OR (r.command = 'apply' AND r.status_reason = 'no_changes')))))
     UNION
     -- It shows the runs that its apply caused in dependent workspaces. A user's run may have made up for that apply.

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use crate::delivery::runs::{RunOptions, pipeline};
-use crate::formats::ids::{ApiKeyId, BusinessUnitId, RunId, UserId, WorkspaceId};
+use crate::formats::ids::{ApiKeyId, BusinessUnitId, RunId, SourceUploadId, UserId, WorkspaceId};
 use crate::formats::protocol::RunCommand;
 use crate::platform::db::{DbError, Query};
 use crate::targets::workspaces::WorkspaceKind;
@@ -33,6 +33,7 @@ pub(crate) struct InsertRun<'a> {
     pub(crate) options: &'a RunOptions,
     /// Known from the beginning only if an earlier run was at it.
     pub(crate) commit: Option<&'a str>,
+    pub(crate) upload: Option<SourceUploadId>,
     /// See the column `runs.authors`. Those of `promoted_from` are added.
     pub(crate) authors: Vec<String>,
 }
@@ -70,6 +71,7 @@ pub(crate) async fn insert(query: &impl Query, new: &InsertRun<'_>) -> Result<()
                 &new.commit,
                 &new.authors,
                 &new.triggered_by_key,
+                &new.upload,
             ],
         )
         .await?;

@@ -18,7 +18,7 @@ use super::rules::{self, ApprovalFacts, Hold};
 use super::{BreakGlass, EndReason, PlanSummary, Run, RunStatus, Waiting, pipeline};
 use crate::delivery::gates::{GateMode, GateModes, GateResult};
 use crate::formats::digest::Sha256Digest;
-use crate::formats::ids::{BusinessUnitId, RunId, StateVersionId, UserId, WorkspaceId};
+use crate::formats::ids::{BusinessUnitId, RunId, SourceUploadId, StateVersionId, UserId, WorkspaceId};
 use crate::formats::plans::RiskClass;
 use crate::formats::protocol::{ApplyBegun, RunCommand};
 use crate::platform::access::TraceParent;
@@ -42,6 +42,9 @@ pub(crate) struct StoredRun {
     pub(super) plan_expired: bool,
     pub(super) allow_destroy: bool,
     pub(super) head_ref: Option<String>,
+    /// Set if the run uses uploaded code. It then has no commit.
+    pub(super) upload_id: Option<SourceUploadId>,
+    pub(super) upload_sha256: Option<Sha256Digest>,
     /// Pinned when the run was created. `None` is the default profile.
     pub(super) executor_profile: Option<String>,
     /// Pinned when the run was created.
@@ -63,6 +66,7 @@ macro_rules! run_columns {
          CASE WHEN r.waiting THEN 1 + (SELECT count(*) FROM runs w WHERE w.workspace_id = r.workspace_id
              AND w.waiting AND w.id < r.id) END AS waiting_position,
          r.backend, r.pull_request_id, r.base_sha, r.head_ref, r.effect_digest, r.carry_over, r.hold_reason, r.executor_profile,
+         r.upload_id, r.upload_sha256,
          held.active_run_id, held.blocked_run_id, held.blocked_reason, held.locked_who, held.locked_reason,
          nullif(held.held_by_pull_request_id, r.pull_request_id) IS NOT NULL AS is_workspace_held"
     };
@@ -216,6 +220,8 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         plan_expired: row.get("plan_expired"),
         allow_destroy: row.get("allow_destroy"),
         head_ref: row.get("head_ref"),
+        upload_id: row.get("upload_id"),
+        upload_sha256: digest(row, "upload_sha256"),
         executor_profile: row.get("executor_profile"),
         backend: backends::read(row)?,
         gate_modes: row
@@ -232,12 +238,14 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
 impl StoredRun {
     /// `None` until the plan is there.
     fn approval_digest(&self, gates_sha256: Option<Sha256Digest>) -> Option<Sha256Digest> {
+        // The prefix keeps it apart from the SHA-256 name of a commit.
+        let upload = self.upload_sha256.map(|sha256| format!("upload:{sha256}"));
         let facts = ApprovalFacts {
             plan_sha256: self.plan_sha256?,
             plan_json_sha256: self.plan_json_sha256?,
             gates_sha256,
             lock_file_sha256: self.lock_file_sha256,
-            commit_sha: self.run.commit_sha.as_deref()?,
+            commit_sha: upload.as_deref().or(self.run.commit_sha.as_deref())?,
             tool: self.run.tool.as_deref(),
             tool_version: self.run.tool_version.as_deref()?,
             base: self.base(),

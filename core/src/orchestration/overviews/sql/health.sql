@@ -1,5 +1,6 @@
 -- The evidence for the health of workspaces $1. The subquery hides the array's length, so that one cached plan of index
--- lookups serves one workspace and ten thousand.
+-- lookups serves one workspace and ten thousand. Without a repository, drift checks and approved runs take the place of
+-- the runs of the workspace's branch: a plan of some upload says nothing about what is deployed.
 SELECT w.id, w.unaccepted_run_id, w.blocked_reason, w.blocked_run_id, w.path_status = 'orphaned' AS is_directory_missing,
        failed.id AS failed_apply_id, failed.error AS failed_apply_error,
        latest.id AS latest_id, latest.error AS latest_error,
@@ -27,14 +28,16 @@ LEFT JOIN LATERAL (
     -- A run that is cancelled or superseded after its approval also has the status `failed`.
     FROM runs, LATERAL (SELECT status = 'failed' AND coalesce(status_reason, '') NOT IN ('cancelled', 'superseded')
                        ) AS result (has_failed)
-    WHERE workspace_id = w.id AND branch = w.repo_ref AND pull_request_id IS NULL
+    WHERE workspace_id = w.id AND pull_request_id IS NULL
+      AND (branch = w.repo_ref OR (w.repo_url = '' AND (command = 'drift' OR approved_at IS NOT NULL)))
       AND (planned_at IS NOT NULL OR has_failed)
     ORDER BY id DESC LIMIT 1) latest ON true
 -- The latest run of the workspace's branch that reached its gates, if one failed. Drift checks run no gates.
 LEFT JOIN LATERAL (
     SELECT id, error, status_reason
     FROM runs
-    WHERE workspace_id = w.id AND command <> 'drift' AND branch = w.repo_ref AND pull_request_id IS NULL
+    WHERE workspace_id = w.id AND command <> 'drift' AND pull_request_id IS NULL
+      AND (branch = w.repo_ref OR (w.repo_url = '' AND (command = 'drift' OR approved_at IS NOT NULL)))
       AND (planned_at IS NOT NULL OR status_reason = 'gate_closed')
     ORDER BY id DESC LIMIT 1) gated ON gated.status_reason = 'gate_closed'
 -- The latest run of the workspace's branch that evaluated every `check` block. An apply evaluates them again.
@@ -42,7 +45,8 @@ LEFT JOIN LATERAL (
     SELECT id, phase
     FROM runs, LATERAL (SELECT CASE WHEN status = 'applied' AND apply_begun_at IS NOT NULL THEN 'apply' ELSE 'plan' END
                        ) AS result (phase)
-    WHERE workspace_id = w.id AND branch = w.repo_ref AND pull_request_id IS NULL AND planned_at IS NOT NULL
+    WHERE workspace_id = w.id AND pull_request_id IS NULL
+      AND (branch = w.repo_ref OR (w.repo_url = '' AND (command = 'drift' OR approved_at IS NOT NULL))) AND planned_at IS NOT NULL
       AND (command <> 'destroy' OR phase = 'apply')
       AND NOT options ?| '{targets,refresh_only}' AND NOT options @> '{"refresh": false}'
       AND NOT coalesce(pinned_variables @> '[{"source": {"scope": "run"}}]', false)
@@ -59,7 +63,8 @@ LEFT JOIN LATERAL (
                  -- An apply of another branch or a pull request resolves only its own failure.
                  THEN (x.branch = w.repo_ref AND x.pull_request_id IS NULL)
                       OR (x.branch, x.pull_request_id) IS NOT DISTINCT FROM (f.branch, f.pull_request_id)
-                 ELSE NOT x.has_changes AND x.branch = w.repo_ref AND x.pull_request_id IS NULL
+                 ELSE NOT x.has_changes AND x.pull_request_id IS NULL
+                      AND (x.branch = w.repo_ref OR (w.repo_url = '' AND (x.command = 'drift' OR x.approved_at IS NOT NULL)))
                       AND x.command <> 'destroy' AND NOT x.options @> '{"refresh": false}'
                       AND NOT coalesce(x.pinned_variables @> '[{"source": {"scope": "run"}}]', false) END
            ORDER BY x.id DESC LIMIT 1) IS NULL) failed ON true

@@ -10,14 +10,15 @@ SELECT w.kind = 'helm' AS is_helm,
        coalesce(r.modified > 0 OR r.deleted > 0 OR r.mismatch > 0, false) AS has_drift,
        coalesce(r.modified > 0 OR r.deleted > 0, false) AS has_outside_change, w.active_run_id,
        coalesce(r.is_truncated OR r.stale_reason IS NOT NULL, false) AS is_report_doubtful,
-       (SELECT commit_sha FROM runs WHERE id = r.run_id) AS checked_commit,
+       (SELECT coalesce(commit_sha, 'upload:' || encode(upload_sha256, 'hex')) FROM runs WHERE id = r.run_id) AS checked_commit,
        r.repair_stopped_at, r.repair_stop_reason, r.repair_resumed_at,
-       applied.branch, CASE WHEN applied.command = 'apply' THEN applied.commit_sha END AS commit_sha,
+       applied.branch, applied.upload_id, CASE WHEN applied.command = 'apply' THEN applied.commit_sha END AS commit_sha,
        coalesce(
            (SELECT CASE WHEN x.status <> 'applied' THEN 'failed' WHEN x.pull_request_id IS NOT NULL THEN 'pull_request' ELSE 'partial' END
             FROM runs x WHERE x.workspace_id = w.id AND x.apply_begun_at IS NOT NULL AND x.completed_at > applied.completed_at
             ORDER BY x.completed_at DESC LIMIT 1),
-           CASE WHEN applied.branch <> w.repo_ref THEN 'branch'
+           CASE WHEN applied.upload_id IS NOT NULL AND w.repo_url <> '' THEN 'upload'
+                WHEN applied.upload_id IS NULL AND applied.branch <> w.repo_ref THEN 'branch'
                 WHEN applied.pinned_variables @> '[{"source": {"scope": "run"}}]' THEN 'variables' END) AS caveat,
        latest.id, latest.status, latest.rule, latest.created_at, latest.completed_at, latest.is_empty, latest.reasons, latest.drift,
        (SELECT coalesce(jsonb_agg(p.drift), '[]') FROM drift_repairs p JOIN runs x ON x.id = p.run_id
@@ -28,7 +29,8 @@ JOIN business_units u ON u.id = w.business_unit_id
 LEFT JOIN drift_reports r ON r.workspace_id = w.id
 -- Not by ID: a run that an upstream workspace held back is applied after runs that were created later.
 LEFT JOIN LATERAL (
-    SELECT command, branch, commit_sha, pinned_variables, completed_at FROM runs
+    SELECT command, branch, coalesce(commit_sha, 'upload:' || encode(upload_sha256, 'hex')) AS commit_sha, upload_id,
+           pinned_variables, completed_at FROM runs
     WHERE workspace_id = w.id AND status = 'applied' AND pull_request_id IS NULL AND NOT options ?| '{targets,refresh_only}'
     ORDER BY completed_at DESC LIMIT 1) applied ON true
 LEFT JOIN LATERAL (

@@ -20,6 +20,7 @@ pub(in crate::delivery::drift::repairs) async fn facts(
     let applied = |commit| Applied {
         branch: row.get("branch"),
         commit,
+        upload: row.get("upload_id"),
         caveat: row.get::<_, Option<&str>>("caveat").map(caveat),
     };
     let stop = |at| DriftRepairStop { at, reason: row.get("repair_stop_reason") };
@@ -69,6 +70,7 @@ fn caveat(word: &str) -> &'static str {
         "failed" => "an apply has failed since the last applied commit",
         "pull_request" => "a pull request was applied since the last applied commit",
         "branch" => "the last applied commit is not from the tracked branch",
+        "upload" => "the last apply used uploaded code, not the tracked branch",
         "variables" => "the last apply had one-off variables, which a repair does not have",
         _ => "a targeted or refresh-only run was applied since the last applied commit",
     }
