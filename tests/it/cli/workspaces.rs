@@ -315,3 +315,17 @@ async fn create_and_update_select_a_profile_and_an_unknown_one_changes_nothing()
     let bodies = Vec::from_iter(server.asked("PUT", &select).into_iter().map(|asked| asked.body));
     assert_eq!(bodies, [json!({ "profile": "large" }), json!({ "profile": "default" })]);
 }
+
+#[tokio::test]
+async fn update_sets_the_execution_mode_alone() {
+    let server = FakeServer::start().await;
+    let plumb = Plumb::signed_in(&server).await;
+    let (mut web, path) = (workspace(ID, "web", "prod"), format!("/workspaces/{ID}/execution-mode"));
+    server.on("GET", &format!("/workspaces/{ID}"), [Reply::json(&web)]);
+    web["execution_mode"] = json!("local");
+    server.on("PUT", &path, [Reply::json(&web)]);
+
+    let updated = plumb.run(&["workspace", "update", ID, "--execution-mode", "local"]).await;
+    assert!(updated.code == 0 && updated.stdout.contains("execution mode"), "{updated:?}");
+    assert_eq!(server.asked("PUT", &path)[0].body, json!({ "execution_mode": "local" }));
+}

@@ -44,8 +44,8 @@ impl Selector {
         })?;
         check_values("selector.environments", self.environments.iter(), check_environment)?;
         check_values("selector.tags", self.tags.keys(), |key| {
-            let is_valid = is_word(key, TAG_KEY_CHARS_MAX, b"_./-") && key == key.to_ascii_lowercase();
-            if is_valid { Ok(()) } else { Err("must be 1 to 63 lowercase letters, digits or _ . / -") }
+            let is_valid = is_word(key, TAG_KEY_CHARS_MAX, b"_./-:") && key == key.to_ascii_lowercase();
+            if is_valid { Ok(()) } else { Err("must be 1 to 63 lowercase letters, digits or _ . / - :") }
         })?;
         check_values("selector.tags", self.tags.values(), |value| {
             let is_valid = value.chars().count() <= TAG_VALUE_CHARS_MAX && !value.contains(char::is_control);

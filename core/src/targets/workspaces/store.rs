@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{Blocked, Locked, Settings, Workspace, WorkspaceOrder, WorkspaceSearch};
+use super::{Blocked, Locked, Settings, TagFilter, Workspace, WorkspaceOrder, WorkspaceSearch};
 use crate::formats::ids::{BusinessUnitId, InstanceId, RunId, UserId, WorkspaceId};
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Param, Query, Row, Tx};
@@ -158,7 +158,7 @@ macro_rules! list {
                AND ($4::text IS NULL OR region = $4)
                AND ($5::text IS NULL OR aws_account_id = $5 OR $5 IN (SELECT value FROM jsonb_each_text(aws_profiles)))
                AND ($6::text IS NULL OR strpos(lower(name), lower($6)) > 0)
-               AND ($7::jsonb IS NULL OR tags @> $7)
+               AND ($7::jsonb[] IS NULL OR tags @> ANY ($7))
                AND ($8::uuid[] IS NULL OR id = ANY ($8))
                AND ($10::text IS NULL OR drift_status = $10)
                AND ($11::text IS NULL OR kind = $11)
@@ -193,7 +193,7 @@ pub(super) async fn list(
         (WorkspaceOrder::Name, Scope::All) => (BY_NAME_OF_ALL, Uuid::nil()),
     };
     let filter = &search.filter;
-    let tag: Option<Value> = filter.tag.as_ref().map(|tag| json!({ tag.key.as_str(): tag.value }));
+    let tag = filter.tag.as_ref().map(readings);
     let (unit, cursor, limit) = (scope.unit(), page.cursor.unwrap_or(start), page.limit + 1);
     let (drift, kind) = (search.drift.map(|drift| drift.as_str()), search.kind.map(|kind| kind.as_str()));
     let params: [&dyn Param; 14] = [
@@ -217,6 +217,13 @@ pub(super) async fn list(
         WorkspaceOrder::Newest => &params[..params.len() - 1],
     };
     query.query(statement, used).await?.iter().map(workspace).collect()
+}
+
+/// A key can contain a colon too, so `a:b:c` matches both the key `a` and the key `a:b`.
+fn readings(tag: &TagFilter) -> Vec<Value> {
+    let text = format!("{}:{}", tag.key, tag.value);
+    let reading = |at: usize| Value::from_iter([(text[..at].to_ascii_lowercase(), &text[at + 1..])]);
+    text.match_indices(':').map(|(at, _)| reading(at)).collect()
 }
 
 const COUNTERPARTS: &str = select!(

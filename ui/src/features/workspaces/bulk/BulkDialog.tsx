@@ -17,7 +17,7 @@ import { ProgressDialog } from "./ProgressDialog";
 export type BulkAction = "plan" | "drift" | "tags" | "lock" | "unlock";
 
 const NAMES_MAX = 5;
-const TAG_KEY = /^[\w./-]{1,63}$/;
+const TAG_KEY = /^[\w./:-]{1,63}$/;
 
 const VERBS: Record<BulkAction, string> = {
   plan: "Plan",
@@ -138,7 +138,7 @@ function prepare(action: BulkAction, values: FormValues, api: Api, userId: strin
       }
       for (const field of ["add", "remove"]) {
         if (values.lines(field).some((line) => !TAG_KEY.test(splitTag(line)[0]))) {
-          throw invalidField(field, "A key must be 1 to 63 letters, digits and _ . / -");
+          throw invalidField(field, "A key must be 1 to 63 letters, digits and _ . / - :");
         }
       }
       return editTags(api, added, removed);
