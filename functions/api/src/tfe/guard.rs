@@ -7,12 +7,12 @@ use axum::http::{HeaderMap, HeaderValue};
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs;
 use plumbline_core::formats::ids::WorkspaceId;
-use plumbline_core::identity::api_keys;
+use plumbline_core::orchestration::executors::readers::RUN_PASSWORD_PREFIX;
 use plumbline_core::platform::access::{AccessError, Ctx};
-use plumbline_core::platform::business_units;
 use plumbline_core::platform::grants::{Held, Operation, ROLE_REFUSAL};
 use plumbline_core::state_backend::tfstates;
-use plumbline_core::targets::workspaces;
+use plumbline_core::targets::host_aliases;
+use plumbline_core::targets::workspaces::{self, WorkspaceKind};
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -34,10 +34,8 @@ impl FromRequestParts<Deps> for Located {
     }
 }
 
-/// Whether the bearer token is neither an API key nor a session's JWT.
 pub(super) fn has_run_password(headers: &HeaderMap) -> bool {
-    caller::bearer(headers)
-        .is_ok_and(|token| !token.starts_with(api_keys::TOKEN_PREFIX) && !token.starts_with("eyJ"))
+    caller::bearer(headers).is_ok_and(|token| token.starts_with(RUN_PASSWORD_PREFIX))
 }
 
 /// Refuses what the route does not allow. Returns the request with the caller and [`Located`] for the handler.
@@ -78,8 +76,8 @@ pub(super) async fn admit(deps: &Deps, route: &Route, mut request: Request) -> R
 }
 
 async fn require_own_organization(deps: &Deps, ctx: &Ctx, name: &str) -> Result<(), Problem> {
-    let own = business_units::service::find_slug(&deps.db.conn().await?, ctx.unit()?).await?;
-    if own.as_deref() == Some(name) { Ok(()) } else { Err(Problem::not_found("organization")) }
+    let is_own = host_aliases::service::names_unit(&deps.db.conn().await?, ctx.unit()?, name).await?;
+    if is_own { Ok(()) } else { Err(Problem::not_found("organization")) }
 }
 
 /// The caller's grants. A caller without one for the operation is refused whatever the request names.
@@ -130,7 +128,7 @@ async fn locate(
 async fn find_workspace(deps: &Deps, ctx: &Ctx, id: &str) -> Result<Option<WorkspaceId>, Problem> {
     let id = ids::parse(ids::WORKSPACE, id)?;
     let found = workspaces::service::find(&deps.db.conn().await?, ctx.scope, id).await?;
-    Ok(found.map(|workspace| workspace.id))
+    Ok(found.filter(|workspace| workspace.kind == WorkspaceKind::Terraform).map(|workspace| workspace.id))
 }
 
 /// A path parameter as it was sent. No ID or business unit slug needs percent-encoding.

@@ -10,7 +10,21 @@ pub mod ids;
 pub mod requests;
 mod table;
 
+mod configuration_versions;
 mod discovery;
+mod locks;
+mod organizations;
+mod outputs;
+mod phases;
+mod projects;
+mod run_reads;
+mod run_requests;
+mod runs;
+mod state_versions;
+mod tags;
+mod variables;
+mod workspace_edits;
+mod workspaces;
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -35,7 +49,20 @@ pub const PREFIX: &str = "/api/v2";
 #[rustfmt::skip]
 pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
     [
+        configuration_versions::routes(),
         discovery::routes(),
+        locks::routes(),
+        organizations::routes(),
+        outputs::routes(),
+        phases::routes(),
+        projects::routes(),
+        run_reads::routes(),
+        runs::routes(),
+        state_versions::routes(),
+        tags::routes(),
+        variables::routes(),
+        workspace_edits::routes(),
+        workspaces::routes(),
     ]
     .concat()
 });

@@ -1,5 +1,10 @@
 //! Tests of the HCP Terraform API under `/api/v2`, and their client.
 
+mod outputs;
+mod permissions;
+mod states;
+mod workspaces;
+
 use axum::body::Body;
 use http::{Request, StatusCode, header};
 use plumbline_core::formats::ids::WorkspaceId;

@@ -1,0 +1,231 @@
+//! Creating, updating and deleting workspaces. A setting that Plumbline lacks is refused, not ignored.
+
+use std::collections::BTreeMap;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use plumbline_core::Deps;
+use plumbline_core::formats::workspaces::StateBackend;
+use plumbline_core::platform::access::{Ctx, Permission};
+use plumbline_core::platform::business_units;
+use plumbline_core::targets::workspaces::execution_modes::{self, ExecutionMode};
+use plumbline_core::targets::workspaces::{
+    NewWorkspace, StateWrites, Tool, Workspace, WorkspaceChange, WorkspaceKind, deletion, lookups, service,
+};
+use serde::Deserialize;
+use serde_json::{Map, Value};
+
+use super::documents::Document;
+use super::requests::Input;
+use super::workspaces::{find_named, resource};
+use super::{Access, Located, Route, Subject, handler, not_supported, projects, tags};
+use crate::body::{Path, invalid_field};
+use crate::caller::Caller;
+use crate::problem::Problem;
+
+/// Without a tag that says otherwise, a new workspace gets the rules of production.
+const DEFAULT_ENVIRONMENT: &str = "prod";
+const ENVIRONMENT_TAGS: [&str; 2] = ["environment", "env"];
+
+const ALL: &str = "/organizations/{org}/workspaces";
+const NAMED: &str = "/organizations/{org}/workspaces/{name}";
+const NAMED_SAFE_DELETE: &str = "/organizations/{org}/workspaces/{name}/actions/safe-delete";
+const ONE: &str = "/workspaces/{id}";
+const SAFE_DELETE: &str = "/workspaces/{id}/actions/safe-delete";
+
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    let administer = Access::May(Permission::AdministerWorkspaces);
+    vec![
+        Route::new("POST",   ALL,               administer, Subject::Unit,      handler!(create)),
+        Route::new("PATCH",  NAMED,             administer, Subject::Listed,    handler!(update_named)),
+        Route::new("DELETE", NAMED,             administer, Subject::Listed,    handler!(delete_named::<true>)),
+        Route::new("POST",   NAMED_SAFE_DELETE, administer, Subject::Listed,    handler!(delete_named::<false>)),
+        Route::new("PATCH",  ONE,               administer, Subject::Workspace, handler!(update)),
+        Route::new("DELETE", ONE,               administer, Subject::Workspace, handler!(delete::<true>)),
+        Route::new("POST",   SAFE_DELETE,       administer, Subject::Workspace, handler!(delete::<false>)),
+    ]
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+struct Attributes {
+    name: Option<String>,
+    working_directory: Option<String>,
+    execution_mode: Option<ExecutionMode>,
+    terraform_version: Option<String>,
+    #[serde(flatten)]
+    others: Map<String, Value>,
+}
+
+/// `terraform-version` is ignored: `backend "remote"` always sends its own, without saying which tool it is.
+async fn create(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    input: Input<Attributes>,
+) -> Result<Document, Problem> {
+    let (unit, new) = (ctx.unit()?, new_workspace(&input)?);
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    // Names are not unique in the database. This keeps two requests from creating an ambiguous one.
+    business_units::service::lock(&tx, unit).await?;
+    if let Some(existing) = lookups::named(&tx, unit, &new.name).await?.first() {
+        let detail = format!("A {} workspace is already named {}.", existing.kind, existing.name);
+        return Err(Problem::new(StatusCode::CONFLICT, "workspace-exists", "Duplicate workspace", detail));
+    }
+    let id = service::create(&tx, &deps, &ctx, new).await?.id;
+    if input.attributes.execution_mode == Some(ExecutionMode::Local) {
+        execution_modes::set_in(&tx, &ctx, id, ExecutionMode::Local).await?;
+    }
+    tx.commit().await?;
+    drop(conn);
+    Ok(Document::one(resource(&deps, &ctx, id).await?).created())
+}
+
+async fn update(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Located(id): Located,
+    input: Input<Attributes>,
+) -> Result<Document, Problem> {
+    let workspace = service::get(&deps, &ctx, id).await?;
+    edit(&deps, &ctx, workspace, input).await
+}
+
+async fn update_named(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path((_, name)): Path<(String, String)>,
+    input: Input<Attributes>,
+) -> Result<Document, Problem> {
+    let workspace = find_named(&deps, ctx.unit()?, ctx.workspaces(), &name).await?;
+    edit(&deps, &ctx, workspace, input).await
+}
+
+async fn delete<const FORCE: bool>(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Located(id): Located,
+) -> Result<StatusCode, Problem> {
+    deletion::delete(&deps, &ctx, id, FORCE).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn delete_named<const FORCE: bool>(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Path((_, name)): Path<(String, String)>,
+) -> Result<StatusCode, Problem> {
+    let workspace = find_named(&deps, ctx.unit()?, ctx.workspaces(), &name).await?;
+    deletion::delete(&deps, &ctx, workspace.id, FORCE).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn edit(
+    deps: &Deps,
+    ctx: &Ctx,
+    workspace: Workspace,
+    input: Input<Attributes>,
+) -> Result<Document, Problem> {
+    refuse_unsupported(&input.attributes)?;
+    // `terraform init` sends this for a workspace that it has created, and only warns about the refusal.
+    if input.attributes.terraform_version.as_deref().is_some_and(|version| version != "latest") {
+        return Err(not_supported("Select the version with `plumb workspace update --tool-version`."));
+    }
+    let tags = Some(with_tags(workspace.tags.clone(), &input)?).filter(|tags| *tags != workspace.tags);
+    let Attributes { name, working_directory, execution_mode, .. } = input.attributes;
+    // First, so that a refused mode changes nothing else.
+    if let Some(mode) = execution_mode {
+        mode.check(&workspace)?;
+    }
+    if name.is_some() || working_directory.is_some() || tags.is_some() {
+        let tf_working_dir = working_directory.as_deref().map(directory);
+        let change = WorkspaceChange { name, tf_working_dir, tags, ..WorkspaceChange::default() };
+        service::update(deps, ctx, workspace.id, Some(workspace.version), change).await?;
+    }
+    if let Some(mode) = execution_mode {
+        execution_modes::set(deps, ctx, workspace.id, mode).await?;
+    }
+    Ok(Document::one(resource(deps, ctx, workspace.id).await?))
+}
+
+fn new_workspace(input: &Input<Attributes>) -> Result<NewWorkspace, Problem> {
+    let attributes = &input.attributes;
+    refuse_unsupported(attributes)?;
+    let name = attributes.name.clone().ok_or_else(|| invalid_field("name", "is required"))?;
+    if name.contains('/') {
+        return Err(invalid_field("name", "must not contain /, which Terraform rejects"));
+    }
+    let tags = with_tags(BTreeMap::new(), input)?;
+    let is_local = attributes.execution_mode == Some(ExecutionMode::Local);
+    Ok(NewWorkspace {
+        environment: environment(&tags).to_owned(),
+        repo_url: String::new(),
+        kind: WorkspaceKind::Terraform,
+        aws_account_id: "global".into(),
+        region: "global".into(),
+        repo_ref: "main".into(),
+        tf_working_dir: directory(attributes.working_directory.as_deref().unwrap_or_default()),
+        var_files: Vec::new(),
+        // As on HCP Terraform. It also tells apart workspaces that have no repository.
+        terraform_workspace: Some(name.clone()),
+        tool: Tool::Terraform,
+        tool_version: None,
+        state_writes: if is_local { StateWrites::RunsAndPeople } else { StateWrites::RunsOnly },
+        state_backend: StateBackend::Automatic,
+        webhook_enabled: false,
+        state_aws_account_id: None,
+        azure_subscription_id: None,
+        gcp_project_id: None,
+        cluster_id: None,
+        name,
+        tags,
+    })
+}
+
+/// Adds the request's tags and project.
+fn with_tags(
+    mut all: BTreeMap<String, String>,
+    input: &Input<Attributes>,
+) -> Result<BTreeMap<String, String>, Problem> {
+    for name in ["tags", "tag-bindings"] {
+        let added = Option::<Vec<Input<tags::Tag>>>::deserialize(&input.relationships[name]["data"]);
+        let added = added.map_err(|_| invalid_field(name, "must be a list of tags with a name or key"))?;
+        tags::merge(&mut all, added.unwrap_or_default());
+    }
+    if let Some(id) = input.related("project") {
+        all.insert(lookups::PROJECT_TAG.to_owned(), projects::name_of(id)?);
+    }
+    Ok(all)
+}
+
+/// From a tag such as `env = "dev"`, or the plain tag `env:dev`.
+fn environment(tags: &BTreeMap<String, String>) -> &str {
+    let found = ENVIRONMENT_TAGS.into_iter().find_map(|key| {
+        let value = tags.get(key).map(String::as_str).filter(|value| !value.is_empty());
+        value.or_else(|| tags.keys().find_map(|plain| plain.strip_prefix(key)?.strip_prefix(':')))
+    });
+    found.unwrap_or(DEFAULT_ENVIRONMENT)
+}
+
+fn directory(given: &str) -> String {
+    if given.is_empty() { ".".to_owned() } else { given.to_owned() }
+}
+
+/// Clients send empty values for the settings that their user left out.
+fn refuse_unsupported(attributes: &Attributes) -> Result<(), Problem> {
+    let is_set = |value: &Value| match value {
+        Value::Null => false,
+        Value::Bool(value) => *value,
+        Value::Number(_) => true,
+        Value::String(text) => !text.is_empty(),
+        Value::Array(items) => !items.is_empty(),
+        Value::Object(fields) => !fields.is_empty(),
+    };
+    match attributes.others.iter().find(|(name, value)| name.as_str() != "type" && is_set(value)) {
+        Some((name, _)) => Err(not_supported(format!(
+            "The workspace attribute `{name}` cannot be set through this API. See `plumb workspace update --help`."
+        ))),
+        None => Ok(()),
+    }
+}
