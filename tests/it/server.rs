@@ -206,6 +206,10 @@ async fn an_apply_survives_a_redeploy_of_both_replicas_and_its_state_is_served_t
     let state = state.text().await.unwrap();
     assert!(state.contains("terraform_data"));
     let (object, query) = url.split_once('?').unwrap();
+    // As Terraform downloads a module.
+    let reordered = format!("{object}?{}", Vec::from_iter(query.rsplit('&')).join("&"));
+    assert_eq!(client().head(&reordered).send().await.unwrap().status(), 200);
+    assert_eq!(client().get(&reordered).send().await.unwrap().text().await.unwrap(), state);
     let get = async |key: &str| settings.command("get-object", 0).arg(key).output().await.unwrap();
     assert_eq!(get(&object[object.find("states/").unwrap()..]).await.stdout, state.as_bytes());
     let missing = get("states/missing").await;

@@ -20,16 +20,27 @@ impl RelayKey {
         Self(Hmac::new_from_slice(secret.as_bytes()).expect("HMAC takes a key of any length"))
     }
 
-    /// Whether `tag` was issued for exactly this request.
+    /// Whether `tag` was issued for this request. Terraform reorders the query of a module's URL.
     pub fn has_issued(&self, tag: &str, method: &str, key: &str, query: &str) -> bool {
-        hex::decode(tag).is_ok_and(|tag| self.mac(method, key, query).verify_slice(&tag).is_ok())
+        let Ok(tag) = hex::decode(tag) else { return false };
+        let is_signed = |query: &str| self.mac(method, key, query).verify_slice(&tag).is_ok();
+        // Replicas of earlier releases issue unsorted queries.
+        is_signed(&sorted(query)) || is_signed(query)
     }
 
     pub(crate) fn url(&self, base: &str, method: &str, key: &str, query: &str) -> String {
-        format!("{base}/{}/{key}?{query}", hex::encode(self.mac(method, key, query).finalize().into_bytes()))
+        let query = sorted(query);
+        let tag = hex::encode(self.mac(method, key, &query).finalize().into_bytes());
+        format!("{base}/{tag}/{key}?{query}")
     }
 
     fn mac(&self, method: &str, key: &str, query: &str) -> Hmac<Sha256> {
         self.0.clone().chain_update(format!("plumbline relay\n{method}\n{key}\n{query}"))
     }
+}
+
+fn sorted(query: &str) -> String {
+    let mut pairs: Vec<&str> = query.split('&').collect();
+    pairs.sort_unstable();
+    pairs.join("&")
 }
