@@ -6,6 +6,9 @@ pub mod cloud_accounts;
 pub mod discovery;
 pub mod forges;
 pub mod git_credentials;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod host_aliases;
 pub mod issuer_keys;
 pub mod state_stores;
 pub mod variables;

@@ -18,7 +18,7 @@ mod releases;
 use std::time::Duration;
 
 use plumbline_core::Deps;
-use plumbline_core::delivery::{changelog, pull_requests, repositories};
+use plumbline_core::delivery::{changelog, modules, pull_requests, repositories};
 use plumbline_core::formats::ids::TaskId;
 use plumbline_core::identity::ci_logins;
 use plumbline_core::platform::adapters::Git;
@@ -38,6 +38,9 @@ pub async fn check_git(deps: &Deps) {
 #[plumbline_macros::boxed]
 pub async fn handle(deps: &Deps, task: &ClaimedTask) -> Result<Value, FailedAttempt> {
     match task.kind {
+        TaskKind::RepositoryDiscover if modules::tasks::is_requested(task) => {
+            modules::tasks::sync(deps, task).await
+        }
         TaskKind::RepositoryDiscover => discovery::tasks::look(deps, task).await,
         TaskKind::WorkspaceImport => discovery::tasks::import(deps, task).await,
         TaskKind::WorkspaceBranches if discovery::declarations::is_requested(task) => {

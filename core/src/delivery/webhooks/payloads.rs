@@ -33,7 +33,7 @@ const GITLAB_METADATA: [&str; 6] =
 
 const UNKNOWN_EVENT: &str =
     "Only push, pull request, comment, review, pipeline, merge queue and rename events are used.";
-const NOT_A_BRANCH: &str = "Tags and other refs that are not branches do not start runs.";
+pub(super) const NOT_A_BRANCH: &str = "Tags and other refs that are not branches do not start runs.";
 const IRRELEVANT_ACTION: &str = "This pull request action does not affect plans.";
 const NOT_ON_A_PULL_REQUEST: &str = "The comment is not on a pull request.";
 const OWN_COMMENT: &str = "This is Plumbline's own comment.";

@@ -7,7 +7,7 @@ use super::store::{self, NewDelivery};
 use super::{RawDelivery, Receipt, WebhookError, payloads, signatures};
 use crate::Deps;
 use crate::delivery::repositories::DeliveryVerdict;
-use crate::delivery::{pull_requests, repositories};
+use crate::delivery::{modules, pull_requests, repositories};
 use crate::formats::ids::BusinessUnitId;
 use crate::platform::business_units::check_slug;
 use crate::platform::config::{self, registry};
@@ -22,11 +22,21 @@ pub async fn receive(deps: &Deps, slug: &str, delivery: &RawDelivery<'_>) -> Res
     let mut conn = deps.db.conn().await?;
     let (unit, github_org) = authenticate(&conn, deps, slug, delivery).await?;
     let (payload, forge_id) = payloads::read_with_id(delivery)?;
-    let target = store::find_target(&conn, unit, &payload, forge_id).await?;
+    let mut target = store::find_target(&conn, unit, &payload, forge_id).await?;
     let decision = rules::decide(delivery.forge, &payload, github_org.as_deref(), target.as_ref());
-    let receipt = receipt(&decision);
+    let mut receipt = receipt(&decision);
     if payloads::is_noise(&payload.hint) {
         return Ok(receipt);
+    }
+
+    let tx = conn.begin().await?;
+    if matches!(&decision, Decision::Ignore(reason) if reason == payloads::NOT_A_BRANCH)
+        && modules::requests::sync_repository(&tx, deps.ids, unit, &payload.repository_keys).await? > 0
+    {
+        let reason = "A sync of the repository's registry modules is queued.".into();
+        receipt = Receipt { verdict: DeliveryVerdict::Queued, reason };
+        // The repository's next sync would replace the verdict of a queued delivery with its own.
+        target = None;
     }
     let row = NewDelivery {
         id: deps.ids.mint(),
@@ -36,8 +46,6 @@ pub async fn receive(deps: &Deps, slug: &str, delivery: &RawDelivery<'_>) -> Res
         target: target.as_ref(),
         receipt: &receipt,
     };
-
-    let tx = conn.begin().await?;
     store::ensure(&tx, &row).await?;
     match decision {
         Decision::SyncRepository(id) => repositories::requests::sync(&tx, deps.ids, unit, id).await?,

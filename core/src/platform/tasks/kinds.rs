@@ -82,7 +82,7 @@ kinds! {
     InstanceDeprovision => "instance_deprovision", Executor, Instance, 5, None;
     /// See what an upgrade would change of an instance.
     InstancePreview => "instance_preview", Executor, Instance, 2, None;
-    /// Look into a repository for directories that could become workspaces.
+    /// Look into a repository for directories that could become workspaces, or publish a module's tags.
     RepositoryDiscover => "repository_discover", Short, Other, 2, Some(AdministerWorkspaces);
     /// List the branches of a workspace's repository, or read what its code declares.
     WorkspaceBranches => "workspace_branches", Short, Other, 2, Some(ReplayTasks);

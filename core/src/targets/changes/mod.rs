@@ -167,7 +167,7 @@ async fn resolve<'t>(
 }
 
 /// `None` if it takes more than [`BATCHES_MAX`] batches.
-async fn finish<'t>(
+pub(crate) async fn finish<'t>(
     clone: &BareClone<'_>,
     resolver: &mut Resolver<'t, '_>,
     contents: &mut Contents,

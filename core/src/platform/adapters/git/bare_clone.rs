@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::command::{Command, Scratch};
 use super::{Git, GitError, GitLogin, text};
 use crate::formats::inputs::FILE_BYTES_MAX;
-use crate::formats::repositories::{RepoUrl, check_branch};
+use crate::formats::repositories::{RepoUrl, check_branch, is_commit_id};
 
 /// Upper bound for the line that `git cat-file --batch` prints with each file.
 const HEADER_BYTES: u64 = 96;
@@ -77,6 +77,27 @@ impl<'a> BareClone<'a> {
         Ok(clone)
     }
 
+    /// Clones the commit that a tag had when it was listed. Both may be untrusted. If the tag has moved since, reading fails.
+    pub(crate) async fn open_tag(
+        git: &'a Git<'a>,
+        repository: &'a RepoUrl,
+        tag: &str,
+        commit: &str,
+        login: Option<&'a GitLogin>,
+    ) -> Result<Self, GitError> {
+        if check_branch(tag).is_err() || !is_commit_id(commit) {
+            return Err(GitError::Refused("the tag has an invalid name or commit".into()));
+        }
+        let mut clone = Self::open(git, repository, Some(tag), login).await?;
+        // Git prefers a branch of the same name.
+        if clone.commit_sha != commit {
+            clone.run_fetch(&["--filter=blob:none", "--depth=1"], &format!("refs/tags/{tag}\n")).await?;
+            commit.clone_into(&mut clone.commit_sha);
+            clone.tips = vec![commit.to_owned()];
+        }
+        Ok(clone)
+    }
+
     /// The branch that was cloned; empty for a tag.
     pub(super) async fn branch(&self) -> Result<String, GitError> {
         let name = self.local(&["branch", "--show-current"], "").await?;
@@ -111,6 +132,11 @@ impl<'a> BareClone<'a> {
 
     /// Reads blobs, in the order of `ids`.
     pub(crate) async fn read(&self, ids: &[&str]) -> Result<Vec<Blob>, GitError> {
+        self.read_up_to(ids, FILE_BYTES_MAX).await
+    }
+
+    /// [`Self::read`] with another limit on the size of one blob.
+    pub(crate) async fn read_up_to(&self, ids: &[&str], bytes_max: u64) -> Result<Vec<Blob>, GitError> {
         if ids.is_empty() {
             return Ok(Vec::new());
         }
@@ -128,7 +154,7 @@ impl<'a> BareClone<'a> {
         for (at, &id) in ids.iter().enumerate() {
             blobs.push(Blob::Omitted);
             match sizes.get(id).copied() {
-                Some(size) if size > FILE_BYTES_MAX => blobs[at] = Blob::TooLarge,
+                Some(size) if size > bytes_max => blobs[at] = Blob::TooLarge,
                 Some(size) if size + HEADER_BYTES <= room => {
                     room -= size + HEADER_BYTES;
                     admitted.push((at, size as usize));

@@ -19,6 +19,22 @@ impl Git<'_> {
         Ok(refs.into_iter().filter_map(branch).collect())
     }
 
+    /// The commit of every tag, by name. Annotated tags are peeled.
+    pub(crate) async fn tag_commits(
+        &self,
+        repository: &RepoUrl,
+        login: Option<&GitLogin>,
+    ) -> Result<BTreeMap<String, String>, GitError> {
+        let mut tags = BTreeMap::new();
+        // `NAME^{}` sorts after `NAME`, and replaces the tag object with its target.
+        for (name, id) in self.list_refs(repository, "--tags", "refs/tags/*", login).await? {
+            if let Some(tag) = name.strip_prefix("refs/tags/") {
+                tags.insert(tag.strip_suffix("^{}").unwrap_or(tag).to_owned(), id);
+            }
+        }
+        Ok(tags)
+    }
+
     /// The commit of the ref with exactly this full name.
     pub(crate) async fn find_ref(
         &self,

@@ -1,0 +1,147 @@
+//! Builds the archive of one version from a clone: the module's directory, and the local modules and files that it uses.
+//! Paths are relative to the repository root, so that relative sources keep working. Nothing is checked out or run.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+
+use super::{ModuleContents, contents, files};
+use crate::formats::configurations::is_configuration_file;
+use crate::formats::inputs::{Contents, Entry, InputSpec, Resolver, Tree};
+use crate::formats::workspaces::WorkspaceKind;
+use crate::platform::adapters::{BareClone, Blob, GitError};
+use crate::targets::changes;
+
+const WARNINGS_MAX: usize = 20;
+const LINK_BYTES_MAX: u64 = 4096;
+const LFS_POINTER_START: &[u8] = b"version https://git-lfs.";
+
+/// A version that is ready to be stored.
+pub(super) struct Archive {
+    pub(super) bytes: Vec<u8>,
+    pub(super) contents: ModuleContents,
+}
+
+struct File {
+    path: String,
+    is_executable: bool,
+    bytes: Vec<u8>,
+}
+
+/// Archives the directory `path` of the cloned commit. A commit that cannot be published is [`GitError::Refused`].
+pub(super) async fn build(clone: &BareClone<'_>, path: &str, bytes_max: u64) -> Result<Archive, GitError> {
+    let tree = Tree::parse(&clone.list(&clone.commit_sha).await?).map_err(refused)?;
+    let (selected, mut warnings) = select(clone, &tree, path).await?;
+    let links = read_links(clone, &tree).await?;
+    let layout = files::lay_out(&tree, &selected, &links).map_err(GitError::Refused)?;
+    warnings.extend(layout.warnings);
+
+    let ids: Vec<&str> = layout.files.values().map(|entry| entry.id.as_str()).collect();
+    let blobs = clone.read_up_to(&ids, bytes_max).await?;
+    let mut all = Vec::new();
+    for ((name, entry), blob) in layout.files.into_iter().zip(blobs) {
+        let Blob::Content(bytes) = blob else {
+            let mebibytes = bytes_max >> 20;
+            return Err(GitError::Refused(format!("the module's files exceed the limit of {mebibytes} MiB")));
+        };
+        if bytes.starts_with(LFS_POINTER_START) {
+            warnings.push(format!("The file {name} is a Git LFS pointer; its content is not included."));
+        }
+        all.push(File { path: name, is_executable: entry.mode & 0o100 != 0, bytes });
+    }
+    let path = path.to_owned();
+    let packing = tokio::task::spawn_blocking(move || finish(&all, &path, warnings));
+    packing.await.map_err(|_| refused("the module could not be parsed"))?
+}
+
+/// The entries that the module needs, and a warning if there may be more.
+async fn select<'t>(
+    clone: &BareClone<'_>,
+    tree: &'t Tree,
+    path: &str,
+) -> Result<(Vec<&'t Entry>, Vec<String>), GitError> {
+    let all = tree.entries_below("").iter();
+    if path == "." {
+        return Ok((all.collect(), Vec::new()));
+    }
+    let specs = specs(tree, path);
+    // Only a survey leaves out the rest of the repository when a file cannot be parsed.
+    let mut resolver = Resolver::survey(tree, &specs);
+    let inputs = changes::finish(clone, &mut resolver, &mut Contents::default()).await?;
+    let inputs = inputs.ok_or_else(|| refused("the module's local modules are nested too deeply"))?;
+    let selected = all.filter(|entry| inputs.contain_any(std::slice::from_ref(&entry.path)).contains(&true));
+    let mut warnings = Vec::new();
+    if resolver.reaches().iter().any(|reach| reach.is_opaque) {
+        warnings.push(format!(
+            "A file cannot be parsed or a module source is computed, so files outside {path} may be missing."
+        ));
+    }
+    Ok((selected.collect(), warnings))
+}
+
+/// The module, and the submodules that a consumer can select with `//modules/NAME`.
+fn specs(tree: &Tree, path: &str) -> Vec<InputSpec> {
+    let nested = tree.entries_below(&format!("{path}/modules")).iter();
+    let nested = nested.filter_map(|entry| entry.path.rsplit_once('/'));
+    let nested = nested.filter(|(_, name)| is_configuration_file(name)).map(|(directory, _)| directory);
+    let directories: BTreeSet<&str> = nested.chain([path]).collect();
+    let spec = |directory: &str| InputSpec {
+        kind: WorkspaceKind::Terraform,
+        working_dir: directory.to_owned(),
+        var_files: Vec::new(),
+        trigger_paths: Vec::new(),
+        nested: Vec::new(),
+    };
+    directories.into_iter().map(spec).collect()
+}
+
+/// The target of every symbolic link, by path.
+async fn read_links(clone: &BareClone<'_>, tree: &Tree) -> Result<BTreeMap<String, String>, GitError> {
+    let links: Vec<&Entry> = tree.entries_below("").iter().filter(|entry| entry.is_symlink()).collect();
+    let ids: Vec<&str> = links.iter().map(|entry| entry.id.as_str()).collect();
+    let blobs = clone.read_up_to(&ids, LINK_BYTES_MAX).await?;
+    let targets = blobs.into_iter().map(|blob| match blob {
+        Blob::Content(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
+        // Treated like a link that leaves the repository.
+        Blob::TooLarge | Blob::Omitted => "/".to_owned(),
+    });
+    Ok(links.iter().map(|entry| entry.path.clone()).zip(targets).collect())
+}
+
+fn finish(all: &[File], path: &str, warnings: Vec<String>) -> Result<Archive, GitError> {
+    let prefix = if path == "." { String::new() } else { format!("{path}/") };
+    let own = all.iter().filter_map(|file| Some((file.path.strip_prefix(&prefix)?, file.bytes.as_slice())));
+    let own: BTreeMap<&str, &[u8]> = own.filter(|(name, _)| !name.contains('/')).collect();
+    let mut contents = contents::read(&own).ok_or_else(|| {
+        let place = if path == "." { "the repository root" } else { path };
+        GitError::Refused(format!("the commit has no Terraform files in {place}"))
+    })?;
+    contents.warnings.extend(warnings);
+    contents.warnings.sort();
+    if contents.warnings.len() > WARNINGS_MAX {
+        let omitted = contents.warnings.len() - WARNINGS_MAX;
+        contents.warnings.truncate(WARNINGS_MAX);
+        contents.warnings.push(format!("{omitted} more warnings are not shown."));
+    }
+    let bytes =
+        pack(all).map_err(|error| GitError::Refused(format!("the files cannot be archived: {error}")))?;
+    Ok(Archive { bytes, contents })
+}
+
+/// The same files give the same bytes, so a repeated task writes the same object.
+fn pack(all: &[File]) -> std::io::Result<Vec<u8>> {
+    let mut builder = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::default()));
+    for file in all {
+        let mut header = tar::Header::new_gnu();
+        header.set_entry_type(tar::EntryType::Regular);
+        header.set_size(file.bytes.len() as u64);
+        header.set_mode(if file.is_executable { 0o755 } else { 0o644 });
+        builder.append_data(&mut header, &file.path, file.bytes.as_slice())?;
+    }
+    builder.into_inner()?.finish()
+}
+
+fn refused(reason: &str) -> GitError {
+    GitError::Refused(reason.to_owned())
+}
