@@ -340,6 +340,7 @@ pub(super) fn body_for(route: &Route) -> Option<Value> {
         ("PUT", "/api/v1/runtime-config/{key}") => json!({ "value": 60 }),
         ("PUT", pattern) if pattern.ends_with("/aws-profiles") => json!({ "aws_profiles": {} }),
         ("PUT", pattern) if pattern.ends_with("/description") => json!({ "description": "theirs" }),
+        ("PUT", pattern) if pattern.ends_with("/execution-mode") => json!({ "execution_mode": "remote" }),
         ("PUT", pattern) if pattern.ends_with("/executor-profile") => json!({ "profile": "default" }),
         ("PUT", pattern) if pattern.ends_with("/state-consumers") => json!({ "workspace_ids": [] }),
         (_, pattern) if pattern.ends_with("/backend/accept") => json!({ "start_empty": true }),

@@ -456,6 +456,7 @@ pub const RULES: &[Rule] = &[
     get   ("/workspaces/{id}/deployment",                     May(Read),                      Workspace),
     put   ("/workspaces/{id}/description",                    May(AdministerWorkspaces),      Workspace),
     post  ("/workspaces/{id}/declarations",                           May(Read),                      Unit),
+    put   ("/workspaces/{id}/execution-mode",                         May(AdministerWorkspaces),      Workspace),
     // A profile can reach networks that the key's workspaces cannot.
     put   ("/workspaces/{id}/executor-profile",                       May(AdministerWorkspaces),      Unit),
     get   ("/workspaces/{id}/git",                                    May(Read),                      Workspace),

@@ -20,6 +20,7 @@ mod drift;
 mod drift_acceptances;
 mod drift_repairs;
 mod estate;
+mod execution_modes;
 mod executor_profiles;
 mod forge_identities;
 pub(crate) mod gates;
@@ -94,6 +95,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         drift_acceptances::routes(),
         drift_repairs::routes(),
         estate::routes(),
+        execution_modes::routes(),
         executor_profiles::routes(),
         aws_profiles::routes(),
         forge_identities::routes(),

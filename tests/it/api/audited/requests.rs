@@ -280,6 +280,7 @@ async fn workspaces(stage: &AuditFixture, unit: &Unit, method: &str, path: &str)
             Some(json!({ "start_empty": true }))
         }
         ("PUT", "workspaces/{id}/description") => Some(json!({ "description": "Core network" })),
+        ("PUT", "workspaces/{id}/execution-mode") => Some(json!({ "execution_mode": "remote" })),
         ("PUT", "workspaces/{id}/executor-profile") => Some(json!({ "profile": "default" })),
         ("PUT", "workspaces/{id}/state-consumers") => Some(json!({ "workspace_ids": [] })),
         ("PUT", _) => Some(json!({ "environment": "prod" })),

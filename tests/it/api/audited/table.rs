@@ -447,6 +447,7 @@ rows! {
     "GET /api/v1/workspaces/{id}/deployment"                           nothing NAMES;
     "PUT /api/v1/workspaces/{id}/description"                          unit WorkspaceUpdate;
     "POST /api/v1/workspaces/{id}/declarations"                        nothing ASKS_A_FORGE;
+    "PUT /api/v1/workspaces/{id}/execution-mode"                       unit WorkspaceUpdate;
     "PUT /api/v1/workspaces/{id}/executor-profile"                     unit WorkspaceUpdate;
     "GET /api/v1/workspaces/{id}/git"                                  nothing NAMES;
     "PATCH /api/v1/workspaces/{id}/git"                                unit WorkspaceUpdate;
