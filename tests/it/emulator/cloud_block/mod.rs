@@ -1,0 +1,80 @@
+//! Unmodified clients of the HCP Terraform API, over the emulator's HTTPS.
+
+mod clients;
+mod matrix;
+
+use std::path::Path;
+
+use nix::sys::signal::Signal;
+
+use self::clients::{Backend, Installation};
+use super::estates::installed;
+use super::program::{Up, scratch};
+use crate::clients::program;
+
+/// Prints what the official Python client reads of the workspace `web`.
+const READ_WITH_PYTFE: &str = r#"
+from pytfe import TFEClient
+
+client = TFEClient()
+workspace = client.workspaces.read("web", organization="default")
+print([one.name for one in client.workspaces.list("default")])
+print([client.runs.read(run.id).status.value for run in client.runs.list(workspace.id)])
+for output in sorted(client.state_version_outputs.read_current(workspace.id), key=lambda one: one.name):
+    print(output.name, output.value, client.state_version_outputs.read(output.id).value)
+"#;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn terraform_logs_in_plans_applies_and_reads_outputs() {
+    let Some(terraform) = program("terraform").await else { return };
+    let installation = Installation::start(&terraform.path).await;
+    let web = installation.workspace(Backend::Cloud, "web").await;
+
+    let planned = web.run("plan -detailed-exitcode", 2).await;
+    assert!(planned.contains("terraform_data.server") && planned.contains("Risk: "), "{planned}");
+    let applied = web.answer("apply", "yes", 0).await;
+    assert!(applied.contains("Apply complete!"), "{applied}");
+    assert_eq!(web.run("output -raw size", 0).await, "small");
+    assert_eq!(web.run("output -raw password", 0).await, "hidden-value");
+
+    let me = installation.admin.get("me").await;
+    assert_eq!(web.last_run().await["approved_by"], me["id"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn pytfe_reads_workspaces_runs_and_outputs() {
+    let Some(python) = installed("PLUMBLINE_TEST_PYTFE") else { return };
+    let Some(terraform) = program("terraform").await else { return };
+    let installation = Installation::start(&terraform.path).await;
+    installation.workspace(Backend::Cloud, "web").await.run("apply -auto-approve", 0).await;
+
+    let mut command = installation.command(&python);
+    command.args(["-c", READ_WITH_PYTFE]).env("TFE_TOKEN", installation.token());
+    let output = command.env("TFE_ADDRESS", format!("https://{}", installation.host)).output().await.unwrap();
+
+    let expected = "['web']\n['applied']\npassword None hidden-value\nsize small small\n";
+    assert_eq!(
+        String::from_utf8_lossy(&output.stdout),
+        expected,
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+}
+
+#[tokio::test]
+async fn the_certificate_survives_a_restart_and_its_key_is_private() {
+    use std::os::unix::fs::PermissionsExt as _;
+    let scratch = scratch();
+    let home = scratch.path().join("home");
+    let certificate = |home: &Path| std::fs::read_to_string(home.join("certificate.pem")).unwrap();
+    let mut first = Up::start(&home, &[]).await;
+    let before = certificate(&home);
+    first.signal(Signal::SIGTERM);
+    first.ended().await;
+
+    let _second = Up::start(&home, &[]).await;
+
+    assert_eq!(certificate(&home), before);
+    assert!(!before.contains("PRIVATE KEY"));
+    assert_eq!(home.join("certificate.key").metadata().unwrap().permissions().mode() & 0o077, 0);
+}
