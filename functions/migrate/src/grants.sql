@@ -252,6 +252,7 @@ GRANT SELECT ON aws_accounts, azure_subscriptions, gcp_projects, clusters, unit_
 GRANT SELECT, UPDATE (jwks, fetched_at) ON ci_issuers TO plumbline_outbound;
 -- Messages say who asked for a run.
 GRANT SELECT (id, email, display_name) ON users TO plumbline_outbound;
+GRANT SELECT (id, uploaded_by) ON source_uploads TO plumbline_outbound;
 
 -- reconciler: every sweep. It forgets sessions but reads no password.
 GRANT SELECT ON user_presence, sessions, login_attempts, idempotency_keys, tasks, finished_tasks, queue_units, launch_budget,
