@@ -33,7 +33,9 @@ export default function ConsentPage(): ReactNode {
     <Page title="Terraform login">
       {Object.values(body).includes("") ? (
         <div className="stack">
-          <p>This URL is incomplete. Start the login in your terminal, and open the whole URL that it prints.</p>
+          <p>
+            This URL is incomplete. Start the login in your terminal, and open the whole URL that it prints.
+          </p>
           <Command text={`terraform login ${location.host}`} />
         </div>
       ) : units.length === 0 ? (
@@ -47,9 +49,9 @@ export default function ConsentPage(): ReactNode {
           actions={<Link href="/">Cancel</Link>}
         >
           <p>
-            Terraform on this computer asks for an API key that acts as <strong>{me.email}</strong> for 30 days.
-            The key has your role and grants, so it can approve runs if you can. You can revoke it on your account
-            page.
+            Terraform on this computer asks for an API key that acts as <strong>{me.email}</strong> for 30
+            days. The key has your role and grants, so it can approve runs if you can. You can revoke it on
+            your account page.
           </p>
           <SelectField
             name="unit"
@@ -59,7 +61,8 @@ export default function ConsentPage(): ReactNode {
             defaultValue={preferred}
           />
           <Notice tone="warning">
-            Continue only if you have just run <code>terraform login</code> or <code>tofu login</code> yourself.
+            Continue only if you have just run <code>terraform login</code> or <code>tofu login</code>{" "}
+            yourself.
           </Notice>
         </Form>
       )}
