@@ -196,6 +196,7 @@ routes! {
     FINISH_SOURCE_UPLOAD: 2 = Post "/api/v1/workspaces/{id}/uploads/{upload_id}/finish";
     DOWNLOAD_SOURCE_UPLOAD: 2 = Get "/api/v1/workspaces/{id}/uploads/{upload_id}/download";
     SET_WORKSPACE_DESCRIPTION: 1 = Put "/api/v1/workspaces/{id}/description";
+    SET_WORKSPACE_EXECUTION_MODE: 1 = Put "/api/v1/workspaces/{id}/execution-mode";
     GET_WORKSPACE_DEPLOYMENT: 1 = Get "/api/v1/workspaces/{id}/deployment";
     LIST_STATE_CONSUMERS: 1 = Get "/api/v1/workspaces/{id}/state-consumers";
     SHARE_STATE: 1 = Put "/api/v1/workspaces/{id}/state-consumers";

@@ -7,6 +7,7 @@ pub(crate) mod backends;
 mod candidates;
 mod create;
 mod default_branch;
+mod execution_modes;
 mod find;
 mod git;
 mod import;
@@ -211,6 +212,10 @@ pub struct Fields {
     /// `apply` without a repository).
     #[arg(long, value_name = "MODE", value_parser = ["off", "plan", "apply"])]
     uploads: Option<String>,
+    /// Where Terraform runs for a `cloud` block: `remote` (default), or `local` without gates or approvals, which
+    /// requires --state-writes runs_and_people.
+    #[arg(long, value_name = "MODE", value_parser = ["remote", "local"])]
+    execution_mode: Option<String>,
     /// Workspace tag; repeat for more. With `update`, replaces all existing tags.
     #[arg(long = "tag", value_name = "KEY=VALUE", value_parser = pair)]
     tags: Vec<(String, String)>,
@@ -331,7 +336,8 @@ async fn list(app: &App, args: ListArgs) -> anyhow::Result<Outcome> {
 async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) -> anyhow::Result<Outcome> {
     let (named, profile) = (fields.named(app, name).await?, fields.profile.as_deref());
     let backend = fields.backend.change();
-    let has_more = fields.uploads.is_some() || profile.is_some() || !backend.is_empty();
+    let has_mode = fields.uploads.is_some() || fields.execution_mode.is_some();
+    let has_more = has_mode || profile.is_some() || !backend.is_empty();
     let body = if named.is_empty() && has_more { None } else { Some(require_changes(named)?) };
     profiles::require_available(app, profile).await?;
     let mut document = get(app, text).await?;
@@ -345,6 +351,9 @@ async fn update(app: &App, text: &str, name: Option<String>, fields: &Fields) ->
     }
     if let Some(profile) = profile {
         document = profiles::select(app, &current.id, profile).await?;
+    }
+    if let Some(mode) = &fields.execution_mode {
+        document = execution_modes::set(app, &current.id, mode).await?;
     }
     if let Some(mode) = &fields.uploads {
         super::source_uploads::set_mode(app, &current.id, mode).await?;

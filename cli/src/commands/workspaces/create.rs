@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::import::rows;
-use super::{Fields, backends, default_branch, profiles};
+use super::{Fields, backends, default_branch, execution_modes, profiles};
 use crate::api::views::Workspace;
 use crate::api::{given, routes};
 use crate::app::App;
@@ -65,6 +65,10 @@ pub(super) async fn run(
     }
     if let Some(profile) = &fields.profile {
         created = profiles::select(app, &created.read::<Workspace>()?.id, profile).await?;
+    }
+    if let Some(mode) = &fields.execution_mode {
+        let sent = execution_modes::set(app, &created.read::<Workspace>()?.id, mode).await;
+        created = sent.context("the workspace was created; complete it with `plumb workspace update`")?;
     }
     if let Some(mode) = &fields.uploads {
         let id = created.read::<Workspace>()?.id;

@@ -20,6 +20,7 @@ pub(super) struct Assessed {
     drift_verdict: Option<DriftVerdict>,
     description: Option<String>,
     executor_profile: Option<String>,
+    execution_mode: Option<String>,
     uploads: Option<String>,
     #[serde(flatten)]
     kept: super::backends::KeptBackend,
@@ -142,6 +143,7 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         drift_verdict,
         aws_profiles,
         executor_profile,
+        execution_mode,
         uploads,
         description,
     } = assessed;
@@ -188,6 +190,7 @@ fn describe(app: &App, assessed: Assessed, cluster: Option<String>) -> String {
         ("terraform.workspace", workspace.terraform_workspace.clone()),
         ("tool", tool),
         ("executor profile", executor_profile),
+        ("execution mode", execution_mode.filter(|mode| mode != "remote")),
         ("tags", (!tags.is_empty()).then(|| tags.join(", "))),
         ("wrapper", kept.wrapper.clone()),
         ("state", kept.describe(&workspace.name)),

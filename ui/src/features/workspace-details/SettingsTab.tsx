@@ -15,6 +15,7 @@ import { WorkspaceFields, workspaceValues } from "@/features/workspaces/Workspac
 import { count } from "@/text/format";
 import { AwsProfiles } from "./AwsProfiles";
 import { Baseline } from "./Baseline";
+import { ExecutionMode } from "./ExecutionMode";
 import { ExecutorProfile } from "./ExecutorProfile";
 import { GitSettings } from "./GitSettings";
 import { Promotion } from "./Promotion";
@@ -38,6 +39,7 @@ export function SettingsTab({ workspace }: Props): ReactNode {
       <General workspace={workspace} />
       {workspace.repo_url && <GitSettings id={workspace.id} />}
       <Uploads workspace={workspace} />
+      {workspace.kind === "terraform" && <ExecutionMode workspace={workspace} />}
       {workspace.kind === "terraform" && <AwsProfiles workspace={workspace} />}
       {workspace.kind === "terraform" && <BackendSettings workspace={workspace} />}
       <ExecutorProfile workspace={workspace} />
