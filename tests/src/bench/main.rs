@@ -24,6 +24,7 @@ mod policies;
 mod processes;
 mod providers;
 mod queue;
+mod remote_plans;
 mod runs;
 mod server;
 mod services;
@@ -36,13 +37,14 @@ use std::process::ExitCode;
 
 use harness::Report;
 
-const GROUPS: [&str; 21] = [
+const GROUPS: [&str; 22] = [
     "policy",
     "queue",
     "state",
     "terraform",
     "runs",
     "end-to-end",
+    "cloud-block",
     "terragrunt",
     "push",
     "scan",
@@ -94,6 +96,7 @@ async fn measure(group: &str, report: &mut Report) -> anyhow::Result<()> {
         "terraform" => terraform::run(report).await,
         "runs" => runs::run(report).await,
         "end-to-end" => plan_runs::run(report).await,
+        "cloud-block" => remote_plans::run(report).await,
         "terragrunt" => terragrunt::run(report).await,
         "push" => git::plans::run(report).await,
         "scan" => plan_runs::cached_scan(report).await,
