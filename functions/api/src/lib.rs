@@ -29,9 +29,12 @@ use plumbline_core::Deps;
 /// If a route has no rule, or a rule no route: neither is ever deployed.
 pub fn router(deps: Deps) -> Router {
     let guarded = ROUTES.clone().layer(from_fn_with_state(deps.clone(), guard::guard));
-    // Not behind the guard, whose rules are those of `/api/v1`: what clouds read is open to everybody, metrics have a
-    // token of their own, and `/api/v2` has its own guard.
-    let others = routes::issuer_keys::documents().merge(routes::metrics::route()).merge(tfe::router());
+    // Not behind the guard, whose rules are those of `/api/v1`: these are public, or authenticate by themselves.
+    let others = routes::issuer_keys::documents()
+        .merge(routes::metrics::route())
+        .merge(routes::module_protocol::routes())
+        .merge(routes::terraform_logins::token_route())
+        .merge(tfe::router());
     layers::wrap(guarded.merge(others).with_state(deps))
 }
 

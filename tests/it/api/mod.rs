@@ -62,6 +62,7 @@ mod state;
 mod state_grants;
 mod teams;
 mod tenants;
+pub(crate) mod terraform_logins;
 pub(crate) mod tfe;
 mod traces;
 mod trials;
