@@ -119,7 +119,16 @@ pub(super) async fn copy_with_serial(
     (to, to_key): (&dyn BlobStore, &str),
     (serial_at, serial): (&Range<u64>, i64),
 ) -> Result<Copied, StateError> {
-    copy(body, (to, to_key), Some((serial_at, serial))).await
+    copy(body, (to, to_key), Some((serial_at, serial)), None).await
+}
+
+/// Copies a body. If it has another MD5, the error is [`StateError::DigestMismatch`] and no object is created.
+pub(super) async fn copy_if_md5(
+    body: &BodyAt,
+    to: (&dyn BlobStore, &str),
+    md5: [u8; 16],
+) -> Result<Copied, StateError> {
+    copy(body, to, None, Some(md5)).await
 }
 
 /// Copies a body to another store, under its own key. What is there already is not copied again: a copy whose answer was
@@ -132,13 +141,14 @@ pub(super) async fn copy_to(
     if ports::holds(to, &body.key, body.size_bytes, sha256).await? {
         return Ok(());
     }
-    copy(body, (to, &body.key), None).await.map(drop)
+    copy(body, (to, &body.key), None, None).await.map(drop)
 }
 
 async fn copy(
     body: &BodyAt,
     (to, to_key): (&dyn BlobStore, &str),
     change: Option<(&Range<u64>, i64)>,
+    md5: Option<[u8; 16]>,
 ) -> Result<Copied, StateError> {
     let mut copy = Copy {
         writer: to.begin_parts(to_key, "application/json").await?,
@@ -146,7 +156,8 @@ async fn copy(
         sha256: Sha256Hasher::default(),
         size_bytes: 0,
     };
-    match copy.pieces(body, change).await {
+    let written = copy.pieces(body, change).await;
+    match written.and_then(|()| copy.require_md5(md5)) {
         Ok(()) => copy.finish().await,
         Err(error) => {
             if let Err(left) = copy.writer.abort().await {
@@ -190,6 +201,11 @@ impl Copy {
         self.sha256.update(&bytes);
         self.size_bytes += i64::try_from(bytes.len()).unwrap_or(i64::MAX);
         Ok(self.writer.write(bytes).await?)
+    }
+
+    fn require_md5(&self, expected: Option<[u8; 16]>) -> Result<(), StateError> {
+        let actual: [u8; 16] = self.md5.clone().finalize().into();
+        if expected.is_none_or(|md5| md5 == actual) { Ok(()) } else { Err(StateError::DigestMismatch) }
     }
 
     async fn finish(self) -> Result<Copied, StateError> {

@@ -33,6 +33,17 @@ pub async fn lock(
     workspace_id: WorkspaceId,
     info: &LockInfo,
 ) -> Result<(), StateError> {
+    acquire(deps, actor, workspace_id, info, true).await
+}
+
+/// [`lock`]. Without `is_repeatable`, a held lock is refused even if it has the same ID.
+pub(super) async fn acquire(
+    deps: &Deps,
+    actor: &StateActor<'_>,
+    workspace_id: WorkspaceId,
+    info: &LockInfo,
+    is_repeatable: bool,
+) -> Result<(), StateError> {
     let by = actor.require_write()?;
     let info = &told(deps, actor, info);
     let conn = deps.db.conn().await?;
@@ -42,7 +53,7 @@ pub async fn lock(
         actor.require_unit_in_use(&conn, &row).await?;
         if let Some(held) = &row.lock {
             let own = held.id == info.id() && held.held_by().is_some_and(|holder| holder.lets(by));
-            if own {
+            if own && is_repeatable {
                 return Ok(());
             }
             remember_waiter(&conn, &row, info).await;

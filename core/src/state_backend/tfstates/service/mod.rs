@@ -20,6 +20,8 @@ mod reads;
 mod restores;
 mod retention;
 mod sharing;
+#[doc(hidden)]
+pub mod tfe;
 mod units;
 mod uploads;
 mod upstreams;

@@ -109,7 +109,7 @@ async fn begin_download(
 
 /// Whoever reads "no state" is about to make one: told later that its place is missing, they have resources and nowhere to
 /// write them down.
-async fn require_home(deps: &Deps, row: &StateRow) -> Result<(), StateError> {
+pub(super) async fn require_home(deps: &Deps, row: &StateRow) -> Result<(), StateError> {
     let home = home_of(deps, row).await?;
     if home.store_id.is_some() {
         home.blobs.head(&key_of(row, Uuid::nil())).await?;

@@ -18,9 +18,9 @@ use crate::platform::access::{Actor, Ctx, Permission};
 use crate::platform::attempts::{ExecutorCaller, RunReader};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
-use crate::platform::db::Tx;
+use crate::platform::db::{Query, Tx};
 use crate::state_backend::tfstates::contents::{self, Shared};
-use crate::state_backend::tfstates::store::{Pinned, VersionRow};
+use crate::state_backend::tfstates::store::{Pinned, StateRow, VersionRow};
 use crate::state_backend::tfstates::{StateConsumer, StateError, store};
 use crate::targets::workspaces;
 
@@ -86,16 +86,11 @@ pub async fn read_shared(
     reader: &RunReader,
     workspace_id: WorkspaceId,
 ) -> Result<StateBody, StateError> {
-    let (unit, conn) = (reader.business_unit_id, deps.db.conn().await?);
-    let row = find_row(&conn, Some(unit), workspace_id).await?;
-    if !store::is_shared(&conn, unit, workspace_id, reader.workspace_id).await? {
-        return Err(StateError::NotShared);
-    }
-    let Some(head) = &row.head else { return Ok(StateBody::Empty) };
-    let pinned = store::find_pinned(&conn, reader.executor_id, workspace_id).await?;
-    let id = if let Pinned::Version(id) = pinned { id } else { head.version_id };
-    let version =
-        store::find_version(&conn, Some(unit), id).await?.ok_or(StateError::NotFound("state version"))?;
+    let conn = deps.db.conn().await?;
+    let Some((row, version, pinned)) = find_shared(&conn, reader, workspace_id).await? else {
+        return Ok(StateBody::Empty);
+    };
+    let id = version.view.id;
     let details = json!({
         "version_id": id, "serial": version.view.serial, "consumer_workspace_id": reader.workspace_id,
         "executor_id": reader.executor_id,
@@ -112,6 +107,25 @@ pub async fn read_shared(
     let digest = outputs_digest(&bytes);
     store::add_shared_read(&deps.db.conn().await?, reader.run_id, (workspace_id, id), digest).await?;
     Ok(StateBody::Inline { md5: md5::Md5::digest(&bytes).into(), bytes: bytes.into() })
+}
+
+/// The version of a workspace that an attempt may read. `None` if the workspace has no state.
+pub(super) async fn find_shared(
+    query: &impl Query,
+    reader: &RunReader,
+    workspace_id: WorkspaceId,
+) -> Result<Option<(StateRow, VersionRow, Pinned)>, StateError> {
+    let unit = reader.business_unit_id;
+    let row = find_row(query, Some(unit), workspace_id).await?;
+    if !store::is_shared(query, unit, workspace_id, reader.workspace_id).await? {
+        return Err(StateError::NotShared);
+    }
+    let Some(head) = &row.head else { return Ok(None) };
+    let pinned = store::find_pinned(query, reader.executor_id, workspace_id).await?;
+    let id = if let Pinned::Version(id) = pinned { id } else { head.version_id };
+    // Not "not found", which Terraform takes for an empty state.
+    let version = store::find_version(query, Some(unit), id).await?.ok_or(StateError::HeadMoved)?;
+    Ok(Some((row, version, pinned)))
 }
 
 /// Records the digest of a version's outputs if other runs can read them. Unreadable outputs get none, and count as changed.
@@ -206,7 +220,7 @@ async fn readable_state(deps: &Deps, version: &VersionRow) -> Result<Option<Vec<
     }
 }
 
-async fn shared_state(deps: &Deps, version: &VersionRow) -> Result<Vec<u8>, StateError> {
+pub(super) async fn shared_state(deps: &Deps, version: &VersionRow) -> Result<Vec<u8>, StateError> {
     let bytes_max = deps.limits.inline_state_bytes_max;
     let (serial, lineage) = (version.view.serial, version.view.lineage.clone());
     let body = version.body(deps).await?;

@@ -142,7 +142,7 @@ pub async fn commit_upload(
 /// given up when its time is over. Safe at any parallelism. Returns how many were settled.
 pub async fn sweep_uploads(deps: &Deps) -> Result<usize, StateError> {
     let age = deps.limits.pending_upload_age.as_secs_f64();
-    let (mut settled, mut after) = (0, None);
+    let (mut settled, mut after) = (super::tfe::sweep_staged(deps).await?, None);
     loop {
         let batch = store::list_expired(&deps.db.conn().await?, SWEEP_BATCH, age, after).await?;
         let Some((last, _)) = batch.last() else { return Ok(settled) };
@@ -332,13 +332,16 @@ pub(super) fn version_of<'a>(
     }
 }
 
+/// Whether a text can be stored as a lock ID, lineage or version.
+pub(super) fn is_usable(text: &str) -> bool {
+    !text.is_empty() && text.len() <= FIELD_LENGTH_MAX && !text.contains(char::is_control)
+}
+
 pub(super) fn checked(begin: &StateUploadBegin) -> Result<([u8; 16], i64), StateError> {
-    let usable =
-        |text: &str| !text.is_empty() && text.len() <= FIELD_LENGTH_MAX && !text.contains(char::is_control);
-    if !begin.lock_id.as_deref().is_none_or(usable) || !usable(&begin.lineage) {
+    if !begin.lock_id.as_deref().is_none_or(is_usable) || !is_usable(&begin.lineage) {
         return Err(StateError::Invalid("lock_id and lineage must be 1 to 255 characters"));
     }
-    if begin.terraform_version.as_deref().is_some_and(|version| !usable(version)) {
+    if begin.terraform_version.as_deref().is_some_and(|version| !is_usable(version)) {
         return Err(StateError::Invalid("terraform_version must be 1 to 255 characters"));
     }
     if !(0..=SERIAL_MAX).contains(&begin.serial) {

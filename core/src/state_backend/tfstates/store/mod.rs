@@ -5,6 +5,7 @@ mod consumers;
 mod history;
 mod quarantine;
 mod retention;
+mod staged;
 mod units;
 mod uploads;
 mod versions;
@@ -36,6 +37,10 @@ pub(super) use retention::{
     list_expired_versions, list_settled_uploads, remove_quarantined, remove_uploads, remove_versions,
     set_checked,
 };
+pub(super) use staged::{
+    NewStaged, StagedRow, delete_staged, find_staged, insert_staged, list_expired_staged,
+    list_unsettled_staged, set_staged_verified,
+};
 pub(super) use units::list_units;
 pub(super) use uploads::{
     NewUpload, UploadRow, UploadStatus, begin_upload, close_upload, find_upload, has_pending_upload,
@@ -43,7 +48,8 @@ pub(super) use uploads::{
 };
 pub(crate) use versions::Noted;
 pub(super) use versions::{
-    NewVersion, VersionRow, accept, find_version, find_version_before, list_versions, note,
+    NewVersion, VersionRow, accept, find_version, find_version_before, find_version_with_md5, list_versions,
+    note,
 };
 pub(super) use waiters::{list_waiters, record_waiter};
 

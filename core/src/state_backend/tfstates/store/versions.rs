@@ -124,6 +124,18 @@ pub(in crate::state_backend::tfstates) async fn find_version(
     query.query_opt(FIND, &[&unit, &id]).await?.as_ref().map(read).transpose()
 }
 
+const FIND_WITH_MD5: &str =
+    select!("WHERE v.workspace_id = $1 AND v.md5 = $2 AND v.expired_at IS NULL ORDER BY v.id DESC LIMIT 1");
+
+/// The newest version of a workspace with this content.
+pub(in crate::state_backend::tfstates) async fn find_version_with_md5(
+    query: &impl Query,
+    workspace_id: WorkspaceId,
+    md5: [u8; 16],
+) -> Result<Option<VersionRow>, DbError> {
+    query.query_opt(FIND_WITH_MD5, &[&workspace_id, &md5.as_slice()]).await?.as_ref().map(read).transpose()
+}
+
 const FIND_BEFORE: &str = select!(
     "WHERE v.workspace_id = $2 AND v.business_unit_id = $1 AND v.id < $3 AND v.expired_at IS NULL
     ORDER BY v.id DESC LIMIT 1"
