@@ -1,4 +1,9 @@
-//! The Terraform CLI configuration: the operator's own or their provider mirror, and `host` blocks for the registries.
+//! The Terraform CLI configuration: the operator's own or their provider mirror, and blocks for the public registries
+//! and for this installation.
+
+use std::fs::File;
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
 
 use plumbline_formats::text_files;
 
@@ -6,8 +11,8 @@ use crate::error::StepError;
 use crate::isolation::reachable_by_others;
 use crate::logs::Log;
 use crate::provider_cache::{ProviderCache, Registry};
-use crate::provider_mirror;
 use crate::session::Session;
+use crate::{provider_mirror, tfe_hosts};
 
 /// Writes the configuration that every call of the tool reads. Without one, even an empty one, the tool would read what a
 /// plan's code may have left in its home directory.
@@ -15,7 +20,7 @@ pub(crate) fn write(session: &Session) -> Result<(), StepError> {
     let config = of_operator(session)?;
     let blocks: String =
         Registry::not_in(&config, &session.settings).iter().map(Registry::direct_block).collect();
-    save(session, &(config + &blocks))
+    save(session, &config, &blocks)
 }
 
 /// Runs `init` with a configuration that directs the public registries to the provider cache.
@@ -35,15 +40,28 @@ pub(crate) async fn with_provider_cache<T>(
             return init.await;
         }
     };
-    save(session, &(config + &cache.host_blocks()))?;
+    save(session, &config, &cache.host_blocks())?;
     let ended = init.await?;
     write(session)?;
     Ok(ended)
 }
 
-fn save(session: &Session, config: &str) -> Result<(), StepError> {
-    let path = session.cli_config();
-    std::fs::write(&path, config)
+/// The hosts that the configuration directs to this installation.
+pub(crate) fn served_hosts(session: &Session) -> Result<Vec<String>, StepError> {
+    Ok(hosts_beside(session, &of_operator(session)?))
+}
+
+fn hosts_beside(session: &Session, operator: &str) -> Vec<String> {
+    let variables = &session.bundle.environment_variables;
+    session.extras.tfe.as_ref().map(|tfe| tfe_hosts::select(tfe, variables, operator)).unwrap_or_default()
+}
+
+fn save(session: &Session, operator: &str, registries: &str) -> Result<(), StepError> {
+    let (path, hosts) = (session.cli_config(), hosts_beside(session, operator));
+    let own = tfe_hosts::blocks(&hosts, &session.settings.callback_url, &session.bundle.run_password);
+    // Other users of the machine must not read the run's password.
+    let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&path);
+    file.and_then(|mut file| file.write_all([operator, registries, &own].concat().as_bytes()))
         .and_then(|()| session.isolation.share(&path))
         .map_err(StepError::machine("failed to write the Terraform CLI configuration"))
 }

@@ -11,7 +11,7 @@ use crate::error::StepError;
 use crate::logs::Log;
 use crate::session::Session;
 use crate::terraform::Terraform;
-use crate::{generated_backends, links, modules};
+use crate::{generated_backends, links, modules, tfe_hosts};
 
 /// Where the local backend keeps the state of the default workspace, and of named workspaces.
 const LOCAL_STATES: [&str; 2] = ["terraform.tfstate", "terraform.tfstate.d"];
@@ -31,7 +31,7 @@ pub(crate) fn check(
     if !may_be_elsewhere(session) {
         return Ok(());
     }
-    let found = match declared(directory, module) {
+    let found = match declared(session, directory, module) {
         // Terragrunt is about to generate what it generates, which `check_prepared` then sees.
         None if module.backend.is_none() && session.extras.terragrunt.is_none() => {
             generated_backends::find(&session.layout.repo, directory)?
@@ -51,7 +51,7 @@ pub(crate) fn check_prepared(
         return Ok(());
     }
     let module = modules::read(terraform.tool_name(), terraform.directory(), &session.layout.repo)?;
-    declared(terraform.directory(), &module).map_or(Ok(()), |found| report(session, &found, log))
+    declared(session, terraform.directory(), &module).map_or(Ok(()), |found| report(session, &found, log))
 }
 
 fn may_be_elsewhere(session: &Session) -> bool {
@@ -60,8 +60,12 @@ fn may_be_elsewhere(session: &Session) -> bool {
 }
 
 /// Describes the backend or the local state of a directory.
-fn declared(directory: &Path, module: &Module) -> Option<String> {
-    if let Some(backend) = module.backend.as_ref().filter(|backend| backend.is_foreign()) {
+fn declared(session: &Session, directory: &Path, module: &Module) -> Option<String> {
+    let (tfe, selected) = (session.extras.tfe.as_ref(), session.bundle.terraform.workspace_name.as_deref());
+    if let Some(backend) = &module.backend
+        && backend.is_foreign()
+        && !tfe.is_some_and(|tfe| tfe_hosts::is_own_backend(tfe, backend, selected))
+    {
         return Some(format!("the configuration uses the backend {}", backend.location()));
     }
     let has_content = |name: &&str| directory.join(name).metadata().is_ok_and(|file| file.len() > 0);

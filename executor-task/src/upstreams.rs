@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use plumbline_formats::configurations::{Module, read_files, tfe_readers, upstream_reads};
+use plumbline_formats::configurations::{Module, StateIdentity, read_files, tfe_readers, upstream_reads};
 use plumbline_formats::notices::{Notice, OUTDATED_UPSTREAM_OUTPUTS};
 use plumbline_formats::protocol::{AdoptedUpstream, AdoptedUpstreams, RunCommand, UpstreamLocations};
 
@@ -11,6 +11,9 @@ use crate::error::StepError;
 use crate::logs::Log;
 use crate::session::Session;
 use crate::terraform::Terraform;
+
+/// In the location of a `tfe_outputs` reader, whose host is a setting of its provider.
+const ANY_HOST: &str = "(hostname=*,";
 
 /// The addresses of data sources, by the location that they read.
 type Reads = BTreeMap<String, BTreeSet<String>>;
@@ -68,14 +71,38 @@ async fn notices(session: &Session, reads: &Reads) -> Result<Vec<Notice>, StepEr
     if reads.is_empty() {
         return Ok(Vec::new());
     }
-    let request = UpstreamLocations { locations: reads.keys().cloned().collect() };
+    let hosts = crate::cli_config::served_hosts(session)?;
+    let request = UpstreamLocations { locations: with_hosts(reads.keys(), &hosts) };
     let adopted: AdoptedUpstreams =
         session.callback.post_if_served("adopted-upstreams", &request).await?.unwrap_or_default();
     let of_upstream = |upstream: &AdoptedUpstream| {
         let addresses = reads.get(&upstream.location).into_iter().flatten();
         Vec::from_iter(addresses.map(|address| notice(upstream, address)))
     };
-    Ok(adopted.items.iter().flat_map(of_upstream).collect())
+    Ok(not_served(&adopted.items, &hosts).into_iter().flat_map(of_upstream).collect())
+}
+
+/// Adds each location of a `tfe_outputs` reader once more for every served host, to learn where its state was adopted from.
+fn with_hosts<'a>(locations: impl Iterator<Item = &'a String>, hosts: &[String]) -> Vec<String> {
+    let mut all = BTreeSet::new();
+    for location in locations {
+        all.extend(hosts.iter().map(|host| location.replacen(ANY_HOST, &format!("(hostname={host},"), 1)));
+        all.insert(location.clone());
+    }
+    Vec::from_iter(all)
+}
+
+/// Omits the readers of a host that leads to this installation: they read the current outputs.
+fn not_served<'a>(adopted: &'a [AdoptedUpstream], hosts: &[String]) -> Vec<&'a AdoptedUpstream> {
+    let is_served = |upstream: &AdoptedUpstream| {
+        let state = StateIdentity::parse(&upstream.location);
+        state.is_some_and(|state| hosts.iter().any(|host| state.is_hosted_by(host)))
+    };
+    let has_served_host = |upstream: &AdoptedUpstream| {
+        upstream.location.contains(ANY_HOST)
+            && adopted.iter().any(|other| other.workspace == upstream.workspace && is_served(other))
+    };
+    adopted.iter().filter(|upstream| !is_served(upstream) && !has_served_host(upstream)).collect()
 }
 
 fn notice(upstream: &AdoptedUpstream, address: &str) -> Notice {
@@ -94,9 +121,35 @@ fn notice(upstream: &AdoptedUpstream, address: &str) -> Notice {
     let edit =
         format!("read the address that `plumb backend-config {workspace}` prints with the http backend");
     let remedy = if address.contains("data.tfe_outputs.") {
-        format!("{share}, and use terraform_remote_state to {edit}")
+        format!(
+            "{share}. Then add the old host with `plumb module alias add HOST/ORG` and remove the workspace's token for \
+             it, or use terraform_remote_state to {edit}"
+        )
     } else {
         format!("{share}. If it is one already, {edit}")
     };
     Notice::warning(code, summary).address(address).remedy(remedy)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reader_of_an_alias_is_not_reported() {
+        let at = |host: &str| format!("remote (hostname={host}, organization=acme, workspaces.name=net)");
+        let hosts = ["app.terraform.io".to_owned()];
+        assert_eq!(with_hosts([at("*")].iter(), &hosts), [at("*"), at("app.terraform.io")]);
+        let reported = |locations: &[String]| {
+            let adopted = Vec::from_iter(locations.iter().map(|location| AdoptedUpstream {
+                location: location.clone(),
+                workspace: "net".into(),
+                is_outdated: true,
+            }));
+            not_served(&adopted, &hosts).len()
+        };
+        assert_eq!(reported(&[at("*"), at("app.terraform.io")]), 0);
+        assert_eq!(reported(&["remote (organization=acme, workspaces.name=net)".into()]), 0);
+        assert_eq!(reported(&[at("*"), at("other.test"), "s3 (bucket=b, key=k)".into()]), 3);
+    }
 }

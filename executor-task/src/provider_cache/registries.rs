@@ -1,5 +1,6 @@
 //! The public registries, and the `host` blocks that direct Terraform's requests for them elsewhere.
 
+use crate::host_blocks;
 use crate::settings::Settings;
 
 /// A public registry.
@@ -18,7 +19,7 @@ impl Registry {
             ("registry.terraform.io", &settings.terraform_registry),
             ("registry.opentofu.org", &settings.tofu_registry),
         ];
-        let free = all.into_iter().filter(|(host, _)| can_add_host(config, host));
+        let free = all.into_iter().filter(|(host, _)| host_blocks::can_add(config, host));
         free.map(|(host, proxy)| Self { host, proxy: proxy.clone() }).collect()
     }
 
@@ -29,12 +30,8 @@ impl Registry {
 
     /// A block with this `providers.v1` URL. It replaces service discovery, so it must name the module service too.
     pub(super) fn block(&self, providers: &str) -> String {
-        let quoted = |url: &str| serde_json::Value::from(url).to_string();
-        let (host, providers, modules) = (self.host, quoted(providers), quoted(&self.service("modules")));
-        format!(
-            "\nhost \"{host}\" {{\n  services = {{\n    \"providers.v1\" = {providers}\n    \
-             \"modules.v1\" = {modules}\n  }}\n}}\n"
-        )
+        let services = [("providers.v1", providers.to_owned()), ("modules.v1", self.service("modules"))];
+        host_blocks::services(self.host, &services)
     }
 
     /// The origin's URL of a service, with a trailing slash.
@@ -46,28 +43,11 @@ impl Registry {
     }
 }
 
-/// Blocks cannot be appended to JSON. A quoted host name is the label of a `host` or `credentials` block, whereas the
-/// patterns of a mirror continue with a slash.
-fn can_add_host(config: &str, host: &str) -> bool {
-    !config.trim_start().starts_with('{') && !config.to_ascii_lowercase().contains(&format!("\"{host}\""))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     const HOST: &str = "registry.terraform.io";
-
-    #[test]
-    fn a_host_that_the_operator_configures_is_left_alone() {
-        for config in ["", "host \"registry.opentofu.org\" {}", "include = [\"registry.terraform.io/a/b\"]"] {
-            assert!(can_add_host(config, HOST), "{config}");
-        }
-        for config in ["host \"Registry.Terraform.io\" {}", "credentials \"registry.terraform.io\" {}", " {}"]
-        {
-            assert!(!can_add_host(config, HOST), "{config}");
-        }
-    }
 
     #[test]
     fn modules_stay_at_the_origin() {

@@ -148,6 +148,12 @@ impl StateIdentity {
         self.kind == "local"
     }
 
+    /// Whether it is a workspace of HCP Terraform or Terraform Enterprise on this host.
+    pub fn is_hosted_by(&self, host: &str) -> bool {
+        self.kind == "remote"
+            && self.settings.get("hostname").is_some_and(|own| own.eq_ignore_ascii_case(host))
+    }
+
     /// Whether the settings name exactly one state. Those of `pg` or `consul`, for example, omit the server.
     pub fn is_complete(&self) -> bool {
         let names: &[&str] = match self.kind.as_str() {
