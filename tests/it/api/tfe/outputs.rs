@@ -1,0 +1,115 @@
+//! Outputs, for users and for the runs of other workspaces.
+
+use http::StatusCode;
+use plumbline_core::platform::access::Role;
+use serde_json::{Value, json};
+
+use super::{Tfe, refusal};
+use crate::executors::{FakeExecutor, NO_CHANGES};
+use crate::store::state_client::Backend;
+use crate::world::post;
+
+const BY_NAME: &str = "/organizations/default/workspaces/net";
+
+/// Writes a state of the workspace `net` with a list and a sensitive output.
+async fn write(backend: &Backend, serial: i64, zone: &str, password: &str) {
+    let outputs = json!({
+        "password": { "value": password, "type": "string", "sensitive": true },
+        "zones": { "value": [zone], "type": ["list", "string"] },
+    });
+    let instance = json!({ "schema_version": 0, "attributes": { "id": "private" } });
+    let resource = json!({
+        "mode": "managed", "type": "terraform_data", "name": "one", "provider": "p", "instances": [instance],
+    });
+    let tfstate = json!({ "version": 4, "serial": serial, "lineage": "l", "outputs": outputs, "resources": [resource] });
+    assert_eq!(backend.write(None, &tfstate.to_string()).await.0, StatusCode::OK);
+}
+
+fn by_id(backend: &Backend, below: &str) -> String {
+    format!("/workspaces/ws-{}{below}", backend.workspace.0.simple())
+}
+
+fn path_of(output: &Value) -> String {
+    format!("/state-version-outputs/{}", output["id"].as_str().unwrap())
+}
+
+#[tokio::test]
+async fn outputs_are_listed_whole_and_a_sensitive_value_needs_the_right_to_read_the_state() {
+    let backend = Backend::start().await;
+    let admin = Tfe::new(&backend.plane, &backend.token);
+    let viewer = Tfe::new(&backend.plane, &backend.plane.user(Role::Viewer).await);
+    let current = by_id(&backend, "/current-state-version-outputs");
+    assert_eq!(viewer.get(&current).await["data"], json!([]));
+
+    // `/api/v1` withholds a value of the second length.
+    for (serial, zone) in [(1, "a".to_owned()), (2, "b".repeat(100 << 10))] {
+        write(&backend, serial, &zone, "hunter2-hunter2").await;
+        let listed = viewer.get(&current).await;
+        let (password, zones) = (&listed["data"][0], &listed["data"][1]);
+        let expected = json!({
+            "name": "zones", "sensitive": false, "value": [zone], "type": "array",
+            "detailed-type": ["list", "string"],
+        });
+        assert_eq!(zones["attributes"], expected);
+        assert_eq!(&viewer.get(&path_of(zones)).await["data"], zones);
+        assert!(!listed.to_string().contains("hunter2"));
+        assert_eq!(viewer.call("GET", &path_of(password), Value::Null).await.0, StatusCode::FORBIDDEN);
+        assert_eq!(admin.get(&path_of(password)).await["data"]["attributes"]["value"], "hunter2-hunter2");
+
+        let version = admin.get(&by_id(&backend, "/current-state-version?include=outputs")).await;
+        assert_eq!(version["included"], listed["data"]);
+        let of_version = format!("/state-versions/{}/outputs", version["data"]["id"].as_str().unwrap());
+        assert_eq!(admin.get(&of_version).await["data"], listed["data"]);
+        let workspace = admin.get(&format!("{BY_NAME}?include=outputs")).await;
+        let related = &workspace["data"]["relationships"]["outputs"]["data"][0];
+        assert_eq!(related, &json!({ "type": "workspace-outputs", "id": password["id"] }));
+        assert_eq!(workspace["included"][1]["attributes"]["output-type"], "array");
+    }
+    assert_eq!(backend.audited().await.iter().filter(|action| *action == "state.read").count(), 2);
+}
+
+#[tokio::test]
+async fn a_run_reads_only_shared_outputs_as_they_were_when_it_began() {
+    let backend = Backend::start().await;
+    let (plane, token) = (&backend.plane, backend.token.as_str());
+    write(&backend, 1, "a", "first-password").await;
+    let app = json!({ "name": "app", "environment": "dev", "repo_url": "https://git.example.com/app.git" });
+    let app = post(plane, token, "/api/v1/workspaces", app).await.1["id"].take();
+    let alias = json!({ "host": "app.terraform.io", "organization": "acme" });
+    assert_eq!(post(plane, token, "/api/v1/host-aliases", alias).await.0, StatusCode::CREATED);
+    let plan = json!({ "workspace_id": app, "command": "plan" });
+    assert_eq!(post(plane, token, "/api/v1/runs", plan).await.0, StatusCode::CREATED);
+    let executor = FakeExecutor::start(plane).await;
+    let run = Tfe::new(plane, &executor.bundle.run_password);
+    let read = async |path: &str| run.call("GET", path, Value::Null).await;
+    let current = by_id(&backend, "/current-state-version");
+    let version = Tfe::new(plane, token).get(&current).await;
+    let download = format!("/state-versions/{}/download", version["data"]["id"].as_str().unwrap());
+    for path in [BY_NAME, "/organizations/default/workspaces/missing", current.as_str(), download.as_str()] {
+        assert_eq!(refusal(&read(path).await), (403, "state-not-shared"), "{path}");
+    }
+
+    let consumers = format!("/api/v1/workspaces/{}/state-consumers", backend.workspace);
+    let shared = plane.call("PUT", &consumers, token, json!({ "workspace_ids": [app] })).await;
+    assert_eq!(shared.0, StatusCode::OK);
+    executor.call(http::Method::POST, "secrets/shared", json!({})).await;
+    write(&backend, 2, "b", "second-password").await;
+
+    run.get("/organizations/acme/entitlement-set").await;
+    assert_eq!(read("/organizations/other/entitlement-set").await.0, StatusCode::NOT_FOUND);
+    let workspace = run.get("/organizations/acme/workspaces/net?include=outputs").await;
+    assert_eq!(workspace["included"][1]["attributes"]["value"], json!(["a"]));
+    let password = run.get(&path_of(&workspace["included"][0])).await;
+    assert_eq!(password["data"]["attributes"]["value"], "first-password");
+    let url = run.get(&current).await["data"]["attributes"]["hosted-state-download-url"].take();
+    assert_eq!(format!("/{}", url.as_str().unwrap()), download);
+    let reduced = run.get(&download).await;
+    assert_eq!((&reduced["serial"], &reduced["resources"]), (&json!(1), &json!([])));
+    for (method, below) in [("POST", "/actions/lock"), ("POST", "/state-versions"), ("GET", "/vars")] {
+        let status = run.call(method, &by_id(&backend, below), Value::Null).await.0;
+        assert_eq!(status, StatusCode::UNAUTHORIZED, "{below}");
+    }
+
+    assert_eq!(executor.plan(NO_CHANGES).await.0, StatusCode::NO_CONTENT);
+    assert_eq!(read(&download).await.0, StatusCode::UNAUTHORIZED);
+}
