@@ -104,6 +104,7 @@ async fn join(
     let mut permissions = grants::service::operations(query, ctx, &ids).await?;
     let mut descriptions = crate::targets::workspaces::descriptions::of_workspaces(query, &ids).await?;
     let mut profiles = profiles::of_workspaces(query, &ids).await?;
+    let mut execution_modes = crate::targets::workspaces::execution_modes::of_workspaces(query, &ids).await?;
     let mut uploads = crate::targets::workspaces::upload_modes::of_workspaces(query, &ids).await?;
     let guessed = crate::targets::workspaces::guesses::notices(query, &ids).await?;
     let mut aws_profiles = crate::targets::workspaces::aws_profiles::of_workspaces(query, &ids).await?;
@@ -116,6 +117,7 @@ async fn join(
             assessment: all.remove(&id)?,
             description: descriptions.remove(&id),
             executor_profile: profiles.remove(&id),
+            execution_mode: execution_modes.remove(&id)?,
             uploads: uploads.remove(&id)?,
             backend: backends.remove(&id).unwrap_or_default(),
             external_state: external.remove(&id),

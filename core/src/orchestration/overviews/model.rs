@@ -38,6 +38,8 @@ pub struct AssessedWorkspace {
     pub description: Option<String>,
     /// Executor profile of new runs. Null for the default profile.
     pub executor_profile: Option<String>,
+    /// Where Terraform runs for a configuration with a `cloud` block.
+    pub execution_mode: crate::targets::workspaces::execution_modes::ExecutionMode,
     /// What the workspace does with uploaded code.
     pub uploads: crate::formats::uploads::UploadMode,
     /// Where its state is stored.

@@ -119,6 +119,7 @@ migrations! {
     1144 "short_ids";
     1145 "gated_runs";
     1146 "source_uploads";
+    1147 "execution_modes";
 }
 
 const CREATE_TABLE: &str = "

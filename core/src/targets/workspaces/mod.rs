@@ -32,6 +32,9 @@ pub mod drift;
 #[cfg(feature = "store")]
 mod error;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod execution_modes;
+#[cfg(feature = "store")]
 pub mod facets;
 #[cfg(feature = "store")]
 mod facets_store;
@@ -43,6 +46,9 @@ pub(crate) mod hidden;
 pub mod imports;
 #[cfg(feature = "store")]
 mod imports_store;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod lookups;
 #[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod profiles;

@@ -237,8 +237,8 @@ fn check_tags(tags: BTreeMap<String, String>) -> Result<BTreeMap<String, String>
 fn check_tag_key(key: &str) -> Result<String, &'static str> {
     let ok = !key.is_empty()
         && key.len() <= TAG_KEY_CHARS_MAX
-        && key.bytes().all(|b| b.is_ascii_alphanumeric() || b"_./-".contains(&b));
-    if ok { Ok(key.to_ascii_lowercase()) } else { Err("a key must be 1 to 63 letters, digits and _ . / -") }
+        && key.bytes().all(|b| b.is_ascii_alphanumeric() || b"_./-:".contains(&b));
+    if ok { Ok(key.to_ascii_lowercase()) } else { Err("a key must be 1 to 63 letters, digits and _ . / - :") }
 }
 
 fn check_tag_value(value: &str) -> Result<(), &'static str> {
