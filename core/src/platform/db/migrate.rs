@@ -120,6 +120,7 @@ migrations! {
     1145 "gated_runs";
     1146 "source_uploads";
     1147 "execution_modes";
+    1148 "remote_runs";
 }
 
 const CREATE_TABLE: &str = "

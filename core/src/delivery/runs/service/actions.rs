@@ -127,6 +127,7 @@ impl<Q: Query> Caller<'_, Q> {
             }
             checked => checked?,
         }
+        super::remote::check_reusable(self.run)?;
         self.require_unit_in_use().await?;
         if let Some(upload) = super::uploaded::reused(self.run) {
             super::uploaded::admit(self.query, self.ctx, self.workspace, upload, command).await?;

@@ -7,11 +7,13 @@ use serde_json::json;
 
 use super::comments::{self, Decision};
 use super::ending::{self, Ending};
-use super::{check_break_glass, check_words, followers, gates};
+use super::{check_break_glass, check_words, followers, gates, saved_plans};
 use crate::Deps;
 use crate::delivery::approval_rules;
 use crate::delivery::approval_rules::service::{Approved, Tally};
 use crate::delivery::approval_rules::{RuleState, Vote};
+use crate::delivery::notifications::{self, News};
+use crate::delivery::runs::remote::is_unconfirmed;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{EndReason, Run, RunError, RunStatus};
 use crate::formats::digest::Sha256Digest;
@@ -52,7 +54,8 @@ pub async fn approve(deps: &Deps, ctx: &Ctx, id: RunId, approval: &Approval) -> 
     super::get(deps, ctx, id).await
 }
 
-/// [`approve`] in the caller's transaction. Without break-glass, a refusal has written nothing but the comment.
+/// [`approve`] in the caller's transaction. Without break-glass, a refusal has written nothing but the comment,
+/// unless the run is a saved plan.
 pub(crate) async fn approve_in(
     tx: &Tx<'_>,
     deps: &Deps,
@@ -79,6 +82,10 @@ pub(crate) async fn approve_in(
         run = store::find(tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
     }
     gates::check_now(tx, deps, &run).await?;
+    let was_saved = is_unconfirmed(&run.run);
+    if was_saved {
+        saved_plans::take_workspace(tx, &run.run).await?;
+    }
     comments::keep(tx, deps.ids, ctx, &run, Decision::Approved, comment).await?;
     let start = Box::pin(start_apply(tx, deps, ctx, &run, approval));
     if run.run.break_glass.is_some() {
@@ -100,6 +107,9 @@ pub(crate) async fn approve_in(
         }
     }
     followers::progressed(tx, deps.ids, &run.run).await?;
+    if was_saved {
+        notifications::service::announce(tx, deps.ids, &run.run, News::AwaitingApproval).await?;
+    }
     let details = json!({ "digest": plan.digest, "comment": comment, "rules": states });
     audit::service::record(tx, &ending::entry(&run.run, ctx.actor.clone(), Action::RunVote, details)).await?;
     Ok(())
@@ -151,7 +161,8 @@ pub(super) async fn check_approvable(
 ) -> Result<Approvable, RunError> {
     business_units::service::require_in_use::<RunError>(query, ctx, run.run.business_unit_id).await?;
     let is_in_advance = is_pull_request_plan(query, &run.run).await?;
-    if !is_in_advance && !run.run.status.may_become(RunStatus::Applying) {
+    let is_saved = is_unconfirmed(&run.run);
+    if !is_in_advance && !is_saved && !run.run.status.may_become(RunStatus::Applying) {
         return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Applying });
     }
     super::uploaded::check_approvable(query, run, workspace).await?;
@@ -170,6 +181,9 @@ pub(super) async fn check_approvable(
         return Err(RunError::DigestMismatch { actual });
     }
     check_not_stale(query, run).await?;
+    if is_saved {
+        saved_plans::check_workspace(query, run, workspace).await?;
+    }
     Ok(Approvable { digest: actual, is_in_advance })
 }
 

@@ -38,10 +38,13 @@ mod policy_pins;
 pub(super) mod reading;
 #[doc(hidden)]
 pub mod releases;
+#[doc(hidden)]
+pub mod remote;
 pub(crate) mod repairs;
 pub mod reports;
 pub mod retention;
 mod revisions;
+mod saved_plans;
 pub mod scan_results;
 pub mod scheduled;
 #[doc(hidden)]
@@ -186,6 +189,7 @@ pub async fn repeat_with(
 /// What a person would send to get the same run again.
 async fn as_asked(tx: &Tx<'_>, deps: &Deps, from: &StoredRun) -> Result<NewRun, RunError> {
     checks::check_reusable(tx, &from.run).await?;
+    remote::check_reusable(from)?;
     Ok(NewRun {
         workspace_id: from.run.workspace_id,
         command: from.run.command,
@@ -269,8 +273,22 @@ async fn create_in(
     new: &NewRun,
     origin: &Origin<'_>,
 ) -> Result<Run, RunError> {
-    let mutates = new.command.mutates();
-    let waiting = checks::admit(tx, deps, workspace, new.command).await?;
+    insert_run(tx, deps, workspace, asker, new, origin, false).await
+}
+
+/// [`create_in`]. A saved plan neither waits for its workspace nor takes it.
+async fn insert_run(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    workspace: &Workspace,
+    asker: Asker,
+    new: &NewRun,
+    origin: &Origin<'_>,
+    is_saved: bool,
+) -> Result<Run, RunError> {
+    let mutates = new.command.mutates() && !is_saved;
+    let admitted = if is_saved { RunCommand::Plan } else { new.command };
+    let waiting = checks::admit(tx, deps, workspace, admitted).await?;
     let unit = workspace.business_unit_id;
     crate::targets::variables::effective::measure(tx, unit, workspace.id, &new.variables).await?;
     let id = asker.run_id;

@@ -10,6 +10,7 @@ use serde_json::json;
 use super::approvals::{approve_as, check_not_stale};
 use super::doubts::{record_changed_inputs, withhold_approval};
 use super::ending::{self, Ending};
+use super::remote::{confirmations, plans as remote_plans};
 use super::{artifacts, automatic, bases, drift, followers, gates, helm_applies, ordered, releases};
 use crate::Deps;
 use crate::delivery::notifications::{self, News};
@@ -62,8 +63,8 @@ const KEEP_PLAN: &str = "
 const PLAN_DONE: &str = "
     UPDATE runs
     SET status = $2,
-        plan_expires_at = CASE WHEN $2 = 'awaiting_approval' THEN plumbline_now() + make_interval(secs => $3) END,
-        completed_at = CASE WHEN $2 = 'planned' THEN plumbline_now() END
+        plan_expires_at = CASE WHEN $2 = 'awaiting_approval' OR $5 THEN plumbline_now() + make_interval(secs => $3) END,
+        completed_at = CASE WHEN $2 = 'planned' AND NOT $5 THEN plumbline_now() END
     WHERE id = $1 AND status = ANY($4)
     RETURNING EXISTS (SELECT 1 FROM auto_apply_rules a WHERE a.business_unit_id = runs.business_unit_id)";
 
@@ -95,14 +96,16 @@ pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) ->
     }
     super::caveats::add(&tx, &run.run, done).await?;
     super::external::note_copies_read(&tx, run.run.id).await?;
-    let to = if run.run.command.mutates() { RunStatus::AwaitingApproval } else { RunStatus::Planned };
-    let age = deps.limits.plan_age.as_secs_f64();
-    let advanced = tx.query_opt(PLAN_DONE, &[&run.run.id, &to.as_str(), &age, &to.sources()]).await?;
+    let to = Box::pin(remote_plans::next_status(&tx, deps, &run, &workspace)).await?;
+    let (age, is_saved) = (deps.limits.plan_age.as_secs_f64(), run.is_saved_plan());
+    let advanced =
+        tx.query_opt(PLAN_DONE, &[&run.run.id, &to.as_str(), &age, &to.sources(), &is_saved]).await?;
     let has_rules: bool = advanced.ok_or(RunError::IllegalMove { from: run.run.status, to })?.get(0);
     close_phase(&tx, caller).await?;
     tasks::service::finish(&tx, caller.lease, FinishedOutcome::Done, None, None).await?;
     let planned = store::lock(&tx, None, caller.run_id).await?.ok_or(RunError::NotFound("run"))?;
     ordered::tell_orderer(&tx, &planned.run).await?;
+    remote_plans::release_if_ended(&tx, deps, &planned.run).await?;
     // Under a lock it waits; the unlock asks again.
     let is_automatic = to == RunStatus::AwaitingApproval
         && workspace.locked.is_none()
@@ -110,7 +113,7 @@ pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) ->
     let is_open = to == RunStatus::AwaitingApproval && !ordered::is_ordered(&planned.run) && !is_automatic;
     let asks_rules = is_open && (has_rules || automatic::is_repair(&planned.run));
     if is_open && !asks_rules {
-        ask_users(&tx, deps, &planned.run).await?;
+        ask_users(&tx, deps, &planned).await?;
     }
     followers::progressed(&tx, deps.ids, &planned.run).await?;
     if planned.run.command == RunCommand::Drift {
@@ -129,7 +132,7 @@ pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) ->
         if is_automatic {
             auto_approve(&tx, deps, &planned).await?;
         } else if asks_rules && !automatic::decide(&tx, deps, &planned, &workspace).await? {
-            ask_users(&tx, deps, &planned.run).await?;
+            ask_users(&tx, deps, &planned).await?;
         }
     }
     tx.commit().await?;
@@ -138,8 +141,12 @@ pub async fn plan_done(deps: &Deps, caller: &ExecutorCaller, done: &PlanDone) ->
 }
 
 /// Announces that a plan awaits approval. For a run that Git started, that waits for the carry-over, which may approve it.
-async fn ask_users(tx: &Tx<'_>, deps: &Deps, run: &Run) -> Result<(), DbError> {
-    if followers::is_from_git(run) {
+/// With `-auto-approve`, it waits for that vote.
+async fn ask_users(tx: &Tx<'_>, deps: &Deps, stored: &StoredRun) -> Result<(), DbError> {
+    let run = &stored.run;
+    if stored.remote.is_some_and(|remote| remote.is_auto_approved) {
+        confirmations::enqueue_vote(tx, deps.ids, run).await
+    } else if followers::is_from_git(run) {
         followers::enqueue_carry_overs(tx, deps.ids, run.business_unit_id, &[run.id], true).await
     } else {
         notifications::service::announce(tx, deps.ids, run, News::AwaitingApproval).await

@@ -6,6 +6,7 @@ pub(super) mod external;
 pub(super) mod git;
 pub(super) mod insertion;
 pub(super) mod ordered;
+pub(super) mod remote;
 pub(super) mod steps;
 pub(super) mod sweeps;
 pub(super) mod views;
@@ -14,6 +15,7 @@ pub(super) mod waiting;
 use chrono::{DateTime, Utc};
 use serde_json::Value;
 
+use super::remote::RemoteOptions;
 use super::rules::{self, ApprovalFacts, Hold};
 use super::{BreakGlass, EndReason, PlanSummary, Run, RunStatus, Waiting, pipeline};
 use crate::delivery::gates::{GateMode, GateModes, GateResult};
@@ -51,6 +53,8 @@ pub(crate) struct StoredRun {
     pub(super) backend: Backend,
     /// How the gates were to be asked; `None` before the plan began.
     pub(super) gate_modes: Option<GateModes>,
+    /// Set if the run was created through the HCP Terraform API.
+    pub(super) remote: Option<RemoteOptions>,
 }
 
 macro_rules! run_columns {
@@ -66,7 +70,7 @@ macro_rules! run_columns {
          CASE WHEN r.waiting THEN 1 + (SELECT count(*) FROM runs w WHERE w.workspace_id = r.workspace_id
              AND w.waiting AND w.id < r.id) END AS waiting_position,
          r.backend, r.pull_request_id, r.base_sha, r.head_ref, r.effect_digest, r.carry_over, r.hold_reason, r.executor_profile,
-         r.upload_id, r.upload_sha256,
+         r.upload_id, r.upload_sha256, r.remote,
          held.active_run_id, held.blocked_run_id, held.blocked_reason, held.locked_who, held.locked_reason,
          nullif(held.held_by_pull_request_id, r.pull_request_id) IS NOT NULL AS is_workspace_held"
     };
@@ -224,6 +228,7 @@ fn stored_run(row: &Row) -> Result<StoredRun, DbError> {
         upload_sha256: digest(row, "upload_sha256"),
         executor_profile: row.get("executor_profile"),
         backend: backends::read(row)?,
+        remote: remote::options(row)?,
         gate_modes: row
             .get::<_, Option<Value>>("gate_modes")
             .map(serde_json::from_value)
@@ -257,6 +262,17 @@ impl StoredRun {
     pub(super) fn is_planned(&self, begun: &ApplyBegun) -> bool {
         self.plan_sha256 == Some(begun.plan_sha256)
             && self.working_directory_sha256 == begun.working_directory_sha256
+    }
+
+    /// The command that executor and gates work with. A plan-only destroy is stored as `plan`, so that it cannot be applied.
+    pub(super) fn planned_command(&self) -> RunCommand {
+        let plans_destroy = self.remote.is_some_and(|remote| remote.plans_destroy);
+        if plans_destroy { RunCommand::Destroy } else { self.run.command }
+    }
+
+    /// Whether the run takes its workspace only when its plan is confirmed.
+    pub(super) fn is_saved_plan(&self) -> bool {
+        self.run.command.mutates() && self.remote.is_some_and(|remote| remote.is_saved)
     }
 
     /// Lineage and serial of the state that was planned on.
