@@ -1,5 +1,7 @@
 //! Fills the part of a run's bundle that 0.2.0 did not have.
 
+use url::{Position, Url};
+
 use super::ExecutorError;
 use crate::Deps;
 use crate::delivery::repositories::dependencies;
@@ -13,21 +15,26 @@ use crate::formats::protocol::extras::{ExtendedBundle, RunExtras, TerragruntSett
 use crate::formats::uploads;
 use crate::formats::variables::files;
 use crate::platform::access::Scope;
+use crate::platform::business_units;
 use crate::platform::db::Tx;
 use crate::targets::cloud_accounts::credentials::{self, Asked};
-use crate::targets::workspaces::WorkspaceKind;
+use crate::targets::host_aliases;
 use crate::targets::workspaces::backends::Wrapper;
+use crate::targets::workspaces::{self, Workspace, WorkspaceKind};
 
 /// Runs in the trade's transaction, which is undone if the executor lacks a required capability.
 pub(super) async fn load(tx: &Tx<'_>, deps: &Deps, bundle: &Bundle) -> Result<RunExtras, ExecutorError> {
     let (backend, is_drift_repair) = runs::service::find_extras(tx, bundle.run_id).await?;
+    let workspace = workspaces::service::find(tx, Scope::All, bundle.workspace_id).await?;
+    let workspace = workspace.ok_or(ExecutorError::TicketVoid)?;
     let mut variables = bundle.variables.iter().chain(&bundle.environment_variables);
     Ok(RunExtras {
         is_drift_repair,
         // Signed after the commit, because signing can call the network.
         upload: None,
         applied_commit: runs::code::service::find_applied_commit(tx, bundle).await?,
-        aws_profiles: aws_profiles(tx, deps, bundle).await?,
+        aws_profiles: aws_profiles(tx, deps, bundle, &workspace).await?,
+        tfe: tfe_hosts(tx, deps, &workspace).await?,
         has_secret_files: bundle.kind == WorkspaceKind::Terraform
             && variables.any(|one| files::is_file(&one.key)),
         terragrunt: match backend.wrapper {
@@ -59,9 +66,27 @@ async fn aws_profiles(
     tx: &Tx<'_>,
     deps: &Deps,
     bundle: &Bundle,
+    workspace: &Workspace,
 ) -> Result<Vec<AwsCredentials>, ExecutorError> {
-    let workspace = crate::targets::workspaces::service::find(tx, Scope::All, bundle.workspace_id).await?;
-    let workspace = workspace.ok_or(ExecutorError::TicketVoid)?;
-    let asked = Asked { workspace: &workspace, run_id: bundle.run_id, phase: bundle.phase };
+    let asked = Asked { workspace, run_id: bundle.run_id, phase: bundle.phase };
     Ok(credentials::open_profiles(tx, deps, asked).await?.into_iter().map(|(_, aws)| aws).collect())
+}
+
+async fn tfe_hosts(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    workspace: &Workspace,
+) -> Result<Option<TfeHosts>, ExecutorError> {
+    if workspace.kind != WorkspaceKind::Terraform {
+        return Ok(None);
+    }
+    let unit = workspace.business_unit_id;
+    let host =
+        Url::parse(&deps.public_url).map(|url| url[Position::BeforeHost..Position::AfterPort].to_owned());
+    Ok(Some(TfeHosts {
+        host: host.unwrap_or_default(),
+        aliases: host_aliases::service::hosts(tx, unit).await?,
+        organization: business_units::service::find_slug(tx, unit).await?.unwrap_or_default(),
+        workspace: workspace.name.clone(),
+    }))
 }

@@ -121,6 +121,7 @@ migrations! {
     1146 "source_uploads";
     1147 "execution_modes";
     1148 "remote_runs";
+    1149 "staged_states";
 }
 
 const CREATE_TABLE: &str = "

@@ -37,6 +37,8 @@ pub struct RunExtras {
     pub applied_commit: Option<String>,
     /// Set if the run uses uploaded code. The executor unpacks it instead of cloning, and reports no commit.
     pub upload: Option<UploadedSource>,
+    /// Set for a Terraform run. An executor that ignores it fails where it would have used it.
+    pub tfe: Option<TfeHosts>,
 }
 
 impl RunExtras {
@@ -66,6 +68,20 @@ pub struct UploadedSource {
     pub size_bytes: u64,
     /// A short-lived request for the archive.
     pub download: Presigned,
+}
+
+/// How a configuration names this installation and the run's workspace in the HCP Terraform API.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TfeHosts {
+    /// The host of the public URL, with its port unless that is the default.
+    pub host: String,
+    /// The hosts of the business unit's aliases.
+    pub aliases: Vec<String>,
+    /// The business unit's slug.
+    pub organization: String,
+    /// The workspace's name.
+    pub workspace: String,
 }
 
 /// How Terragrunt prepares a run.
