@@ -381,6 +381,10 @@ GRANT SELECT, INSERT, UPDATE (digest, comment, created_at) ON run_approvals TO p
 GRANT SELECT ON approval_rule_teams, teams, team_members, grants TO plumbline_worker, plumbline_reconciler, plumbline_outbound;
 GRANT SELECT (is_superadmin, disabled_at) ON users TO plumbline_outbound;
 GRANT SELECT ON memberships TO plumbline_outbound;
+-- The vote of -auto-approve checks the run's API key again.
+GRANT SELECT (id, business_unit_id, name, token_prefix, capability, confined, user_id, epoch, expires_at, revoked_at)
+    ON api_keys TO plumbline_worker, plumbline_reconciler;
+GRANT SELECT ON api_key_workspaces TO plumbline_worker, plumbline_reconciler;
 -- What a report shows.
 GRANT SELECT ON approval_rules, run_approvals, run_steps, artifacts TO plumbline_outbound;
 GRANT SELECT (business_unit_id, account, user_id) ON forge_identities TO plumbline_outbound;

@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::{Value, json};
 
-use super::model::{ApiKeyView, KeyOfRule, MintedKey, NewApiKey, Rotation, RuleKey};
+use super::model::{ApiKeyView, KeyOfRule, MintedKey, NewApiKey, Rotation, RuleKey, Standing};
 use super::store::{self, Secret};
 use super::{ApiKeyError, rules};
 use crate::Deps;
@@ -24,6 +24,10 @@ pub async fn authenticate(deps: &Deps, token: &str) -> Result<Ctx, SessionError>
     let standing = store::standing(&conn, Sha256Digest::of(token.as_bytes())).await?.ok_or(
         SessionError::Unauthenticated("the API key is not recognized; it may have been regenerated"),
     )?;
+    caller(standing)
+}
+
+pub(super) fn caller(standing: Standing) -> Result<Ctx, SessionError> {
     let role = rules::judge(&standing)?;
     Ok(Ctx {
         actor: Actor::Key { id: standing.id, name: standing.name, owner: standing.owner },

@@ -47,11 +47,25 @@ fn capability(row: &Row) -> Capability {
 /// What the database says about a token's bearer, in one round trip, which also notes that it was used.
 pub(super) async fn standing(query: &impl Query, token: Sha256Digest) -> Result<Option<Standing>, DbError> {
     let row = query.query_opt(include_str!("sql/standing.sql"), &[&&token.0[..]]).await?;
-    Ok(row.map(|row| Standing {
+    Ok(row.as_ref().map(read_standing))
+}
+
+/// [`standing`] of a key whose token has this prefix.
+pub(super) async fn standing_of(
+    query: &impl Query,
+    id: ApiKeyId,
+    token_prefix: &str,
+) -> Result<Option<Standing>, DbError> {
+    let row = query.query_opt(include_str!("sql/standing_of.sql"), &[&id, &token_prefix]).await?;
+    Ok(row.as_ref().map(read_standing))
+}
+
+fn read_standing(row: &Row) -> Standing {
+    Standing {
         id: row.get("id"),
         name: row.get("name"),
         business_unit_id: row.get("business_unit_id"),
-        capability: capability(&row),
+        capability: capability(row),
         workspaces: row.get::<_, Option<Vec<WorkspaceId>>>("workspaces").map(Into::into),
         revoked: row.get("revoked"),
         expired: row.get("expired"),
@@ -60,7 +74,7 @@ pub(super) async fn standing(query: &impl Query, token: Sha256Digest) -> Result<
         owner: row.get("user_id"),
         owner_role: row.get::<_, Option<&str>>("owner_role").and_then(Role::parse),
         at: row.get("at"),
-    }))
+    }
 }
 
 /// A key's secret as it is kept.
