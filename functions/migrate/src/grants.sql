@@ -491,3 +491,10 @@ GRANT SELECT ON grants, team_members TO plumbline_tfstate, plumbline_worker, plu
 -- The daily samples behind the estate's charts.
 GRANT SELECT ON estate_samples TO plumbline_api;
 GRANT SELECT, INSERT, UPDATE, DELETE ON estate_samples TO plumbline_reconciler;
+
+-- The HCP Terraform API locks and writes states, and serves shared outputs to runs. The reconciler finishes staged states.
+GRANT SELECT, INSERT ON staged_states TO plumbline_api;
+GRANT SELECT, DELETE ON staged_states TO plumbline_reconciler;
+GRANT INSERT, UPDATE ON state_uploads TO plumbline_api;
+GRANT INSERT, UPDATE, DELETE ON state_lock_waiters TO plumbline_api;
+GRANT INSERT, UPDATE (is_from_backend) ON shared_reads TO plumbline_api;
