@@ -138,12 +138,6 @@ impl Emulator {
         self.facts.password_file.clone()
     }
 
-    /// Internal: the certificate with which the gateway also serves HTTPS.
-    #[doc(hidden)]
-    pub fn certificate_file(&self) -> PathBuf {
-        self.home.path(https::CERTIFICATE_FILE)
-    }
-
     /// Resolves when a part that everything needs has ended by itself.
     pub async fn failed(&mut self) -> String {
         self.cluster.ended().await
