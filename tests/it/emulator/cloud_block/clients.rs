@@ -132,7 +132,11 @@ impl Directory<'_> {
              output \"size\" {{\nvalue = terraform_data.server.output\n}}\n\
              output \"password\" {{\nvalue = \"hidden-value\"\nsensitive = true\n}}\n"
         );
-        std::fs::write(self.path.join("main.tf"), code).unwrap();
+        self.write("main.tf", &code);
+    }
+
+    pub(super) fn write(&self, file: &str, code: &str) {
+        std::fs::write(self.path.join(file), code).unwrap();
     }
 
     pub(super) fn spawn(&self, line: &str) -> Running {

@@ -6,6 +6,7 @@ mod matrix;
 use std::path::Path;
 
 use nix::sys::signal::Signal;
+use serde_json::json;
 
 use self::clients::{Backend, Installation};
 use super::estates::installed;
@@ -22,6 +23,18 @@ print([one.name for one in client.workspaces.list("default")])
 print([client.runs.read(run.id).status.value for run in client.runs.list(workspace.id)])
 for output in sorted(client.state_version_outputs.read_current(workspace.id), key=lambda one: one.name):
     print(output.name, output.value, client.state_version_outputs.read(output.id).value)
+"#;
+
+/// The alias's host is a reserved name that resolves nowhere.
+const READ_THROUGH_ALIAS: &str = r#"
+data "terraform_remote_state" "network" {
+  backend = "remote"
+  config  = { hostname = "former.invalid", organization = "acme", workspaces = { name = "network" } }
+}
+
+output "upstream" {
+  value = "network-is-${data.terraform_remote_state.network.outputs.size}"
+}
 "#;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -59,6 +72,24 @@ async fn pytfe_reads_workspaces_runs_and_outputs() {
         "{}",
         String::from_utf8_lossy(&output.stderr)
     );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn remote_state_is_read_through_a_host_alias() {
+    let Some(terraform) = program("terraform").await else { return };
+    let installation = Installation::start(&terraform.path).await;
+    let network = installation.workspace(Backend::Cloud, "network").await;
+    let web = installation.workspace(Backend::Cloud, "web").await;
+    network.run("apply -auto-approve", 0).await;
+    let admin = &installation.admin;
+    admin.post("host-aliases", json!({ "host": "former.invalid", "organization": "acme" })).await;
+    let consumers = format!("workspaces/{}/state-consumers", network.id().await);
+    admin.put(&consumers, json!({ "workspace_ids": [web.id().await] })).await;
+    web.write("upstream.tf", READ_THROUGH_ALIAS);
+
+    let planned = web.run("plan", 0).await;
+
+    assert!(planned.contains("network-is-small"), "{planned}");
 }
 
 #[tokio::test]
