@@ -105,7 +105,7 @@ pub async fn download(deps: &Deps, ctx: &Ctx, id: SourceUploadId) -> Result<Pres
     }
     let workspace = workspaces::service::find(&tx, ctx.scope, upload.workspace_id).await?.ok_or(NOT_FOUND)?;
     if upload.status != UploadStatus::Uploaded {
-        return Err(RunError::NotFound("archive: the upload has expired or was never accepted"));
+        return Err(RunError::NotFound("archive of this upload"));
     }
     let (unit, details) = (Some(workspace.business_unit_id), json!({ "upload_sha256": upload.sha256 }));
     let entry = Entry::new(unit, ctx.actor.clone(), Action::RunRead, "upload", id, details);

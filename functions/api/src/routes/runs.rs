@@ -16,7 +16,8 @@ use plumbline_core::delivery::runs::{
     self, ArtifactName, ArtifactView, LogPage, NewRun, Run, RunError, RunFilter, RunOptions, RunSearch,
     RunVariable, RunView, Step,
 };
-use plumbline_core::formats::ids::{RunId, UserId, WorkspaceId};
+use plumbline_core::delivery::source_uploads::{self, SourceUpload};
+use plumbline_core::formats::ids::{RunId, SourceUploadId, UserId, WorkspaceId};
 use plumbline_core::formats::protocol::RunCommand;
 use plumbline_core::platform::access::Ctx;
 use plumbline_core::platform::grants::Operation;
@@ -72,6 +73,9 @@ struct CreateRun {
     /// Overrides the workspace's branch for this run only.
     #[serde(default)]
     branch: Option<String>,
+    /// A finished upload of this workspace to use instead of a branch. Requires permission to apply, even for a plan.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    upload_id: Option<SourceUploadId>,
     /// The reason for the run, recorded in its history. At most 1,000 characters.
     #[serde(default)]
     message: Option<String>,
@@ -117,9 +121,14 @@ async fn create_run(
             break_glass: request.break_glass,
             options: request.options,
         };
-        let mut needs = vec![runs::service::operation_for(new.command)];
+        let upload = request.upload_id;
+        let mut needs =
+            vec![if upload.is_some() { Operation::Apply } else { runs::service::operation_for(new.command) }];
         needs.extend((new.command.mutates() && new.auto_approve_if_no_changes).then_some(Operation::Approve));
-        let run = runs::service::trigger(tx, &deps, &ctx, &new).await;
+        let run = match upload {
+            Some(upload) => runs::service::uploaded::trigger(tx, &deps, &ctx, &new, upload).await,
+            None => runs::service::trigger(tx, &deps, &ctx, &new).await,
+        };
         let run = run.map_err(|error| naming_rights(error, &needs))?;
         Ok(Created::at(format!("/api/v1/runs/{}", run.id), runs::views::of(tx, run).await?))
     })
@@ -192,6 +201,8 @@ pub(crate) struct RunDetail {
     code: RunCode,
     /// Where the run deploys. Null for a run that ended without reporting its code.
     target: Option<RunTarget>,
+    /// The uploaded code that the run uses instead of a commit.
+    upload: Option<SourceUpload>,
 }
 
 /// Get a run with its notices. The `detail` of a notice is null unless the caller can read logs.
@@ -205,7 +216,12 @@ async fn get_run(
     let run = runs::views::get(&deps, &ctx, id).await?;
     let notices = notices::show(&deps, &ctx, &run.run).await?;
     let (code, target) = code::service::show(&deps, &ctx, id, &notices.notices).await?;
-    Ok(Json(RunDetail { run, notices, code, target }))
+    let upload = if run.run.branch == plumbline_core::formats::uploads::BRANCH {
+        source_uploads::service::find_of_run(&deps.db.conn().await?, id).await?
+    } else {
+        None
+    };
+    Ok(Json(RunDetail { run, notices, code, target, upload }))
 }
 
 /// Request to cancel a run.
