@@ -122,6 +122,8 @@ migrations! {
     1147 "execution_modes";
     1148 "remote_runs";
     1149 "staged_states";
+    1150 "terraform_logins";
+    1151 "module_registry";
 }
 
 const CREATE_TABLE: &str = "
