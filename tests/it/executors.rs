@@ -180,6 +180,8 @@ impl<'p> FakeExecutor<'p> {
     pub async fn pin(&self) {
         let commit =
             self.bundle.source.commit.as_deref().unwrap_or("c0ffee0000000000000000000000000000000000");
+        let commit =
+            (self.bundle.source.branch != plumbline_core::formats::uploads::BRANCH).then_some(commit);
         let (status, answer) = self.step(1, json!({"status": "succeeded", "commit": commit})).await;
         assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
         let (status, _) = self.step(3, json!({"status": "succeeded", "tool_version": "1.11.4"})).await;

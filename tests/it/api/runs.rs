@@ -19,6 +19,7 @@ mod progress;
 mod repeats;
 mod requests;
 mod touched;
+pub(super) mod uploads;
 
 use std::time::Duration;
 

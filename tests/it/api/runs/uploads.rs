@@ -1,0 +1,256 @@
+//! Runs of uploaded code.
+
+use std::io::Write as _;
+use std::time::Duration;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use http::{Method, StatusCode};
+use plumbline_core::formats::digest::Sha256Digest;
+use plumbline_core::formats::protocol::VERSION;
+use plumbline_core::formats::uploads::ARCHIVE_BYTES_MAX;
+use plumbline_core::orchestration::sweeps;
+use plumbline_core::platform::access::Role;
+use plumbline_runtime::Function;
+use serde_json::{Value, json};
+
+use crate::api::auto_apply::auto_apply_rule;
+use crate::executors::{self, ADDS_ONE, FakeExecutor, NO_CHANGES, claim_and_prepare, nonce};
+use crate::plane::TestPlane;
+use crate::queue::fake_launcher::FakeLauncher;
+use crate::world::{WorkspaceFixture, post};
+
+/// A gzipped tar file with one empty file.
+pub(crate) fn archive(path: &str) -> Vec<u8> {
+    let mut tar = [0_u8; 1536];
+    tar[..path.len()].copy_from_slice(path.as_bytes());
+    tar[124..135].fill(b'0');
+    tar[148..156].fill(b' ');
+    tar[156] = b'0';
+    let checksum: u32 = tar.iter().map(|byte| u32::from(*byte)).sum();
+    tar[148..154].copy_from_slice(format!("{checksum:06o}").as_bytes());
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+    encoder.write_all(&tar).unwrap();
+    encoder.finish().unwrap()
+}
+
+/// Writes the object as the presigned request of a new upload would.
+pub(crate) async fn send(plane: &TestPlane, created: &Value, bytes: Vec<u8>) {
+    plane.deps.blobs.put(key_in(&created["put"]["url"]), bytes.into(), "application/gzip").await.unwrap();
+}
+
+fn key_in(url: &Value) -> &str {
+    url.as_str().unwrap().split('?').next().unwrap().split("/blobs/").nth(1).unwrap()
+}
+
+fn id_of(object: &Value) -> String {
+    object["id"].as_str().unwrap().to_owned()
+}
+
+fn assert_refused((status, problem): (StatusCode, Value), reason: &str) {
+    assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{problem}");
+    assert!(problem["detail"].as_str().unwrap().contains(reason), "{reason}: {problem}");
+}
+
+fn uploads_of(world: &WorkspaceFixture) -> String {
+    format!("workspaces/{}/uploads", world.workspace)
+}
+
+async fn set_mode(world: &WorkspaceFixture, mode: &str) -> Value {
+    let path = format!("/api/v1/workspaces/{}/upload-mode", world.workspace);
+    let (status, _, set) =
+        world.plane.call("PUT", &path, world.token.as_str(), json!({ "uploads": mode })).await;
+    assert_eq!(status, StatusCode::OK, "{set}");
+    set
+}
+
+/// The ID of a finished upload with one file of this name.
+async fn upload(world: &WorkspaceFixture, file: &str) -> String {
+    let (status, created) = world.post(&uploads_of(world), json!({})).await;
+    assert_eq!(status, StatusCode::CREATED, "{created}");
+    send(&world.plane, &created, archive(file)).await;
+    let finish = format!("{}/{}/finish", uploads_of(world), id_of(&created));
+    let (status, finished) = world.post(&finish, json!({})).await;
+    assert_eq!((status, &finished["status"]), (StatusCode::OK, &json!("uploaded")), "{finished}");
+    id_of(&finished)
+}
+
+async fn start(world: &WorkspaceFixture, command: &str, upload: &str) -> (StatusCode, Value) {
+    world
+        .post("runs", json!({ "workspace_id": world.workspace, "command": command, "upload_id": upload }))
+        .await
+}
+
+/// The ID of a run of the upload that has its plan.
+async fn planned(world: &WorkspaceFixture, command: &str, upload: &str) -> String {
+    let (status, run) = start(world, command, upload).await;
+    assert_eq!(status, StatusCode::CREATED, "{run}");
+    let (status, answer) = FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await;
+    assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
+    id_of(&run)
+}
+
+async fn apply(world: &WorkspaceFixture, run: &str) {
+    let (status, answer) = world.post(&format!("approvals/{run}/approve"), json!({})).await;
+    assert_eq!(status, StatusCode::OK, "{answer}");
+    let executor = FakeExecutor::start(&world.plane).await;
+    assert_eq!(executor.begin_apply().await.0, StatusCode::NO_CONTENT);
+    assert_eq!(executor.apply_done().await.0, StatusCode::NO_CONTENT);
+}
+
+async fn is_stored(world: &WorkspaceFixture, key: &str) -> bool {
+    world.plane.deps.blobs.head(key).await.unwrap().is_some()
+}
+
+#[tokio::test]
+async fn an_upload_is_pinned_by_its_digest_and_applied_only_by_a_user() {
+    let world = WorkspaceFixture::new().await;
+    assert_eq!(world.post("auto-apply-rules", auto_apply_rule("all")).await.0, StatusCode::CREATED);
+    assert_refused(world.post(&uploads_of(&world), json!({})).await, "does not accept uploaded code");
+    assert!(set_mode(&world, "plan").await["warnings"][0].as_str().unwrap().contains("plan role"));
+    let (upload, sha256) = (upload(&world, "main.tf").await, json!(Sha256Digest::of(&archive("main.tf"))));
+    assert_refused(start(&world, "apply", &upload).await, "only plans uploaded code");
+    set_mode(&world, "apply").await;
+
+    let run = id_of(&start(&world, "apply", &upload).await.1);
+    let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
+    let (_, bundle) = executors::trade(&world.plane, &launch.ticket, &nonce(1)).await;
+    let source = &bundle["extras"]["upload"];
+    assert_eq!((&source["sha256"], &bundle["source"]["branch"]), (&sha256, &json!("~upload")));
+    assert_eq!(
+        world.plane.deps.blobs.get(key_in(&source["download"]["url"])).await.unwrap(),
+        archive("main.tf")
+    );
+    let executor = FakeExecutor::traded(&world.plane, launch, serde_json::from_value(bundle).unwrap());
+    let (status, _) = executor.step(1, json!({ "status": "succeeded", "commit": "a".repeat(40) })).await;
+    assert!(status.is_client_error(), "an upload cannot pass for a commit");
+    assert_eq!(executor.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);
+
+    let shown = world.run(&run).await;
+    assert_eq!((&shown["status"], &shown["commit_sha"]), (&json!("awaiting_approval"), &Value::Null));
+    assert_eq!(shown["upload"]["sha256"], sha256);
+    assert!(shown.to_string().contains("the run uses uploaded code"), "{shown}");
+    let entries = world.get(&format!("audit?run_id={run}")).await.1.to_string();
+    assert!(entries.contains(sha256.as_str().unwrap()), "{entries}");
+    world.run_sql("UPDATE runs SET upload_sha256 = sha256(upload_sha256)").await;
+    assert_ne!(world.run(&run).await["approval_digest"], shown["approval_digest"]);
+
+    set_mode(&world, "plan").await;
+    assert_refused(world.post(&format!("approvals/{run}/approve"), json!({})).await, "only plans");
+    set_mode(&world, "apply").await;
+    apply(&world, &run).await;
+    let (status, problem) = world.post(&format!("environments/{}/promote", world.workspace), json!({})).await;
+    assert!(status.is_client_error() && problem.to_string().contains("uploaded code"), "{problem}");
+}
+
+#[tokio::test]
+async fn a_bad_archive_is_refused_and_nothing_of_it_is_kept() {
+    let world = WorkspaceFixture::new().await;
+    set_mode(&world, "plan").await;
+    let (whole, too_many) = (archive("main.tf"), usize::try_from(ARCHIVE_BYTES_MAX).unwrap() + 1);
+    for (bytes, request, reason) in [
+        (archive("../main.tf"), json!({}), "outside the root"),
+        (whole[..whole.len() - 4].to_vec(), json!({}), "truncated"),
+        (vec![0; too_many], json!({}), "larger than 100 MiB"),
+        (whole.clone(), json!({ "sha256": Sha256Digest::of(b"other") }), "checksum"),
+    ] {
+        let created = world.post(&uploads_of(&world), json!({})).await.1;
+        let id = id_of(&created);
+        let finish = format!("{}/{id}/finish", uploads_of(&world));
+        assert_refused(world.post(&finish, request.clone()).await, "has been received");
+        send(&world.plane, &created, bytes).await;
+
+        assert_refused(world.post(&finish, request).await, reason);
+
+        assert_refused(start(&world, "plan", &id).await, reason);
+        assert!(!is_stored(&world, key_in(&created["put"]["url"])).await, "{reason}");
+        assert!(!is_stored(&world, &format!("uploads/{id}.tar.gz")).await, "{reason}");
+    }
+    assert_eq!(world.get("runs").await.1["items"], json!([]));
+}
+
+#[tokio::test]
+async fn even_a_plan_of_an_upload_needs_the_right_to_apply_in_its_own_workspace() {
+    let mut world = WorkspaceFixture::new().await;
+    set_mode(&world, "plan").await;
+    let upload = upload(&world, "main.tf").await;
+    let run = planned(&world, "plan", &upload).await;
+    let key = world.post("api-keys", json!({ "name": "ci", "capability": "plan" })).await.1;
+    let mut callers = vec![(key["token"].as_str().unwrap().to_owned(), StatusCode::FORBIDDEN)];
+    for (right, expected) in [("plan", StatusCode::FORBIDDEN), ("apply", StatusCode::CREATED)] {
+        let viewer = world.plane.user(Role::Viewer).await;
+        let user = world.read_as(&viewer, "me").await["email"].clone();
+        let grant = json!({ "user": user, "rights": [right], "selector": { "names": ["net"] } });
+        assert_eq!(world.post("grants", grant).await.0, StatusCode::CREATED);
+        callers.push((viewer, expected));
+    }
+
+    let new = json!({ "workspace_id": world.workspace, "command": "plan", "upload_id": upload });
+    for (token, expected) in callers {
+        for (path, body) in [("runs".to_owned(), new.clone()), (format!("runs/{run}/repeat"), json!({}))] {
+            let (status, answer) = post(&world.plane, &token, &format!("/api/v1/{path}"), body).await;
+            assert_eq!(status, expected, "{path}: {answer}");
+            assert!(status != StatusCode::CREATED || answer["branch"] == "~upload", "{answer}");
+        }
+    }
+    world.workspace = world.add_workspace(json!({ "repo_url": "" })).await;
+    assert_eq!(start(&world, "plan", &upload).await.0, StatusCode::NOT_FOUND);
+}
+
+#[tokio::test]
+async fn an_executor_that_cannot_unpack_uploads_fails_the_run() {
+    let world = WorkspaceFixture::new().await;
+    set_mode(&world, "plan").await;
+    let run = id_of(&start(&world, "plan", &upload(&world, "main.tf").await).await.1);
+    let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
+
+    let old =
+        json!({ "protocol": VERSION, "ticket": launch.ticket, "nonce": nonce(1) }).to_string().into_bytes();
+    let answer =
+        executors::send(&world.plane, Method::POST, "/executor/v1/trade", None, "application/json", old)
+            .await;
+
+    assert!(answer.0.is_client_error(), "{}", answer.1);
+    assert!(world.run(&run).await["error"].as_str().unwrap().contains("uploaded_source"));
+}
+
+#[tokio::test]
+async fn a_workspace_without_a_repository_keeps_checks_and_destroys_its_last_applied_upload() {
+    let mut world = WorkspaceFixture::new().await;
+    world.workspace = world.add_workspace(json!({ "repo_url": "" })).await;
+    let own = format!("workspaces/{}", world.workspace);
+    assert_eq!(world.get(&own).await.1["uploads"], "apply");
+    for command in ["plan", "apply", "drift", "destroy"] {
+        let new = json!({ "workspace_id": world.workspace, "command": command });
+        assert_refused(world.post("runs", new).await, "has no repository");
+    }
+    let [replaced, applied, only_planned] =
+        [upload(&world, "a.tf").await, upload(&world, "b.tf").await, upload(&world, "c.tf").await];
+    apply(&world, &planned(&world, "apply", &replaced).await).await;
+    apply(&world, &planned(&world, "apply", &applied).await).await;
+    let plan = planned(&world, "plan", &only_planned).await;
+    assert_eq!(world.get(&own).await.1["health"]["status"], "ok", "other code says nothing about drift");
+    let abandoned = world.post(&uploads_of(&world), json!({})).await.1;
+    send(&world.plane, &abandoned, archive("d.tf")).await;
+
+    world.plane.advance(Duration::from_secs(8 * 24 * 3600)).await;
+    let reconciler = world.plane.as_function(Function::Reconciler);
+    let reports = Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+    world.token = world.plane.user(Role::Admin).await;
+
+    let report = reports.iter().find(|report| report.name == "source_uploads.retention").unwrap();
+    assert_eq!(report.outcome, Ok(3));
+    for id in [&replaced, &applied, &only_planned] {
+        assert_eq!(is_stored(&world, &format!("uploads/{id}.tar.gz")).await, *id == applied);
+    }
+    assert!(!is_stored(&world, key_in(&abandoned["put"]["url"])).await);
+    assert_eq!(world.run(&plan).await["upload"]["status"], "expired");
+    assert_refused(start(&world, "plan", &only_planned).await, "expired");
+
+    let check = world.trigger("drift").await;
+    assert_eq!(FakeExecutor::start(&world.plane).await.plan(NO_CHANGES).await.0, StatusCode::NO_CONTENT);
+    assert_eq!(world.get(&own).await.1["drift_verdict"]["outcome"], "confirmed");
+    for run in [check, world.trigger("destroy").await] {
+        assert_eq!(world.run(&run).await["upload"]["id"], applied);
+    }
+}
