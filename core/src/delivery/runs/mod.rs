@@ -11,6 +11,8 @@ mod model;
 pub mod pipeline;
 #[doc(hidden)]
 pub mod progress;
+#[doc(hidden)]
+pub mod remote;
 mod rules;
 mod view;
 

@@ -3,6 +3,7 @@
 
 use serde_json::json;
 
+use super::remote::transcripts::STEP_RESERVE_BYTES;
 use super::service::effects;
 use super::service::ending::{self, Ending};
 use super::store::{self, StoredRun};
@@ -138,7 +139,7 @@ pub async fn begin_attempt(
         merge: effects::merge(&run),
         effect,
         granted,
-        command: run.run.command,
+        command: run.planned_command(),
         options: run.run.options.clone(),
         source: source(deps, &workspace, &run, &git_credentials),
         git_credentials,
@@ -203,11 +204,12 @@ async fn pin_state(tx: &Tx<'_>, run: &StoredRun) -> Result<Option<PinnedState>, 
 const RESET_STEPS: &str = "
     UPDATE run_steps
     SET status = 'pending', attempt = $3, summary = NULL, log_bytes = 0, log_truncated = false, log_blob_id = NULL,
-        notices = NULL, started_at = NULL, completed_at = NULL
+        notices = NULL, started_at = NULL, completed_at = NULL,
+        log_discarded_bytes = log_discarded_bytes + CASE WHEN log_bytes > 0 THEN log_bytes + $4 ELSE 0 END
     WHERE run_id = $1 AND phase = $2";
 
 async fn reset_steps(query: &impl Query, run: RunId, phase: StepPhase, attempt: i32) -> Result<(), RunError> {
-    query.execute(RESET_STEPS, &[&run, &phase.as_str(), &attempt]).await?;
+    query.execute(RESET_STEPS, &[&run, &phase.as_str(), &attempt, &STEP_RESERVE_BYTES]).await?;
     Ok(())
 }
 
@@ -264,7 +266,8 @@ fn terraform_settings(workspace: &Workspace, run: &StoredRun) -> protocol::Terra
     protocol::TerraformSettings {
         var_files: workspace.var_files.clone(),
         workspace_name: workspace.terraform_workspace.clone(),
-        may_have_state_elsewhere: !ordered::is_ordered(&run.run),
+        // The `cloud` block of a remote run names this installation, possibly through the client's environment.
+        may_have_state_elsewhere: !ordered::is_ordered(&run.run) && run.remote.is_none(),
     }
 }
 

@@ -5,6 +5,7 @@
 //! apply, and the workspace's `uploads` setting must allow it. The archive of the last apply is never deleted.
 
 mod archive;
+pub mod configuration_versions;
 mod model;
 pub mod service;
 mod staging;

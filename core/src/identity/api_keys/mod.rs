@@ -11,6 +11,8 @@
 
 mod error;
 mod model;
+#[cfg(feature = "store")]
+pub(crate) mod rechecks;
 mod rules;
 #[cfg(feature = "store")]
 pub mod service;

@@ -5,7 +5,7 @@ use serde_json::json;
 use super::{drift, followers, ordered};
 use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::store::{self, StoredRun, waiting};
-use crate::delivery::runs::{EndReason, RunError, RunStatus};
+use crate::delivery::runs::{EndReason, RunError, RunStatus, remote};
 use crate::formats::ids::{BusinessUnitId, IdSource, RunId, WorkspaceId};
 use crate::formats::protocol::StepStatus;
 use crate::platform::access::{Actor, Scope, TraceParent};
@@ -58,7 +58,8 @@ pub(crate) async fn end(
         resources::tasks::enqueue(tx, ids, unit, workspace_id).await?;
     }
     followers::ended(tx, ids, run, ending.to).await?;
-    if notifies {
+    // Most saved plans expire, and nobody was asked to approve them.
+    if notifies && !remote::is_unconfirmed(&run.run) {
         let news = News::Ended { to: ending.to, reason: ending.reason, error: ending.error };
         notifications::service::announce(tx, ids, &run.run, news).await?;
     }

@@ -41,7 +41,7 @@ pub(in crate::delivery::runs) async fn for_attempt(
             gates::service::for_attempt(tx, deps, workspace, &facts).await?
         }
     };
-    let modes = applicable(settings.modes, run.run.command);
+    let modes = applicable(settings.modes, run.planned_command());
     settings.modes =
         gates::charts::modes_of_workspace(tx, workspace.business_unit_id, workspace.id, modes).await?;
     if settings.modes.scan != GateMode::Off {
@@ -49,6 +49,9 @@ pub(in crate::delivery::runs) async fn for_attempt(
     }
     if settings.modes.policy != GateMode::Off {
         settings.policies.facts["context"] = policy_facts::context(tx, &run.run, workspace).await?;
+        // The context is built from the stored command, which is `plan` for a plan-only destroy.
+        let is_destroy = run.planned_command() == RunCommand::Destroy;
+        settings.policies.facts["context"]["run"]["is_destroy"] = json!(is_destroy);
     }
     tx.execute(PIN_MODES, &[&run.run.id, &policy_pins::with_modes(&settings)]).await?;
     Ok((settings, opened))

@@ -107,7 +107,7 @@ pub async fn read(
     })
 }
 
-async fn live(
+pub(super) async fn live(
     query: &impl Query,
     id: RunId,
     position: i16,

@@ -10,7 +10,7 @@ use super::{approvals, doubts, variables};
 use crate::Deps;
 use crate::delivery::auto_apply::{AutomaticApproval, AutomaticRefusal};
 use crate::delivery::runs::tasks::step_phase;
-use crate::delivery::runs::{Run, RunError, RunStatus};
+use crate::delivery::runs::{Run, RunError, StepPhase, remote};
 use crate::formats::ids::RunId;
 use crate::formats::notices::{MOCK_OUTPUTS, Notice, Notices, STEP_WARNING, UNADOPTED_STATE};
 use crate::formats::protocol::RunCommand;
@@ -122,6 +122,30 @@ pub(super) async fn of_plan(query: &impl Query, run: RunId) -> Result<Vec<Notice
     query.query(OF_PLAN, &[&run]).await?.iter().map(list).collect()
 }
 
+const OF_PHASE: &str = "
+    SELECT position, 0 AS number, notices, summary -> 'warnings' AS warnings
+    FROM run_steps WHERE run_id = $1 AND phase = $2
+    UNION ALL
+    SELECT NULL, added.number, added.list, NULL
+    FROM runs, jsonb_array_elements(notices) WITH ORDINALITY AS added (list, number) WHERE id = $1
+    ORDER BY number, position";
+
+/// The notices of a phase's steps, and those that the server added in any phase.
+pub(super) async fn of_phase(
+    query: &impl Query,
+    run: RunId,
+    phase: StepPhase,
+) -> Result<(Notices, Vec<Notice>), DbError> {
+    let (mut of_steps, mut added) = (Notices::default(), Vec::new());
+    for row in query.query(OF_PHASE, &[&run, &phase.as_str()]).await? {
+        match row.get::<_, Option<i16>>("position") {
+            Some(_) => of_steps.merge_step(list(&row)?),
+            None => added.extend(list(&row)?.notices),
+        }
+    }
+    Ok((of_steps, added))
+}
+
 /// A failure message, extended by the summary and location of the run's first error unless it has them.
 pub(super) async fn with_first_error(query: &impl Query, run: RunId, error: &str) -> Result<String, DbError> {
     let Some(first) = of(query, run).await?.into_iter().find(Notice::is_error) else {
@@ -186,7 +210,7 @@ pub async fn show(deps: &Deps, ctx: &Ctx, run: &Run) -> Result<RunNotices, RunEr
         steps_with_notices.extend(row.get::<_, Option<i16>>("position").filter(|_| !found.is_empty()));
         all.merge_step(found);
     }
-    if run.status == RunStatus::AwaitingApproval || approvals::is_pull_request_plan(&conn, run).await? {
+    if remote::is_confirmable(run) || approvals::is_pull_request_plan(&conn, run).await? {
         all.notices.retain(|notice| !doubts::CHANGED_INPUTS.contains(&notice.code.as_str()));
         all.merge(doubts::changed_inputs(&conn, deps, run).await?.into_iter().collect());
     }

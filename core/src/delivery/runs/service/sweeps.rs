@@ -6,7 +6,7 @@ use super::ending::{self, Ending};
 use super::logs;
 use crate::Deps;
 use crate::delivery::runs::store::{self, waiting};
-use crate::delivery::runs::{EndReason, RunError, RunStatus};
+use crate::delivery::runs::{EndReason, RunError, RunStatus, remote};
 use crate::platform::access::{Actor, Scope};
 use crate::platform::audit::Action;
 use crate::platform::config;
@@ -44,8 +44,7 @@ pub async fn expire_plans(deps: &Deps) -> Result<usize, RunError> {
         workspaces::service::lock(&tx, Scope::All, workspace).await?;
         let run = store::lock(&tx, None, id).await?;
         // Approved or rejected meanwhile: then it is not ours any more.
-        let Some(run) = run.filter(|run| run.run.status == RunStatus::AwaitingApproval && run.plan_expired)
-        else {
+        let Some(run) = run.filter(|run| remote::is_confirmable(&run.run) && run.plan_expired) else {
             continue;
         };
         let ending = Ending {

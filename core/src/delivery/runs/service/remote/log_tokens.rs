@@ -1,0 +1,65 @@
+//! The signed token in the path of a log URL. Clients send no credentials there, and replace the query.
+
+use chrono::{DateTime, TimeDelta, Utc};
+use hmac::{Hmac, Mac};
+use sha2::Sha256;
+use uuid::Uuid;
+
+use crate::formats::ids::RunId;
+use crate::formats::protocol::RunPhase;
+use crate::platform::secrets::{Domain, Keyring, SealError};
+
+/// How long a token outlives both its creation and the end of its run.
+const GRACE: TimeDelta = TimeDelta::hours(1);
+
+/// Permission to read the log of one phase.
+pub(super) struct LogToken {
+    pub(super) run_id: RunId,
+    pub(super) phase: RunPhase,
+    /// Whether the phase was waiting when the token was created. It is in the token, so that the offsets of a URL never move.
+    pub(super) was_waiting: bool,
+    pub(super) created_at: DateTime<Utc>,
+}
+
+impl LogToken {
+    pub(super) fn sign(&self, keys: &Keyring) -> Result<String, SealError> {
+        let mut bytes = self.run_id.0.as_bytes().to_vec();
+        bytes.extend(self.created_at.timestamp().to_be_bytes());
+        bytes.extend([u8::from(self.phase == RunPhase::Apply), u8::from(self.was_waiting)]);
+        let signature =
+            mac(keys.key(Domain::Sessions).map_err(SealError::Key)?, &bytes).finalize().into_bytes();
+        bytes.extend_from_slice(&signature);
+        Ok(hex::encode(bytes))
+    }
+
+    /// `None` unless this installation signed it.
+    pub(super) fn verify(keys: &Keyring, text: &str) -> Option<Self> {
+        let bytes = hex::decode(text).ok()?;
+        let (signed, signature) = bytes.split_last_chunk::<32>()?;
+        keys.every_key(Domain::Sessions)
+            .ok()?
+            .find(|key| mac(key, signed).verify_slice(signature).is_ok())?;
+        let (run, rest) = signed.split_first_chunk::<16>()?;
+        let (seconds, flags) = rest.split_first_chunk::<8>()?;
+        let &[is_apply, was_waiting] = flags else { return None };
+        Some(Self {
+            run_id: RunId(Uuid::from_bytes(*run)),
+            phase: if is_apply == 1 { RunPhase::Apply } else { RunPhase::Plan },
+            was_waiting: was_waiting == 1,
+            created_at: DateTime::from_timestamp(i64::from_be_bytes(*seconds), 0)?,
+        })
+    }
+
+    /// A client keeps one URL for as long as its run waits, so the token cannot expire before the run has ended.
+    pub(super) fn expires_at(&self, completed_at: DateTime<Utc>) -> DateTime<Utc> {
+        completed_at.max(self.created_at) + GRACE
+    }
+}
+
+fn mac(key: &[u8; 32], bytes: &[u8]) -> Hmac<Sha256> {
+    let mut mac = <Hmac<Sha256> as Mac>::new_from_slice(key).expect("HMAC takes a key of any length");
+    // The key also signs refresh tokens.
+    mac.update(b"plumbline log token 1\n");
+    mac.update(bytes);
+    mac
+}

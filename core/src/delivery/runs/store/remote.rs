@@ -1,0 +1,99 @@
+//! SQL of runs that clients of the HCP Terraform API create and follow.
+
+use chrono::{DateTime, Utc};
+use serde_json::json;
+
+use super::{FIND_ALL, StoredRun, stored_run};
+use crate::delivery::runs::remote::transcripts::StepLog;
+use crate::delivery::runs::remote::{self, RemoteOptions, RemoteStatus};
+use crate::delivery::runs::{EndReason, RunStatus, StepPhase};
+use crate::formats::ids::{ApiKeyId, BusinessUnitId, RunId, WorkspaceId};
+use crate::platform::db::{DbError, Query, Row, word};
+
+// A regenerated key keeps its ID. The prefix identifies the token that created the run.
+const SET_OPTIONS: &str = "
+    UPDATE runs
+    SET remote = $2 || jsonb_build_object(
+        'token_prefix', (SELECT k.token_prefix FROM api_keys k WHERE k.id = runs.triggered_by_key))
+    WHERE id = $1";
+
+pub(crate) async fn set_options(
+    query: &impl Query,
+    id: RunId,
+    options: RemoteOptions,
+) -> Result<(), DbError> {
+    query.execute(SET_OPTIONS, &[&id, &json!(options)]).await?;
+    Ok(())
+}
+
+pub(super) fn options(row: &Row) -> Result<Option<RemoteOptions>, DbError> {
+    let options = row.get::<_, Option<serde_json::Value>>("remote").map(serde_json::from_value).transpose();
+    options.map_err(|_| DbError::Row("runs.remote has an invalid format".into()))
+}
+
+const KEY: &str = "
+    SELECT triggered_by_key, remote ->> 'token_prefix' FROM runs
+    WHERE id = $1 AND triggered_by_key IS NOT NULL AND remote ->> 'token_prefix' IS NOT NULL";
+
+/// The API key that created the run, and the prefix of its token at that time.
+pub(crate) async fn find_key(query: &impl Query, id: RunId) -> Result<Option<(ApiKeyId, String)>, DbError> {
+    Ok(query.query_opt(KEY, &[&id]).await?.map(|row| (row.get(0), row.get(1))))
+}
+
+const STATUSES: &str = "
+    SELECT id, status, status_reason, coalesce(remote @> '{\"is_saved\": true}', false) AS is_saved FROM runs
+    WHERE workspace_id = $2 AND ($1::uuid IS NULL OR business_unit_id = $1) ORDER BY id DESC LIMIT $3";
+
+/// The workspace's newest runs with their reported statuses.
+pub(crate) async fn statuses(
+    query: &impl Query,
+    unit: Option<BusinessUnitId>,
+    workspace: WorkspaceId,
+    limit: i64,
+) -> Result<Vec<(RunId, RemoteStatus)>, DbError> {
+    query.query(STATUSES, &[&unit, &workspace, &limit]).await?.iter().map(status).collect()
+}
+
+fn status(row: &Row) -> Result<(RunId, RemoteStatus), DbError> {
+    let reason = row.get::<_, Option<&str>>("status_reason").and_then(EndReason::parse);
+    let status = remote::status(word(row, "status", RunStatus::parse)?, reason, row.get("is_saved"));
+    Ok((row.get("id"), status))
+}
+
+/// Those of the runs that exist, newest first.
+pub(crate) async fn find_all(query: &impl Query, ids: Vec<RunId>) -> Result<Vec<StoredRun>, DbError> {
+    let rows = query.query(FIND_ALL, &[&ids]).await?;
+    let mut runs: Vec<StoredRun> = rows.iter().map(stored_run).collect::<Result<_, _>>()?;
+    runs.sort_by_key(|stored| std::cmp::Reverse(stored.run.id.0));
+    Ok(runs)
+}
+
+const STEP_LOGS: &str = "
+    SELECT s.position, s.name, s.attempt, s.log_bytes, s.log_discarded_bytes, b.key,
+        s.status IN ('succeeded', 'failed', 'skipped') AS has_ended
+    FROM run_steps s LEFT JOIN blobs b ON b.id = s.log_blob_id
+    WHERE s.run_id = $1 AND s.phase = $2 ORDER BY s.position";
+
+pub(crate) async fn step_logs(
+    query: &impl Query,
+    id: RunId,
+    phase: StepPhase,
+) -> Result<Vec<StepLog>, DbError> {
+    let bytes = |row: &Row, column: &str| usize::try_from(row.get::<_, i64>(column)).unwrap_or(0);
+    let step = |row: &Row| StepLog {
+        position: row.get("position"),
+        name: row.get("name"),
+        attempt: row.get("attempt"),
+        length: bytes(row, "log_bytes"),
+        discarded: bytes(row, "log_discarded_bytes"),
+        has_ended: row.get("has_ended"),
+        key: row.get("key"),
+    };
+    Ok(query.query(STEP_LOGS, &[&id, &phase.as_str()]).await?.iter().map(step).collect())
+}
+
+const NOW: &str = "SELECT plumbline_now()";
+
+pub(crate) async fn now(query: &impl Query) -> Result<DateTime<Utc>, DbError> {
+    Ok(query.query_one(NOW, &[]).await?.get(0))
+}
