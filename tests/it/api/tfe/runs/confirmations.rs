@@ -1,0 +1,124 @@
+//! "yes", "no", Ctrl-C and `-auto-approve`.
+
+use plumbline_core::orchestration::auto_approvals;
+use plumbline_core::platform::tasks::{self, TaskClass};
+use plumbline_runtime::Function;
+
+use super::*;
+use crate::api::gates::approval_rule;
+use crate::world::post;
+
+/// Runs the queued vote with the worker's database role.
+async fn cast_vote(world: &WorkspaceFixture) {
+    let deps = world.plane.as_function(Function::Worker);
+    let claimed = tasks::service::claim(&deps.db, TaskClass::Short, "test", 5, &deps.limits).await.unwrap();
+    let vote = claimed.iter().find(|task| auto_approvals::is_vote(task)).expect("a vote is queued");
+    auto_approvals::complete(&deps, vote).await.unwrap();
+}
+
+#[tokio::test]
+async fn yes_is_one_approval_and_the_apply_log_stays_open_for_a_second() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    assert_eq!(world.post("approval-rules", approval_rule("two")).await.0, StatusCode::CREATED);
+    let id = terraform.planned(json!({}), ADDS_ONE).await;
+
+    assert_eq!(terraform.act(&id, "apply").await.0, StatusCode::ACCEPTED);
+    assert_eq!(terraform.run(&id).await["status"], "planned");
+    let path = terraform.log_path("applies/apply", &id).await;
+    let waiting = terraform.log(&path, 0).await;
+    assert!(waiting.lines().nth(3).unwrap().starts_with("Waiting for approval: http"), "{waiting}");
+    assert!(!waiting.contains('\u{3}'));
+
+    let second = world.plane.user(Role::Operator).await;
+    post(&world.plane, &second, &format!("/api/v1/approvals/{id}/approve"), json!({})).await;
+    let executor = FakeExecutor::start(&world.plane).await;
+    executor.begin_apply().await;
+    executor.apply_done().await;
+    let whole = terraform.log(&path, 0).await;
+    assert!(whole.starts_with(&waiting) && whole.ends_with('\u{3}'), "{whole}");
+    assert_eq!(terraform.run(&id).await["status"], "applied");
+}
+
+#[tokio::test]
+async fn an_excluded_author_waits_and_a_rejection_is_an_error() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    world
+        .post("approval-rules", json!({ "name": "four eyes", "risk_min": "no_op", "not_author": true }))
+        .await;
+    let id = terraform.planned(json!({}), ADDS_ONE).await;
+
+    assert_eq!(terraform.run(&id).await["actions"]["is-confirmable"], true);
+    assert_eq!(terraform.act(&id, "apply").await.0, StatusCode::ACCEPTED);
+    assert_eq!(world.status(&id).await, "awaiting_approval");
+
+    let path = terraform.log_path("applies/apply", &id).await;
+    world.post(&format!("approvals/{id}/reject"), json!({ "comment": "not today" })).await;
+    assert!(terraform.log(&path, 0).await.contains("The plan was rejected: not today\n"));
+    assert_eq!(terraform.run(&id).await["status"], "errored");
+}
+
+#[tokio::test]
+async fn no_and_a_cancellation_free_the_workspace() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    for (action, status) in [("discard", "errored"), ("cancel", "canceled")] {
+        let id = terraform.planned(json!({}), ADDS_ONE).await;
+        assert_eq!(terraform.act(&id, action).await.0, StatusCode::ACCEPTED);
+        assert_eq!(terraform.run(&id).await["status"], status);
+        assert!(terraform.is_workspace_free().await);
+    }
+}
+
+#[tokio::test]
+async fn an_apply_without_changes_finishes_also_in_a_workspace_that_was_locked_during_the_plan() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    for is_locked in [false, true] {
+        let id = terraform.start(false, json!({})).await;
+        let executor = FakeExecutor::start(&world.plane).await;
+        if is_locked {
+            let path = format!("workspaces/{}/lock", world.workspace);
+            assert!(world.post(&path, json!({ "reason": "maintenance" })).await.0.is_success());
+        }
+        finish_plan(&executor, NO_CHANGES).await;
+        assert_eq!(terraform.run(&id).await["status"], "planned_and_finished");
+        assert!(terraform.is_workspace_free().await);
+        assert_eq!(world.live_tasks("run_apply").await, 0);
+    }
+}
+
+#[tokio::test]
+async fn auto_approve_is_the_vote_of_the_key_and_does_not_replace_a_second_approver() {
+    for (has_rule, status) in [(false, "applying"), (true, "planned")] {
+        let world = WorkspaceFixture::new().await;
+        let terraform = Terraform::of(&world).await;
+        if has_rule {
+            world.post("approval-rules", approval_rule("two")).await;
+        }
+        let id = terraform.planned(json!({ "auto-apply": true }), ADDS_ONE).await;
+        cast_vote(&world).await;
+        assert_eq!(terraform.run(&id).await["status"], status);
+        let action = if has_rule { "run.vote" } else { "run.approve" };
+        assert_eq!(world.audit_actions(&id).await.last().unwrap(), action);
+    }
+}
+
+#[tokio::test]
+async fn auto_approve_fails_the_run_if_its_key_has_lost_the_right_to_approve() {
+    for change in [
+        "UPDATE api_keys SET revoked_at = plumbline_now(), revoked_reason = 'revoked'",
+        "UPDATE api_keys SET token_prefix = 'regenerated'",
+        "UPDATE memberships SET role = 'viewer'",
+    ] {
+        let world = WorkspaceFixture::new().await;
+        let id = Terraform::of(&world).await.planned(json!({ "auto-apply": true }), ADDS_ONE).await;
+        world.run_sql(change).await;
+        cast_vote(&world).await;
+        let run = world.run(&id).await;
+        assert_eq!(run["status"], "failed", "{change}");
+        assert!(run["error"].as_str().unwrap().starts_with("-auto-approve was refused"), "{run}");
+        assert_eq!(world.live_tasks("run_apply").await, 0);
+    }
+}

@@ -1,0 +1,71 @@
+//! The logs of phases, and their URLs.
+
+use plumbline_core::delivery::runs::sweeps;
+use plumbline_runtime::Function;
+
+use super::*;
+use crate::api::gates::fail_scan;
+
+#[tokio::test]
+async fn a_plan_log_only_grows_over_a_retry_and_ends_after_the_status() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let id = terraform.start(true, json!({})).await;
+    let path = terraform.log_path("plans/plan", &id).await;
+    let first = FakeExecutor::start(&world.plane).await;
+    first.log(1, 0, b"a first attempt\x03").await;
+    let served = terraform.log(&path, 0).await;
+    assert!(served.starts_with('\u{2}') && served.ends_with("a first attempt?"), "{served}");
+
+    first.fail("transient", "no route to host").await;
+    world.plane.advance(Duration::from_secs(900)).await;
+    let second = FakeExecutor::start(&world.plane).await;
+    second.log(1, 0, b"again\n").await;
+    let rest = terraform.log(&path, served.len()).await;
+    assert!(rest.contains("Retrying.") && rest.ends_with("again\n"), "{rest}");
+
+    second.estimate_costs().await;
+    finish_plan(&second, ADDS_ONE).await;
+    let whole = terraform.log(&path, served.len()).await;
+    assert!(whole.starts_with(&rest) && whole.ends_with('\u{3}'), "{whole}");
+    assert!(whole.contains("Risk: additive\n") && whole.contains("Cost: -7.50 USD per month"), "{whole}");
+
+    sweeps::compact_logs(&world.plane.as_function(Function::Reconciler)).await.unwrap();
+    assert_eq!(terraform.log(&path, served.len()).await, whole);
+}
+
+#[tokio::test]
+async fn a_failed_gate_is_printed_and_is_an_error() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let id = terraform.start(false, json!({})).await;
+    fail_scan(&FakeExecutor::start(&world.plane).await).await;
+
+    let log = terraform.log(&terraform.log_path("plans/plan", &id).await, 0).await;
+    assert!(
+        log.contains("Gate scan (enforce): 1 blocking finding\n") && log.contains("The run failed: "),
+        "{log}"
+    );
+    assert_eq!(terraform.run(&id).await["status"], "errored");
+}
+
+#[tokio::test]
+async fn a_log_url_needs_the_right_to_read_logs_and_expires_after_its_run() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let id = terraform.planned(json!({}), ADDS_ONE).await;
+    let viewer = Tfe::new(&world.plane, &world.plane.user(Role::Viewer).await);
+    assert!(viewer.get(&format!("/plans/plan-{id}")).await["data"]["attributes"]["log-read-url"].is_null());
+
+    let path = terraform.log_path("plans/plan", &id).await;
+    let status =
+        async |path: &str| world.plane.send(Request::get(path).body(Body::empty()).unwrap()).await.status();
+    let altered = format!("{}{}", &path[..path.len() - 1], if path.ends_with('0') { '1' } else { '0' });
+    assert_eq!(status(&altered).await, StatusCode::NOT_FOUND);
+
+    world.plane.advance(Duration::from_secs(2 * 3_600)).await;
+    assert_eq!(status(&path).await, StatusCode::OK);
+    terraform.act(&id, "cancel").await;
+    world.plane.advance(Duration::from_secs(3_601)).await;
+    assert_eq!(status(&path).await, StatusCode::NOT_FOUND);
+}
