@@ -128,9 +128,18 @@ impl Run {
     pub fn is_settled(&self) -> bool {
         match self.status.as_str() {
             "applied" | "failed" | "cancelled" | "awaiting_approval" => true,
-            "planned" => matches!(self.command.as_str(), "plan" | "drift"),
+            "planned" => {
+                matches!(self.command.as_str(), "plan" | "drift")
+                    || self.completed_at.is_some()
+                    || self.is_saved_plan()
+            }
             _ => false,
         }
+    }
+
+    /// Whether it is the plan of a `terraform plan -out` that can still be approved.
+    pub(crate) fn is_saved_plan(&self) -> bool {
+        self.status == "planned" && self.completed_at.is_none() && self.plan_expires_at.is_some()
     }
 
     /// Whether it is a drift check that found nothing, or only tolerated differences.

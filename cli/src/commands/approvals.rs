@@ -59,7 +59,7 @@ pub async fn approve(app: &App, args: &ApproveArgs) -> anyhow::Result<Outcome> {
     app.look_up(&document, NAMED_FIELDS).await;
     let short = app.screen.named(&id);
     anyhow::ensure!(
-        run.status == "awaiting_approval" || run.is_pull_request_plan(),
+        run.status == "awaiting_approval" || run.is_pull_request_plan() || run.is_saved_plan(),
         "run {short} is {}, not awaiting approval; see plumb run show {short}",
         run.status
     );
