@@ -53,8 +53,9 @@ async fn set_workspace_upload_mode(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
-    Body(SetUploadMode { uploads }): Body<SetUploadMode>,
+    Body(request): Body<SetUploadMode>,
 ) -> Result<Json<UploadModeResult>, Problem> {
+    let uploads = request.uploads;
     Ok(Json(UploadModeResult { uploads, warnings: upload_modes::set(&deps, &ctx, id, uploads).await? }))
 }
 
@@ -96,7 +97,7 @@ async fn create_source_upload(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<WorkspaceId>,
-    Body(CreateSourceUpload {}): Body<CreateSourceUpload>,
+    Body(_request): Body<CreateSourceUpload>,
 ) -> Result<Response, Problem> {
     let (upload, Presigned { method, url, headers }) = service::create(&deps, &ctx, id).await?;
     let body = NewSourceUpload { upload, put: UploadRequest { method, url, headers } };
@@ -123,8 +124,9 @@ async fn finish_source_upload(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path((workspace, id)): Path<(WorkspaceId, SourceUploadId)>,
-    Body(FinishSourceUpload { sha256 }): Body<FinishSourceUpload>,
+    Body(request): Body<FinishSourceUpload>,
 ) -> Result<Json<SourceUpload>, Problem> {
+    let sha256 = request.sha256;
     require_in(&deps, &ctx, workspace, id).await?;
     let upload = service::finish(&deps, &ctx, id, sha256).await?;
     let reason = match upload.status {
