@@ -8,7 +8,7 @@ locals {
     callback   = { read = ["states", "runs", "downloads", "uploads"], write = ["states", "runs", "downloads"], delete = ["states", "downloads"] }
     worker     = { read = ["states", "runs"], write = [], delete = [] }
     outbound   = { read = ["runs"], write = [], delete = [] }
-    reconciler = { read = ["states", "runs", "audit"], write = ["states", "runs", "audit"], delete = ["states", "runs", "downloads", "staging", "uploads"] }
+    reconciler = { read = ["states", "runs", "audit", "staging"], write = ["states", "runs", "audit"], delete = ["states", "runs", "downloads", "staging", "uploads"] }
     drift      = { read = ["watchdog"], write = ["watchdog"], delete = ["watchdog"] }
   }
   object_actions = {
