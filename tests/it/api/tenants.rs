@@ -42,6 +42,8 @@ const GATES: [(&str, &str); 3] = [
 const SCHEDULE: &str = "01890000-0000-7000-8000-0000000000e1";
 const COMMENT: &str = "01890000-0000-7000-8000-0000000000e2";
 
+const UPLOAD: &str = "01890000-0000-7000-8000-000000001146";
+
 const TEAM: &str = "01890000-0000-7000-8000-0000000000a7";
 
 const GRANT: &str = "01890000-0000-7000-8000-000000001132";
@@ -147,6 +149,7 @@ impl Foreign {
         foreign.ensure_gates().await;
         foreign.ensure_grant().await;
         foreign.ensure_schedule_and_comment().await;
+        foreign.insert_upload().await;
         foreign.ensure_git_rows().await;
         inventory_rows::ensure(foreign.plane(), foreign.backend.unit, inventory_rows::ID).await;
         foreign
@@ -178,6 +181,15 @@ impl Foreign {
         conn.execute(ENSURE, &[unit, &workspace, &set, of_unit, of_set, of_workspace, one, two, three])
             .await
             .unwrap();
+    }
+
+    async fn insert_upload(&self) {
+        const INSERT: &str = "
+            INSERT INTO source_uploads (id, business_unit_id, workspace_id, status, sha256, size_bytes)
+            VALUES ($1, $2, $3, 'uploaded', sha256(''), 0)";
+        let id = UPLOAD.parse::<uuid::Uuid>().unwrap();
+        let conn = self.plane().db().conn().await.unwrap();
+        conn.execute(INSERT, &[&id, &self.backend.unit, &self.backend.workspace]).await.unwrap();
     }
 
     /// A team with one direct member: created again if a request deleted either.
@@ -317,6 +329,7 @@ pub(super) fn path_with(route: &Route, id: &str, ids: &BTreeMap<&'static str, St
         .replace("{variable_id}", below)
         .replace("{comment_id}", &ids["comments"])
         .replace("{acceptance_id}", &ids["inventory"])
+        .replace("{upload_id}", UPLOAD)
         .replace("{user_id}", &ids["users"])
         .replace("{service}", "web")
         .replace("{workspace_id}", &ids["workspaces"]);
@@ -342,6 +355,7 @@ pub(super) fn body_for(route: &Route) -> Option<Value> {
         ("PUT", pattern) if pattern.ends_with("/description") => json!({ "description": "theirs" }),
         ("PUT", pattern) if pattern.ends_with("/execution-mode") => json!({ "execution_mode": "remote" }),
         ("PUT", pattern) if pattern.ends_with("/executor-profile") => json!({ "profile": "default" }),
+        ("PUT", pattern) if pattern.ends_with("/upload-mode") => json!({ "uploads": "off" }),
         ("PUT", pattern) if pattern.ends_with("/state-consumers") => json!({ "workspace_ids": [] }),
         (_, pattern) if pattern.ends_with("/backend/accept") => json!({ "start_empty": true }),
         (_, "/api/v1/selectors/preview") => json!({ "selector": { "names": ["*"] } }),

@@ -52,6 +52,7 @@ pub(crate) mod runs;
 mod schedules;
 mod self_tests;
 mod sessions;
+mod source_uploads;
 mod state_consumers;
 mod state_locks;
 mod state_outputs;
@@ -127,6 +128,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         schedules::routes(),
         self_tests::routes(),
         sessions::routes(),
+        source_uploads::routes(),
         state_consumers::routes(),
         state_locks::routes(),
         state_outputs::routes(),

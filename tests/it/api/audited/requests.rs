@@ -7,6 +7,7 @@ use super::super::cloud_accounts::{KINDS, Kind};
 use super::super::gates::{approval_rule, fail_scan, waiver};
 use super::super::integrations::everything;
 use super::super::inventory_rows::{self, ignore_rule};
+use super::super::runs::uploads;
 use super::super::schedules::schedule;
 use super::super::shell::Route;
 use super::super::tenants::path_with;
@@ -282,6 +283,8 @@ async fn workspaces(stage: &AuditFixture, unit: &Unit, method: &str, path: &str)
         ("PUT", "workspaces/{id}/description") => Some(json!({ "description": "Core network" })),
         ("PUT", "workspaces/{id}/execution-mode") => Some(json!({ "execution_mode": "remote" })),
         ("PUT", "workspaces/{id}/executor-profile") => Some(json!({ "profile": "default" })),
+        ("PUT", "workspaces/{id}/upload-mode") => Some(json!({ "uploads": "plan" })),
+        ("POST", below) if below.contains("/uploads") => return upload(stage, unit, path, &own).await,
         ("PUT", "workspaces/{id}/state-consumers") => Some(json!({ "workspace_ids": [] })),
         ("PUT", _) => Some(json!({ "environment": "prod" })),
         ("DELETE", "workspaces/{id}/state-lock") => {
@@ -328,6 +331,15 @@ async fn workspaces(stage: &AuditFixture, unit: &Unit, method: &str, path: &str)
     };
     let path = path.replace("{id}", &workspace.to_string()).replace("{variable_id}", &variable);
     Request { body, ..Request::of(&stage.admin, unit, method, &path) }
+}
+
+/// `own` is the path of a workspace.
+async fn upload(stage: &AuditFixture, unit: &Unit, path: &str, own: &str) -> Request {
+    stage.made(unit, "PUT", &format!("{own}/upload-mode"), json!({ "uploads": "plan" })).await;
+    let created = stage.made(unit, "POST", &format!("{own}/uploads"), json!({})).await;
+    uploads::send(stage.plane(), &created, uploads::archive("main.tf")).await;
+    let path = path.replace("workspaces/{id}", own).replace("{upload_id}", &text(&created["id"]));
+    Request::of(&stage.admin, unit, "POST", &path).with(json!({}))
 }
 
 async fn runs(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {

@@ -57,6 +57,7 @@ const POLLS: &str = "does what the next poll would do; the runs that it starts a
 const LOOKS: &str = "says what would change, and changes nothing";
 const ADDITIONS: &str = "attribute paths, and the redacted rules and policies that no state manages";
 const FINDINGS: &str = "identifiers, tags and attribute paths, without attribute values";
+const STAGES: &str = "issues a URL; the upload is recorded with its digest when it is accepted";
 const TESTING: &str = "the progress of a self-test, whose start is recorded";
 const LATER: &str = "nothing has happened yet: what it announces is recorded when it is done";
 
@@ -77,6 +78,7 @@ const TEAM_DELETE: &str = "team.delete";
 const TEAM_MEMBER_ADD: &str = "team.member_add";
 const TEAM_MEMBER_REMOVE: &str = "team.member_remove";
 const TERRAFORM_CONSENT: &str = "terraform_login.consent";
+const UPLOAD: &str = "workspace.upload";
 const GRANT_CREATE: &str = "grant.create";
 const GRANT_UPDATE: &str = "grant.update";
 const GRANT_DELETE: &str = "grant.delete";
@@ -463,6 +465,10 @@ rows! {
     "GET /api/v1/workspaces/{id}/state-versions"                       nothing NAMES;
     "POST /api/v1/workspaces/{id}/unblock"                             unit WorkspaceUnblock;
     "POST /api/v1/workspaces/{id}/unlock"                              unit WorkspaceUnlock;
+    "PUT /api/v1/workspaces/{id}/upload-mode"                          unit WorkspaceUpdate;
+    "POST /api/v1/workspaces/{id}/uploads"                             nothing STAGES;
+    "GET /api/v1/workspaces/{id}/uploads/{upload_id}/download"         unit RunRead;
+    "POST /api/v1/workspaces/{id}/uploads/{upload_id}/finish"          named UPLOAD;
     "GET /api/v1/workspaces/{id}/variables"                            nothing NAMES;
     "POST /api/v1/workspaces/{id}/variables"                           unit WorkspaceVariableCreate;
     "POST /api/v1/workspaces/{id}/variables/import"                    unit WorkspaceVariableCreate;
