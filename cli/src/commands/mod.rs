@@ -28,6 +28,7 @@ pub mod issuer_keys;
 pub mod logins;
 mod lookups;
 mod maintenance;
+pub(crate) mod migrate;
 pub mod passwords;
 pub mod policies;
 mod previews;

@@ -1,12 +1,12 @@
 //! Workspaces.
 
-mod adopt;
+pub(crate) mod adopt;
 pub(crate) mod assign;
 pub(crate) mod aws_profiles;
 pub(crate) mod backends;
 mod candidates;
 mod create;
-mod default_branch;
+pub(crate) mod default_branch;
 mod execution_modes;
 mod find;
 mod git;

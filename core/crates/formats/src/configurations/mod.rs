@@ -6,6 +6,7 @@
 
 mod arguments;
 mod backend_files;
+mod cloud_blocks;
 mod encryption;
 mod files;
 mod model;
@@ -28,6 +29,8 @@ pub(crate) use arguments::Arguments;
 pub use arguments::ModuleFiles;
 #[doc(hidden)]
 pub use backend_files::{backend_file, is_backend_file};
+#[doc(hidden)]
+pub use cloud_blocks::retarget_cloud_block;
 #[doc(hidden)]
 pub use encryption::Encryption;
 #[doc(hidden)]
