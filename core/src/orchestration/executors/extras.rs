@@ -11,7 +11,7 @@ use crate::formats::protocol::AwsCredentials;
 use crate::formats::protocol::Bundle;
 use crate::formats::protocol::capabilities;
 use crate::formats::protocol::external::ExternalState;
-use crate::formats::protocol::extras::{ExtendedBundle, RunExtras, TerragruntSettings};
+use crate::formats::protocol::extras::{ExtendedBundle, RunExtras, TerragruntSettings, TfeHosts};
 use crate::formats::uploads;
 use crate::formats::variables::files;
 use crate::platform::access::Scope;
