@@ -35,7 +35,7 @@ pub(super) fn find(host: &str) -> anyhow::Result<String> {
     )
 }
 
-fn is_for(variable: &str, host: &str) -> bool {
+pub(super) fn is_for(variable: &str, host: &str) -> bool {
     let name = variable.strip_prefix("TF_TOKEN_");
     name.is_some_and(|name| name.replace("__", "-").replace('_', ".").eq_ignore_ascii_case(host))
 }

@@ -8,6 +8,7 @@ use super::hcp::Object;
 use super::journal::Field;
 use super::report::Notes;
 use super::secrets::{VARIABLE_SETS, WORKSPACES};
+use super::token;
 use crate::api::routes;
 use crate::api::views::Variable;
 
@@ -37,7 +38,7 @@ impl Migration<'_> {
             if id.is_empty() { Vec::new() } else { self.app.client.call(list, [id]).all().await? };
         for variable in variables {
             let (category, key) = (variable.text("category"), variable.text("key"));
-            if let Some(reason) = refusal(category, key) {
+            if let Some(reason) = refusal(category, key, &self.args.host) {
                 notes.not_copied.push(reason);
                 continue;
             }
@@ -127,7 +128,7 @@ fn compared(is_secret: bool, value: &str, is_hcl: bool) -> Value {
 }
 
 /// Why a variable has no use in Plumbline.
-fn refusal(category: &str, key: &str) -> Option<String> {
+fn refusal(category: &str, key: &str, host: &str) -> Option<String> {
     if category != "env" {
         return None;
     }
@@ -135,6 +136,10 @@ fn refusal(category: &str, key: &str) -> Option<String> {
         return Some(format!(
             "{key}, a setting of HCP Terraform; for dynamic credentials, see `plumb account`"
         ));
+    }
+    // A workspace with its own token gets no alias.
+    if key == "TFE_TOKEN" || token::is_for(key, host) {
+        return Some(format!("{key}, with which runs would still read states and modules from {host}"));
     }
     check_name(key).err().map(|reason| format!("{key}: {reason}"))
 }

@@ -167,8 +167,8 @@ impl Report {
         if self.items.iter().flat_map(|item| &item.readers).any(|reader| !reader.is_served) {
             screen.note(
                 "Runs do not update the old state. Allow each reader's workspace with `plumb workspace share-state`: its runs \
-                 then get the current outputs. A tfe_outputs data source, and any reader that runs outside Plumbline, must \
-                 be changed to read the address that `plumb backend-config` prints.",
+                 then get the current outputs. A tfe_outputs data source also needs `plumb module alias add HOST/ORG`. A \
+                 reader that runs outside Plumbline must be changed to read the address that `plumb backend-config` prints.",
             );
         }
         Ok(())
