@@ -29,8 +29,13 @@ struct File {
     bytes: Vec<u8>,
 }
 
-/// Archives the directory `path` of the cloned commit. A commit that cannot be published is [`GitError::Refused`].
-pub(super) async fn build(clone: &BareClone<'_>, path: &str, bytes_max: u64) -> Result<Archive, GitError> {
+/// Archives the directory `path` of the cloned commit; `None` if it has no Terraform files.
+/// A commit that cannot be published is [`GitError::Refused`].
+pub(super) async fn build(
+    clone: &BareClone<'_>,
+    path: &str,
+    bytes_max: u64,
+) -> Result<Option<Archive>, GitError> {
     let tree = Tree::parse(&clone.list(&clone.commit_sha).await?).map_err(refused)?;
     let (selected, mut warnings) = select(clone, &tree, path).await?;
     let links = read_links(clone, &tree).await?;
@@ -109,14 +114,11 @@ async fn read_links(clone: &BareClone<'_>, tree: &Tree) -> Result<BTreeMap<Strin
     Ok(links.iter().map(|entry| entry.path.clone()).zip(targets).collect())
 }
 
-fn finish(all: &[File], path: &str, warnings: Vec<String>) -> Result<Archive, GitError> {
+fn finish(all: &[File], path: &str, warnings: Vec<String>) -> Result<Option<Archive>, GitError> {
     let prefix = if path == "." { String::new() } else { format!("{path}/") };
     let own = all.iter().filter_map(|file| Some((file.path.strip_prefix(&prefix)?, file.bytes.as_slice())));
     let own: BTreeMap<&str, &[u8]> = own.filter(|(name, _)| !name.contains('/')).collect();
-    let mut contents = contents::read(&own).ok_or_else(|| {
-        let place = if path == "." { "the repository root" } else { path };
-        GitError::Refused(format!("the commit has no Terraform files in {place}"))
-    })?;
+    let Some(mut contents) = contents::read(&own) else { return Ok(None) };
     contents.warnings.extend(warnings);
     contents.warnings.sort();
     if contents.warnings.len() > WARNINGS_MAX {
@@ -126,7 +128,7 @@ fn finish(all: &[File], path: &str, warnings: Vec<String>) -> Result<Archive, Gi
     }
     let bytes =
         pack(all).map_err(|error| GitError::Refused(format!("the files cannot be archived: {error}")))?;
-    Ok(Archive { bytes, contents })
+    Ok(Some(Archive { bytes, contents }))
 }
 
 /// The same files give the same bytes, so a repeated task writes the same object.

@@ -37,8 +37,11 @@ pub async fn location(
     let key = version_store::find_key(&conn, id, &version).await?.ok_or(NO_VERSION)?;
     drop(conn);
     let url = deps.blobs.presign_get(&key, deps.limits.download_url_age).await?.url;
+    // Terraform resolves a path against the registry's URL. An executor may not reach the public one.
+    let origin = Vec::from_iter(deps.public_url.split('/').take(3)).join("/");
+    let url = url.strip_prefix(&origin).filter(|rest| rest.starts_with('/')).unwrap_or(url.as_str());
     if path == "." {
-        return Ok(url);
+        return Ok(url.to_owned());
     }
     Ok(match url.split_once('?') {
         Some((object, query)) => format!("{object}//{path}?{query}"),

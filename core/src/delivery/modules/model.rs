@@ -175,6 +175,8 @@ pub enum TagProblemKind {
     Duplicate,
     /// The tag is not a semantic version.
     Invalid,
+    /// The commit has no Terraform files in the module's directory.
+    Empty,
     /// The commit could not be published. A requested sync retries it.
     Failed,
     /// Git or the object store failed temporarily. Every sync retries it.

@@ -98,7 +98,10 @@ pub(super) fn compare(
         }
         let earlier = known.get(tag.as_str()).copied().filter(|earlier| {
             earlier.commit_sha == *commit
-                && matches!(earlier.kind, TagProblemKind::Failed | TagProblemKind::Unavailable)
+                && matches!(
+                    earlier.kind,
+                    TagProblemKind::Empty | TagProblemKind::Failed | TagProblemKind::Unavailable
+                )
         });
         found.problems.extend(earlier.cloned());
         if earlier.is_none_or(|earlier| earlier.kind == TagProblemKind::Unavailable) {

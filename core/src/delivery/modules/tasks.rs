@@ -131,7 +131,10 @@ async fn publish(
         Some(candidate.problem(kind, format!("The tag could not be published: {why}.")))
     };
     let Archive { bytes, contents } = match build(deps, module, remote, candidate).await {
-        Ok(archive) => archive,
+        Ok(Some(archive)) => archive,
+        Ok(None) => {
+            return Ok(problem(TagProblemKind::Empty, "the module's directory has no Terraform files"));
+        }
         Err(GitError::Refused(why) | GitError::HostKey(why)) => {
             return Ok(problem(TagProblemKind::Failed, &why));
         }
@@ -170,7 +173,7 @@ async fn build(
     module: &RegistryModule,
     remote: &Remote,
     candidate: &Candidate,
-) -> Result<Archive, GitError> {
+) -> Result<Option<Archive>, GitError> {
     let git = Git::new(deps);
     let Candidate { tag, commit_sha, .. } = candidate;
     let clone = BareClone::open_tag(&git, &remote.url, tag, commit_sha, remote.login.as_ref()).await?;
