@@ -1,0 +1,161 @@
+//! Modules and their versions, as users see them.
+
+use chrono::{DateTime, Utc};
+use serde::Deserialize;
+
+use crate::api::{Document, Server};
+use crate::app::App;
+use crate::outcome::Outcome;
+use crate::output::{Screen, Table, ago, facts};
+
+const COMMIT_CHARS: usize = 12;
+
+#[derive(Deserialize)]
+pub(super) struct Module {
+    pub(super) id: String,
+    namespace: String,
+    name: String,
+    provider: String,
+    repo_url: String,
+    path: String,
+    tag_prefix: String,
+    shared: bool,
+    latest_version: Option<String>,
+    pub(super) version_count: u64,
+    problem_count: u64,
+    pub(super) syncing: bool,
+    synced_at: Option<DateTime<Utc>>,
+    pub(super) sync_error: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Versions {
+    versions: Vec<Version>,
+    problems: Vec<Problem>,
+}
+
+#[derive(Deserialize)]
+struct Version {
+    version: String,
+    tag: String,
+    commit_sha: String,
+    published_at: Option<DateTime<Utc>>,
+}
+
+#[derive(Deserialize)]
+struct Problem {
+    tag: String,
+    kind: String,
+    reason: String,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Detail {
+    inputs: Vec<Input>,
+    outputs: Vec<Output>,
+    warnings: Vec<String>,
+}
+
+#[derive(Deserialize)]
+struct Input {
+    name: String,
+    type_constraint: Option<String>,
+    description: Option<String>,
+    default: Option<String>,
+    required: bool,
+}
+
+#[derive(Deserialize)]
+struct Output {
+    name: String,
+    description: Option<String>,
+}
+
+impl Versions {
+    pub(super) fn has_failures(&self) -> bool {
+        self.problems.iter().any(|problem| matches!(problem.kind.as_str(), "failed" | "unavailable"))
+    }
+}
+
+impl Module {
+    fn status(&self) -> String {
+        if self.syncing {
+            "syncing".into()
+        } else if self.sync_error.is_some() {
+            "sync failed".into()
+        } else if self.problem_count > 0 {
+            format!("tag problems: {}", self.problem_count)
+        } else {
+            "synced".into()
+        }
+    }
+}
+
+pub(super) fn list(app: &App, document: &Document) -> anyhow::Result<Outcome> {
+    let table = Table::new(&["MODULE", "LATEST", "VERSIONS", "SHARED", "STATUS", "REPOSITORY"]);
+    let empty = "No modules. Add one with `plumb module add`.";
+    app.table(document, table.shrinking("REPOSITORY"), empty, |module: Module| {
+        [
+            format!("{}/{}", module.name, module.provider),
+            module.latest_version.clone().unwrap_or_else(|| "-".into()),
+            module.version_count.to_string(),
+            yes_or_no(module.shared),
+            module.status(),
+            module.repo_url,
+        ]
+    })
+}
+
+pub(super) fn module(screen: &Screen, server: &Server, module: Module) -> anyhow::Result<()> {
+    let url = server.to_string();
+    let host = url.split('/').nth(2).unwrap_or_default();
+    let status = module.status();
+    screen.print(&facts(&[
+        ("source", Some(format!("{host}/{}/{}/{}", module.namespace, module.name, module.provider))),
+        ("repository", Some(module.repo_url)),
+        ("directory", Some(module.path)),
+        ("tags", Some(format!("{}[v]X.Y.Z", module.tag_prefix))),
+        ("shared", Some(yes_or_no(module.shared))),
+        ("status", Some(status)),
+        ("last read", Some(ago(module.synced_at, Utc::now()))),
+        ("error", module.sync_error),
+    ]))
+}
+
+pub(super) fn versions(screen: &Screen, all: Versions) -> anyhow::Result<()> {
+    let mut table = Table::new(&["VERSION", "TAG", "COMMIT", "PUBLISHED"]);
+    for one in all.versions {
+        let commit: String = one.commit_sha.chars().take(COMMIT_CHARS).collect();
+        table.row([one.version, one.tag, commit, ago(one.published_at, Utc::now())]);
+    }
+    table.print(screen, "No version is published.", None)?;
+    all.problems.iter().try_for_each(|problem| screen.print(&format!("{}: {}", problem.tag, problem.reason)))
+}
+
+pub(super) fn version(screen: &Screen, detail: Detail) -> anyhow::Result<()> {
+    let mut inputs = Table::new(&["INPUT", "TYPE", "DEFAULT", "DESCRIPTION"]).shrinking("DESCRIPTION");
+    for one in detail.inputs {
+        let default =
+            one.default.as_deref().unwrap_or(if one.required { "(required)" } else { "(sensitive)" });
+        let kind = one.type_constraint.as_deref().unwrap_or("any");
+        inputs.row([one.name, line(kind), line(default), line(one.description.as_deref().unwrap_or("-"))]);
+    }
+    inputs.print(screen, "No inputs.", None)?;
+    let mut outputs = Table::new(&["OUTPUT", "DESCRIPTION"]).shrinking("DESCRIPTION");
+    for one in detail.outputs {
+        outputs.row([one.name, line(one.description.as_deref().unwrap_or("-"))]);
+    }
+    outputs.print(screen, "No outputs.", None)?;
+    for warning in &detail.warnings {
+        screen.note(warning);
+    }
+    Ok(())
+}
+
+fn line(text: &str) -> String {
+    Vec::from_iter(text.split_whitespace()).join(" ")
+}
+
+fn yes_or_no(is_true: bool) -> String {
+    String::from(if is_true { "yes" } else { "no" })
+}
