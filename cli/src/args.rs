@@ -37,6 +37,7 @@ Run `plumb help COMMAND` for the options of a command.";
 #[command(mut_subcommand("catalog", catalog::service::extend))]
 #[command(subcommands(crate::extensions::grants()))]
 #[command(subcommands([crate::extensions::team()]))]
+#[command(subcommands([crate::extensions::module()]))]
 #[command(subcommands([crate::commands::status::command()]))]
 #[command(subcommands([crate::extensions::resource()]))]
 #[command(subcommands([crate::extensions::auto_apply()]))]

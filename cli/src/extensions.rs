@@ -9,6 +9,7 @@ use crate::commands::drift::additions::{self, AdditionCommand};
 use crate::commands::drift::repairs::{self, RepairCommand};
 use crate::commands::grants::{self, GrantExtension};
 use crate::commands::migrate::{self, MigrateCommand};
+use crate::commands::modules::{self, ModuleCommand};
 use crate::commands::repositories::rules::{self, RuleExtension};
 use crate::commands::resource_details::{self, ResourceCommand};
 use crate::commands::teams::{self, TeamCommand};
@@ -39,6 +40,11 @@ pub(crate) fn auto_apply() -> Command {
 /// `plumb migrate`.
 pub(crate) fn migrate() -> Command {
     <MigrateCommand as clap::CommandFactory>::command()
+}
+
+/// `plumb module`.
+pub(crate) fn module() -> Command {
+    <ModuleCommand as clap::CommandFactory>::command()
 }
 
 /// `plumb resource`.
@@ -124,6 +130,10 @@ pub(crate) async fn run(matches: &ArgMatches, global: &GlobalArgs) -> anyhow::Re
         Some(("migrate", inner)) => {
             let command = MigrateCommand::from_arg_matches(inner).unwrap_or_else(|error| error.exit());
             migrate::run(&App::new(global)?, command).await
+        }
+        Some(("module", inner)) => {
+            let command = ModuleCommand::from_arg_matches(inner).unwrap_or_else(|error| error.exit());
+            modules::run(&App::new(global)?, command).await
         }
         Some(("team", inner)) => {
             let command = TeamCommand::from_arg_matches(inner).unwrap_or_else(|error| error.exit());

@@ -11,7 +11,7 @@ const GROUPS: [(&str, &[&str]); 9] = [
         "Workspaces and runs",
         &["status", "workspace", "run", "approve", "reject", "schedule", "var", "variable-set"],
     ),
-    ("Git", &["repo", "forge", "changelog"]),
+    ("Git", &["repo", "forge", "module", "changelog"]),
     ("State", &["state", "resource", "lock", "tf", "backend-config"]),
     ("Drift and inventory", &["drift", "inventory"]),
     ("Policies and approvals", &["policy", "waiver", "baseline", "approval-rule", "auto-apply"]),

@@ -3,12 +3,12 @@
 locals {
   # Key prefixes in the bucket. A presigned URL has the permissions of the function that signed it.
   objects = {
-    api        = { read = ["states", "runs", "audit", "staging", "uploads"], write = ["states", "staging", "uploads"], delete = ["states", "staging", "uploads"] }
+    api        = { read = ["states", "runs", "audit", "staging", "uploads", "modules"], write = ["states", "staging", "uploads"], delete = ["states", "staging", "uploads"] }
     tfstate    = { read = ["states"], write = ["states"], delete = ["states"] }
     callback   = { read = ["states", "runs", "downloads", "uploads"], write = ["states", "runs", "downloads"], delete = ["states", "downloads"] }
     worker     = { read = ["states", "runs"], write = [], delete = [] }
-    outbound   = { read = ["runs"], write = [], delete = [] }
-    reconciler = { read = ["states", "runs", "audit", "staging"], write = ["states", "runs", "audit"], delete = ["states", "runs", "downloads", "staging", "uploads"] }
+    outbound   = { read = ["runs", "modules"], write = ["modules"], delete = [] }
+    reconciler = { read = ["states", "runs", "audit", "staging"], write = ["states", "runs", "audit"], delete = ["states", "runs", "downloads", "staging", "uploads", "modules"] }
     drift      = { read = ["watchdog"], write = ["watchdog"], delete = ["watchdog"] }
   }
   object_actions = {

@@ -108,6 +108,18 @@ routes! {
     LIST_SESSIONS: 0 = Get "/api/v1/sessions";
     END_SESSION: 1 = Delete "/api/v1/sessions/{id}";
 
+    LIST_MODULES: 0 = Get "/api/v1/modules";
+    CREATE_MODULE: 0 = Post "/api/v1/modules";
+    GET_MODULE: 1 = Get "/api/v1/modules/{id}";
+    UPDATE_MODULE: 1 = Patch "/api/v1/modules/{id}";
+    DELETE_MODULE: 1 = Delete "/api/v1/modules/{id}";
+    SYNC_MODULE: 1 = Post "/api/v1/modules/{id}/sync";
+    LIST_MODULE_VERSIONS: 1 = Get "/api/v1/modules/{id}/versions";
+    GET_MODULE_VERSION: 2 = Get "/api/v1/modules/{id}/versions/{version}";
+    LIST_HOST_ALIASES: 0 = Get "/api/v1/host-aliases";
+    CREATE_HOST_ALIAS: 0 = Post "/api/v1/host-aliases";
+    DELETE_HOST_ALIAS: 1 = Delete "/api/v1/host-aliases/{id}";
+
     LIST_TEAMS: 0 = Get "/api/v1/teams";
     CREATE_TEAM: 0 = Post "/api/v1/teams";
     GET_TEAM: 1 = Get "/api/v1/teams/{id}";

@@ -29,6 +29,7 @@ pub mod logins;
 mod lookups;
 mod maintenance;
 pub(crate) mod migrate;
+pub(crate) mod modules;
 pub mod passwords;
 pub mod policies;
 mod previews;

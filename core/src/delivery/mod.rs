@@ -21,6 +21,9 @@ pub mod directory_rules;
 #[cfg(feature = "store")]
 pub mod identity_tokens;
 #[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod modules;
+#[cfg(feature = "store")]
 pub mod pull_requests;
 #[cfg(feature = "store")]
 #[doc(hidden)]

@@ -5,7 +5,7 @@ use std::future::Future;
 use std::time::{Duration, Instant};
 
 use crate::Deps;
-use crate::delivery::{policies, repositories, runs, schedules};
+use crate::delivery::{modules, policies, repositories, runs, schedules};
 use crate::identity::{api_keys, oidc_logins, presence, sessions};
 use crate::orchestration::{estate, executors, leases};
 use crate::platform::ports::Launcher;
@@ -41,6 +41,7 @@ pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
         run("schedules.due", schedules::sweeps::start_due(deps)).await,
         run("repositories.due", repositories::sweeps::enqueue_due(deps)).await,
         run("repositories.dependencies", repositories::dependencies::sweep(deps)).await,
+        run("modules.due", modules::sweeps::enqueue_due(deps)).await,
         run("runs.plan_expiry", runs::sweeps::expire_plans(deps)).await,
         run("instances.expiry", instances::sweeps::expire(deps)).await,
         run("instances.expiry_warnings", instances::sweeps::warn_of_expiry(deps)).await,
@@ -70,6 +71,7 @@ pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
         run("runs.retention", runs::retention::sweep(deps)).await,
         run("source_uploads.retention", crate::delivery::source_uploads::sweeps::expire(deps)).await,
         run("downloads.retention", downloads::service::sweep(deps)).await,
+        run("modules.retention", modules::sweeps::delete_orphans(deps)).await,
         run("estate.samples", estate::sweeps::sample(deps)).await,
         run("estate.retention", async { estate::sweeps::purge(deps).await.map(rows) }).await,
         // Last: it moves the most bytes, and must not keep the others from running.

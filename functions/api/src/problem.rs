@@ -12,6 +12,7 @@ mod identity;
 mod instances;
 mod inventory;
 mod issuer_keys;
+mod modules;
 mod oidc_logins;
 mod policies;
 mod promotions;

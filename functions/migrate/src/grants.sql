@@ -503,3 +503,17 @@ GRANT INSERT, UPDATE (is_from_backend) ON shared_reads TO plumbline_api;
 GRANT SELECT ON source_uploads TO plumbline_api, plumbline_callback, plumbline_worker, plumbline_reconciler;
 GRANT INSERT, UPDATE ON source_uploads TO plumbline_api;
 GRANT UPDATE, DELETE ON source_uploads TO plumbline_reconciler;
+
+-- The module registry. Only outbound publishes a version, and no role can change one.
+GRANT SELECT, INSERT, UPDATE, DELETE ON modules TO plumbline_api;
+GRANT SELECT ON module_versions TO plumbline_api;
+GRANT SELECT, UPDATE (sync_requests, syncing, next_poll_at, synced_at, sync_error, problems) ON modules TO plumbline_outbound;
+GRANT SELECT, INSERT ON module_versions TO plumbline_outbound;
+GRANT INSERT ON module_archives TO plumbline_outbound;
+GRANT SELECT (id, business_unit_id, repository_key, sync_requests), UPDATE (sync_requests, syncing, next_poll_at) ON modules
+    TO plumbline_webhooks;
+GRANT SELECT (id, business_unit_id, next_poll_at), UPDATE (next_poll_at) ON modules TO plumbline_reconciler;
+GRANT SELECT, DELETE ON module_archives TO plumbline_reconciler;
+-- callback puts the aliases' hosts into a run's bundle.
+GRANT SELECT, INSERT, DELETE ON host_aliases TO plumbline_api;
+GRANT SELECT ON host_aliases TO plumbline_callback;

@@ -55,7 +55,9 @@ async fn forward(
 ) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let query = parts.uri.query().unwrap_or_default();
-    if !relay.key.has_issued(&tag, parts.method.as_str(), &key, query) {
+    // The URL is signed for GET. The router drops the body of the response to HEAD.
+    let method = if parts.method == Method::HEAD { Method::GET } else { parts.method.clone() };
+    if !relay.key.has_issued(&tag, method.as_str(), &key, query) {
         return Err(Problem::not_found("object"));
     }
     let signed =
@@ -76,8 +78,7 @@ async fn forward(
             || name != header::HOST && signed.split(';').any(|signed| name == signed)
     };
     let url = format!("{}/{key}?{query}", relay.bucket_url);
-    let mut request =
-        relay.http.request(parts.method.clone(), url).headers(only(&parts.headers, is_forwarded));
+    let mut request = relay.http.request(method, url).headers(only(&parts.headers, is_forwarded));
     if parts.method == Method::PUT {
         request = request.body(reqwest::Body::wrap_stream(body.into_data_stream()));
     }

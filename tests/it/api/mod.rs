@@ -32,6 +32,8 @@ pub(crate) mod issuer_keys;
 mod jwt_secrets;
 mod key_owners;
 mod maintenance;
+mod module_rows;
+mod modules;
 mod names;
 mod notifications;
 pub mod oidc_logins;

@@ -121,6 +121,9 @@ impl Everybody {
         if route.pattern.starts_with("/api/v1/teams") {
             self.unit.ensure_team().await;
         }
+        if ["/modules", "/host-aliases"].iter().any(|one| route.pattern.contains(one)) {
+            super::module_rows::ensure(self.unit.plane(), self.unit.backend.unit).await;
+        }
         if route.pattern.contains("policies") {
             self.unit.ensure_policy().await;
         }
@@ -160,6 +163,8 @@ impl Everybody {
         match (route.method.as_str(), route.pattern.trim_start_matches("/api/v1")) {
             ("POST", "/variables") => Some(json!({ "key": format!("k{n}"), "value": "v" })),
             ("POST", "/variable-sets") => Some(json!({ "name": format!("set-{n}") })),
+            ("POST", "/modules") => Some(super::module_rows::module(&n.to_string())),
+            ("POST", "/host-aliases") => Some(super::module_rows::alias("acme")),
             ("POST", "/teams") => Some(json!({ "name": format!("team-{n}") })),
             ("POST", "/api-keys") => Some(json!({ "name": "another" })),
             ("POST", "/git-credentials") => Some(json!({ "name": format!("forge-{n}"), "kind": "token",

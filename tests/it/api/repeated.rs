@@ -110,6 +110,8 @@ impl Desk {
             "/api/v1/auth/jwt-secrets" => ("", Some(json!({ "overlap_minutes": 60 + n }))),
             // Another body is another request; one that may wait would be too early here.
             "/api/v1/auth/issuer-keys" => ("", Some(json!({ "at_once": n != 5 }))),
+            "/api/v1/modules" => ("", Some(super::module_rows::module(&n.to_string()))),
+            "/api/v1/host-aliases" => ("", Some(super::module_rows::alias(&n.to_string()))),
             "/api/v1/gate-waivers" => ("", Some(waiver(&format!("CKV_{n}")))),
             "/api/v1/approval-rules" => ("", Some(approval_rule(&format!("rule-{n}")))),
             "/api/v1/auto-apply-rules" => ("", Some(super::auto_apply::auto_apply_rule(&n.to_string()))),

@@ -125,6 +125,7 @@ impl Foreign {
         ]);
         ids.insert("terraform-logins", super::terraform_logins::log_in(&backend.plane, token).await.0);
         ids.insert("grants", GRANT.to_owned());
+        ids.extend(["modules", "host-aliases"].map(|name| (name, super::module_rows::ID.to_string())));
         ids.extend(accounts);
         ids.extend(variables);
         ids.extend(GATES.into_iter().chain(git_rows::IDS).map(|(name, id)| (name, id.to_owned())));
@@ -151,6 +152,7 @@ impl Foreign {
         foreign.ensure_schedule_and_comment().await;
         foreign.insert_upload().await;
         foreign.ensure_git_rows().await;
+        super::module_rows::ensure(foreign.plane(), foreign.backend.unit).await;
         inventory_rows::ensure(foreign.plane(), foreign.backend.unit, inventory_rows::ID).await;
         foreign
     }
@@ -325,7 +327,7 @@ pub(super) fn path_with(route: &Route, id: &str, ids: &BTreeMap<&'static str, St
     let below = ids.get(format!("variables of {feature}").as_str()).map_or(NOTHING, String::as_str);
     let path = route.pattern.replace("{kind}", ArtifactKind::PlanText.as_str());
     let path = path
-        .replace("{version}", "1")
+        .replace("{version}", if feature == "modules" { "1.0.0" } else { "1" })
         .replace("{variable_id}", below)
         .replace("{comment_id}", &ids["comments"])
         .replace("{acceptance_id}", &ids["inventory"])
@@ -423,6 +425,8 @@ async fn ids_of_another_unit_in_parameters_and_bodies_find_nothing() {
         format!("pull-requests?repository_id={}", id("repositories")),
         "repositories".into(),
         "forge-identities".into(),
+        "modules".into(),
+        "host-aliases".into(),
         "teams".into(),
         "changelog".into(),
         "inventory/assets".into(),

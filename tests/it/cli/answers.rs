@@ -9,6 +9,7 @@ mod git_credentials;
 mod grants;
 mod installation;
 mod inventory;
+mod modules;
 mod people;
 mod policies;
 mod repositories;
@@ -59,6 +60,7 @@ fn rows() -> Vec<Row> {
     rows.extend(settings::rows());
     rows.extend(git_credentials::rows());
     rows.extend(repositories::rows());
+    rows.extend(modules::rows());
     rows.extend(policies::rows());
     rows.extend(gates::rows());
     rows.extend(auto_apply::rows());

@@ -19,6 +19,7 @@ mod inventory;
 mod keyless;
 mod lambda;
 mod lifecycle;
+mod modules;
 mod notifications;
 mod private_repository;
 mod profiles;

@@ -48,6 +48,8 @@ pub async fn every_answer(stage: &SecretScanFixture) {
     // No list names previews.
     let preview = stage.post("catalog/previews", json!({ "catalog": "services: {}" })).await;
     remember(&mut known, "previews", &json!({ "items": [preview] }));
+    // A module's versions are not a page of items.
+    remember(&mut known, "versions", &json!({ "items": [{ "id": "1.0.0" }] }));
     let mut answered = BTreeSet::new();
     for route in &routes {
         for path in filled(route, &known) {

@@ -78,6 +78,11 @@ pub async fn git_flow(stage: &SecretScanFixture, forge: &Forge) {
     let connected = stage.post("repositories", json!({ "url": forge.url("module"), "forge": "none" })).await;
     let synced = stage.tried(&connected).await;
     assert_eq!(synced["status"], "done", "{synced}");
+    git(&forge.served.root.join("module.git"), &["tag", "v1.0.0"]);
+    let module = json!({ "name": "scanned", "provider": "null", "repo_url": forge.url("module") });
+    let module = format!("modules/{}", stage.post("modules", module).await["id"].as_str().unwrap());
+    stage.until(&module, |module| module["syncing"] == false).await;
+    stage.get(&format!("{module}/versions/1.0.0")).await;
     let link = stage.post("forge-identities", json!({ "host": forge.host, "login": "robot" })).await;
     stage.given("ForgeLinkCode.code", "a code", &link["code"]);
 }

@@ -11,6 +11,7 @@ export const NAVIGATION: { label: string; page: string }[][] = [
     { label: "Drift", page: "drift" },
     { label: "Inventory", page: "inventory" },
     { label: "Repositories", page: "repositories" },
+    { label: "Modules", page: "modules" },
   ],
   [
     { label: "Policies", page: "policies" },

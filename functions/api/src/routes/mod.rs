@@ -27,6 +27,7 @@ pub(crate) mod gates;
 mod git_credentials;
 mod grants;
 mod health;
+mod host_aliases;
 mod instances;
 mod integrations;
 mod inventory;
@@ -34,6 +35,8 @@ pub(crate) mod issuer_keys;
 mod jwt_secrets;
 mod maintenance;
 pub(crate) mod metrics;
+pub(crate) mod module_protocol;
+mod modules;
 mod names;
 mod overviews;
 mod plans;
@@ -106,6 +109,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         ci_logins::routes(),
         grants::routes(),
         health::routes(),
+        host_aliases::routes(),
         rekeys::routes(),
         repositories::routes(),
         names::routes(),
@@ -122,6 +126,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         issuer_keys::routes(),
         jwt_secrets::routes(),
         maintenance::routes(),
+        modules::routes(),
         resources::routes(),
         run_comments::routes(),
         runs::routes(),

@@ -68,6 +68,7 @@ pub(super) async fn request(stage: &AuditFixture, route: &Route) -> Request {
     match feature {
         "auth" | "me" | "sessions" | "terraform-logins" => sign_in(stage, unit, &route.method, path).await,
         "teams" => super::teams::request(stage, unit, &route.method, path).await,
+        "modules" | "host-aliases" => registry(stage, unit, &route.method, path).await,
         "users" => people(stage, unit, &route.method, path).await,
         "aws-accounts" | "azure-subscriptions" | "gcp-projects" | "clusters" => {
             let kind = KINDS.iter().find(|kind| kind.path == feature).unwrap();
@@ -82,6 +83,18 @@ pub(super) async fn request(stage: &AuditFixture, route: &Route) -> Request {
         "runs" | "approvals" => runs(stage, unit, &route.method, path).await,
         _ => others(stage, unit, &route.method, path).await,
     }
+}
+
+async fn registry(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
+    use super::super::module_rows::{alias, module};
+    let (place, new) =
+        if path.starts_with("modules") { ("modules", module("vpc")) } else { ("host-aliases", alias("acme")) };
+    if path == place {
+        return Request::of(&stage.admin, unit, method, path).with(new);
+    }
+    let id = stage.id(unit, place, new).await;
+    let request = Request::of(&stage.admin, unit, method, &path.replace("{id}", &id));
+    if method == "PATCH" { request.with(json!({ "shared": true })) } else { request }
 }
 
 /// Reads are of the unit that has one of everything.

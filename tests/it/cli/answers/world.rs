@@ -291,6 +291,7 @@ pub(super) fn replies(command: &str) -> Vec<(&'static str, u16, Value)> {
     .chain(super::inventory::replies())
     .chain(super::policies::replies())
     .chain(super::repositories::replies())
+    .chain(super::modules::replies())
     .chain(super::gates::replies())
     .chain(super::auto_apply::replies())
     .chain(super::grants::replies())

@@ -59,6 +59,7 @@ const RESOURCES: Record<string, [noun: string, verbs: Record<string, string>]> =
   gcp_project: ["Google Cloud project", TESTED],
   git_credential: ["Git credential", { ...TESTED, use: "used" }],
   grant: ["Grant", CHANGES],
+  host_alias: ["Host alias", { create: "created", delete: "deleted" }],
   identity_token: ["Identity token", { issue: "issued" }],
   installation: [
     "Installation",
@@ -93,6 +94,7 @@ const RESOURCES: Record<string, [noun: string, verbs: Record<string, string>]> =
   issuer_key: ["Identity token key", { create: "created", rotate: "rotated" }],
   jwt_secret: ["Access token secret", { create: "created", rotate: "rotated" }],
   membership: ["Role", { grant: "granted", revoke: "revoked" }],
+  module: ["Module", { ...CHANGES, publish: "version published" }],
   policy: ["Policy", { ...TESTED, restore: "restored" }],
   pull_request: ["Pull request", { unlock: "unlocked" }],
   rekey: ["Re-encryption", { begin: "started", end: "ended" }],

@@ -1,4 +1,4 @@
-// Parses the Markdown that the manual uses. It is not for text from users.
+// Parses the Markdown that the manual uses. Text from users, such as a README, goes through `readmeBlocks`.
 
 export type Block =
   | { kind: "heading"; level: number; text: string; id: string }

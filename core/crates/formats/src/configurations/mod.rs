@@ -10,6 +10,7 @@ mod cloud_blocks;
 mod encryption;
 mod files;
 mod model;
+mod outputs;
 mod programs;
 mod redirects;
 mod reduction;
@@ -37,6 +38,8 @@ pub use encryption::Encryption;
 pub use files::read_files;
 pub use files::resolve;
 pub use model::{Backend, Module, ModuleCall, RemoteState, Unreadable, is_configuration_file};
+#[doc(hidden)]
+pub use outputs::{OutputBlock, output_blocks};
 #[doc(hidden)]
 pub use programs::Program;
 #[doc(hidden)]

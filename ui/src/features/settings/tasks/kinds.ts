@@ -30,7 +30,7 @@ export const TASK_KINDS: Record<Schema<"TaskKind">, TaskKind> = {
   instance_verify: { label: "Instance verification", subject: "instance" },
   instance_deprovision: { label: "Instance deletion", subject: "instance" },
   instance_preview: { label: "Instance preview", subject: "instance" },
-  repository_discover: { label: "Workspace discovery", replay: "administer_workspaces" },
+  repository_discover: { label: "Discovery or module sync", replay: "administer_workspaces" },
   workspace_import: { label: "Workspace import", replay: "administer_workspaces" },
   workspace_branches: { label: "Branch or variable listing", subject: "workspace", replay: "replay_tasks" },
   git_credential_test: {
