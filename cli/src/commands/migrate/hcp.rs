@@ -73,7 +73,7 @@ pub(super) struct Hcp {
 pub(super) fn parse_host(text: &str) -> Result<String, String> {
     let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-:".contains(&byte));
     if is_plain && Url::parse(&format!("https://{text}")).is_ok() {
-        Ok(text.to_ascii_lowercase())
+        Ok(text.strip_suffix(":443").unwrap_or(text).to_ascii_lowercase())
     } else {
         Err("expected a host name such as tfe.example.com, without a scheme or path".into())
     }
