@@ -345,3 +345,25 @@ async fn malformed_and_oversized_deliveries_are_rejected_and_store_nothing() {
     }
     assert_eq!((deliveries(&world).await.len(), syncs(&world).await), (0, (0, 0)));
 }
+
+#[tokio::test]
+async fn a_tag_queues_one_sync_of_each_module_of_its_repository() {
+    let world = connected().await;
+    for (name, repository) in [("vpc", "infra"), ("dns", "other")] {
+        let url = format!("https://git.example.com/acme/{repository}.git");
+        let module = json!({ "name": name, "provider": "aws", "repo_url": url });
+        assert_eq!(world.post("modules", module).await.0, StatusCode::CREATED);
+    }
+    execute(&world, "DELETE FROM tasks").await;
+    let tag = json!({ "ref": "refs/tags/v1.0.0", "after": SHA });
+
+    for receipt in [
+        deliver(&world, "github", "push", &event(tag.clone())).await,
+        deliver(&world, "gitlab", "Tag Push Hook", &gitlab_event(tag)).await,
+    ] {
+        assert_eq!(receipt, "queued: A sync of the repository's registry modules is queued.");
+    }
+
+    assert_eq!(world.live_tasks("repository_discover").await, 1);
+    assert_eq!(syncs(&world).await, (0, 0));
+}
