@@ -1,0 +1,30 @@
+// Prepares a module's README for the manual's parser, which expects a narrower dialect and text of a modest size.
+
+import { type Block, parseBlocks } from "@/features/manual/markdown";
+
+const LINES_MAX = 3000;
+/** Matching inline markup takes quadratic time in the worst case. Longer text is shown as it is. */
+export const MARKUP_LENGTH_MAX = 2000;
+/** List markers and indentation, for each level of which the parser recurses. */
+const NESTED_TOO_DEEPLY = /^(?:[-*+] |\d{1,9}\. | ){40}/;
+const HTML_TAG =
+  /<\/?(?:a|b|br|code|details|div|h[1-6]|i|img|p|picture|pre|source|span|sub|summary|sup)\b[^<>]*>/gi;
+
+/** `undefined` if the text is too long or too deeply nested to be formatted. */
+export function readmeBlocks(markdown: string): Block[] | undefined {
+  const lines = markdown.split(/\r?\n/);
+  if (lines.length > LINES_MAX || lines.some((line) => NESTED_TOO_DEEPLY.test(line))) return undefined;
+  let isCode = false;
+  const normalized = lines.map((line) => {
+    if (line.trimStart().startsWith("```")) isCode = !isCode;
+    return isCode ? line : line.replace(/^( *)[*+] /, "$1- ");
+  });
+  return parseBlocks(normalized.join("\n"));
+}
+
+/** Drops the layout tags and escapes that generators such as terraform-docs write. The result is only ever shown as text. */
+export function plainText(text: string): string {
+  return text
+    .replaceAll(HTML_TAG, (tag) => (/^<br/i.test(tag) ? " " : ""))
+    .replaceAll(/\\([_*<>[\]#])/g, "$1");
+}
