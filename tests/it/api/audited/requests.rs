@@ -87,8 +87,11 @@ pub(super) async fn request(stage: &AuditFixture, route: &Route) -> Request {
 
 async fn registry(stage: &AuditFixture, unit: &Unit, method: &str, path: &str) -> Request {
     use super::super::module_rows::{alias, module};
-    let (place, new) =
-        if path.starts_with("modules") { ("modules", module("vpc")) } else { ("host-aliases", alias("acme")) };
+    let (place, new) = if path.starts_with("modules") {
+        ("modules", module("vpc"))
+    } else {
+        ("host-aliases", alias("acme"))
+    };
     if path == place {
         return Request::of(&stage.admin, unit, method, path).with(new);
     }
