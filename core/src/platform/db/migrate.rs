@@ -124,6 +124,7 @@ migrations! {
     1149 "staged_states";
     1150 "terraform_logins";
     1151 "module_registry";
+    1152 "module_usage";
 }
 
 const CREATE_TABLE: &str = "
