@@ -60,6 +60,7 @@ mod log_redaction;
 mod logs;
 mod memory;
 mod module_sources;
+mod module_usage;
 mod modules;
 mod outside_files;
 mod overlay;

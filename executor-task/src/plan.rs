@@ -28,7 +28,8 @@ use crate::tools::{self, Wish};
 use crate::uploads::upload;
 use crate::{
     additions, adopted_outputs, archive, checkout_changes, checkout_path, cli_config, effect, external, git,
-    modules, outside_files, prior_state, redaction_set, restorations, upstreams, workspace_name,
+    module_usage, modules, outside_files, prior_state, redaction_set, restorations, upstreams,
+    workspace_name,
 };
 
 /// `-detailed-exitcode`: nothing to do, or something.
@@ -189,6 +190,7 @@ async fn initialize(
         Some(modules) => modules,
         None => prepare().await?,
     };
+    Box::pin(module_usage::report(session, terraform, lock_file.as_deref(), log)).await?;
     Ok(Initialized { proxy, lock_file, modules })
 }
 

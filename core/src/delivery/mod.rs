@@ -22,6 +22,9 @@ pub mod directory_rules;
 pub mod identity_tokens;
 #[cfg(feature = "store")]
 #[doc(hidden)]
+pub mod module_usage;
+#[cfg(feature = "store")]
+#[doc(hidden)]
 pub mod modules;
 #[cfg(feature = "store")]
 pub mod pull_requests;

@@ -375,6 +375,7 @@ impl<'a, 'b> Preparation<'a, 'b> {
         let has_effect = session.bundle.effect.is_some() && !self.upstreams.allows_mocks;
         let record = Record {
             unit: unit.to_owned(),
+            remote_source: rendered.terraform.source.clone().filter(|_| !source.is_local),
             source: (links::shown(copy, root).into(), source.shown),
             files_sha256: has_effect.then(|| effect::files_below(covered, &[], &VOLATILE)).transpose()?,
             directory: planned.directory,

@@ -42,6 +42,9 @@ pub(crate) struct Record {
     pub(super) hooks: Vec<Hook>,
     /// Terragrunt's copy of the source, relative to the checkout, and the path under which its files are reported.
     pub(crate) source: (PathBuf, PathBuf),
+    /// The unit's `source`, unless it is local. It may hold credentials, and only the plan needs it.
+    #[serde(skip)]
+    pub(crate) remote_source: Option<String>,
     /// Of the prepared files, if the plan has an effect digest.
     pub(super) files_sha256: Option<Sha256Digest>,
     /// Values to redact that the apply cannot find itself.

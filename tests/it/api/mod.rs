@@ -33,6 +33,7 @@ mod jwt_secrets;
 mod key_owners;
 mod maintenance;
 mod module_rows;
+mod module_usage;
 mod modules;
 mod names;
 mod notifications;

@@ -78,6 +78,7 @@ const ROUTES: &[Route] = &[
     route("PUT", "/scan-result", json_with(&[], &[])),
     route("PUT", "/plan/additions", json_with(&[], &[])),
     route("PUT", "/plan/restoration", json_with(&[], &[])),
+    route("PUT", "/plan/usage", json_with(&[], &[])),
     route("POST", "/plan/blocked", json_with(&[], &[])),
     route(
         "POST",
@@ -141,6 +142,7 @@ impl Route {
                 json!({ "found": [], "undecided": [], "partly_checked": [], "is_truncated": false })
             }
             "/plan/restoration" => json!({ "plan_json_sha256": digest, "restored": [], "objections": [] }),
+            "/plan/usage" => json!({ "dependencies": [] }),
             "/plan/blocked" => json!({ "gates": [], "gates_sha256": digest}),
             "/plan/complete" => json!({ "plan_sha256": digest, "plan_json_sha256": digest, "risk": "replace",
                                         "gates": [], "gates_sha256": digest,

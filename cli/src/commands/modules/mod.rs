@@ -1,6 +1,7 @@
 //! The module registry.
 
 mod aliases;
+mod usage;
 mod view;
 
 use std::time::Duration;
@@ -10,6 +11,7 @@ use clap::Parser;
 use serde_json::json;
 
 use self::aliases::AliasCommand;
+use self::usage::UsageArgs;
 use self::view::{Module, Versions};
 use super::require_changes;
 use crate::api::{Document, given, routes};
@@ -88,6 +90,8 @@ pub(crate) enum ModuleCommand {
         #[arg(long, short)]
         yes: bool,
     },
+    /// List the module and provider versions that workspaces use.
+    Usage(UsageArgs),
     /// Manage host aliases, which let runs keep another registry's source addresses.
     Alias {
         #[command(subcommand)]
@@ -162,6 +166,7 @@ pub(crate) async fn run(app: &App, command: ModuleCommand) -> anyhow::Result<Out
             app.client.call(routes::DELETE_MODULE, [&id]).send().await?;
             app.say(&format!("Removed module {module}."))
         }
+        ModuleCommand::Usage(args) => usage::run(app, args).await,
         ModuleCommand::Alias { command } => aliases::run(app, command).await,
     }
 }

@@ -238,6 +238,7 @@ pub const RULES: &[Rule] = &[
     delete("/grants/{id}",                                            May(AdministerUsers),          Unit),
     get   ("/health/live",                                            Open,                           OwnUnit),
     get   ("/health/ready",                                           Open,                           OwnUnit),
+    get   ("/module-usage",                                           May(Read),                      Listed),
     get   ("/host-aliases",                                           May(Read),                      Unit),
     post  ("/host-aliases",                                           May(AdministerWorkspaces),      Unit),
     delete("/host-aliases/{id}",                                      May(AdministerWorkspaces),      Unit),

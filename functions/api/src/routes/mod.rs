@@ -36,6 +36,7 @@ mod jwt_secrets;
 mod maintenance;
 pub(crate) mod metrics;
 pub(crate) mod module_protocol;
+mod module_usage;
 mod modules;
 mod names;
 mod overviews;
@@ -126,6 +127,7 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         issuer_keys::routes(),
         jwt_secrets::routes(),
         maintenance::routes(),
+        module_usage::routes(),
         modules::routes(),
         resources::routes(),
         run_comments::routes(),

@@ -10,6 +10,7 @@ mod identity_tokens;
 mod instances;
 mod inventory;
 mod module_credentials;
+mod module_usage;
 mod releases;
 mod restorations;
 mod scan_results;
@@ -80,6 +81,7 @@ fn table() -> Vec<Route> {
         put_at("/scan-result", scan_results::save),
         put_at("/plan/additions", additions::report),
         put_at("/plan/restoration", restorations::report),
+        put_at("/plan/usage", module_usage::report),
         post_at("/plan/blocked", ends::plan_blocked),
         post_at("/plan/complete", ends::plan_complete),
         post_at("/apply/begin", ends::apply_begin),

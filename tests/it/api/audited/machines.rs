@@ -339,6 +339,7 @@ async fn plan(stage: &AuditFixture, unit: &Unit, method: &str, below: &str) -> R
             below.to_owned(),
             json!({ "found": [], "undecided": [], "partly_checked": [], "is_truncated": false }),
         ),
+        "plan/usage" => (below.to_owned(), json!({ "dependencies": [] })),
         "plan/restoration" => (
             below.to_owned(),
             json!({ "plan_json_sha256": "ab".repeat(32), "restored": [], "objections": [] }),

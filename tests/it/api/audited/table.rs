@@ -240,6 +240,7 @@ rows! {
     "DELETE /api/v1/grants/{id}"                                       named GRANT_DELETE;
     "GET /api/v1/health/live"                                          nothing OPEN;
     "GET /api/v1/health/ready"                                         nothing OPEN;
+    "GET /api/v1/module-usage"                                         nothing NAMES;
     "GET /api/v1/host-aliases"                                         nothing NAMES;
     "POST /api/v1/host-aliases"                                        named HOST_ALIAS_CREATE;
     "DELETE /api/v1/host-aliases/{id}"                                 named HOST_ALIAS_DELETE;
@@ -540,6 +541,7 @@ rows! {
     "PUT /executor/v1/plan/additions"                                  nothing PROGRESS;
     "POST /executor/v1/plan/blocked"                                   system RunEnd;
     "POST /executor/v1/plan/complete"                                  system RunPlanned;
+    "PUT /executor/v1/plan/usage"                                      nothing PROGRESS;
     "PUT /executor/v1/plan/restoration"                                nothing PROGRESS;
     "POST /executor/v1/apply/begin"                                    system RunApplyBegin;
     "POST /executor/v1/apply/touched"                                  nothing PROGRESS;

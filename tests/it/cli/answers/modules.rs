@@ -17,6 +17,11 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
     let version = json!({ "inputs": [{ "name": "cidr", "type_constraint": "string", "required": true }],
         "outputs": [{ "name": "id", "description": "VPC\nID" }], "warnings": [] });
     let alias = json!({ "id": id('M'), "host": "tfe.example.com", "organization": "acme" });
+    let usage = json!({ "is_truncated": false, "workspace_count": 2, "unknown_count": 1,
+        "versions": [{ "kind": "module", "source": "h/a/vpc/aws", "version": "1.0.0", "workspace_count": 1,
+            "workspaces": [{ "name": "web", "environment": "prod" }] }],
+        "unknown_workspaces": [{ "name": "db", "environment": "dev" }],
+        "other_business_units": [{ "source": "h/a/vpc/aws", "version": "1.0.0", "workspace_count": 4 }] });
     vec![
         ("GET /modules", 200, json!({ "items": [module.clone()] })),
         ("POST /modules", 201, module.clone()),
@@ -26,6 +31,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
         ("DELETE /modules/M", 204, Value::Null),
         ("GET /modules/M/versions", 200, versions),
         ("GET /modules/M/versions/1.0.0", 200, version),
+        ("GET /module-usage", 200, usage),
         ("GET /host-aliases", 200, json!({ "items": [alias.clone()] })),
         ("POST /host-aliases", 201, alias),
         ("DELETE /host-aliases/M", 204, Value::Null),
@@ -67,6 +73,13 @@ pub(super) fn rows() -> Vec<Row> {
         ),
         ("module sync vpc/aws", "POST /modules/M/sync", Get("POST /modules/M/sync"), "source …"),
         ("module remove vpc/aws --yes", "DELETE /modules/M", Nothing, "Removed module vpc/aws."),
+        (
+            "module usage --source vpc --version 1.0.0",
+            "GET /module-usage?source=vpc&version=1.0.0",
+            Get("GET /module-usage"),
+            "KIND SOURCE VERSION COUNT WORKSPACES\nmodule h/a/vpc/aws 1.0.0 1 web (prod)\n- (unknown) - 1 db (dev)\n\
+             module h/a/vpc/aws 1.0.0 4 (other business units)",
+        ),
         (
             "module alias list",
             "GET /host-aliases",

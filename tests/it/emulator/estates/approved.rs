@@ -50,6 +50,7 @@ async fn the_planned_commit_and_modules_are_applied_without_git_although_both_mo
     std::fs::rename(root, root.with_extension("gone")).expect("the Git server has nothing any more");
     let applied = estate.expect("approve RUN --yes", 0, &["was-reviewed", "Applied."]).await;
     assert!(!applied.contains("not-reviewed"), "{applied}");
+    estate.expect("module usage --version master", 0, &["git::", "master", "stack ("]).await;
     estate.stop().await;
 }
 

@@ -2,6 +2,7 @@ import type { ReactNode } from "react";
 import { POLL_ACTIVE_MS, POLL_LIST_MS, useApi, usePages } from "@/api/queries";
 import { useUnit } from "@/app/user";
 import { Empty } from "@/components/Await";
+import { LinkButton } from "@/components/Button";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Checkbox, TextField } from "@/components/Fields";
 import { Link } from "@/components/Link";
@@ -12,17 +13,21 @@ import { None } from "@/components/Time";
 import { ModuleStatus } from "./ModuleStatus";
 
 export default function ModulesPage(): ReactNode {
-  const canAdd = useUnit().can("administer_workspaces");
+  const unit = useUnit();
+  const canAdd = unit.can("administer_workspaces");
   return (
     <Page
       title="Modules"
       description="Terraform modules that this business unit publishes from Git tags."
       actions={
-        canAdd && (
-          <DialogButton label="Add module" variant="primary" icon="plus">
-            {(close) => <AddDialog onClose={close} />}
-          </DialogButton>
-        )
+        <>
+          <LinkButton href={unit.path("modules/usage")}>Usage</LinkButton>
+          {canAdd && (
+            <DialogButton label="Add module" variant="primary" icon="plus">
+              {(close) => <AddDialog onClose={close} />}
+            </DialogButton>
+          )}
+        </>
       }
     >
       <Registry />

@@ -36,6 +36,8 @@ pub mod self_tests;
 #[doc(hidden)]
 pub mod units;
 mod upstreams;
+#[doc(hidden)]
+pub mod usage;
 
 pub use bundle::{
     Bundle, GitCredential, LeaseTerms, PinnedState, PlanReference, RunCommand, RunPhase, Source, StepSpec,

@@ -5,6 +5,7 @@ use crate::Deps;
 use crate::delivery::drift::additions::service::{self as additions, Coverage};
 use crate::delivery::drift::repairs;
 use crate::delivery::drift::reports::{self as drift_reports, Stale};
+use crate::delivery::module_usage;
 use crate::delivery::runs::store::StoredRun;
 use crate::delivery::runs::{Run, RunError, RunStatus, rules};
 use crate::formats::ids::IdSource;
@@ -28,6 +29,7 @@ pub(super) async fn conclude(
     let (mut recorded, mut is_modified) = (None, false);
     // An apply that ended during the check has updated the report, and knows more.
     if plans_tracked_code(tx, &run.run, &workspace).await? && !has_apply_ended_since(tx, &run.run).await? {
+        module_usage::service::make_current(tx, &run.run).await?;
         let found = match rules::drift_in(done) {
             None => Err(Stale::Incomplete),
             Some(_) if was_disturbed(tx, run, &workspace).await? => Err(Stale::Disturbed),

@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::{drift, followers, ordered};
+use crate::delivery::module_usage;
 use crate::delivery::notifications::{self, News};
 use crate::delivery::runs::store::{self, StoredRun, waiting};
 use crate::delivery::runs::{EndReason, RunError, RunStatus, remote};
@@ -52,6 +53,9 @@ pub(crate) async fn end(
     release_workspace(tx, ids, run.run.workspace_id, id).await?;
     ordered::tell_orderer(tx, &run.run).await?;
     let notifies = Box::pin(drift::ended(tx, ids, run, ending.to)).await?;
+    if ending.to == RunStatus::Applied {
+        module_usage::service::make_current(tx, &run.run).await?;
+    }
     // A failed or cancelled apply can have changed the state too. Without this task, the index waits for a sweep.
     if ending.to == RunStatus::Applied || run.apply_begun_at.is_some() {
         let (unit, workspace_id) = (run.run.business_unit_id, run.run.workspace_id);

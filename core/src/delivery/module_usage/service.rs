@@ -1,0 +1,58 @@
+//! Records the reports of plans, and lists the current ones.
+
+use url::{Position, Url};
+
+use super::{ModuleUsage, UsageFilter, store};
+use crate::Deps;
+use crate::delivery::modules::ModuleError;
+use crate::delivery::runs::reports::require_lease;
+use crate::delivery::runs::{Run, RunError};
+use crate::formats::protocol::RunPhase;
+use crate::formats::protocol::usage::UsageReport;
+use crate::platform::access::{Ctx, Permission};
+use crate::platform::attempts::ExecutorCaller;
+use crate::platform::db::{DbError, Tx};
+
+/// Stores the report of a plan with its run.
+pub async fn report(deps: &Deps, caller: &ExecutorCaller, report: UsageReport) -> Result<(), RunError> {
+    require_lease(caller)?;
+    let invalid = |reason: String| RunError::Invalid { field: "dependencies".into(), reason };
+    if caller.phase != RunPhase::Plan {
+        return Err(invalid("can be reported only by a plan".into()));
+    }
+    let report = report.cleaned(|_| None).map_err(invalid)?;
+    let conn = deps.db.conn().await?;
+    if store::save(&conn, caller, &report).await? { Ok(()) } else { Err(RunError::LeaseLost) }
+}
+
+/// Makes the report of an applied run, or of a drift check of the tracked code, current. The caller has locked the workspace.
+pub(crate) async fn make_current(tx: &Tx<'_>, run: &Run) -> Result<(), DbError> {
+    store::set_current(tx, run.id).await
+}
+
+/// The current usage of the caller's workspaces.
+#[plumbline_macros::boxed]
+pub async fn get(deps: &Deps, ctx: &Ctx, filter: &UsageFilter) -> Result<ModuleUsage, ModuleError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let (versions, is_truncated) = store::list_versions(&conn, ctx, filter).await?;
+    let (workspace_count, unknown_count) = store::count_workspaces(&conn, ctx).await?;
+    let unknown_workspaces = store::list_unknown(&conn, ctx).await?;
+    let other_business_units = match ctx.scope.unit() {
+        Some(unit) if ctx.workspaces().is_none() => {
+            let host = Url::parse(&deps.public_url)
+                .map(|url| url[Position::BeforeHost..Position::AfterPort].to_owned())
+                .unwrap_or_default();
+            store::count_other_units(&conn, unit, &host, filter).await?
+        }
+        _ => Vec::new(),
+    };
+    Ok(ModuleUsage {
+        versions,
+        is_truncated,
+        workspace_count,
+        unknown_count,
+        unknown_workspaces,
+        other_business_units,
+    })
+}
