@@ -5,7 +5,6 @@ use std::time::Duration;
 use http::StatusCode;
 use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::access::Role;
-use plumbline_core::platform::db::Query as _;
 use plumbline_core::platform::tasks::{self, FinishedOutcome, TaskClass};
 use plumbline_runtime::Function;
 use serde_json::{Value, json};

@@ -5,7 +5,6 @@ use std::time::Duration;
 use axum::body::Body;
 use http::{Request, StatusCode, header};
 use plumbline_core::platform::access::Role;
-use plumbline_core::platform::db::Query as _;
 use serde_json::{Value, json};
 
 use crate::plane::{Answer, TestPlane, read, slug};
