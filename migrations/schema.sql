@@ -184,6 +184,7 @@ CREATE TABLE api_keys (
     rotated_at timestamp with time zone,
     superseded_by_id uuid,
     created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    is_terraform_login boolean DEFAULT false NOT NULL,
     CONSTRAINT api_keys_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT api_keys_capability_check CHECK ((capability = ANY (ARRAY['read'::text, 'plan'::text, 'apply'::text, 'admin'::text]))),
     CONSTRAINT api_keys_created_by_fkey FOREIGN KEY (created_by) REFERENCES users(id) ON DELETE SET NULL,
@@ -892,6 +893,17 @@ CREATE TABLE grants (
     CONSTRAINT grants_team FOREIGN KEY (business_unit_id, team_id) REFERENCES teams(business_unit_id, id) ON DELETE CASCADE
 );
 
+CREATE TABLE host_aliases (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    host text NOT NULL,
+    organization text NOT NULL,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT host_aliases_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT host_aliases_business_unit_id_host_organization_key UNIQUE (business_unit_id, host, organization),
+    CONSTRAINT host_aliases_pkey PRIMARY KEY (id)
+);
+
 CREATE TABLE idempotency_keys (
     principal text NOT NULL,
     key text NOT NULL,
@@ -1144,6 +1156,48 @@ CREATE TABLE memberships (
     CONSTRAINT memberships_role_check CHECK ((role = ANY (ARRAY['viewer'::text, 'operator'::text, 'admin'::text]))),
     CONSTRAINT memberships_source_check CHECK ((source = ANY (ARRAY['manual'::text, 'oidc'::text]))),
     CONSTRAINT memberships_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
+);
+
+CREATE TABLE module_archives (
+    key text NOT NULL,
+    module_id uuid,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT module_archives_module_id_fkey FOREIGN KEY (module_id) REFERENCES modules(id) ON DELETE SET NULL,
+    CONSTRAINT module_archives_pkey PRIMARY KEY (key)
+);
+
+CREATE TABLE module_versions (
+    module_id uuid NOT NULL,
+    version text NOT NULL,
+    tag text NOT NULL,
+    commit_sha text NOT NULL,
+    archive_key text NOT NULL,
+    size_bytes bigint NOT NULL,
+    contents text NOT NULL,
+    published_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT module_versions_module_id_fkey FOREIGN KEY (module_id) REFERENCES modules(id) ON DELETE CASCADE,
+    CONSTRAINT module_versions_pkey PRIMARY KEY (module_id, version)
+);
+
+CREATE TABLE modules (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    name text NOT NULL,
+    provider text NOT NULL,
+    repo_url text NOT NULL,
+    repository_key text NOT NULL,
+    path text NOT NULL,
+    tag_prefix text NOT NULL,
+    shared boolean NOT NULL,
+    sync_requests bigint DEFAULT 0 NOT NULL,
+    syncing boolean DEFAULT false NOT NULL,
+    next_poll_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    synced_at timestamp with time zone,
+    sync_error text,
+    problems jsonb DEFAULT '[]'::jsonb NOT NULL,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    CONSTRAINT modules_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT modules_pkey PRIMARY KEY (id)
 );
 
 CREATE TABLE oidc_sign_ins (
@@ -1586,6 +1640,7 @@ CREATE TABLE run_steps (
     started_at timestamp with time zone,
     completed_at timestamp with time zone,
     notices jsonb,
+    log_discarded_bytes bigint DEFAULT 0 NOT NULL,
     CONSTRAINT run_steps_business_unit_id_run_id_fkey FOREIGN KEY (business_unit_id, run_id) REFERENCES runs(business_unit_id, id) ON DELETE CASCADE,
     CONSTRAINT run_steps_phase_check CHECK ((phase = ANY (ARRAY['plan'::text, 'approval'::text, 'apply'::text]))),
     CONSTRAINT run_steps_pkey PRIMARY KEY (run_id, "position"),
@@ -1673,10 +1728,15 @@ CREATE TABLE runs (
     code jsonb,
     target jsonb,
     helm_installed jsonb,
+    upload_id uuid,
+    upload_sha256 bytea,
+    remote jsonb,
+    module_usage jsonb,
     CONSTRAINT runs_break_glass CHECK (((break_glass_at IS NULL) = (break_glass_reason IS NULL))),
     CONSTRAINT runs_pkey PRIMARY KEY (id),
     CONSTRAINT runs_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'running'::text, 'planning'::text, 'planned'::text, 'awaiting_approval'::text, 'applying'::text, 'applied'::text, 'failed'::text, 'cancelled'::text]))),
     CONSTRAINT runs_unit UNIQUE (business_unit_id, id),
+    CONSTRAINT runs_upload FOREIGN KEY (business_unit_id, upload_id) REFERENCES source_uploads(business_unit_id, id) NOT VALID,
     CONSTRAINT runs_waiting CHECK (((NOT waiting) OR (status = 'pending'::text))),
     CONSTRAINT runs_workspace FOREIGN KEY (business_unit_id, workspace_id) REFERENCES workspaces(business_unit_id, id) ON DELETE CASCADE
 );
@@ -1779,6 +1839,45 @@ CREATE TABLE shared_reads (
     is_from_backend boolean DEFAULT false NOT NULL,
     CONSTRAINT shared_reads_pkey PRIMARY KEY (run_id, workspace_id),
     CONSTRAINT shared_reads_run_id_fkey FOREIGN KEY (run_id) REFERENCES runs(id) ON DELETE CASCADE
+);
+
+CREATE TABLE source_uploads (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    status text DEFAULT 'pending'::text NOT NULL,
+    error text,
+    sha256 bytea,
+    size_bytes bigint,
+    uploaded_by uuid,
+    created_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
+    is_staged boolean DEFAULT true NOT NULL,
+    check_at timestamp with time zone,
+    is_speculative boolean DEFAULT false NOT NULL,
+    is_provisional boolean DEFAULT false NOT NULL,
+    CONSTRAINT source_uploads_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT source_uploads_digest CHECK (((status <> 'uploaded'::text) OR (num_nulls(sha256, size_bytes) = 0))),
+    CONSTRAINT source_uploads_pkey PRIMARY KEY (id),
+    CONSTRAINT source_uploads_sha256_check CHECK ((length(sha256) = 32)),
+    CONSTRAINT source_uploads_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'uploaded'::text, 'refused'::text, 'expired'::text]))),
+    CONSTRAINT source_uploads_unit UNIQUE (business_unit_id, id)
+);
+
+CREATE TABLE staged_states (
+    id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    workspace_id uuid NOT NULL,
+    generation bigint NOT NULL,
+    lock_id text NOT NULL,
+    created_by uuid NOT NULL,
+    key text NOT NULL,
+    serial bigint NOT NULL,
+    lineage text NOT NULL,
+    md5 bytea NOT NULL,
+    terraform_version text,
+    url_expires_at timestamp with time zone NOT NULL,
+    CONSTRAINT staged_states_business_unit_id_workspace_id_fkey FOREIGN KEY (business_unit_id, workspace_id) REFERENCES tfstates(business_unit_id, workspace_id) ON DELETE CASCADE,
+    CONSTRAINT staged_states_pkey PRIMARY KEY (id)
 );
 
 CREATE TABLE state_consumers (
@@ -1987,6 +2086,22 @@ CREATE TABLE teams (
     CONSTRAINT teams_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
     CONSTRAINT teams_pkey PRIMARY KEY (id),
     CONSTRAINT teams_unit UNIQUE (business_unit_id, id)
+);
+
+CREATE TABLE terraform_login_codes (
+    user_id uuid NOT NULL,
+    business_unit_id uuid NOT NULL,
+    session_id uuid NOT NULL,
+    code_hash bytea NOT NULL,
+    challenge bytea NOT NULL,
+    redirect_uri text NOT NULL,
+    expires_at timestamp with time zone NOT NULL,
+    CONSTRAINT terraform_login_codes_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT terraform_login_codes_challenge_check CHECK ((length(challenge) = 32)),
+    CONSTRAINT terraform_login_codes_code_hash_check CHECK ((length(code_hash) = 32)),
+    CONSTRAINT terraform_login_codes_code_hash_key UNIQUE (code_hash),
+    CONSTRAINT terraform_login_codes_pkey PRIMARY KEY (user_id),
+    CONSTRAINT terraform_login_codes_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
 );
 
 CREATE TABLE tfstates (
@@ -2264,6 +2379,9 @@ CREATE TABLE workspaces (
     selector_name text,
     declares_state boolean DEFAULT false NOT NULL,
     description text,
+    uploads text,
+    execution_mode text DEFAULT 'remote'::text NOT NULL,
+    module_usage_run_id uuid,
     CONSTRAINT workspaces_active_run FOREIGN KEY (business_unit_id, active_run_id) REFERENCES runs(business_unit_id, id) DEFERRABLE INITIALLY DEFERRED,
     CONSTRAINT workspaces_azure_subscription FOREIGN KEY (business_unit_id, azure_subscription_id) REFERENCES azure_subscriptions(business_unit_id, subscription_id),
     CONSTRAINT workspaces_blocked CHECK (((blocked_at IS NULL) = (blocked_reason IS NULL))),
@@ -2397,6 +2515,10 @@ CREATE INDEX managed_members_digest ON public.managed_members USING btree (busin
 
 CREATE INDEX memberships_unit ON public.memberships USING btree (business_unit_id);
 
+CREATE INDEX module_archives_by_module ON public.module_archives USING btree (module_id);
+
+CREATE UNIQUE INDEX modules_address ON public.modules USING btree (business_unit_id, lower(name), provider);
+
 CREATE INDEX oidc_sign_ins_age ON public.oidc_sign_ins USING btree (created_at);
 
 CREATE INDEX oidc_sign_ins_session ON public.oidc_sign_ins USING btree (session_id);
@@ -2445,6 +2567,8 @@ CREATE INDEX runs_by_time ON public.runs USING btree (business_unit_id, created_
 
 CREATE INDEX runs_by_trigger ON public.runs USING btree (business_unit_id, trigger_source, id DESC);
 
+CREATE INDEX runs_by_upload ON public.runs USING btree (upload_id) WHERE (upload_id IS NOT NULL);
+
 CREATE INDEX runs_by_user ON public.runs USING btree (business_unit_id, triggered_by, id DESC) WHERE (triggered_by IS NOT NULL);
 
 CREATE INDEX runs_by_words ON public.runs USING gin (to_tsvector('simple'::regconfig, regexp_replace(((((((COALESCE(message, ''::text) || ' '::text) || COALESCE(commit_subject, ''::text)) || ' '::text) || branch) || ' '::text) || COALESCE(commit_sha, ''::text)), '[[:punct:]]+'::text, ' '::text, 'g'::text)));
@@ -2459,6 +2583,8 @@ CREATE INDEX runs_of_unit ON public.runs USING btree (business_unit_id, id DESC)
 
 CREATE INDEX runs_of_workspace ON public.runs USING btree (workspace_id, id DESC);
 
+CREATE INDEX runs_saved ON public.runs USING btree (plan_expires_at) WHERE ((status = 'planned'::text) AND (completed_at IS NULL));
+
 CREATE INDEX runs_unapproved ON public.runs USING btree (plan_expires_at) WHERE (status = 'awaiting_approval'::text);
 
 CREATE INDEX runs_waiting_for_workspace ON public.runs USING btree (workspace_id, id) WHERE waiting;
@@ -2468,6 +2594,10 @@ CREATE INDEX runs_with_values ON public.runs USING btree (completed_at) WHERE ((
 CREATE INDEX schedules_due ON public.schedules USING btree (next_due_at) WHERE (next_due_at IS NOT NULL);
 
 CREATE INDEX sessions_user ON public.sessions USING btree (user_id, id);
+
+CREATE INDEX source_uploads_due ON public.source_uploads USING btree (check_at) WHERE (check_at IS NOT NULL);
+
+CREATE INDEX staged_states_workspace ON public.staged_states USING btree (workspace_id);
 
 CREATE INDEX state_consumers_consumer ON public.state_consumers USING btree (business_unit_id, consumer_id);
 
@@ -2560,6 +2690,8 @@ CREATE TRIGGER quarantined_states_not_proposed BEFORE INSERT ON public.quarantin
 CREATE TRIGGER runs_not_proposed BEFORE INSERT ON public.runs FOR EACH ROW WHEN (((new.trigger_source <> 'push'::text) AND ((new.command <> 'plan'::text) OR (new.pull_request_id IS NULL)))) EXECUTE FUNCTION refuse_if_proposed();
 
 CREATE TRIGGER schedules_not_proposed BEFORE INSERT ON public.schedules FOR EACH ROW EXECUTE FUNCTION refuse_if_proposed();
+
+CREATE TRIGGER staged_states_not_proposed BEFORE INSERT ON public.staged_states FOR EACH ROW EXECUTE FUNCTION refuse_if_proposed();
 
 CREATE TRIGGER state_uploads_not_proposed BEFORE INSERT ON public.state_uploads FOR EACH ROW EXECUTE FUNCTION refuse_if_proposed();
 
