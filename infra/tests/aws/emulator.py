@@ -223,6 +223,9 @@ async def app(scope: dict[str, Any], receive: Function, send: Function) -> None:
             scope["headers"] = [*headers, (b"host", f"{api}.execute-api.localhost".encode())]
         elif scope["path"].startswith("http://"):
             scope.update(path=urlsplit(scope["path"]).path, raw_path=urlsplit(scope["raw_path"]).path)
+        else:
+            # Terraform keeps its token on a redirect to the same host. On AWS, S3 is another host.
+            scope["headers"] = [header for header in scope["headers"] if not header[1].startswith(b"Bearer ")]
     await ministack.app(scope, receive, send)
 
 

@@ -138,70 +138,12 @@ test_first_deployment() {
   secret "$admin_secret" | jq -er .password | SMOKE_KEEP=$scratch/smoke infra/tests/smoke.sh "$url" "$EMAIL"
 }
 
-# The user's Terraform. Without a PATH, `login` opens no browser.
-cloud_client() {
-  env -i -C "$scratch/cloud/code" HOME="$scratch/cloud" SSL_CERT_FILE="$TEST_CA" CHECKPOINT_DISABLE=1 \
-    "$(command -v timeout)" 600 "$(command -v terraform)" "$@"
-}
-
-# `cloud_code SIZE` writes a module whose plans do not print the ballast.
-cloud_code() {
-  cat >"$scratch/cloud/code/main.tf" <<EOT
-terraform {
-  cloud {
-    hostname     = "${url#https://}"
-    organization = "default"
-    workspaces { name = "cloud-block" }
-  }
-}
-resource "terraform_data" "ballast" {
-  lifecycle { ignore_changes = [triggers_replace] }
-}
-resource "terraform_data" "server" { input = "$1" }
-output "size" { value = terraform_data.server.output }
-EOT
-}
-
-# Runs `terraform login`, and does what the console's consent page does.
-cloud_login() {
-  local output=$scratch/cloud/login headers=$scratch/cloud/headers login redirect
-  secret "$admin_secret" | jq --arg email "$EMAIL" '{$email, password}' |
-    curl -sS --fail -H 'Content-Type: application/json' -d @- "$url/api/v1/auth/token" |
-    jq -er '"Authorization: Bearer \(.access_token)\nX-Business-Unit: default"' >"$headers"
-  cloud_client login -no-color "${url#https://}" <<<yes >"$output" 2>&1 &
-  login=$!
-  wait_for 60 "the login URL" grep -q '/terraform-login?' "$output"
-  redirect=$(grep -oP '/terraform-login\?\K\S+' "$output" |
-    python3 -c 'import json, urllib.parse; print(json.dumps(dict(urllib.parse.parse_qsl(input()))))' |
-    curl -sS --fail -H "@$headers" -H 'Content-Type: application/json' -d @- "$url/api/v1/terraform-logins" |
-    jq -er .redirect_url) || die "the consent was refused"
-  # Terraform may stop listening before it has answered.
-  curl -s -o /dev/null --config - <<<"url = \"$redirect\"" || true
-  wait "$login" || die "terraform login failed: $(<"$output")"
-}
-
 test_cloud_block() {
-  step "Terraform logs in, plans, applies and reads outputs through the gateway, with a 20 MB state"
-  local output=$scratch/cloud.log state=$scratch/cloud/state status=0
-  mkdir -m 700 "$scratch/cloud"
-  mkdir "$scratch/cloud"/{code,.terraform.d}
-  cloud_login
-  cloud_code small
-  cloud_client init >>"$output" 2>&1 || die "init failed"
-  cloud_client apply -auto-approve >>"$output" 2>&1 || die "the first apply failed"
-
-  PLUMB_SERVER=$url PLUMB_CONFIG_DIR=$scratch/smoke/config PLUMB_BUSINESS_UNIT=default \
-    "$BIN/plumb" workspace update cloud-block --state-writes runs_and_people >>"$output"
-  cloud_client state pull | jq --rawfile ballast <(head -c 15000000 /dev/urandom | base64 -w 0) '.serial += 1 |
-    (.resources[] | select(.name == "ballast").instances[0].attributes.triggers_replace) = {value: $ballast, type: "string"}' >"$state"
-  cloud_client state push "$state" >>"$output" 2>&1 || die "the large state was not pushed"
-
-  cloud_code large
-  cloud_client plan -detailed-exitcode >>"$output" 2>&1 || status=$?
-  [ "$status" -eq 2 ] || die "the plan with changes exited with $status"
-  cloud_client apply <<<yes >>"$output" 2>&1 || die "the second apply failed"
-  [ "$(cloud_client output -raw size)" = large ] || die "the output is not the applied value"
-  [ "$(cloud_client state pull | wc -c)" -gt 20000000 ] || die "the state lost its ballast"
+  step "Two Terraform versions and OpenTofu pass the cloud block's scenarios through the gateway, with a 20 MB state"
+  local password
+  password=$(secret "$admin_secret" | jq -er .password)
+  PLUMBLINE_TEST_URL=$url PLUMBLINE_TEST_ADMIN_EMAIL=$EMAIL PLUMBLINE_TEST_ADMIN_PASSWORD=$password \
+    cargo nextest run --locked --test it --ignore-default-filter --no-tests fail --filterset 'test(/^deploy::cloud_block/)'
 }
 
 test_second_plan() {
@@ -338,7 +280,10 @@ use_docker
 build_test_images executor
 image=$(docker image inspect --format '{{.Id}}' plumbline-executor:test)
 use_postgres
-use_tool terraform conftest aws-cli
+use_tool terraform conftest aws-cli cargo-nextest
+export_tool PLUMBLINE_TEST_TERRAFORM terraform
+export_tool PLUMBLINE_TEST_OLDER_TERRAFORM terraform-1.5
+export_tool PLUMBLINE_TEST_TOFU tofu
 ministack=$(tool ministack)
 export_tool SMOKE_ARCHIVE_PROVIDER archive-provider
 providers=$(tool aws-provider-6)

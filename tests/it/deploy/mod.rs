@@ -1,6 +1,7 @@
-//! Launchers against a real Docker engine and a real Kubernetes API server. These tests run only when a filter names them,
-//! and fail without their settings.
+//! Tests that need a Docker engine, a Kubernetes API server or a deployment. They run only when a filter names them, and
+//! fail without their settings.
 
+mod cloud_block;
 mod docker_launcher;
 mod kubernetes_launcher;
 

@@ -3,7 +3,7 @@
 mod adoption;
 mod change;
 mod charts;
-mod cloud_block;
+pub mod cloud_block;
 mod console;
 mod doctor;
 mod endpoints;

@@ -1,4 +1,4 @@
-//! An emulator, and a Terraform or OpenTofu that has logged in to it.
+//! An installation, and a Terraform or OpenTofu that has logged in to it.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -28,8 +28,10 @@ pub(super) struct Installation {
     /// Address and port.
     pub(super) host: String,
     client: PathBuf,
+    /// The certificate that the client trusts.
+    certificate: PathBuf,
     // Dropped before its directory.
-    _emulator: Up,
+    _emulator: Option<Up>,
     scratch: TempDir,
 }
 
@@ -38,15 +40,27 @@ impl Installation {
     pub(super) async fn start(client: &Path) -> Self {
         let scratch = scratch();
         let emulator = Up::start(&scratch.path().join("home"), &["--scan", "off"]).await;
-        let facts = emulator.facts();
+        let admin = Session::sign_in(&emulator.facts()).await;
+        let certificate = scratch.path().join("home/certificate.pem");
+        Self::new(client, admin, certificate, Some(emulator), scratch).await
+    }
+
+    /// Logs the client in to an installation that is already running.
+    pub(super) async fn connect(client: &Path, admin: Session, certificate: &Path) -> Self {
+        Self::new(client, admin, certificate.to_owned(), None, scratch()).await
+    }
+
+    async fn new(
+        client: &Path,
+        admin: Session,
+        certificate: PathBuf,
+        emulator: Option<Up>,
+        scratch: TempDir,
+    ) -> Self {
         std::fs::create_dir_all(scratch.path().join("user/.terraform.d")).unwrap();
-        let installation = Self {
-            admin: Session::sign_in(&facts).await,
-            host: facts.url.trim_start_matches("http://").to_owned(),
-            client: client.to_owned(),
-            _emulator: emulator,
-            scratch,
-        };
+        let host = admin.url.split_once("://").unwrap().1.to_owned();
+        let installation =
+            Self { admin, host, client: client.to_owned(), certificate, _emulator: emulator, scratch };
         installation.log_in().await;
         installation
     }
@@ -56,7 +70,7 @@ impl Installation {
         let home = self.scratch.path().join("user");
         let mut command = Command::new(program);
         command.current_dir(&home).env_clear().env("HOME", &home).env("CHECKPOINT_DISABLE", "1");
-        command.env("SSL_CERT_FILE", self.scratch.path().join("home/certificate.pem")).kill_on_drop(true);
+        command.env("SSL_CERT_FILE", &self.certificate).kill_on_drop(true);
         command
     }
 
@@ -157,7 +171,7 @@ impl Directory<'_> {
 
     /// The ID of the workspace.
     pub(super) async fn id(&self) -> String {
-        let all = self.installation.admin.get("workspaces").await;
+        let all = self.installation.admin.get("workspaces?limit=200").await;
         let found = all["items"].as_array().unwrap().iter().find(|one| one["name"] == self.name.as_str());
         found.expect("`init` has created the workspace")["id"].as_str().unwrap().to_owned()
     }

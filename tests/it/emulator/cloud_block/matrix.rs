@@ -3,6 +3,7 @@
 //! The clients spend most of their time between polls, so the scenarios run concurrently, each in its own workspace.
 
 use std::path::Path;
+use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::join_all;
@@ -12,7 +13,7 @@ use super::clients::{Backend, Directory, Installation};
 use crate::clients::program;
 use crate::emulator::estates::installed;
 use crate::emulator::session::Session;
-use crate::polling::{INTERVAL, TIMEOUT, ensure, poll};
+use crate::polling::{TIMEOUT, ensure, poll};
 
 const POLICY: &str = r#"package main
 
@@ -45,11 +46,22 @@ async fn opentofu_exits_with_the_right_codes() {
 }
 
 async fn run_matrix(client: &Path, can_save_plans: bool) {
-    let installation = &Installation::start(client).await;
+    let installation = Installation::start(client).await;
     enforce_policy(&installation.admin).await;
-    let colleague = &invite_operator(&installation.admin).await;
+    let colleague = invite_operator(&installation.admin).await;
+    run_scenarios(&installation, &colleague, "client", can_save_plans).await;
+}
+
+/// Needs the policy. The names of workspaces, tags and approval rules start with `name`.
+pub(super) async fn run_scenarios(
+    installation: &Installation,
+    colleague: &Session,
+    name: &str,
+    can_save_plans: bool,
+) {
+    let (cloud, remote) = (format!("{name}-cloud"), format!("{name}-remote"));
     let mut scenarios = Vec::new();
-    for (backend, prefix) in [(Backend::Cloud, "cloud"), (Backend::Remote, "remote")] {
+    for (backend, prefix) in [(Backend::Cloud, cloud.as_str()), (Backend::Remote, remote.as_str())] {
         let cell = Cell { installation, backend, prefix };
         scenarios.extend([
             cell.lifecycle().boxed_local(),
@@ -63,10 +75,11 @@ async fn run_matrix(client: &Path, can_save_plans: bool) {
     join_all(scenarios).await;
 }
 
-async fn enforce_policy(admin: &Session) {
+pub(super) async fn enforce_policy(admin: &Session) {
     let policy = admin.post("policies", json!({ "name": "sizes", "rego": POLICY })).await;
     let path = format!("policies/{}", policy["id"].as_str().unwrap());
-    poll(TIMEOUT, INTERVAL, || async {
+    // A deployment limits the rate of requests.
+    poll(TIMEOUT, Duration::from_millis(200), || async {
         let policy = admin.get(&path).await;
         ensure(policy["check"]["status"] == "passed", &policy.to_string())
     })
@@ -74,7 +87,7 @@ async fn enforce_policy(admin: &Session) {
     admin.put("integrations/opa", json!({ "mode": "enforce" })).await;
 }
 
-async fn invite_operator(admin: &Session) -> Session {
+pub(super) async fn invite_operator(admin: &Session) -> Session {
     let (email, password) = ("grace@plumbline.test", "chosen by the colleague");
     let unit = admin.get("business-units").await["items"][0]["id"].clone();
     let new = json!({ "email": email, "memberships": [{ "business_unit_id": unit, "role": "operator" }] });
@@ -90,7 +103,7 @@ struct Cell<'a> {
     installation: &'a Installation,
     backend: Backend,
     /// Of its workspaces' names.
-    prefix: &'static str,
+    prefix: &'a str,
 }
 
 impl<'a> Cell<'a> {
@@ -190,17 +203,17 @@ impl<'a> Cell<'a> {
     /// By tag with `cloud`, and by prefix with `backend "remote"`.
     async fn several_workspaces(self) {
         let first = self.workspace("app-first").await;
+        let (tag, name) = (format!("{}-app", self.prefix), format!("{}-app-second", self.prefix));
         // Local names omit the prefix.
         let (selector, second) = match self.backend {
-            Backend::Cloud => ("tags = [\"app\"]", "cloud-app-second"),
-            Backend::Remote => ("prefix = \"remote-app-\"", "second"),
+            Backend::Cloud => (format!("tags = [\"{tag}\"]"), name.as_str()),
+            Backend::Remote => (format!("prefix = \"{tag}-\""), "second"),
         };
         if self.backend == Backend::Cloud {
             let path = format!("workspaces/{}", first.id().await);
-            self.installation.admin.put(&path, json!({ "tags": { "app": "" } })).await;
+            self.installation.admin.put(&path, json!({ "tags": { tag: "" } })).await;
         }
-        let name = format!("{}-app-second", self.prefix);
-        let app = self.installation.directory(self.backend, &name, selector).await;
+        let app = self.installation.directory(self.backend, &name, &selector).await;
 
         app.run(&format!("workspace new {second}"), 0).await;
         let listed = app.run("workspace list -no-color", 0).await;

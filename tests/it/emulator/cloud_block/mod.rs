@@ -1,6 +1,7 @@
 //! Unmodified clients of the HCP Terraform API, over the emulator's HTTPS.
 
 mod clients;
+pub mod deployed;
 mod matrix;
 
 use std::path::Path;
