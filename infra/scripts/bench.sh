@@ -22,15 +22,19 @@ if [ "$*" = lambda ]; then
   exit
 fi
 use_postgres
-if [ "$*" = git ]; then
-  # With --lambda, the emulator starts only if the executor and every function exist.
-  binaries=(--bin=executor-task --bin=plumbline-{emulator,api,tfstate,signin,webhooks,callback,console,worker,outbound,reconciler,drift})
+# With --lambda, the emulator starts only if the executor and every function exist.
+with_lambda=(--bin=executor-task --bin=plumbline-{emulator,api,tfstate,signin,webhooks,callback,console,worker,outbound,reconciler,drift})
+if [ "$*" = git ] || [ "$*" = uploads ]; then
+  binaries=("${with_lambda[@]}")
+elif [ "$*" = "cloud-block uploads" ] || [ "$*" = "uploads cloud-block" ]; then
+  binaries=("${with_lambda[@]}" --bin=plumb)
+  use_tool terraform
 elif [ "$*" = inventory ]; then
   binaries=(--bin=executor-task --bin=plumbline-{emulator,worker})
   use_tool terraform
 elif [ "$*" = console ] || [ "$*" = helm ]; then
   binaries=("${PROGRAMS[@]/#/--bin=}")
-elif [ "$*" = providers ] || [ "$*" = terragrunt ]; then
+elif [ "$*" = providers ] || [ "$*" = terragrunt ] || [ "$*" = cloud-block ]; then
   binaries=("${PROGRAMS[@]/#/--bin=}")
   use_tool terraform
 elif [ "$*" = scan ]; then
