@@ -11,3 +11,12 @@ ALTER TABLE run_steps ADD COLUMN log_discarded_bytes bigint NOT NULL DEFAULT 0;
 ALTER TABLE source_uploads
     ADD COLUMN is_speculative boolean NOT NULL DEFAULT false,
     ADD COLUMN is_provisional boolean NOT NULL DEFAULT false;
+
+-- Uploaded code is not the code of the branch, and a saved plan has applied nothing.
+CREATE OR REPLACE FUNCTION is_caught_up(run uuid) RETURNS boolean LANGUAGE sql STABLE SET search_path TO 'public', 'pg_temp' AS $$
+    SELECT r.pull_request_id IS NULL AND NOT r.options ?| ARRAY['targets', 'refresh_only'] AND r.trigger_source <> 'drift_repair'
+        AND r.upload_id IS NULL
+        AND (r.status = 'applied'
+             OR (r.status = 'planned' AND r.remote IS NULL AND (r.command = 'apply' OR r.trigger_source IN ('push', 'dependency'))))
+    FROM runs r WHERE r.id = run
+$$;

@@ -1,5 +1,6 @@
 //! Workspaces that apply after others. Here `app` depends on `db`, which depends on `net`.
 
+use plumbline_core::delivery::repositories::dependencies;
 use plumbline_core::targets::forges::StatusState::{Failure, Pending, Success};
 use serde_json::json;
 
@@ -67,6 +68,31 @@ async fn after_an_upstream_failure_a_run_waits_until_it_is_released() {
     let entries = flow.audited("run.release").await;
     assert_eq!((entries.len(), &entries[0]["run_id"]), (1, &held["id"]));
     assert_says(flow.refused("POST", &release, json!({})).await, "not waiting");
+}
+
+#[tokio::test]
+async fn an_apply_of_uploaded_code_does_not_count_as_the_upstream_change() {
+    const APPLY_AS_UPLOAD: &str = "
+        WITH upload AS (
+            INSERT INTO source_uploads (id, business_unit_id, workspace_id)
+            SELECT id, business_unit_id, workspace_id FROM runs WHERE status = 'awaiting_approval' RETURNING id
+        ), run AS (UPDATE runs SET status = 'applied', upload_id = id WHERE id IN (SELECT id FROM upload) RETURNING id)
+        SELECT count(*) FROM run";
+    const AS_COMMIT: &str = "
+        WITH run AS (UPDATE runs SET upload_id = NULL WHERE upload_id IS NOT NULL RETURNING id) SELECT count(*) FROM run";
+    let flow = chain().await;
+    for path in ["net/vpc.tf", "db/users.tf"] {
+        flow.push(MAIN, path, 1).await;
+    }
+    flow.settle().await;
+
+    for (change, counts) in [(APPLY_AS_UPLOAD, false), (AS_COMMIT, true)] {
+        assert_eq!(flow.count(change).await, 1);
+        dependencies::sweep(&flow.plane.deps).await.unwrap();
+        let held = flow.count("SELECT count(*) FROM runs WHERE waiting AND hold_reason IS NOT NULL").await;
+        let caught_up = flow.count("SELECT count(*) FROM runs WHERE is_caught_up(id)").await;
+        assert_eq!((held, caught_up), (i64::from(!counts), i64::from(counts)));
+    }
 }
 
 #[tokio::test]
