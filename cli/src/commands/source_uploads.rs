@@ -45,7 +45,7 @@ pub(super) struct Upload {
 impl Upload {
     /// [`LABEL`] with the digest.
     pub(super) fn label(&self) -> String {
-        format!("{LABEL}, sha256 {}", self.sha256.as_deref().unwrap_or("unknown"))
+        label(self.sha256.as_deref().unwrap_or("unknown"))
     }
 }
 
@@ -71,6 +71,11 @@ impl RunUpload {
         };
         Some(format!("{}{by}\n{next}", upload.label()))
     }
+}
+
+/// [`LABEL`] with a digest.
+pub(super) fn label(sha256: &str) -> String {
+    format!("{LABEL}, sha256 {sha256}")
 }
 
 /// A run's branch, or [`LABEL`].

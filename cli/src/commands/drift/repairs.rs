@@ -168,7 +168,8 @@ pub(super) fn print(screen: &Screen, workspace: WorkspaceId, repair: &DriftRepai
 /// How to revert the drift of a report. Mismatches alone need the branch's code. Servers up to 0.2.0 have no repairs.
 pub(super) fn next_step(report: &WorkspaceDrift, repair: Option<&DriftRepair>) -> String {
     let (workspace, outside) = (report.workspace_id, report.counts.modified + report.counts.deleted);
-    let Some(repair) = repair.filter(|repair| outside > 0 && repair.commit_sha.is_some()) else {
+    let repair = repair.filter(|repair| repair.commit_sha.is_some() || repair.upload_sha256.is_some());
+    let Some(repair) = repair.filter(|_| outside > 0) else {
         return format!("plumb run apply {workspace}");
     };
     let running = repair.last_run.as_ref().filter(|run| run.completed_at.is_none());

@@ -9,6 +9,7 @@ use plumbline_core::targets::workspaces::DriftStatus;
 
 use super::responses::{Report, Row, Summary};
 use crate::commands::export::{Column, optional, time};
+use crate::commands::source_uploads;
 use crate::output::{Screen, Table, Tone, ago, facts};
 
 pub(super) const COLUMNS: &[Column<Row>] = &[
@@ -108,6 +109,7 @@ pub(super) fn report(screen: &Screen, report: Report) -> anyhow::Result<()> {
         ("stale reason", stored(workspace.stale_reason.clone())),
         ("checked", stored(Some(checked))),
         ("commit", examined.and_then(|examined| examined.commit_sha.clone())),
+        ("code", examined.and_then(|examined| examined.upload_sha256.as_deref()).map(source_uploads::label)),
         ("run", workspace.run_id.map(|id| screen.named(&id.to_string()))),
         (
             "resources",

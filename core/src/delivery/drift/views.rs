@@ -55,6 +55,8 @@ pub struct DriftExamined {
     pub run_id: Option<RunId>,
     /// The commit that it planned.
     pub commit_sha: Option<String>,
+    /// The SHA-256 checksum of the uploaded code that it planned instead of a commit.
+    pub upload_sha256: Option<String>,
     /// The serial of the state that it planned against.
     pub state_serial: Option<i64>,
 }

@@ -18,10 +18,10 @@ interface Props {
   report: Schema<"DriftReport">;
 }
 
-/** Starts a repair. Without an applied commit, or if nothing was changed outside Plumbline, it starts a normal apply. */
+/** Starts a repair. Without applied code, or if nothing was changed outside Plumbline, it starts a normal apply. */
 export function RevertButton({ workspace, report: { repair, counts } }: Props): ReactNode {
   const [api, unit, goTo] = [useApi(), useUnit(), useGoTo()];
-  const commit = counts.modified + counts.deleted > 0 && repair.commit_sha;
+  const code = counts.modified + counts.deleted > 0 && (repair.commit_sha ?? repair.upload_sha256);
 
   async function start(): Promise<void> {
     const run = await api.post("/api/v1/drift/{id}/repair", { path: { id: workspace.id } });
@@ -31,11 +31,11 @@ export function RevertButton({ workspace, report: { repair, counts } }: Props): 
   return (
     <DialogButton label="Revert drift">
       {(close) =>
-        commit ? (
+        code ? (
           <FormDialog title="Revert drift" submit="Start repair" onSubmit={start} onClose={close}>
             <p>
-              The run plans the last applied commit, <code>{shortSha(commit)}</code>, and then waits for
-              approval. Newer commits are not applied.
+              The run plans the last applied {repair.commit_sha ? "commit" : "upload of uncommitted code"},{" "}
+              <code>{shortSha(code)}</code>, and then waits for approval. Newer commits are not applied.
             </p>
             {repair.warning && (
               <Notice tone="warning" title="The plan may revert more than drift">

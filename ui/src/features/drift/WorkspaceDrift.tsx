@@ -8,7 +8,8 @@ import { ActionButton } from "@/components/Dialog";
 import { Link } from "@/components/Link";
 import { Facts } from "@/components/Page";
 import { Notice } from "@/components/Status";
-import { count, number } from "@/text/format";
+import { UNCOMMITTED } from "@/features/runs/labels";
+import { count, number, shortSha } from "@/text/format";
 import { Additions } from "./Additions";
 import { COUNTED_KINDS, DriftResult } from "./DriftResult";
 import { Findings } from "./Findings";
@@ -82,6 +83,7 @@ function Report({
 }): ReactNode {
   const unit = useUnit();
   const { counts } = report;
+  const upload = report.verdict.examined?.upload_sha256;
   const found = COUNTED_KINDS.filter((kind) => counts[kind] > 0).map(
     (kind) => `${number(counts[kind])} ${kind === "mismatch" ? "with unapplied changes" : kind}`,
   );
@@ -95,6 +97,7 @@ function Report({
       <Facts
         items={[
           ["Resources", found.join(", ")],
+          ["Compared with", upload && `${UNCOMMITTED}, sha256 ${shortSha(upload)}`],
           [
             "Unmanaged",
             counts.untracked > 0 && (

@@ -47,6 +47,8 @@ pub struct DriftRepairRule {
 pub struct DriftRepair {
     /// The last applied commit, which a repair plans. Null if none is known, or if uploaded code was applied last.
     pub commit_sha: Option<String>,
+    /// The SHA-256 checksum of the uploaded code that a repair plans instead of a commit.
+    pub upload_sha256: Option<String>,
     /// Why no repair can be started now. Null if one can.
     pub unavailable_reason: Option<String>,
     /// Why a repair may revert more than drift.

@@ -212,12 +212,11 @@ impl Facts {
             None if rules.is_empty() || !self.has_drift => Vec::new(),
             None => self.refusals(rules),
         };
+        let code = self.applied.as_ref().map(|applied| applied.commit.as_str());
+        let upload_sha256 = code.and_then(|code| code.strip_prefix("upload:"));
         DriftRepair {
-            commit_sha: self
-                .applied
-                .as_ref()
-                .filter(|applied| applied.upload.is_none())
-                .map(|applied| applied.commit.clone()),
+            commit_sha: code.filter(|_| upload_sha256.is_none()).map(str::to_owned),
+            upload_sha256: upload_sha256.map(str::to_owned),
             unavailable_reason: self.startable().err().map(str::to_owned),
             warning: self.applied.as_ref().and_then(|applied| applied.caveat).map(str::to_owned),
             rules: rules.iter().map(|rule| rule.name.clone()).collect(),

@@ -6,7 +6,8 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
             THEN (SELECT true FROM resources s
                   WHERE s.workspace_id = f.id AND s.mode = 'managed' AND s.type = ANY ($4) LIMIT 1)
             END IS TRUE AS predates_additions,
-       x.id AS run_id, x.commit_sha, x.base_serial, coalesce(x.command <> 'drift', false) AS is_apply,
+       x.id AS run_id, x.commit_sha, encode(x.upload_sha256, 'hex') AS upload_sha256, x.base_serial,
+       coalesce(x.command <> 'drift', false) AS is_apply,
        coalesce(f.requested_at > f.drift_checked_at AND f.obstacle IS NOT NULL, false) AS is_skipped,
        coalesce(f.attempted_at > x.completed_at AND NOT f.is_under_way, false) AS is_unfinished,
        coalesce((SELECT min(extract(epoch FROM coalesce(s.next_due_at - s.last_due_at, interval '1 day')))::bigint

@@ -52,6 +52,7 @@ fn evidence(row: &Row) -> Result<Evidence, DbError> {
         at,
         run_id: row.get("run_id"),
         commit_sha: row.get("commit_sha"),
+        upload_sha256: row.get("upload_sha256"),
         state_serial: row.get("base_serial"),
     });
     let count = |column: &'static str| (i64::from(row.get::<_, i32>(column)), column);
