@@ -237,6 +237,10 @@ pub(in crate::commands) async fn ending(app: &App, document: &Document) -> anyho
             let approve = next("approve", "To approve this plan before the merge:", "approve");
             format!("{}\n\n{approve}", plan(app, run).await?)
         }
+        "planned" if run.is_saved_plan() => {
+            let approve = next("approve", "To apply this saved plan:", "approve");
+            format!("{}\n\n{approve}", plan(app, run).await?)
+        }
         "planned" => {
             let promote = next("promote", "To apply this plan:", "run promote");
             format!("{}\n\n{promote}", plan(app, run).await?)

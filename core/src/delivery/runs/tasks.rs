@@ -101,6 +101,7 @@ pub async fn begin_attempt(
     let workspace = workspaces::service::find(tx, Scope::All, run.run.workspace_id)
         .await?
         .ok_or(RunError::NotFound("workspace"))?;
+    super::service::uploaded::check_allowed(tx, &run, &workspace, phase).await?;
     let state = match phase {
         RunPhase::Plan => pin_state(tx, &run).await?,
         RunPhase::Apply => None,
@@ -266,8 +267,9 @@ fn terraform_settings(workspace: &Workspace, run: &StoredRun) -> protocol::Terra
     protocol::TerraformSettings {
         var_files: workspace.var_files.clone(),
         workspace_name: workspace.terraform_workspace.clone(),
-        // The `cloud` block of a remote run names this installation, possibly through the client's environment.
-        may_have_state_elsewhere: !ordered::is_ordered(&run.run) && run.remote.is_none(),
+        // The `cloud` block that Terraform uploads names this installation, possibly through the client's environment.
+        may_have_state_elsewhere: !ordered::is_ordered(&run.run)
+            && (run.remote.is_none() || run.upload_id.is_none()),
     }
 }
 

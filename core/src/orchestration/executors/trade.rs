@@ -317,6 +317,7 @@ fn is_permanent(error: &RunError) -> bool {
         | RunError::Seal(SealError::Unreadable(_))
         | RunError::Credentials(CredentialsError::Unusable { .. }) => true,
         RunError::Variables(error) => error.is_permanent(),
+        RunError::Invalid { field, .. } => field == "uploads",
         _ => false,
     }
 }

@@ -56,7 +56,7 @@ pub(super) fn resource(run: &Run, phase: RunPhase, log_url: Option<&str>) -> Res
     let attributes = json!({
         "status": status,
         "status-timestamps": times,
-        "has-changes": run.has_changes == Some(true),
+        "has-changes": remote::has_changes(run),
         "log-read-url": log_url,
         "resource-additions": count(|plan| plan.add),
         "resource-changes": count(|plan| plan.change),

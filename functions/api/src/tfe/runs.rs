@@ -185,7 +185,6 @@ async fn included(
 fn resource(one: &RemoteRun) -> Resource {
     let (run, options) = (&one.run, one.remote.unwrap_or_default());
     let status = remote::status(run.status, run.status_reason, options.is_saved);
-    let is_confirmable = remote::is_confirmable(run);
     let ended = |wanted: RemoteStatus| run.completed_at.filter(|_| status == wanted);
     let times = timestamps(&[
         ("plan-queued-at", Some(run.created_at)),
@@ -199,8 +198,8 @@ fn resource(one: &RemoteRun) -> Resource {
     ]);
     let actions = json!({
         "is-cancelable": run.completed_at.is_none(),
-        "is-confirmable": is_confirmable,
-        "is-discardable": is_confirmable,
+        "is-confirmable": one.is_confirmable,
+        "is-discardable": one.is_confirmable,
         "is-force-cancelable": false,
     });
     let permissions = json!({
@@ -216,7 +215,7 @@ fn resource(one: &RemoteRun) -> Resource {
         "created-at": timestamp(run.created_at),
         "message": run.message.as_deref().unwrap_or_default(),
         "source": if one.remote.is_some() { "tfe-api" } else { "tfe-ui" },
-        "has-changes": run.has_changes == Some(true),
+        "has-changes": remote::has_changes(run),
         "is-destroy": run.command == RunCommand::Destroy || options.plans_destroy,
         "plan-only": !run.command.mutates(),
         "save-plan": options.is_saved,

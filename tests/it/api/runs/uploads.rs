@@ -254,3 +254,62 @@ async fn a_workspace_without_a_repository_keeps_checks_and_destroys_its_last_app
         assert_eq!(world.run(&run).await["upload"]["id"], applied);
     }
 }
+
+#[tokio::test]
+async fn a_queued_plan_or_apply_of_an_upload_fails_once_an_admin_has_disallowed_it() {
+    for (is_approved, mode, reason) in [(false, "off", "does not accept"), (true, "plan", "only plans")] {
+        let world = WorkspaceFixture::new().await;
+        set_mode(&world, "apply").await;
+        let run = id_of(&start(&world, "apply", &upload(&world, "main.tf").await).await.1);
+        if is_approved {
+            FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await;
+            assert_eq!(world.post(&format!("approvals/{run}/approve"), json!({})).await.0, StatusCode::OK);
+        }
+        set_mode(&world, mode).await;
+
+        let (_, launch) = claim_and_prepare(&world.plane).await.unwrap();
+        assert!(executors::trade(&world.plane, &launch.ticket, &nonce(1)).await.0.is_client_error());
+
+        let shown = world.run(&run).await;
+        assert_eq!(shown["status"], "failed");
+        assert!(shown["error"].as_str().unwrap().contains(reason), "{shown}");
+    }
+}
+
+#[tokio::test]
+async fn drift_from_an_upload_is_labelled_and_its_repair_needs_a_user() {
+    let mut world = WorkspaceFixture::new().await;
+    world.workspace = world.add_workspace(json!({ "repo_url": "" })).await;
+    let rule = json!({
+        "name": "sizes", "selector": { "environments": ["dev", "prod"] }, "resource_types": ["a"], "attributes": ["size"],
+    });
+    assert_eq!(world.post("drift-repair-rules", rule).await.0, StatusCode::CREATED);
+    let (upload, sha256) = (upload(&world, "main.tf").await, json!(Sha256Digest::of(&archive("main.tf"))));
+    apply(&world, &planned(&world, "apply", &upload).await).await;
+    set_mode(&world, "off").await;
+    let update = |before: u32, after: u32| {
+        json!([{ "address": "a.b", "mode": "managed", "type": "a", "change": {
+            "actions": ["update"], "before": { "size": before }, "after": { "size": after },
+            "before_sensitive": {}, "after_sensitive": {},
+        } }])
+    };
+    let plan =
+        json!({ "format_version": "1.2", "resource_drift": update(1, 2), "resource_changes": update(2, 1) });
+    let plan = plan.to_string();
+    world.trigger("drift").await;
+    assert_eq!(FakeExecutor::start(&world.plane).await.plan(&plan).await.0, StatusCode::NO_CONTENT);
+
+    let path = format!("drift/{}", world.workspace);
+    let report = world.get(&path).await.1;
+    assert_eq!(report["verdict"]["examined"]["upload_sha256"], sha256, "{report}");
+    let repair = &report["repair"];
+    assert_eq!((&repair["upload_sha256"], &repair["commit_sha"]), (&sha256, &Value::Null));
+    assert!(repair["reasons"].to_string().contains("never applied automatically"), "{repair}");
+
+    let (status, run) = world.post(&format!("{path}/repair"), json!({})).await;
+    assert!(status.is_success(), "{run}");
+    assert_eq!(FakeExecutor::start(&world.plane).await.plan(&plan).await.0, StatusCode::NO_CONTENT);
+    let shown = world.run(&id_of(&run)).await;
+    assert_eq!((&shown["status"], &shown["upload"]["id"]), (&json!("awaiting_approval"), &json!(upload)));
+    apply(&world, &id_of(&run)).await;
+}

@@ -51,7 +51,7 @@ async fn uncommitted_terraform_and_helm_code_is_marked_reviewed_and_applied() {
     let create =
         "workspace create shop --environment dev --dir shop --kind helm --cluster local --uploads apply";
     estate.plumb(create, 0).await;
-    estate.expect(&format!("run apply shop --local-dir {root}"), 3, &["2 to add"]).await;
+    estate.expect(&format!("run apply shop --local-dir {root}"), 3, &["2 to create"]).await;
     estate.expect("approve RUN --yes", 0, &[label.as_str(), "Applied."]).await;
     estate.plumb("run drift shop", 0).await;
     estate.stop().await;

@@ -45,6 +45,8 @@ pub struct RemoteRun {
     pub remote: Option<RemoteOptions>,
     pub upload: Option<SourceUploadId>,
     pub cost_change: Option<CostChange>,
+    /// Whether the client is to ask for "yes" or "no".
+    pub is_confirmable: bool,
     /// Whether the caller has permission to approve in the workspace.
     pub may_approve: bool,
     /// Whether the caller has permission to cancel the run.

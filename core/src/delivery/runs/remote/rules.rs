@@ -1,8 +1,13 @@
 //! The statuses that clients are told.
 
-use super::{PhaseStatus, RemoteStatus};
+use chrono::{DateTime, TimeDelta, Utc};
+
+use super::{PhaseStatus, RemoteOptions, RemoteStatus};
 use crate::delivery::runs::{EndReason, Run, RunStatus};
 use crate::formats::protocol::RunPhase;
+
+/// The longest that Terraform takes from the end of a plan to its prompt.
+const PROMPT_DELAY_MAX: TimeDelta = TimeDelta::seconds(15);
 
 /// The reported status of a run.
 pub fn status(status: RunStatus, reason: Option<EndReason>, is_saved: bool) -> RemoteStatus {
@@ -46,6 +51,28 @@ pub fn is_unconfirmed(run: &Run) -> bool {
 /// It does not depend on the caller: if a plan is not confirmable, `terraform apply` exits 0 without applying it.
 pub fn is_confirmable(run: &Run) -> bool {
     run.status == RunStatus::AwaitingApproval || is_unconfirmed(run)
+}
+
+/// What clients are told instead of [`is_confirmable`]. If another user approves before Terraform has reached its prompt,
+/// it would exit 0 without waiting for the result of the apply.
+pub fn offers_confirmation(run: &Run, remote: Option<RemoteOptions>, now: DateTime<Utc>) -> bool {
+    let prompts = remote.is_some_and(|remote| !remote.is_auto_approved && !remote.is_saved);
+    let is_early = run.planned_at.is_some_and(|planned_at| now < planned_at + PROMPT_DELAY_MAX);
+    is_confirmable(run) || (run.status == RunStatus::Applying && prompts && is_early)
+}
+
+/// Decides the exit code of `plan -detailed-exitcode`. Terraform marks every targeted plan as incomplete, so its run
+/// counts as having changes even if the plan is empty.
+pub fn has_changes(run: &Run) -> bool {
+    let is_targeted_plan =
+        run.status == RunStatus::Planned && !run.options.targets.is_empty() && !run.options.refresh_only;
+    match run.plan_summary.clone().filter(|summary| is_targeted_plan && !summary.complete) {
+        Some(mut summary) => {
+            summary.complete = true;
+            summary.has_changes()
+        }
+        None => run.has_changes == Some(true),
+    }
 }
 
 fn is_cancellation(reason: Option<EndReason>) -> bool {

@@ -13,13 +13,13 @@ use crate::delivery::approval_rules;
 use crate::delivery::approval_rules::service::{Approved, Tally};
 use crate::delivery::approval_rules::{RuleState, Vote};
 use crate::delivery::notifications::{self, News};
-use crate::delivery::runs::remote::is_unconfirmed;
+use crate::delivery::runs::remote::{is_confirmable, is_unconfirmed};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{EndReason, Run, RunError, RunStatus};
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::{IdSource, RunId, UserId};
 use crate::formats::plans::RiskClass;
-use crate::formats::protocol::StepStatus;
+use crate::formats::protocol::{RunPhase, StepStatus};
 use crate::platform::access::{Actor, Ctx, Permission};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
@@ -165,7 +165,7 @@ pub(super) async fn check_approvable(
     if !is_in_advance && !is_saved && !run.run.status.may_become(RunStatus::Applying) {
         return Err(RunError::IllegalMove { from: run.run.status, to: RunStatus::Applying });
     }
-    super::uploaded::check_approvable(query, run, workspace).await?;
+    super::uploaded::check_allowed(query, run, workspace, RunPhase::Apply).await?;
     if super::notices::uses_mock_outputs(query, run.run.id).await? {
         let reason = "uses mock outputs, so it cannot be approved; apply its upstream units and plan again";
         return Err(RunError::Invalid { field: "run".into(), reason: reason.into() });
@@ -188,7 +188,7 @@ pub(super) async fn check_approvable(
 }
 
 pub(super) async fn check_rejectable(query: &impl Query, run: &Run) -> Result<(), RunError> {
-    if run.status != RunStatus::AwaitingApproval && !is_pull_request_plan(query, run).await? {
+    if !is_confirmable(run) && !is_pull_request_plan(query, run).await? {
         return Err(RunError::IllegalMove { from: run.status, to: RunStatus::Cancelled });
     }
     Ok(())
@@ -235,7 +235,7 @@ pub(super) async fn tally(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<Tally, Ru
     let run = store::find(&conn, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?.run;
     let workspace = workspaces::service::find(&conn, ctx.scope, run.workspace_id).await?;
     let workspace = workspace.ok_or(RunError::NotFound("workspace"))?;
-    let is_pending = run.status == RunStatus::AwaitingApproval || is_pull_request_plan(&conn, &run).await?;
+    let is_pending = is_confirmable(&run) || is_pull_request_plan(&conn, &run).await?;
     Ok(tally_of(&conn, &run, &workspace, is_pending, ctx.actor.user_id()).await?)
 }
 

@@ -6,7 +6,7 @@ use crate::delivery::runs::store::StoredRun;
 use crate::delivery::runs::{NewRun, Run, RunError};
 use crate::delivery::source_uploads;
 use crate::formats::ids::SourceUploadId;
-use crate::formats::protocol::RunCommand;
+use crate::formats::protocol::{RunCommand, RunPhase};
 use crate::formats::uploads::UploadMode;
 use crate::platform::access::Ctx;
 use crate::platform::db::{Query, Tx};
@@ -58,16 +58,19 @@ pub(super) fn reused(run: &StoredRun) -> Option<SourceUploadId> {
 
 const WAS_APPLIED: &str = "SELECT EXISTS (SELECT 1 FROM runs WHERE upload_id = $1 AND (apply_begun_at IS NOT NULL OR status = 'applied'))";
 
-/// Refuses new code if an admin has disallowed it since the plan. Applied code can still be destroyed and repaired.
-pub(super) async fn check_approvable(
+/// Refuses new code if an admin has disallowed it for the phase since the run was created. Applied code can still be
+/// checked, destroyed and repaired.
+pub(in crate::delivery::runs) async fn check_allowed(
     query: &impl Query,
     run: &StoredRun,
     workspace: &Workspace,
+    phase: RunPhase,
 ) -> Result<(), RunError> {
     let Some(upload) = run.upload_id else { return Ok(()) };
     let was_applied: bool = query.query_one(WAS_APPLIED, &[&upload]).await?.get(0);
     if was_applied {
         return Ok(());
     }
-    source_uploads::service::require_mode(query, workspace, UploadMode::Apply).await
+    let needed = if phase == RunPhase::Plan { UploadMode::Plan } else { UploadMode::Apply };
+    source_uploads::service::require_mode(query, workspace, needed).await
 }

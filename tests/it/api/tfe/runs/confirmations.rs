@@ -122,3 +122,21 @@ async fn auto_approve_fails_the_run_if_its_key_has_lost_the_right_to_approve() {
         assert_eq!(world.live_tasks("run_apply").await, 0);
     }
 }
+
+#[tokio::test]
+async fn a_plan_that_is_approved_before_the_prompt_is_still_followed() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let id = terraform.planned(json!({}), ADDS_ONE).await;
+    world.post(&format!("approvals/{id}/approve"), json!({})).await;
+    // Keeps the plan recent, however slow the test is.
+    world.run_sql("UPDATE runs SET planned_at = plumbline_now() + interval '1 hour'").await;
+
+    let run = terraform.run(&id).await;
+    assert_eq!((&run["status"], &run["actions"]["is-confirmable"]), (&json!("applying"), &json!(true)));
+    assert_eq!(terraform.act(&id, "apply").await.0, StatusCode::ACCEPTED);
+    assert_eq!(terraform.act(&id, "discard").await.0, StatusCode::CONFLICT);
+
+    world.run_sql("UPDATE runs SET planned_at = plumbline_now() - interval '1 hour'").await;
+    assert_eq!(terraform.run(&id).await["actions"]["is-confirmable"], false);
+}

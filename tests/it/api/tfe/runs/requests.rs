@@ -96,3 +96,27 @@ async fn runs_of_any_origin_are_listed_by_page_and_status() {
     let events = terraform.api.get(&format!("/runs/run-{first}/run-events")).await;
     assert_eq!(events["data"][1]["attributes"]["action"], "planned");
 }
+
+#[tokio::test]
+async fn a_targeted_plan_has_changes_only_if_it_lists_some() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    for (plan, has_changes) in [(NO_CHANGES, false), (ADDS_ONE, true)] {
+        let id = terraform.start(true, json!({ "target-addrs": ["terraform_data.a"] })).await;
+        let plan = plan.replace(r#""complete":true"#, r#""complete":false"#);
+        finish_plan(&FakeExecutor::start(&world.plane).await, &plan).await;
+        assert_eq!(terraform.run(&id).await["has-changes"], has_changes);
+    }
+}
+
+#[tokio::test]
+async fn a_run_of_the_tracked_branch_still_checks_for_a_state_that_was_not_adopted() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let mut body = attributes(json!({}));
+    body["data"]["relationships"] =
+        json!({ "workspace": { "data": { "type": "workspaces", "id": terraform.workspace } } });
+    assert_eq!(terraform.api.call("POST", "/runs", body).await.0, StatusCode::CREATED);
+
+    assert!(FakeExecutor::start(&world.plane).await.bundle.terraform.may_have_state_elsewhere);
+}

@@ -77,3 +77,14 @@ async fn a_saved_plan_cannot_be_confirmed_where_uploads_are_only_planned() {
     assert!(log.contains("The saved plan cannot be applied"), "{log}");
     assert_eq!(terraform.act(&id, "apply").await.0, StatusCode::CONFLICT);
 }
+
+#[tokio::test]
+async fn a_saved_plan_can_be_rejected() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let id = terraform.planned(saved(), ADDS_ONE).await;
+
+    assert_eq!(terraform.act(&id, "discard").await.0, StatusCode::ACCEPTED);
+    assert_eq!(world.run(&id).await["status_reason"], "rejected");
+    assert_eq!(terraform.act(&id, "apply").await.0, StatusCode::CONFLICT);
+}

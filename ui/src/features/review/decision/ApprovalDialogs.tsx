@@ -25,7 +25,7 @@ export function ApproveDialog(props: DialogProps): ReactNode {
   const approve = useApprove(props);
   const others = approvals && !run.break_glass ? approvals.missing_after_caller : 0;
   const atLeast = approvals && mayNeedMore(approvals) ? "at least " : "";
-  const isInAdvance = run.status === "planned";
+  const isInAdvance = run.status === "planned" && Boolean(run.pull_request);
   return (
     <FormDialog
       title={`Approve the plan for ${run.workspace_name}`}

@@ -9,9 +9,10 @@ import type { Run } from "../queries";
 import styles from "./Decision.module.css";
 import { approvalsMissing } from "./standing";
 
-/** A pull request's plan can be approved in advance of the merge. */
+/** A pull request's plan can be approved in advance of the merge. Of the other `planned` runs, only a saved plan expires. */
 export function isDecidable(run: Run): boolean {
-  return run.status === "awaiting_approval" || (run.status === "planned" && Boolean(run.pull_request));
+  if (run.status !== "planned") return run.status === "awaiting_approval";
+  return Boolean(run.pull_request || run.plan_expires_at);
 }
 
 /** Who has approved, and who still has to. */

@@ -30,7 +30,7 @@ export function DecisionPanel(decision: Decision): ReactNode {
         <div className={styles.part}>
           <h2>{isDecidable(run) ? progressText(approvals) : "Approvals"}</h2>
           <Approvals run={run} approvals={approvals} />
-          {run.status === "awaiting_approval" && run.plan_expires_at && (
+          {isDecidable(run) && run.plan_expires_at && (
             <p className="muted small">
               The plan {Date.parse(run.plan_expires_at) > Date.now() ? "expires" : "expired"}{" "}
               <Time at={run.plan_expires_at} />

@@ -34,7 +34,7 @@ pub async fn confirm(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) -
     Ok(())
 }
 
-/// Rejects the plan. Cancels the run instead if it is a saved plan, or if the caller cannot reject plans.
+/// Rejects the plan. Cancels the run instead if the caller cannot reject plans.
 #[plumbline_macros::boxed]
 pub async fn discard(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) -> Result<(), RunError> {
     let conn = deps.db.conn().await?;
@@ -44,7 +44,7 @@ pub async fn discard(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) -
     if !remote::is_confirmable(&run) {
         return Err(RunError::IllegalMove { from: run.status, to: RunStatus::Cancelled });
     }
-    if may_reject && run.status == RunStatus::AwaitingApproval {
+    if may_reject {
         approvals::reject(deps, ctx, id, comment).await?;
     } else {
         service::cancel(deps, ctx, id, comment).await?;

@@ -12,7 +12,9 @@ use serde_json::json;
 
 use super::{Asker, Origin, authorize_trigger, insert_run, operation_for, uploaded, validate};
 use crate::Deps;
-use crate::delivery::runs::remote::{RemoteOptions, RemoteRequest, RemoteRun, RemoteStatus};
+use crate::delivery::runs::remote::{
+    RemoteOptions, RemoteRequest, RemoteRun, RemoteStatus, offers_confirmation,
+};
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{NewRun, RunError};
 use crate::delivery::source_uploads::configuration_versions;
@@ -81,12 +83,13 @@ pub async fn get_all(deps: &Deps, ctx: &Ctx, ids: Vec<RunId>) -> Result<Vec<Remo
     let views = store::views::views(&conn, found.iter().map(|stored| stored.run.clone()).collect()).await?;
     let mut costs: HashMap<_, _> = views.into_iter().map(|view| (view.run.id, view.cost_change)).collect();
     let mut runs = Vec::new();
-    for StoredRun { run, remote, upload_id, .. } in found {
+    for StoredRun { run, remote, upload_id: upload, .. } in found {
         let may =
             |operation: Operation| allowed.get(&run.workspace_id).is_some_and(|all| all.contains(&operation));
         let (may_approve, may_cancel) = (may(Operation::Approve), may(operation_for(run.command)));
         let cost_change = costs.remove(&run.id).flatten();
-        runs.push(RemoteRun { run, remote, upload: upload_id, cost_change, may_approve, may_cancel });
+        let is_confirmable = offers_confirmation(&run, remote, ctx.now);
+        runs.push(RemoteRun { run, remote, upload, cost_change, is_confirmable, may_approve, may_cancel });
     }
     Ok(runs)
 }
