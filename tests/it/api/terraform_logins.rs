@@ -7,7 +7,7 @@ use http::{Request, StatusCode, header};
 use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
-use crate::plane::{Answer, TestPlane, read, slug};
+use crate::plane::{Answer, PASSWORD, TestPlane, read, slug};
 use crate::world::WorkspaceFixture;
 
 const LOGINS: &str = "/api/v1/terraform-logins";
@@ -83,6 +83,54 @@ async fn a_key_has_its_owners_current_role_for_30_days() {
     assert_eq!(status(&plane, "GET", "/api/v1/workspaces", &key).await, StatusCode::OK);
     plane.advance(Duration::from_secs(24 * 3600)).await;
     assert_eq!(status(&plane, "GET", "/api/v1/workspaces", &key).await, StatusCode::UNAUTHORIZED);
+}
+
+#[tokio::test]
+async fn a_key_is_revoked_with_its_owners_sessions_and_gets_no_new_token() {
+    let plane = TestPlane::start().await;
+    let admin = plane.user(Role::Admin).await;
+    let (id, bystander) = log_in(&plane, &plane.user(Role::Viewer).await).await;
+    for action in ["regenerate", "rotate"] {
+        let path = format!("/api/v1/api-keys/{id}/{action}");
+        let (status, _, problem) = plane.call("POST", &path, admin.as_str(), json!({})).await;
+        assert_eq!((status.as_u16(), &problem["field"]), (422, &json!("id")), "{action}");
+    }
+
+    let new = "a new and long passphrase";
+    for (method, path, body) in [
+        ("POST", "auth/logout-all", None),
+        ("PUT", "me/password", Some(json!({ "current_password": PASSWORD, "new_password": new }))),
+        ("DELETE", "users/ID/sessions", None),
+        ("PUT", "users/ID/password", Some(json!({ "password": new }))),
+    ] {
+        let owner = plane.user(Role::Viewer).await;
+        let (_, key) = log_in(&plane, &owner).await;
+        let (_, _, me) = plane.call("GET", "/api/v1/me", owner.as_str(), None).await;
+        let caller = if path.contains("ID") { &admin } else { &owner };
+        let path = format!("/api/v1/{}", path.replace("ID", me["id"].as_str().unwrap()));
+        let (answered, _, answer) = plane.call(method, &path, caller.as_str(), body).await;
+        assert!(answered.is_success(), "{path}: {answer}");
+        assert_eq!(status(&plane, "GET", "/api/v1/workspaces", &key).await, 401, "{path}");
+    }
+    assert_eq!(status(&plane, "GET", "/api/v1/workspaces", &bystander).await, StatusCode::OK);
+    let (_, _, log) = plane.call("GET", "/api/v1/audit?action=api_key.revoke", admin.as_str(), None).await;
+    assert_eq!(log["items"].as_array().map(Vec::len), Some(4), "{log}");
+}
+
+#[tokio::test]
+async fn a_key_acts_only_in_the_business_unit_of_its_consent() {
+    let plane = TestPlane::start().await;
+    let session = plane.user(Role::Admin).await;
+    let (_, key) = log_in(&plane, &session).await;
+    let other = plane.unit("other").await;
+    let join = format!(
+        "INSERT INTO memberships (user_id, business_unit_id, role) SELECT user_id, '{other}', 'admin' FROM api_keys"
+    );
+    plane.db().conn().await.unwrap().batch(&join).await.unwrap();
+
+    let path = "/api/v2/organizations/other/workspaces";
+    assert_eq!(status(&plane, "GET", path, &session).await, StatusCode::OK);
+    assert_eq!(status(&plane, "GET", path, &key).await, StatusCode::NOT_FOUND);
 }
 
 #[tokio::test]

@@ -234,6 +234,20 @@ pub(crate) async fn revoke_for_owner(
     Ok(())
 }
 
+/// Revokes a user's `terraform login` keys, and audits them together with `cause`, the end of that user's sessions. Any
+/// session can create such a key, so a stolen session would otherwise outlast the recovery of the account.
+#[plumbline_macros::boxed]
+pub(crate) async fn revoke_logins(tx: &Tx<'_>, owner: UserId, cause: Entry) -> Result<(), DbError> {
+    const REASON: &str = "its owner's sessions were ended";
+    let mut entries = Vec::new();
+    for (id, unit) in store::revoke_logins(tx, owner, REASON).await? {
+        let details = json!({ "reason": REASON, "user_id": owner });
+        entries.push(entry(cause.actor.clone(), Action::ApiKeyRevoke, unit, id, details));
+    }
+    entries.push(cause);
+    audit::service::record_all(tx, entries).await
+}
+
 /// Removes the keys of CI systems that are over for good. Returns how many rows went.
 pub async fn forget(deps: &Deps) -> Result<u64, DbError> {
     store::forget(&deps.db.conn().await?).await
@@ -242,7 +256,13 @@ pub async fn forget(deps: &Deps) -> Result<u64, DbError> {
 /// A key that somebody made. One of a trust rule lives for minutes and is nobody's: it gets no other token.
 async fn find_of_person(tx: &Tx<'_>, ctx: &Ctx, id: ApiKeyId) -> Result<ApiKeyView, ApiKeyError> {
     let key = store::find(tx, ctx.scope.unit(), id).await?;
-    key.filter(|key| key.trust_rule_id.is_none()).ok_or(ApiKeyError::NotFound)
+    let key = key.filter(|key| key.trust_rule_id.is_none()).ok_or(ApiKeyError::NotFound)?;
+    // The new token would have the admin's role under the name of another user.
+    if store::is_of_login(tx, id).await? {
+        let reason = "is a key of `terraform login`; revoke it, and its user can log in again";
+        return Err(ApiKeyError::Invalid { field: "id", reason });
+    }
+    Ok(key)
 }
 
 async fn insert(

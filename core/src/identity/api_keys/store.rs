@@ -188,6 +188,27 @@ pub(super) async fn insert_of_login(
     Ok(row.get("expires_at"))
 }
 
+const IS_OF_LOGIN: &str = "SELECT 1 FROM api_keys WHERE id = $1 AND is_terraform_login";
+
+pub(super) async fn is_of_login(tx: &Tx<'_>, id: ApiKeyId) -> Result<bool, DbError> {
+    Ok(tx.query_opt(IS_OF_LOGIN, &[&id]).await?.is_some())
+}
+
+const REVOKE_LOGINS: &str = "
+    UPDATE api_keys SET revoked_at = plumbline_now(), revoked_reason = $2
+    WHERE user_id = $1 AND is_terraform_login AND revoked_at IS NULL AND expires_at > plumbline_now()
+    RETURNING id, business_unit_id";
+
+/// Revokes a user's active `terraform login` keys in all business units.
+pub(super) async fn revoke_logins(
+    tx: &Tx<'_>,
+    owner: UserId,
+    reason: &str,
+) -> Result<Vec<(ApiKeyId, BusinessUnitId)>, DbError> {
+    let rows = tx.query(REVOKE_LOGINS, &[&owner, &reason]).await?;
+    Ok(rows.iter().map(|row| (row.get("id"), row.get("business_unit_id"))).collect())
+}
+
 const FORGET: &str = "
     DELETE FROM api_keys
     WHERE trust_rule_id IS NOT NULL AND expires_at < (SELECT plumbline_now()) - interval '1 day'";

@@ -6,6 +6,7 @@ use super::model::{Bearer, SessionView};
 use super::{SessionError, store};
 use crate::Deps;
 use crate::formats::ids::{SessionId, UserId};
+use crate::identity::api_keys;
 use crate::platform::access::Actor;
 use crate::platform::audit::{self, Action, Entry};
 use crate::platform::db::{DbError, Tx};
@@ -43,7 +44,7 @@ pub async fn end_everywhere(deps: &Deps, bearer: &Bearer) -> Result<(), SessionE
     deps.db
         .transaction(async |tx| {
             let ended = end_all_of(tx, bearer.id, "signed out everywhere").await?;
-            audit::service::record(tx, &ended_all(actor(bearer), bearer.id, ended)).await
+            api_keys::service::revoke_logins(tx, bearer.id, ended_all(actor(bearer), bearer.id, ended)).await
         })
         .await?;
     Ok(())

@@ -246,7 +246,7 @@ pub async fn end_sessions(deps: &Deps, ctx: &Ctx, id: UserId) -> Result<(), User
             reach(tx, ctx, id).await?.require_whole()?;
             let ended = sessions::own::end_all_of(tx, id, "ended by an administrator").await?;
             let entry = sessions::own::ended_all(ctx.actor.clone(), id, ended);
-            Ok(audit::service::record(tx, &entry).await?)
+            Ok(api_keys::service::revoke_logins(tx, id, entry).await?)
         })
         .await
 }

@@ -17,6 +17,7 @@ use crate::Deps;
 use crate::formats::digest::Sha256Digest;
 use crate::formats::ids::UserId;
 use crate::formats::links;
+use crate::identity::api_keys;
 use crate::identity::sessions::{self, Bearer, Origin, throttle};
 use crate::platform::access::{Actor, Ctx};
 use crate::platform::audit::{self, Action};
@@ -43,7 +44,7 @@ pub async fn set_password(deps: &Deps, ctx: &Ctx, id: UserId, password: &Passwor
             let ended = sessions::own::end_all_of(tx, id, "an administrator set the password").await?;
             let details = json!({ "email": email, "sessions": ended });
             let entry = entry(ctx.actor.clone(), Action::UserSetPassword, id, details);
-            Ok(audit::service::record(tx, &entry).await?)
+            Ok(api_keys::service::revoke_logins(tx, id, entry).await?)
         })
         .await
 }
@@ -93,7 +94,7 @@ pub async fn change_own_password(
             let ended = sessions::own::end_others_of(tx, bearer.id, bearer.session, reason).await?;
             attempt.forgive(tx).await?;
             let entry = entry(actor, Action::UserChangePassword, bearer.id, json!({ "sessions": ended }));
-            Ok(audit::service::record(tx, &entry).await?)
+            Ok(api_keys::service::revoke_logins(tx, bearer.id, entry).await?)
         })
         .await
 }
@@ -217,7 +218,7 @@ pub async fn accept_invite(
             let details = json!({ "address": origin.address, "sessions": ended });
             let actor = Actor::User { id, email };
             let entry = entry(actor, Action::UserInviteAccept, id, details);
-            Ok(audit::service::record(tx, &entry).await?)
+            Ok(api_keys::service::revoke_logins(tx, id, entry).await?)
         })
         .await
 }

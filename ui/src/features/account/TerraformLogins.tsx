@@ -12,7 +12,7 @@ export function TerraformLogins(): ReactNode {
   return (
     <Section
       title="Terraform logins"
-      description="API keys that act as you. They stay valid when you sign out or change your password."
+      description="API keys that act as you. Signing out everywhere or changing your password revokes them."
     >
       <PagedTable
         label="Terraform logins"

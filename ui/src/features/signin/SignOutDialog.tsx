@@ -12,7 +12,7 @@ export function SignOutDialog({ onClose }: { onClose(): void }): ReactNode {
   }
   return (
     <FormDialog title="Sign out" submit="Sign out" onSubmit={signOut} onClose={onClose}>
-      <Checkbox name="everywhere" label="Also sign out of other browsers and the CLI" />
+      <Checkbox name="everywhere" label="Also sign out of other browsers, the CLI and Terraform" />
     </FormDialog>
   );
 }
