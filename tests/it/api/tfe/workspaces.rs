@@ -173,8 +173,8 @@ async fn local_execution_needs_state_writes_by_users_and_a_refused_update_change
     assert_eq!(set["execution_mode"], "local");
     assert_eq!(tfe.get(&own).await["data"]["attributes"]["execution-mode"], "local");
 
-    tfe.ok("PATCH", &own, attributes(json!({ "execution-mode": "remote", "working-directory": "app" })))
-        .await;
+    tfe.ok("PATCH", &own, attributes(json!({ "working-directory": "app" }))).await;
+    assert_eq!(tfe.get(&own).await["data"]["attributes"]["execution-mode"], "local");
     let before = backend.call_ok("PUT", &v1, json!({ "state_writes": "runs_only" })).await;
     assert_eq!([&before["execution_mode"], &before["tf_working_dir"]], ["remote", "app"]);
     for (fields, expected) in [
