@@ -38,7 +38,7 @@ async fn lock(
     match tfe::lock(&deps, &ctx, id, reason.unwrap_or_default()).await {
         Ok(()) => Ok(Document::one(workspaces::resource(&deps, &ctx, id).await?)),
         Err(StateError::Locked { holder }) => Err(locked("The workspace is already locked", &holder)),
-        Err(error) => Err(error.into()),
+        Err(error) => Err(state_versions::refused(error, id)),
     }
 }
 

@@ -8,9 +8,9 @@ use plumbline_core::Deps;
 use plumbline_core::formats::ids::{BusinessUnitId, StateUploadId, StateVersionId, WorkspaceId};
 use plumbline_core::platform::access::{Ctx, Permission};
 use plumbline_core::platform::grants::Operation;
-use plumbline_core::state_backend::tfstates::StateVersionView;
 use plumbline_core::state_backend::tfstates::service::tfe::{self, AnnouncedState, Written};
 use plumbline_core::state_backend::tfstates::service::{self, StateBody};
+use plumbline_core::state_backend::tfstates::{StateError, StateVersionView};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -81,6 +81,20 @@ pub(super) fn quarantined() -> Problem {
     )
 }
 
+/// Why a lock or write failed. The general text for `runs_only` suggests options that do not help a `cloud` block.
+pub(super) fn refused(error: StateError, workspace: WorkspaceId) -> Problem {
+    let is_runs_only = matches!(error, StateError::RunsOnly);
+    let mut problem = Problem::from(error);
+    if is_runs_only {
+        problem.detail = format!(
+            "Only runs can lock or write this workspace's state. To allow `terraform import`, `terraform state` \
+             commands and the migration of a local state, an admin can run:\n\n  plumb workspace update {workspace} \
+             --state-writes runs_and_people\n\n`terraform workspace delete` needs only -lock=false."
+        );
+    }
+    problem
+}
+
 /// `force` is ignored: only an admin can replace a lineage, with `plumb state accept-next-lineage`.
 #[derive(Default, Deserialize)]
 struct NewVersion {
@@ -102,8 +116,9 @@ async fn create(
     let new = decode::<Data<Input<NewVersion>>>(&body)?.data.attributes;
     let required = |name: &str| invalid_field(&format!("data.attributes.{name}"), "is required");
     let md5 = new.md5.ok_or_else(|| required("md5"))?;
+    let explain = |error: StateError| refused(error, workspace);
     let resource = if let Some(encoded) = new.tfstate {
-        let version = stored(tfe::write(&deps, &ctx, workspace, &md5, &encoded).await?)?;
+        let version = stored(tfe::write(&deps, &ctx, workspace, &md5, &encoded).await.map_err(explain)?)?;
         resource(&version, &base(&deps))
     } else {
         let announced = AnnouncedState {
@@ -112,7 +127,7 @@ async fn create(
             md5: &md5,
             terraform_version: parts.headers.get("terraform-version").and_then(|value| value.to_str().ok()),
         };
-        let staged = tfe::stage(&deps, &ctx, workspace, &announced).await?;
+        let staged = tfe::stage(&deps, &ctx, workspace, &announced).await.map_err(explain)?;
         let attributes = json!({
             "status": "pending",
             "serial": announced.serial,
