@@ -1,5 +1,8 @@
 //! Calls every route of `/api/v2` as every kind of caller. The table in the reference is the oracle.
 
+mod audit;
+mod protocols;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use plumbline_api::tfe::{Access, ROUTES, ids};
@@ -8,6 +11,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{Tfe, attributes, refusal};
+use crate::api::terraform_logins::log_in;
 use crate::executors::FakeExecutor;
 use crate::plane::Answer;
 use crate::store::state_client::{Backend, insert_workspace, state};
@@ -167,7 +171,10 @@ async fn each_role_and_capability_opens_its_routes_and_no_others() {
     let (plane, objects) = (&backend.plane, Objects::create(&backend).await);
     let mut callers = Vec::new();
     for role in [Role::Viewer, Role::Operator, Role::Admin] {
-        callers.push((Tfe::new(plane, &plane.user(role).await), role, Capability::Admin));
+        let session = plane.user(role).await;
+        for token in [&log_in(plane, &session).await.1, &session] {
+            callers.push((Tfe::new(plane, token), role, Capability::Admin));
+        }
     }
     for capability in Capability::ALL {
         let key = Tfe::with_key(plane, &backend.token, capability.as_str(), &[]).await;
