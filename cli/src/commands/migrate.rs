@@ -52,6 +52,7 @@ New workspaces stay locked until --cutover. Run the command again to resume it, 
 Examples:
   plumb migrate hcp acme --dry-run
   plumb migrate hcp acme --secrets secrets.json
+  plumb migrate hcp acme --cutover --only web --only network
   plumb migrate hcp acme --cutover --rewrite .
 
 Exit codes: 0 no problem and no plan with changes, 4 a plan has changes, 1 the report lists a problem."
@@ -77,9 +78,22 @@ pub(crate) struct HcpArgs {
     /// Lock each source workspace that has no problem, adopt its final state, and unlock its copy.
     #[arg(long)]
     cutover: bool,
+    /// Cut over and rewrite only the workspace with this name in the source; repeatable (default: all).
+    #[arg(long, value_name = "NAME", requires = "cutover")]
+    only: Vec<String>,
     /// Point the organization's `cloud` blocks and `remote` backends below this directory at Plumbline.
     #[arg(long, value_name = "DIR")]
     rewrite: Option<PathBuf>,
+}
+
+impl HcpArgs {
+    fn selects(&self, workspace: &str) -> bool {
+        self.only.is_empty() || self.only.iter().any(|name| name == workspace)
+    }
+
+    fn cuts_over(&self, workspace: &str) -> bool {
+        self.cutover && self.selects(workspace)
+    }
 }
 
 /// One invocation.
@@ -97,8 +111,8 @@ struct Migration<'a> {
 
 pub(crate) async fn run(app: &App, command: MigrateCommand) -> anyhow::Result<Outcome> {
     let MigrateCommand::Hcp(args) = command;
-    let report = tokio::select! {
-        report = Box::pin(migrate(app, &args)) => report?,
+    let (report, mut journal) = tokio::select! {
+        ended = Box::pin(migrate(app, &args)) => ended?,
         // Dropping the work removes the copies of states.
         _ = tokio::signal::ctrl_c() => {
             eprintln!("Interrupted. Run the same command again to resume; locks and plans that have started remain.");
@@ -106,10 +120,11 @@ pub(crate) async fn run(app: &App, command: MigrateCommand) -> anyhow::Result<Ou
         }
     };
     report.print(&app.screen)?;
+    journal.record_conflicts()?;
     Ok(report.outcome())
 }
 
-async fn migrate(app: &App, args: &HcpArgs) -> anyhow::Result<Report> {
+async fn migrate(app: &App, args: &HcpArgs) -> anyhow::Result<(Report, Journal)> {
     if let Some(directory) = args.rewrite.as_ref().filter(|directory| !directory.is_dir()) {
         return Err(Usage::error(format!("--rewrite {}: no such directory", directory.display())));
     }
@@ -119,6 +134,9 @@ async fn migrate(app: &App, args: &HcpArgs) -> anyhow::Result<Report> {
     let progress = app.screen.progress();
     let source = Box::pin(Organization::read(&hcp, &args.organization, &progress)).await?;
     secrets.require_known(&source)?;
+    if let Some(name) = args.only.iter().find(|name| source.workspaces.iter().all(|it| it.name != **name)) {
+        return Err(Usage::error(format!("--only {name}: the organization has no such workspace")));
+    }
     let scope = format!("{} {} {} {}", app.server(), unit.id, args.host, args.organization.to_lowercase());
     let journal = Journal::open(&scope, args.dry_run)?;
     let default_branches = BTreeMap::new();
@@ -131,7 +149,7 @@ async fn migrate(app: &App, args: &HcpArgs) -> anyhow::Result<Report> {
         migration.rewrite(directory, &unit.slug, &mut report);
     }
     report.missing_secrets = migration.secrets.missing;
-    Ok(report)
+    Ok((report, migration.journal))
 }
 
 impl Migration<'_> {
@@ -150,6 +168,7 @@ impl Migration<'_> {
             item.notes.attempted(result);
             report.items.push(item);
         }
+        report.organization.kept.extend(self.orphans(&existing));
         Box::pin(self.copy_variable_sets(report)).await?;
         let ids = links::ids(sources, &report.items);
         for (index, (source, item)) in sources.iter().zip(&mut report.items).enumerate() {

@@ -29,7 +29,15 @@ impl Migration<'_> {
                 "it was unlocked in HCP Terraform after the cutover, so both can apply; lock one of them";
             item.notes.problems.push(problem.into());
         }
-        if !self.args.cutover || item.stage != Stage::Pending {
+        if item.stage != Stage::Pending {
+            return Ok(());
+        }
+        if !self.args.cuts_over(&source.name) {
+            if has_our_lock(&source.object) {
+                let warning =
+                    "an interrupted cutover left it locked in HCP Terraform; cut it over, or unlock it there";
+                item.warnings.push(warning.into());
+            }
             return Ok(());
         }
         item.has_source_lock = !self.args.dry_run && has_our_lock(&source.object);

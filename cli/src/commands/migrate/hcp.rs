@@ -60,6 +60,30 @@ struct Envelope<T> {
     data: T,
     #[serde(default)]
     meta: Value,
+    #[serde(default)]
+    links: Value,
+}
+
+/// The pages of a list that have been read.
+#[derive(Default)]
+struct Listing {
+    objects: Vec<Object>,
+    ids: BTreeSet<String>,
+    total: Option<u64>,
+}
+
+impl Listing {
+    /// Whether another page follows. `None` if objects have moved between pages, so that one may have been skipped.
+    fn add(&mut self, page: Envelope<Vec<Object>>) -> Option<bool> {
+        let pagination = &page.meta["pagination"];
+        let total = pagination["total-count"].as_u64();
+        let is_stable = (self.objects.is_empty() || self.total == total)
+            && page.data.iter().all(|object| self.ids.insert(object.id.clone()));
+        self.total = total;
+        self.objects.extend(page.data);
+        // Some lists have only links.
+        is_stable.then_some(!pagination["next-page"].is_null() || !page.links["next"].is_null())
+    }
 }
 
 pub(super) struct Hcp {
@@ -109,7 +133,7 @@ impl Hcp {
 
     /// Every page of a list. `None` if the organization's edition lacks the feature, or the token may not read it.
     pub(super) async fn list_if_available(&self, path: &str) -> anyhow::Result<Option<Vec<Object>>> {
-        let (mut objects, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut listing = Listing::default();
         for number in 1..=PAGES_MAX {
             let mut url = self.url(path)?;
             url.query_pairs_mut()
@@ -119,10 +143,11 @@ impl Hcp {
                 anyhow::ensure!(number == 1, "{} did not find page {number} of {path}; try again", self.host);
                 return Ok(None);
             };
-            // An object that is created concurrently moves others to the next page.
-            objects.extend(page.data.into_iter().filter(|object| seen.insert(object.id.clone())));
-            if page.meta["pagination"]["next-page"].is_null() {
-                return Ok(Some(objects));
+            let Some(has_more) = listing.add(page) else {
+                anyhow::bail!("{path} changed on {} while it was read; run the command again", self.host);
+            };
+            if !has_more {
+                return Ok(Some(listing.objects));
             }
         }
         anyhow::bail!("{path} on {} has more than {PAGES_MAX} pages", self.host)
@@ -247,6 +272,19 @@ mod tests {
             let mut headers = HeaderMap::new();
             headers.insert("x-ratelimit-reset", value.parse().unwrap());
             assert_eq!(reset_after(&headers), Duration::from_millis(millis), "{value}");
+        }
+    }
+
+    #[test]
+    fn a_list_that_changes_between_pages_is_refused() {
+        let page = |id: &str, total: u64| {
+            let meta = json!({ "pagination": { "total-count": total, "next-page": 2 } });
+            serde_json::from_value(json!({ "data": [{ "id": id }], "meta": meta })).unwrap()
+        };
+        for (id, total, expected) in [("b", 3, Some(true)), ("c", 2, None), ("a", 3, None)] {
+            let mut listing = Listing::default();
+            assert_eq!(listing.add(page("a", 3)), Some(true));
+            assert_eq!(listing.add(page(id, total)), expected, "{id} of {total}");
         }
     }
 

@@ -42,6 +42,10 @@ impl Field {
     fn key(&self) -> String {
         digest(&format!("{} {}", self.owner, self.label))
     }
+
+    fn entry(&self) -> (String, String) {
+        (self.key(), digest(&self.source.to_string()))
+    }
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -52,8 +56,11 @@ enum Change {
     Both,
 }
 
+#[derive(Default)]
 pub(super) struct Journal {
     entries: BTreeMap<String, String>,
+    /// Entries that wait until the user has seen their conflict.
+    conflicts: Vec<(String, String)>,
     /// `None` in a dry run.
     file: Option<File>,
 }
@@ -70,7 +77,7 @@ impl Journal {
         };
         // The last line of a key wins.
         let lines = text.lines().filter_map(|line| line.split_once(' '));
-        let mut journal = Self { entries: BTreeMap::new(), file: None };
+        let mut journal = Self::default();
         journal.entries.extend(lines.map(|(key, value)| (key.to_owned(), value.to_owned())));
         if !is_dry_run {
             DirBuilder::new().recursive(true).mode(0o700).create(&directory).with_context(failed)?;
@@ -93,9 +100,13 @@ impl Journal {
         let mut document = None;
         if self.file.is_some() {
             document = Some(call.send().await.with_context(|| format!("cannot copy {}", field.label))?);
-            self.record(&field)?;
+            self.record(field.entry())?;
         }
-        notes.copied.push(field.label);
+        notes.copied.push(if field.source.is_null() {
+            format!("the removal of {}", field.label)
+        } else {
+            field.label
+        });
         Ok(document)
     }
 
@@ -106,14 +117,28 @@ impl Journal {
             Change::Source => return Ok(true),
             Change::Neither => {}
             Change::Target if field.target.is_null() => notes.kept.push(format!("the removal of {label}")),
+            Change::Target if field.source.is_null() => {
+                notes.kept.push(format!("{label}, which is not set in HCP Terraform"));
+            }
             Change::Target => notes.kept.push(format!("the edit of {label}")),
-            Change::Both => notes.problems.push(format!(
-                "{label} has another value in Plumbline, which was not overwritten. Correct it, or run the command again \
-                 to keep it"
-            )),
+            Change::Both => {
+                let conflict = if field.source.is_null() {
+                    "no longer applies in HCP Terraform, but still does in Plumbline. Remove it"
+                } else {
+                    "has another value in Plumbline, which was not overwritten. Correct it"
+                };
+                notes.problems.push(format!("{label} {conflict}, or run the command again to keep it"));
+                self.conflicts.push(field.entry());
+                return Ok(false);
+            }
         }
-        self.record(field)?;
+        self.record(field.entry())?;
         Ok(false)
+    }
+
+    /// Call it after the report is printed: the next invocation keeps Plumbline's side of these conflicts.
+    pub(super) fn record_conflicts(&mut self) -> anyhow::Result<()> {
+        std::mem::take(&mut self.conflicts).into_iter().try_for_each(|entry| self.record(entry))
     }
 
     /// Whether the field was copied or compared before.
@@ -136,8 +161,7 @@ impl Journal {
         }
     }
 
-    fn record(&mut self, field: &Field) -> anyhow::Result<()> {
-        let (key, value) = (field.key(), digest(&field.source.to_string()));
+    fn record(&mut self, (key, value): (String, String)) -> anyhow::Result<()> {
         if self.entries.get(&key) == Some(&value) {
             return Ok(());
         }
@@ -165,10 +189,10 @@ mod tests {
 
     #[test]
     fn a_value_is_copied_only_if_the_target_is_as_the_migration_left_it() {
-        let mut journal = Journal { entries: BTreeMap::new(), file: None };
+        let mut journal = Journal::default();
         assert_eq!(journal.compare(&field("a", None)), Change::Source);
         assert_eq!(journal.compare(&field("a", Some("b"))), Change::Both, "without history");
-        journal.record(&field("a", None)).unwrap();
+        journal.record(field("a", None).entry()).unwrap();
         for (source, target, change) in [
             ("a", Some("a"), Change::Neither),
             ("b", Some("a"), Change::Source),
@@ -181,11 +205,14 @@ mod tests {
     }
 
     #[test]
-    fn a_conflict_is_a_problem_once_and_then_a_kept_edit() {
-        let (mut journal, mut notes) = (Journal { entries: BTreeMap::new(), file: None }, Notes::default());
-        for _ in 0..2 {
+    fn a_conflict_is_a_problem_until_it_was_reported_and_then_a_kept_edit() {
+        let (mut journal, mut notes) = (Journal::default(), Notes::default());
+        for is_reported in [false, true, true] {
             assert!(!journal.needs_copy(&mut notes, &field("a", Some("b"))).unwrap());
+            if is_reported {
+                journal.record_conflicts().unwrap();
+            }
         }
-        assert_eq!((notes.problems.len(), notes.kept.len()), (1, 1));
+        assert_eq!((notes.problems.len(), notes.kept.len()), (2, 1));
     }
 }

@@ -44,6 +44,9 @@ impl Migration<'_> {
         }
         let git: Value = app.client.call(routes::GET_WORKSPACE_GIT, [&id]).send().await?.read()?;
         let upstream = BTreeSet::from_iter(source.upstream_ids.iter().filter_map(|it| ids.get(it)).cloned());
+        if source.upstream_ids.iter().any(|it| !ids.contains_key(it)) {
+            notes.not_copied.push("run triggers from workspaces that have no copy".into());
+        }
         let paths = BTreeSet::from_iter(Settings::of(source).trigger_paths);
         for (name, wanted) in [("depends_on", upstream), ("trigger_paths", paths)] {
             let current = json!(BTreeSet::from_iter(texts(&git[name])));

@@ -34,6 +34,8 @@ pub(super) struct Workspace {
     pub project: Option<String>,
     pub tag_bindings: Vec<Object>,
     pub variables: Vec<Object>,
+    /// Its other variables, which have no effect because a priority set overrides them.
+    pub overridden: Vec<Object>,
     /// IDs of the workspaces whose applies trigger a run.
     pub upstream_ids: Vec<String>,
     /// IDs of the workspaces that may read the state, unless all may.
@@ -58,13 +60,16 @@ impl Organization {
             progress.now(&format!("[{}/{total}] reading {}", index + 1, object.text("name")));
             Box::pin(Workspace::read(hcp, object, &projects))
         });
-        let workspaces: Vec<Workspace> =
+        let mut workspaces: Vec<Workspace> =
             futures::stream::iter(reads).buffered(CONCURRENT_READS_MAX).try_collect().await?;
         progress.now("reading variable sets and modules");
         let mut variable_sets = Vec::new();
         for object in hcp.list(&format!("{root}/varsets")).await? {
             let variables = hcp.list(&format!("varsets/{}/relationships/vars", object.id)).await?;
             variable_sets.push(VariableSet { object, variables });
+        }
+        for workspace in &mut workspaces {
+            workspace.separate_overridden(&variable_sets);
         }
         let modules = hcp.list_if_available(&format!("{root}/registry-modules")).await?;
         let mut not_copied = vec!["the history of runs and states".to_owned()];
@@ -99,6 +104,7 @@ impl Workspace {
             project: project.map(|project| project.text("name").to_owned()),
             tag_bindings: tag_bindings.unwrap_or_default(),
             variables,
+            overridden: Vec::new(),
             upstream_ids: triggers
                 .iter()
                 .filter_map(|it| it.related("sourceable"))
@@ -108,6 +114,17 @@ impl Workspace {
             has_notifications: notifications.is_some_and(|list| !list.is_empty()),
             object,
         })
+    }
+
+    /// In Plumbline, a workspace's variable would win.
+    pub(super) fn separate_overridden(&mut self, sets: &[VariableSet]) {
+        let sets =
+            Vec::from_iter(sets.iter().filter(|set| set.object.is("priority") && set.applies_to(self)));
+        let is_overridden = |variable: &Object| sets.iter().any(|set| defines(&set.variables, variable));
+        let (overridden, variables): (Vec<_>, Vec<_>) =
+            std::mem::take(&mut self.variables).into_iter().partition(is_overridden);
+        self.overridden = overridden;
+        self.variables = variables;
     }
 
     /// A setting of the VCS connection; empty without one.
@@ -139,4 +156,11 @@ impl VariableSet {
             || self.object.is_related_to("workspaces", &workspace.object.id)
             || project.is_some_and(|id| self.object.is_related_to("projects", id))
     }
+}
+
+/// Whether the list has a variable of the same category and key.
+pub(super) fn defines(variables: &[Object], variable: &Object) -> bool {
+    variables
+        .iter()
+        .any(|it| it.text("key") == variable.text("key") && it.text("category") == variable.text("category"))
 }

@@ -54,10 +54,19 @@ impl Migration<'_> {
         if !organization.eq_ignore_ascii_case(&self.args.organization) {
             return Ok(false);
         }
-        // `terraform init` would create an empty workspace in its place.
+        // Tags or a prefix may also match workspaces that `--only` leaves out.
+        if !self.args.selects(setting("workspaces.name").unwrap_or_default()) {
+            return Ok(false);
+        }
         if let Some(workspace) = setting("workspaces.name") {
-            let is_copy = |it: &Item| it.adoption.name == workspace && it.stage != Stage::NotCopied;
-            anyhow::ensure!(items.iter().any(is_copy), "the workspace {workspace} was not copied");
+            let stage = items.iter().find(|it| it.adoption.name == workspace).map(|it| it.stage);
+            let stage = stage.unwrap_or_default();
+            // `terraform init` would create an empty workspace in its place.
+            anyhow::ensure!(stage != Stage::NotCopied, "the workspace {workspace} was not copied");
+            anyhow::ensure!(
+                stage == Stage::CutOver || !self.args.cutover || self.args.dry_run,
+                "the workspace {workspace} was not cut over"
+            );
         }
         anyhow::ensure!(!name.ends_with(".json"), "it has the JSON syntax; edit the block yourself");
         let text = retarget_cloud_block(std::str::from_utf8(&bytes)?, hostname, unit)

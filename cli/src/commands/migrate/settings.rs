@@ -6,6 +6,7 @@ use plumbline_core::formats::workspaces::check_environment;
 use serde_json::{Value, json};
 
 use super::organization::Workspace;
+use super::variables::label;
 
 /// The tag with the ID of the source workspace. It is set in the request that creates the copy.
 pub(super) const SOURCE_TAG: &str = "hcp-workspace";
@@ -31,6 +32,12 @@ impl Settings {
     pub(super) fn of(source: &Workspace) -> Self {
         let object = &source.object;
         let mut not_copied = unsupported(source);
+        not_copied.extend(source.overridden.iter().map(|variable| {
+            format!(
+                "{}, which a priority set overrides",
+                label(variable.text("category"), variable.text("key"))
+            )
+        }));
         let mut tags = tags(source, &mut not_copied);
         tags.extend([
             (SOURCE_TAG.to_owned(), object.id.clone()),
@@ -105,6 +112,8 @@ fn environment(tags: &BTreeMap<String, String>) -> &str {
 fn unsupported(source: &Workspace) -> Vec<String> {
     let object = &source.object;
     let is_set = |name: &str| !object.text(name).is_empty();
+    let is_off = |name: &str| object.attributes[name] == false;
+    let follows_branch = !source.repo_url().is_empty() && source.vcs("tags-regex").is_empty();
     let settings = [
         (
             object.is("auto-apply") || object.is("auto-apply-run-trigger"),
@@ -118,6 +127,15 @@ fn unsupported(source: &Workspace) -> Vec<String> {
         (object.is("assessments-enabled"), "health assessments; see `plumb drift`"),
         (object.related("ssh-key").is_some(), "the SSH key; see `plumb git-credential`"),
         (!source.vcs("tags-regex").is_empty(), "runs for Git tags; pushes will start no runs"),
+        (
+            follows_branch && is_off("file-triggers-enabled") && is_set("working-directory"),
+            "runs for every push; only changes to its inputs and trigger paths will start one",
+        ),
+        (
+            follows_branch && is_off("speculative-enabled"),
+            "the ban on speculative plans; pull requests will be planned",
+        ),
+        (is_off("allow-destroy-plan"), "the ban on destroy plans; a destroy needs only its approval"),
         (source.has_notifications, "notifications; see `plumb integration`"),
     ];
     settings.into_iter().filter(|(is_used, _)| *is_used).map(|(_, text)| text.to_owned()).collect()
@@ -157,11 +175,14 @@ mod tests {
 
     #[test]
     fn what_has_no_equivalent_is_listed() {
-        let found =
-            settings(json!({ "terraform-version": "~> 1.9.0", "auto-apply": true, "tag-names": ["a b"] }));
+        let found = settings(json!({
+            "terraform-version": "~> 1.9.0", "auto-apply": true, "tag-names": ["a b"], "allow-destroy-plan": false,
+            "vcs-repo": { "repository-http-url": "https://git.example.com/a" }, "working-directory": "web",
+            "file-triggers-enabled": false, "speculative-enabled": false,
+        }));
 
         assert_eq!(found.fields["tool_version"], Value::Null);
         assert_eq!(found.fields["environment"], "prod");
-        assert_eq!(found.not_copied.len(), 3, "{:?}", found.not_copied);
+        assert_eq!(found.not_copied.len(), 6, "{:?}", found.not_copied);
     }
 }

@@ -78,8 +78,10 @@ impl Migration<'_> {
         }
         self.progress.now(&format!("{}: starting the plan", source.name));
         // A cutover relies on no earlier plan: a user may have changed the code or the variables since.
-        let is_fresh =
-            is_new_state || self.args.cutover || item.has_new_inputs || !item.notes.copied.is_empty();
+        let is_fresh = is_new_state
+            || self.args.cuts_over(&source.name)
+            || item.has_new_inputs
+            || !item.notes.copied.is_empty();
         let id = &item.adoption.workspace_id;
         let run_id = if source.is_local() {
             None

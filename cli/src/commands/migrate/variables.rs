@@ -48,9 +48,10 @@ impl Migration<'_> {
             notes.attempted(result);
         }
         for copy in stored {
-            let label = label(category_of(&copy), &copy.key);
-            if self.journal.knows(&Field::presence(id, &label, true)) {
-                notes.kept.push(format!("{label}, which was deleted in HCP Terraform"));
+            // No copied value equals `true`, so this is a conflict, and the user decides.
+            let removed = Field::new(id, &label(category_of(&copy), &copy.key), Value::Null, json!(true));
+            if self.journal.knows(&removed) {
+                self.journal.needs_copy(notes, &removed)?;
             }
         }
         Ok(())
@@ -119,7 +120,7 @@ fn category_of(variable: &Variable) -> &str {
     variable.category.as_deref().unwrap_or("terraform")
 }
 
-fn label(category: &str, key: &str) -> String {
+pub(super) fn label(category: &str, key: &str) -> String {
     if category == "env" { format!("the environment variable {key}") } else { format!("the variable {key}") }
 }
 
@@ -136,6 +137,9 @@ fn refusal(category: &str, key: &str, host: &str) -> Option<String> {
         return Some(format!(
             "{key}, a setting of HCP Terraform; for dynamic credentials, see `plumb account`"
         ));
+    }
+    if key == "TFE_PARALLELISM" {
+        return Some(format!("{key}, a setting of HCP Terraform; pass --parallelism to a run"));
     }
     // A workspace with its own token gets no alias.
     if key == "TFE_TOKEN" || token::is_for(key, host) {

@@ -13,6 +13,7 @@ use crate::commands::workspaces::default_branch;
 use crate::failure::sentence;
 
 pub(super) const LOCK_REASON: &str = "Migration from HCP Terraform: waiting for the cutover";
+const LABEL: &str = "the workspace";
 
 impl Migration<'_> {
     /// `existing` lists the business unit's workspaces.
@@ -22,6 +23,11 @@ impl Migration<'_> {
         existing: &[Value],
         item: &mut Item,
     ) -> anyhow::Result<()> {
+        anyhow::ensure!(
+            source.object.attributes["vcs-repo"].is_null() || !source.repo_url().is_empty(),
+            "{} did not return the URL of its repository; check its VCS connection",
+            self.args.host
+        );
         let settings = Settings::of(source);
         item.notes.not_copied.clone_from(&settings.not_copied);
         // A promotion copies tags. IDs are ordered by time, so the first is the original.
@@ -35,7 +41,7 @@ impl Migration<'_> {
         body["repo_ref"] =
             json!(Some(source.vcs("branch")).filter(|it| !it.is_empty()).unwrap_or(INITIAL_BRANCH));
         let call = self.app.client.call(routes::CREATE_WORKSPACE, []).fields(body).creates(None);
-        let field = Field::presence(&source.object.id, "the workspace", copy.is_some());
+        let field = Field::presence(&source.object.id, LABEL, copy.is_some());
         if let Some(created) = self.journal.copy(&mut item.notes, field, call).await? {
             copy = Some(created.read()?);
         }
@@ -66,6 +72,21 @@ impl Migration<'_> {
         self.copy_variables(Owner::Workspace, (id, source.name.as_str()), &source.variables, &mut item.notes)
             .await?;
         Box::pin(self.copy_settings(source, id, settings.fields, &mut item.notes)).await
+    }
+
+    /// Describes the copies that wait for a cutover, but whose source is gone.
+    pub(super) fn orphans(&self, existing: &[Value]) -> Vec<String> {
+        let is_orphan = |id: &str| {
+            self.journal.knows(&Field::presence(id, LABEL, true))
+                && self.source.workspaces.iter().all(|source| source.object.id != id)
+        };
+        existing
+            .iter()
+            .filter(|it| !it["tags"][PENDING_TAG].is_null())
+            .filter(|it| it["tags"][SOURCE_TAG].as_str().is_some_and(is_orphan))
+            .filter_map(|it| it["name"].as_str())
+            .map(|name| format!("the workspace {name}, whose source was deleted or is hidden from the token"))
+            .collect()
     }
 
     async fn copy_settings(

@@ -139,6 +139,7 @@ async fn a_killed_migration_completes_when_repeated_and_keeps_later_edits() {
     Box::pin(a_dry_run_and_bad_input_change_nothing(&scene)).await;
     Box::pin(a_killed_copy_completes_and_a_second_run_changes_nothing(&scene)).await;
     Box::pin(a_failed_cutover_gives_the_source_back(&scene)).await;
+    Box::pin(a_selected_cutover_leaves_the_others_and_reports_deletions(&scene)).await;
     Box::pin(a_killed_cutover_completes_with_the_latest_state(&scene)).await;
     assert_eq!(scene.hcp.data().violations, Vec::<String>::new());
     scene.stage.emulator.stop().await.unwrap();
@@ -160,6 +161,7 @@ async fn a_dry_run_and_bad_input_change_nothing(scene: &Scene) {
         2,
         &["app.terraform.pasword is not a sensitive"],
     );
+    assert_says(&scene.migrate("--cutover --only absent").await, 2, &["no such workspace"]);
     assert_says(&scene.migrate("--rewrite absent").await, 2, &["no such directory"]);
     let other = scene.stage.plumb(&format!("migrate hcp other --host {}", scene.hcp.host)).await;
     assert_says(&other, 1, &["Check the organization's name"]);
@@ -216,6 +218,27 @@ async fn a_failed_cutover_gives_the_source_back(scene: &Scene) {
     scene.hcp.data().documents = saved;
 }
 
+async fn a_selected_cutover_leaves_the_others_and_reports_deletions(scene: &Scene) {
+    let sets = {
+        let mut data = scene.hcp.data();
+        data.documents.get_mut("workspaces/ws-app/vars").unwrap().as_array_mut().unwrap().remove(1);
+        data.documents.insert("organizations/acme/varsets".into(), json!([])).unwrap()
+    };
+    let dry = scene.migrate("--dry-run --no-color").await;
+    assert_says(
+        &dry,
+        1,
+        &["size no longer applies", "the removal of the attachment of the variable set shared"],
+    );
+    scene.hcp.data().documents.insert("organizations/acme/varsets".into(), sets);
+    scene.hcp.data().documents.insert("workspaces/ws-app/vars".into(), app_variables("small"));
+
+    let ran = scene.migrate("--cutover --only laptop").await;
+
+    assert_says(&ran, 0, &["1 cut over, 3 waiting"]);
+    assert_eq!(scene.locks().await, [(false, true), (false, true), (true, false), (false, true)]);
+}
+
 async fn a_killed_cutover_completes_with_the_latest_state(scene: &Scene) {
     scene.stage.ok("var set note mine --workspace app").await;
     scene.hcp.data().documents.insert("workspaces/ws-app/vars".into(), app_variables("large"));
@@ -229,7 +252,7 @@ async fn a_killed_cutover_completes_with_the_latest_state(scene: &Scene) {
     scene.stage.write("cli/cloud.tf", &block(&scene.hcp.host, "acme"));
     scene.stage.write("foreign/cloud.tf", &block(&scene.hcp.host, "other"));
     scene.kill_at("workspaces/ws-cli/actions/lock", "--cutover").await;
-    assert_eq!(scene.locks().await, [(true, true), (true, true), (false, true), (false, true)]);
+    assert_eq!(scene.locks().await, [(true, true), (true, true), (true, false), (false, true)]);
 
     let ran = scene.migrate("--cutover --rewrite ../git/work --json").await;
 

@@ -18,7 +18,8 @@ pub const TOKEN: &str = "sesame.atlasv1.hcp";
 pub const WORKSPACES: &str = "organizations/acme/workspaces";
 /// The vendor's limit is 100.
 const PAGE_SIZE_MAX: usize = 2;
-/// Every request with a number divisible by this one is rate limited.
+/// Every request with a number divisible by this one is rate limited. The vendor allows 30 per second, which a test
+/// on a busy machine might never reach.
 const THROTTLE_PERIOD: usize = 11;
 const RESET: Duration = Duration::from_millis(60);
 
@@ -159,7 +160,7 @@ impl Data {
                 error(StatusCode::BAD_REQUEST)
             }
             _ => match self.documents.get(path) {
-                Some(Value::Array(items)) => page(items, &query),
+                Some(Value::Array(items)) => page(path, items, &query),
                 Some(document) => one(document),
                 None => error(StatusCode::NOT_FOUND),
             },
@@ -188,7 +189,7 @@ fn one(document: &Value) -> Response {
     Json(json!({ "data": document })).into_response()
 }
 
-fn page(items: &[Value], query: &BTreeMap<String, String>) -> Response {
+fn page(path: &str, items: &[Value], query: &BTreeMap<String, String>) -> Response {
     let read = |name: &str, default: usize| query.get(name).map_or(default, |text| text.parse().unwrap());
     let (number, size) = (read("page[number]", 1), read("page[size]", 20).min(PAGE_SIZE_MAX));
     let pages = items.len().div_ceil(size).max(1);
@@ -197,7 +198,13 @@ fn page(items: &[Value], query: &BTreeMap<String, String>) -> Response {
         "total-count": items.len(),
     });
     let data = items.chunks(size).nth(number - 1).unwrap_or_default();
-    Json(json!({ "data": data, "meta": { "pagination": pagination } })).into_response()
+    let next = (number < pages).then(|| format!("/api/v2/{path}?page%5Bnumber%5D={}", number + 1));
+    let mut document = json!({ "data": data, "links": { "next": next } });
+    // The documented lists of variables have no `meta`.
+    if !path.ends_with("vars") {
+        document["meta"] = json!({ "pagination": pagination });
+    }
+    Json(document).into_response()
 }
 
 fn error(status: StatusCode) -> Response {
