@@ -31,10 +31,23 @@ CREATE TABLE module_versions (
     commit_sha   text NOT NULL,
     archive_key  text NOT NULL,
     size_bytes   bigint NOT NULL,
+    has_warnings boolean NOT NULL DEFAULT false,
     -- Inputs, outputs, README and warnings. Not jsonb, which cannot hold every character of a user's text.
     contents     text NOT NULL,
     published_at timestamptz NOT NULL DEFAULT plumbline_now(),
     PRIMARY KEY (module_id, version)
+);
+
+-- The versions that were downloaded. Rows outlive their module, so that adding it again cannot change such a version.
+CREATE TABLE module_downloads (
+    business_unit_id uuid NOT NULL REFERENCES business_units (id),
+    -- In lower case.
+    name             text NOT NULL,
+    provider         text NOT NULL,
+    version          text NOT NULL,
+    commit_sha       text NOT NULL,
+    path             text NOT NULL,
+    PRIMARY KEY (business_unit_id, name, provider, version)
 );
 
 -- A row says that the object may exist. It is written before the object and deleted after it.

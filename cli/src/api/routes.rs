@@ -116,7 +116,9 @@ routes! {
     SYNC_MODULE: 1 = Post "/api/v1/modules/{id}/sync";
     LIST_MODULE_VERSIONS: 1 = Get "/api/v1/modules/{id}/versions";
     GET_MODULE_VERSION: 2 = Get "/api/v1/modules/{id}/versions/{version}";
+    LIST_SHARED_MODULES: 0 = Get "/api/v1/shared-modules";
     GET_MODULE_USAGE: 0 = Get "/api/v1/module-usage";
+    LIST_MODULE_USAGE_WORKSPACES: 0 = Get "/api/v1/module-usage/workspaces";
     LIST_HOST_ALIASES: 0 = Get "/api/v1/host-aliases";
     CREATE_HOST_ALIAS: 0 = Post "/api/v1/host-aliases";
     DELETE_HOST_ALIAS: 1 = Delete "/api/v1/host-aliases/{id}";

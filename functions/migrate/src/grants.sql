@@ -509,6 +509,8 @@ GRANT SELECT, INSERT, UPDATE, DELETE ON modules TO plumbline_api;
 GRANT SELECT ON module_versions TO plumbline_api;
 GRANT SELECT, UPDATE (sync_requests, syncing, next_poll_at, synced_at, sync_error, problems) ON modules TO plumbline_outbound;
 GRANT SELECT, INSERT ON module_versions TO plumbline_outbound;
+GRANT INSERT ON module_downloads TO plumbline_api;
+GRANT SELECT ON module_downloads TO plumbline_outbound;
 GRANT INSERT ON module_archives TO plumbline_outbound;
 GRANT SELECT (id, business_unit_id, repository_key, sync_requests), UPDATE (sync_requests, syncing, next_poll_at) ON modules
     TO plumbline_webhooks;

@@ -89,3 +89,42 @@ async fn the_owner_of_a_shared_module_sees_only_counts_and_a_scoped_key_only_its
     assert!(!text.contains(&world.workspace) && !text.contains("private"), "{text}");
     assert_eq!(world.read_as(&token, "module-usage?source=private").await["other_business_units"], json!([]));
 }
+
+#[tokio::test]
+async fn local_execution_and_a_failed_apply_of_other_versions_make_the_usage_unknown() {
+    let world = WorkspaceFixture::new().await;
+    plan(&world, "drift", Some(report(SOURCE, "v1"))).await;
+    world.run_sql("UPDATE workspaces SET execution_mode = 'local'").await;
+    assert_eq!(current(&world, "").await, json!([[], 1]));
+    world.run_sql("UPDATE workspaces SET execution_mode = 'remote'").await;
+    assert_eq!(current(&world, "").await, json!([["v1"], 0]));
+
+    let run = plan(&world, "apply", Some(report(SOURCE, "v2"))).await;
+    assert_eq!(world.post(&format!("approvals/{run}/approve"), json!({})).await.0, StatusCode::OK);
+    let executor = FakeExecutor::start(&world.plane).await;
+    assert_eq!(executor.begin_apply().await.0, StatusCode::NO_CONTENT);
+    assert_eq!(executor.fail("permanent", "quota exceeded").await.0, StatusCode::NO_CONTENT);
+
+    assert_eq!(current(&world, "").await, json!([[], 1]));
+}
+
+#[tokio::test]
+async fn pages_list_unknown_workspaces_and_those_that_use_a_module_through_an_alias() {
+    let world = WorkspaceFixture::new().await;
+    let unit = "SELECT id, id, 'tfe.example.com', 'acme' FROM business_units";
+    world
+        .run_sql(&format!("INSERT INTO host_aliases (id, business_unit_id, host, organization) {unit}"))
+        .await;
+    plan(&world, "drift", Some(report("tfe.example.com/acme/vpc/aws", "1.0.0"))).await;
+    let unknown = world.add_workspace(json!({})).await;
+    let path = "module-usage/workspaces?source=default/vpc/aws&limit=1";
+
+    let first = world.read_as(&world.token, path).await;
+    let cursor = first["next_cursor"].as_str().unwrap();
+    let second = world.read_as(&world.token, &format!("{path}&cursor={cursor}")).await;
+
+    assert_eq!(first["items"][0]["id"], unknown);
+    assert!(first["items"][0]["dependencies"].is_null(), "{first}");
+    assert_eq!(second["items"][0]["dependencies"][0]["version"], "1.0.0", "{second}");
+    assert!(second["next_cursor"].is_null(), "{second}");
+}

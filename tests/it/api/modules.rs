@@ -186,7 +186,13 @@ async fn another_unit_downloads_only_a_shared_module_and_an_alias_names_only_its
     assert_eq!(status(&other, "default").await, [404, 404]);
     assert_eq!(status(own, "acme").await, [404, 404]);
 
+    let shared = async || plane.call("GET", "/api/v1/shared-modules", other.as_str(), None).await.2;
+    assert_eq!(shared().await["items"], json!([]));
+
     registry.ok("PATCH", &module, Some(json!({ "shared": true }))).await;
+    let expected = json!({ "namespace": "default", "name": "vpc", "provider": "aws", "latest_version": "1.0.0",
+        "version_count": 1 });
+    assert_eq!(shared().await["items"], json!([expected]));
     registry.ok("POST", "host-aliases", Some(super::module_rows::alias("acme"))).await;
     assert_eq!(status(own, "Acme").await, [200, 204]);
     assert_eq!(status(&other, "default").await, [200, 204]);
@@ -199,6 +205,33 @@ async fn another_unit_downloads_only_a_shared_module_and_an_alias_names_only_its
     );
     assert_eq!(status(&other, "default").await, [404, 404]);
     assert_eq!(registry.protocol(own, "default/vpc/aws/2.0.0/download").await.0, StatusCode::NOT_FOUND);
+}
+
+#[tokio::test]
+async fn adding_a_removed_module_again_cannot_change_a_version_that_was_downloaded() {
+    let registry = Registry::start().await;
+    let first = registry.commit("main.tf", CODE);
+    for tag in ["v1.0.0", "v1.1.0", "v1.2.0"] {
+        registry.git(&["tag", tag]);
+    }
+    let module = registry.add(".").await;
+    registry.work().await;
+    for version in ["1.0.0", "1.0.0", "1.1.0"] {
+        let path = format!("default/vpc/aws/{version}/download");
+        assert_eq!(registry.protocol(&registry.admin, &path).await.0, StatusCode::NO_CONTENT);
+    }
+    registry.ok("DELETE", &module, None).await;
+    let second = registry.commit("more.tf", "");
+    registry.git(&["tag", "-f", "v1.0.0"]);
+    registry.git(&["tag", "-f", "v1.2.0"]);
+
+    let module = registry.add(".").await;
+    registry.work().await;
+
+    let found = registry.ok("GET", &format!("{module}/versions"), None).await;
+    let expected = [format!("1.2.0 {second}"), format!("1.1.0 {first}")];
+    assert_eq!(listed(&found["versions"], ["version", "commit_sha"]), expected);
+    assert_eq!(listed(&found["problems"], ["tag", "kind"]), ["v1.0.0 failed"]);
 }
 
 #[tokio::test]
@@ -221,6 +254,7 @@ async fn an_archive_has_only_what_its_module_uses_and_is_deleted_with_it() {
     assert!(text.contains("kept") && !text.contains("unrelated"));
     let version = registry.ok("GET", &format!("{module}/versions/1.0.0"), None).await;
     assert!(version["warnings"].to_string().contains("broken.tf"), "{version}");
+    assert_eq!(version["has_warnings"], true);
 
     registry.ok("DELETE", &module, None).await;
     registry.plane.advance(Duration::from_secs(3600)).await;

@@ -426,7 +426,7 @@ async fn ids_of_another_unit_in_parameters_and_bodies_find_nothing() {
         "repositories".into(),
         "forge-identities".into(),
         "modules".into(),
-        "module-usage".into(),
+        "module-usage/workspaces".into(),
         "host-aliases".into(),
         "teams".into(),
         "changelog".into(),

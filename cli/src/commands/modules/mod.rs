@@ -27,6 +27,9 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) enum ModuleCommand {
     /// List the business unit's registry modules.
     List {
+        /// List the shared modules of every business unit instead.
+        #[arg(long)]
+        shared: bool,
         #[command(flatten)]
         page: PageArgs,
     },
@@ -122,7 +125,10 @@ fn pair(text: &str) -> Result<Pair, &'static str> {
 
 pub(crate) async fn run(app: &App, command: ModuleCommand) -> anyhow::Result<Outcome> {
     match command {
-        ModuleCommand::List { page } => {
+        ModuleCommand::List { shared: true, page } => {
+            view::shared(app, &app.client.call(routes::LIST_SHARED_MODULES, []).page(&page).send().await?)
+        }
+        ModuleCommand::List { shared: false, page } => {
             view::list(app, &app.client.call(routes::LIST_MODULES, []).page(&page).send().await?)
         }
         ModuleCommand::Show { module, at, versions } => {

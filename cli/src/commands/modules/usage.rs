@@ -2,14 +2,17 @@
 
 use clap::Args;
 use serde::Deserialize;
+use serde_json::{Value, json};
 
-use crate::api::routes;
+use crate::api::{Document, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
 use crate::output::{Screen, Table};
 
 /// Workspaces that one line names without `--workspaces`.
 const NAMES_MAX: usize = 3;
+const PAGE_SIZE: u32 = 200;
+const UNKNOWN: [&str; 3] = ["-", "(unknown)", "-"];
 
 #[derive(Debug, Args)]
 pub(crate) struct UsageArgs {
@@ -22,7 +25,7 @@ pub(crate) struct UsageArgs {
     /// Only modules, or only providers.
     #[arg(long, value_parser = ["module", "provider"])]
     kind: Option<String>,
-    /// Print one row per workspace, including those whose usage is unknown.
+    /// List every matching workspace of the business unit, and those whose usage is unknown.
     #[arg(long)]
     workspaces: bool,
 }
@@ -59,14 +62,58 @@ struct Shared {
     workspace_count: usize,
 }
 
-pub(super) async fn run(app: &App, args: UsageArgs) -> anyhow::Result<Outcome> {
-    let UsageArgs { source, version, kind, workspaces } = args;
-    let call = app.client.call(routes::GET_MODULE_USAGE, []);
-    let document = call.query("source", source).query("version", version).query("kind", kind).send().await?;
-    app.show(&document, |screen, usage: Usage| print(screen, &usage, workspaces))
+#[derive(Deserialize)]
+struct Listing {
+    items: Vec<WorkspaceUsage>,
 }
 
-fn print(screen: &Screen, usage: &Usage, is_per_workspace: bool) -> anyhow::Result<()> {
+#[derive(Deserialize)]
+struct WorkspaceUsage {
+    name: String,
+    environment: String,
+    dependencies: Option<Vec<Dependency>>,
+}
+
+#[derive(Deserialize)]
+struct Dependency {
+    kind: String,
+    source: String,
+    version: Option<String>,
+}
+
+pub(super) async fn run(app: &App, args: UsageArgs) -> anyhow::Result<Outcome> {
+    let UsageArgs { source, version, kind, workspaces } = args;
+    let route = if workspaces { routes::LIST_MODULE_USAGE_WORKSPACES } else { routes::GET_MODULE_USAGE };
+    let call = app.client.call(route, []).query("source", source);
+    let call = call.query("version", version).query("kind", kind);
+    if workspaces {
+        let items: Vec<Value> = call.query("limit", Some(PAGE_SIZE)).all().await?;
+        let document = Document::of(&json!({ "items": items }));
+        return app.show(&document, print_workspaces);
+    }
+    let document = call.send().await?;
+    app.show(&document, |screen, usage: Usage| print_versions(screen, &usage))
+}
+
+fn print_workspaces(screen: &Screen, listing: Listing) -> anyhow::Result<()> {
+    let mut all = listing.items;
+    all.sort_by(|one, other| (&one.name, &one.environment).cmp(&(&other.name, &other.environment)));
+    let mut table = Table::new(&["WORKSPACE", "ENVIRONMENT", "KIND", "SOURCE", "VERSION"]);
+    for workspace in &all {
+        let known = workspace.dependencies.iter().flatten();
+        let known =
+            known.map(|one| [one.kind.as_str(), one.source.as_str(), one.version.as_deref().unwrap_or("-")]);
+        for key in known.chain(workspace.dependencies.is_none().then_some(UNKNOWN)) {
+            let names = [workspace.name.as_str(), workspace.environment.as_str()];
+            table.row(names.into_iter().chain(key).map(str::to_owned));
+        }
+    }
+    let empty =
+        "No matching usage in your workspaces. Other business units are counted only without --workspaces.";
+    table.print(screen, empty, None)
+}
+
+fn print_versions(screen: &Screen, usage: &Usage) -> anyhow::Result<()> {
     let mut table = Table::new(&["KIND", "SOURCE", "VERSION", "COUNT", "WORKSPACES"]);
     let mut add = |key: [&str; 3], count: usize, names: String| {
         table.row(key.map(str::to_owned).into_iter().chain([count.to_string(), names]));
@@ -75,37 +122,33 @@ fn print(screen: &Screen, usage: &Usage, is_per_workspace: bool) -> anyhow::Resu
         let key = [one.kind.as_str(), one.source.as_str(), one.version.as_deref().unwrap_or("-")];
         (key, one.workspace_count, &one.workspaces)
     });
-    let unknown = (["-", "(unknown)", "-"], usage.unknown_count, &usage.unknown_workspaces);
+    let unknown = (UNKNOWN, usage.unknown_count, &usage.unknown_workspaces);
     for (key, count, workspaces) in known.chain([unknown]).filter(|(_, count, _)| *count > 0) {
-        let mut names: Vec<String> =
-            workspaces.iter().map(|one| format!("{} ({})", one.name, one.environment)).collect();
-        if is_per_workspace {
-            let omitted = count.saturating_sub(names.len());
-            for name in names {
-                add(key, 1, name);
-            }
-            if omitted > 0 {
-                add(key, omitted, "(not listed)".into());
-            }
-        } else {
-            names.truncate(NAMES_MAX);
-            if count > names.len() {
-                names.push(format!("{} more", count - names.len()));
-            }
-            add(key, count, names.join(", "));
+        let named = workspaces.iter().take(NAMES_MAX);
+        let mut names: Vec<String> = named.map(|one| format!("{} ({})", one.name, one.environment)).collect();
+        if count > names.len() {
+            names.push(format!("{} more", count - names.len()));
         }
+        add(key, count, names.join(", "));
     }
     for one in &usage.other_business_units {
         let key = ["module", one.source.as_str(), one.version.as_str()];
         add(key, one.workspace_count, "(other business units)".into());
     }
-    table.print(screen, "No workspace uses a matching module or provider.", None)?;
+    let empty = format!(
+        "No matching usage in your Terraform workspaces ({} checked). Other business units are counted only for your \
+         shared modules, and only where their usage is known.",
+        usage.workspace_count
+    );
+    table.print(screen, &empty, None)?;
     if usage.is_truncated {
-        screen.note("More versions match. Narrow the list with --source or --kind.");
+        screen.note(
+            "More versions match. Narrow the list with --source or --kind, or list all with --workspaces.",
+        );
     }
     if usage.unknown_count > 0 {
         screen.note(&format!(
-            "Usage is unknown for {} of {} workspaces, which may use any version. An apply or a drift check records it.",
+            "Usage is unknown for {} of {} workspaces, which may use any version. A remote apply or drift check records it.",
             usage.unknown_count, usage.workspace_count
         ));
     }

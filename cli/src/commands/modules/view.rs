@@ -29,6 +29,15 @@ pub(super) struct Module {
 }
 
 #[derive(Deserialize)]
+struct Shared {
+    namespace: String,
+    name: String,
+    provider: String,
+    latest_version: Option<String>,
+    version_count: u64,
+}
+
+#[derive(Deserialize)]
 pub(super) struct Versions {
     versions: Vec<Version>,
     problems: Vec<Problem>,
@@ -39,6 +48,8 @@ struct Version {
     version: String,
     tag: String,
     commit_sha: String,
+    #[serde(default)]
+    has_warnings: bool,
     published_at: Option<DateTime<Utc>>,
 }
 
@@ -72,8 +83,10 @@ struct Output {
 }
 
 impl Versions {
+    /// A tag without a module is normal in an old commit, but not if it is all that there is.
     pub(super) fn has_failures(&self) -> bool {
-        self.problems.iter().any(|problem| matches!(problem.kind.as_str(), "failed" | "unavailable"))
+        let has_failed = |one: &Problem| matches!(one.kind.as_str(), "failed" | "unavailable" | "duplicate");
+        self.problems.iter().any(|one| self.versions.is_empty() || has_failed(one))
     }
 }
 
@@ -85,6 +98,8 @@ impl Module {
             "sync failed".into()
         } else if self.problem_count > 0 {
             format!("tag problems: {}", self.problem_count)
+        } else if self.version_count == 0 {
+            "no versions".into()
         } else {
             "synced".into()
         }
@@ -106,9 +121,19 @@ pub(super) fn list(app: &App, document: &Document) -> anyhow::Result<Outcome> {
     })
 }
 
+pub(super) fn shared(app: &App, document: &Document) -> anyhow::Result<Outcome> {
+    let host = host(app.server());
+    app.table(document, Table::new(&["SOURCE", "LATEST", "VERSIONS"]), "No shared modules.", |one: Shared| {
+        [
+            format!("{host}/{}/{}/{}", one.namespace, one.name, one.provider),
+            one.latest_version.unwrap_or_else(|| "-".into()),
+            one.version_count.to_string(),
+        ]
+    })
+}
+
 pub(super) fn module(screen: &Screen, server: &Server, module: Module) -> anyhow::Result<()> {
-    let url = server.to_string();
-    let host = url.split('/').nth(2).unwrap_or_default();
+    let host = host(server);
     let status = module.status();
     screen.print(&facts(&[
         ("source", Some(format!("{host}/{}/{}/{}", module.namespace, module.name, module.provider))),
@@ -124,11 +149,21 @@ pub(super) fn module(screen: &Screen, server: &Server, module: Module) -> anyhow
 
 pub(super) fn versions(screen: &Screen, all: Versions) -> anyhow::Result<()> {
     let mut table = Table::new(&["VERSION", "TAG", "COMMIT", "PUBLISHED"]);
+    let mut with_warnings = Vec::new();
     for one in all.versions {
+        if one.has_warnings {
+            with_warnings.push(one.version.clone());
+        }
         let commit: String = one.commit_sha.chars().take(COMMIT_CHARS).collect();
         table.row([one.version, one.tag, commit, ago(one.published_at, Utc::now())]);
     }
     table.print(screen, "No version is published.", None)?;
+    if !with_warnings.is_empty() {
+        screen.note(&format!(
+            "These versions may be incomplete: {}. `plumb module show NAME/PROVIDER --at VERSION` prints the warnings.",
+            with_warnings.join(", ")
+        ));
+    }
     all.problems.iter().try_for_each(|problem| screen.print(&format!("{}: {}", problem.tag, problem.reason)))
 }
 
@@ -150,6 +185,10 @@ pub(super) fn version(screen: &Screen, detail: Detail) -> anyhow::Result<()> {
         screen.note(warning);
     }
     Ok(())
+}
+
+fn host(server: &Server) -> String {
+    server.to_string().split('/').nth(2).unwrap_or_default().to_owned()
 }
 
 fn line(text: &str) -> String {

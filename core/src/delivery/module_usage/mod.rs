@@ -5,7 +5,11 @@
 //! other business units, only counts of a shared module's published versions are returned.
 
 mod model;
+mod rules;
 pub mod service;
 mod store;
 
-pub use model::{ModuleUsage, SharedModuleUsage, UsageFilter, UsageWorkspace, UsedVersion};
+pub use model::{
+    ModuleUsage, SharedModuleUsage, UsageFilter, UsageWorkspace, UsedDependency, UsedVersion,
+    WorkspaceModuleUsage,
+};

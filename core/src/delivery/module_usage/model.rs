@@ -11,7 +11,7 @@ use crate::formats::protocol::usage::UsageKind;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct UsageFilter {
-    /// Only source addresses that contain this text, ignoring case.
+    /// Only source addresses that contain this text or another spelling of it, ignoring case.
     pub source: Option<String>,
     /// Only this version or Git ref. A leading `v` is ignored.
     pub version: Option<String>,
@@ -47,7 +47,7 @@ pub struct UsedVersion {
     pub version: Option<String>,
     /// Number of workspaces that use it.
     pub workspace_count: i64,
-    /// The first workspaces by name. All versions share a limit of 10,000, so narrower filters list more.
+    /// The first workspaces by name. All versions share a limit of 10,000; `/module-usage/workspaces` lists all.
     pub workspaces: Vec<UsageWorkspace>,
 }
 
@@ -60,10 +60,31 @@ pub struct UsageWorkspace {
     pub name: String,
     /// Workspace environment.
     pub environment: String,
-    /// The apply or drift check. Null if there was none since usage is recorded.
+    /// The apply or drift check. It can be null if the usage is unknown.
     pub run_id: Option<Uuid>,
     /// When that run was planned.
     pub planned_at: Option<DateTime<Utc>>,
+}
+
+/// A workspace with its modules and providers.
+#[derive(Debug, Serialize, utoipa::ToSchema)]
+pub struct WorkspaceModuleUsage {
+    /// The workspace.
+    #[serde(flatten)]
+    pub workspace: UsageWorkspace,
+    /// The modules and providers that match the filters. Null if the workspace's usage is unknown.
+    pub dependencies: Option<Vec<UsedDependency>>,
+}
+
+/// One version of a module or provider that a workspace uses.
+#[derive(Debug, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct UsedDependency {
+    /// Module or provider.
+    pub kind: UsageKind,
+    /// Source address without credentials and query.
+    pub source: String,
+    /// Version, or the ref of a Git source. Null if the source has neither.
+    pub version: Option<String>,
 }
 
 /// How many workspaces of other business units use one version of a shared module.

@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use super::{ModuleContents, contents, files};
+use super::files::{self, Omission};
+use super::{ModuleContents, completeness, contents};
 use crate::formats::configurations::is_configuration_file;
 use crate::formats::inputs::{Contents, Entry, InputSpec, Resolver, Tree};
 use crate::formats::workspaces::WorkspaceKind;
@@ -15,7 +16,6 @@ use crate::targets::changes;
 
 const WARNINGS_MAX: usize = 20;
 const LINK_BYTES_MAX: u64 = 4096;
-const LFS_POINTER_START: &[u8] = b"version https://git-lfs.";
 
 /// A version that is ready to be stored.
 pub(super) struct Archive {
@@ -37,10 +37,9 @@ pub(super) async fn build(
     bytes_max: u64,
 ) -> Result<Option<Archive>, GitError> {
     let tree = Tree::parse(&clone.list(&clone.commit_sha).await?).map_err(refused)?;
-    let (selected, mut warnings) = select(clone, &tree, path).await?;
+    let (selected, warnings) = select(clone, &tree, path).await?;
     let links = read_links(clone, &tree).await?;
     let layout = files::lay_out(&tree, &selected, &links).map_err(GitError::Refused)?;
-    warnings.extend(layout.warnings);
 
     let ids: Vec<&str> = layout.files.values().map(|entry| entry.id.as_str()).collect();
     let blobs = clone.read_up_to(&ids, bytes_max).await?;
@@ -50,13 +49,10 @@ pub(super) async fn build(
             let mebibytes = bytes_max >> 20;
             return Err(GitError::Refused(format!("the module's files exceed the limit of {mebibytes} MiB")));
         };
-        if bytes.starts_with(LFS_POINTER_START) {
-            warnings.push(format!("The file {name} is a Git LFS pointer; its content is not included."));
-        }
         all.push(File { path: name, is_executable: entry.mode & 0o100 != 0, bytes });
     }
-    let path = path.to_owned();
-    let packing = tokio::task::spawn_blocking(move || finish(&all, &path, warnings));
+    let (path, omitted) = (path.to_owned(), layout.omitted);
+    let packing = tokio::task::spawn_blocking(move || finish(&all, &path, omitted, warnings));
     packing.await.map_err(|_| refused("the module could not be parsed"))?
 }
 
@@ -114,10 +110,17 @@ async fn read_links(clone: &BareClone<'_>, tree: &Tree) -> Result<BTreeMap<Strin
     Ok(links.iter().map(|entry| entry.path.clone()).zip(targets).collect())
 }
 
-fn finish(all: &[File], path: &str, warnings: Vec<String>) -> Result<Option<Archive>, GitError> {
-    let prefix = if path == "." { String::new() } else { format!("{path}/") };
-    let own = all.iter().filter_map(|file| Some((file.path.strip_prefix(&prefix)?, file.bytes.as_slice())));
-    let own: BTreeMap<&str, &[u8]> = own.filter(|(name, _)| !name.contains('/')).collect();
+fn finish(
+    all: &[File],
+    path: &str,
+    omitted: Vec<Omission>,
+    mut warnings: Vec<String>,
+) -> Result<Option<Archive>, GitError> {
+    let directory = if path == "." { "" } else { path };
+    let by_path: BTreeMap<&str, &[u8]> =
+        all.iter().map(|file| (file.path.as_str(), file.bytes.as_slice())).collect();
+    warnings.extend(completeness::check(&by_path, directory, omitted).map_err(GitError::Refused)?);
+    let own = completeness::files_in(&by_path, directory);
     let Some(mut contents) = contents::read(&own) else { return Ok(None) };
     contents.warnings.extend(warnings);
     contents.warnings.sort();

@@ -34,7 +34,7 @@ pub async fn location(
     let conn = deps.db.conn().await?;
     let (id, path) = resolve(&conn, unit, address).await?;
     let version = Version::parse(version).map_err(|_| NO_VERSION)?;
-    let key = version_store::find_key(&conn, id, &version).await?.ok_or(NO_VERSION)?;
+    let key = version_store::record_download(&conn, id, &version).await?.ok_or(NO_VERSION)?;
     drop(conn);
     let url = deps.blobs.presign_get(&key, deps.limits.download_url_age).await?.url;
     // Terraform resolves a path against the registry's URL. An executor may not reach the public one.

@@ -14,7 +14,15 @@ const SUBMODULE_MODE: u32 = 0o160_000;
 #[derive(Debug, Default)]
 pub(super) struct Layout<'t> {
     pub(super) files: BTreeMap<String, &'t Entry>,
-    pub(super) warnings: Vec<String>,
+    pub(super) omitted: Vec<Omission>,
+}
+
+/// A path whose content is not in the archive.
+#[derive(Debug)]
+pub(super) struct Omission {
+    pub(super) path: String,
+    /// Such as "a Git submodule".
+    pub(super) what: &'static str,
 }
 
 /// `links` has the target of every symbolic link of the tree, by path. The error is the reason.
@@ -31,15 +39,14 @@ pub(super) fn lay_out<'t>(
         if path.contains('\0')
             || path.split('/').any(|part| part == ".." || part.eq_ignore_ascii_case(".git"))
         {
-            layout.warnings.push(format!("The file {path:?} has an unsupported name and is not included."));
+            layout.omitted.push(Omission { path, what: "a file with an unsupported name" });
         } else if entry.mode == SUBMODULE_MODE {
-            layout.warnings.push(format!("The Git submodule {path} is not included."));
+            layout.omitted.push(Omission { path, what: "a Git submodule" });
         } else if entry.is_symlink() {
             let targets = targets(tree, links, entry, &path);
             if targets.is_empty() {
-                layout.warnings.push(format!(
-                    "The symbolic link {path} is broken, circular or leaves the repository, and is not included."
-                ));
+                let what = "a symbolic link that is broken, circular or leaves the repository";
+                layout.omitted.push(Omission { path, what });
             }
             pending.extend(targets);
         } else {
@@ -69,7 +76,7 @@ fn targets<'t>(
 }
 
 /// A path without links. `None` if it leaves the repository or the links form a loop.
-fn resolve(links: &BTreeMap<String, String>, path: &str) -> Option<String> {
+pub(super) fn resolve(links: &BTreeMap<String, String>, path: &str) -> Option<String> {
     let mut real: Vec<&str> = Vec::new();
     let mut rest: Vec<&str> = path.rsplit('/').collect();
     let mut followed = 0;

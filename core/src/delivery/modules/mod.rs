@@ -1,10 +1,12 @@
 //! The module registry: Terraform modules that are published from Git tags and served from the object store.
 //!
 //! A request, a tag delivery or a poll only queues a sync. [`tasks::sync`] reads Git in `outbound`. Invariants: a published
-//! version never changes, whatever happens to its tag; a version's row is written after its archive; another business unit
-//! can download a shared module and sees nothing else of it. Lock order: business unit, modules by ID, task.
+//! version never changes, whatever happens to its tag; once it was downloaded, not even if its module is removed and added
+//! again; a version's row is written after its archive; another business unit can list and download a shared module, but
+//! does not see its repository. Lock order: business unit, modules by ID, task.
 
 mod archives;
+mod completeness;
 mod contents;
 pub mod downloads;
 mod error;
@@ -23,5 +25,5 @@ mod version_store;
 pub use error::ModuleError;
 pub use model::{
     ModuleContents, ModuleInput, ModuleOutput, ModuleVersion, ModuleVersionDetail, ModuleVersions,
-    NewRegistryModule, RegistryModule, RegistryModuleChange, TagProblem, TagProblemKind,
+    NewRegistryModule, RegistryModule, RegistryModuleChange, SharedModule, TagProblem, TagProblemKind,
 };

@@ -43,6 +43,21 @@ pub struct RegistryModule {
     pub created_at: DateTime<Utc>,
 }
 
+/// A module that every business unit can download. Its source address is `HOST/namespace/name/provider`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, utoipa::ToSchema)]
+pub struct SharedModule {
+    /// The slug of the business unit that publishes it.
+    pub namespace: String,
+    /// Module name.
+    pub name: String,
+    /// The provider that it is written for, such as `aws`.
+    pub provider: String,
+    /// The highest release, or the highest pre-release if there is no release.
+    pub latest_version: Option<String>,
+    /// Number of published versions.
+    pub version_count: usize,
+}
+
 /// A module to add.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -85,6 +100,8 @@ pub struct ModuleVersion {
     pub commit_sha: String,
     /// Size of the compressed archive.
     pub size_bytes: i64,
+    /// Whether files may be missing from the archive or from the documentation. The version's `warnings` name them.
+    pub has_warnings: bool,
     /// When it was published.
     pub published_at: DateTime<Utc>,
 }
@@ -171,7 +188,7 @@ pub enum TagProblemKind {
     Moved,
     /// The tag of a published version no longer exists.
     Deleted,
-    /// Another tag has the same version and a different commit.
+    /// Another tag has the same version and a different commit. A new version is published from neither.
     Duplicate,
     /// The tag is not a semantic version.
     Invalid,

@@ -76,11 +76,10 @@ pub(super) fn compare(
     let mut found = Comparison::default();
     found.problems.extend(published.iter().filter_map(|version| change_of(version, tags)));
     let known: BTreeMap<&str, &TagProblem> = known.iter().map(|one| (one.tag.as_str(), one)).collect();
-    // The tag and commit that each version has, or will have.
-    let mut owners: BTreeMap<String, (&str, &str)> = published
-        .iter()
-        .map(|one| (one.version.clone(), (one.tag.as_str(), one.commit_sha.as_str())))
-        .collect();
+    let published: BTreeMap<&str, &ModuleVersion> =
+        published.iter().map(|one| (one.version.as_str(), one)).collect();
+    // The tags and commits of each version that is not published.
+    let mut new: BTreeMap<Version, Vec<(&String, &String)>> = BTreeMap::new();
     for (tag, commit) in tags {
         let Some(text) = version_text(prefix, tag) else { continue };
         let Some(version) = parse(text) else {
@@ -88,11 +87,25 @@ pub(super) fn compare(
             found.problems.push(problem(tag, commit, TagProblemKind::Invalid, reason));
             continue;
         };
-        if let Some(&(owner, owned)) = owners.get(&version.to_string()) {
-            if owner != tag.as_str() && owned != commit.as_str() {
+        let owner = published.get(version.to_string().as_str()).copied();
+        match owner {
+            Some(owner) if owner.tag != *tag && owner.commit_sha != *commit => {
                 let reason =
-                    format!("Version {version} belongs to the tag {owner}, which has another commit.");
+                    format!("Version {version} belongs to the tag {}, which has another commit.", owner.tag);
                 found.problems.push(problem(tag, commit, TagProblemKind::Duplicate, reason));
+            }
+            Some(_) => {}
+            None => new.entry(version).or_default().push((tag, commit)),
+        }
+    }
+    for (version, same) in new {
+        let (tag, commit) = same[0];
+        if same.iter().any(|&(_, other)| other != commit) {
+            let reason = format!(
+                "Version {version} is not published, because its tags have different commits. Delete all but one of them."
+            );
+            for (tag, commit) in same {
+                found.problems.push(problem(tag, commit, TagProblemKind::Duplicate, reason.clone()));
             }
             continue;
         }
@@ -105,7 +118,6 @@ pub(super) fn compare(
         });
         found.problems.extend(earlier.cloned());
         if earlier.is_none_or(|earlier| earlier.kind == TagProblemKind::Unavailable) {
-            owners.insert(version.to_string(), (tag.as_str(), commit.as_str()));
             let is_retry = earlier.is_some();
             found.candidates.push(Candidate {
                 version,

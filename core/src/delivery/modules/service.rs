@@ -1,4 +1,4 @@
-//! Use cases of a business unit's own modules.
+//! Use cases of modules.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::{
     ModuleError, ModuleVersionDetail, ModuleVersions, NewRegistryModule, RegistryModule,
-    RegistryModuleChange, requests, rules, store, version_store,
+    RegistryModuleChange, SharedModule, requests, rules, store, version_store,
 };
 use crate::Deps;
 use crate::formats::fields::InvalidField;
@@ -72,6 +72,24 @@ pub async fn list(
         Vec::new()
     };
     Ok(Page::from_rows(rows, page.limit, |module| module.id))
+}
+
+/// The shared modules of every business unit, newest first.
+pub async fn list_shared(
+    deps: &Deps,
+    ctx: &Ctx,
+    page: PageRequest,
+) -> Result<Page<SharedModule>, ModuleError> {
+    ctx.require(Permission::Read)?;
+    let conn = deps.db.conn().await?;
+    let rows = store::list_shared(&conn, page).await?;
+    Ok(Page::from_rows(rows, page.limit, |module| module.id).map(|module| SharedModule {
+        namespace: module.namespace,
+        name: module.name,
+        provider: module.provider,
+        latest_version: module.latest_version,
+        version_count: module.version_count,
+    }))
 }
 
 /// One module.

@@ -63,6 +63,19 @@ pub(super) async fn list(
     Ok(rows.iter().map(module).collect())
 }
 
+const LIST_SHARED: &str =
+    select!("AND m.shared AND ($2::uuid IS NULL OR m.id < $2) ORDER BY m.id DESC LIMIT $3");
+
+/// Of every business unit.
+pub(super) async fn list_shared(
+    query: &impl Query,
+    page: PageRequest,
+) -> Result<Vec<RegistryModule>, DbError> {
+    let unit: Option<BusinessUnitId> = None;
+    let rows = query.query(LIST_SHARED, &[&unit, &page.cursor, &(page.limit + 1)]).await?;
+    Ok(rows.iter().map(module).collect())
+}
+
 const FIND: &str = select!("AND m.id = $2");
 const LOCK: &str = select!("AND m.id = $2 FOR UPDATE OF m");
 

@@ -130,6 +130,15 @@ async fn publish(
     let problem = |kind: TagProblemKind, why: &str| {
         Some(candidate.problem(kind, format!("The tag could not be published: {why}.")))
     };
+    let downloaded = version_store::find_other_download(&deps.db.conn().await?, module, candidate).await?;
+    if let Some((commit, path)) = downloaded {
+        let why = format!(
+            "before the module was removed, version {} was downloaded from the directory {path:?} of commit {commit}. \
+             Tag a new version",
+            candidate.version
+        );
+        return Ok(problem(TagProblemKind::Failed, &why));
+    }
     let Archive { bytes, contents } = match build(deps, module, remote, candidate).await {
         Ok(Some(archive)) => archive,
         Ok(None) => {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use chrono::DateTime;
 
 use super::TagProblemKind::{Deleted, Duplicate, Failed, Invalid, Moved, Unavailable};
-use super::{ModuleVersion, NewRegistryModule, contents, files, rules};
+use super::{ModuleVersion, NewRegistryModule, completeness, contents, files, rules};
 use crate::formats::inputs::{Entry, Tree};
 
 fn pairs(all: &[(&str, &str)]) -> BTreeMap<String, String> {
@@ -18,6 +18,7 @@ fn published(version: &str, commit: &str) -> ModuleVersion {
         tag: format!("v{version}"),
         commit_sha: commit.into(),
         size_bytes: 1,
+        has_warnings: false,
         published_at: DateTime::UNIX_EPOCH,
     }
 }
@@ -46,6 +47,16 @@ fn a_published_version_does_not_follow_its_tag() {
     let problems: Vec<_> = found.problems.iter().map(|one| (one.tag.as_str(), one.kind)).collect();
     assert_eq!(problems, [("v1.0.0", Moved), ("v1.1.0", Deleted), ("1.2.0", Duplicate), ("v1.3", Invalid)]);
     assert!(found.candidates.is_empty());
+}
+
+#[test]
+fn a_new_version_is_published_only_if_its_tags_have_one_commit() {
+    let tags = pairs(&[("v1.0.0", "a"), ("1.0.0", "a"), ("v2.0.0+1", "b"), ("v2.0.0+2", "c")]);
+    let found = rules::compare("", &tags, &[], &[]);
+
+    assert_eq!(candidates(&found), ["1.0.0"]);
+    let problems: Vec<_> = found.problems.iter().map(|one| (one.tag.as_str(), one.kind)).collect();
+    assert_eq!(problems, [("v2.0.0+1", Duplicate), ("v2.0.0+2", Duplicate)]);
 }
 
 #[test]
@@ -105,7 +116,26 @@ fn links_become_copies_and_what_cannot_be_copied_is_reported() {
     let copied: Vec<_> =
         layout.files.iter().map(|(path, entry)| (path.as_str(), entry.id.as_str())).collect();
     assert_eq!(copied, [("m/lib/versions.tf", "2"), ("m/versions.tf", "2")]);
-    assert_eq!(layout.warnings.len(), 4, "{:?}", layout.warnings);
+    assert_eq!(layout.omitted.len(), 4, "{:?}", layout.omitted);
+}
+
+#[test]
+fn a_version_is_refused_if_content_that_it_may_need_is_missing() {
+    let check = |all: &[(&str, &str)], submodule: Option<&str>| {
+        let all: BTreeMap<&str, &[u8]> = all.iter().map(|&(name, text)| (name, text.as_bytes())).collect();
+        let omitted = submodule.map(|path| files::Omission { path: path.into(), what: "a Git submodule" });
+        completeness::check(&all, "tests/m", omitted.into_iter().collect())
+    };
+    let pointer = "version https://git-lfs.github.com/spec/v1";
+    let main = ("tests/m/main.tf", "module \"a\" { source = \"../../a\" }");
+
+    let usable = [main, ("a/main.tf", ""), ("tests/m/docs/logo.png", pointer)];
+    assert_eq!(check(&usable, Some("tests/m/.github")).unwrap().len(), 2);
+    assert!(check(&usable, Some("tests/m/vendor")).unwrap_err().contains("vendor"));
+    assert!(check(&[("tests/m/code.zip", pointer)], None).unwrap_err().contains("LFS"));
+    assert!(check(&[main], None).unwrap_err().contains("../../a"));
+    let leaving = ("a/main.tf", "module \"b\" { source = \"../../b\" }");
+    assert!(check(&[main, leaving], None).unwrap_err().contains("../../b"));
 }
 
 #[test]

@@ -8,7 +8,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::rules::Candidate;
-use super::{ModuleContents, ModuleVersion, ModuleVersionDetail};
+use super::{ModuleContents, ModuleVersion, ModuleVersionDetail, RegistryModule};
 use crate::platform::db::{DbError, Param, Query, Row};
 
 fn published(row: &Row) -> ModuleVersion {
@@ -17,12 +17,13 @@ fn published(row: &Row) -> ModuleVersion {
         tag: row.get("tag"),
         commit_sha: row.get("commit_sha"),
         size_bytes: row.get("size_bytes"),
+        has_warnings: row.get("has_warnings"),
         published_at: row.get("published_at"),
     }
 }
 
-const LIST: &str =
-    "SELECT version, tag, commit_sha, size_bytes, published_at FROM module_versions WHERE module_id = $1";
+const LIST: &str = "
+    SELECT version, tag, commit_sha, size_bytes, has_warnings, published_at FROM module_versions WHERE module_id = $1";
 
 /// Highest version first.
 pub(super) async fn list(query: &impl Query, module: Uuid) -> Result<Vec<ModuleVersion>, DbError> {
@@ -33,7 +34,7 @@ pub(super) async fn list(query: &impl Query, module: Uuid) -> Result<Vec<ModuleV
 }
 
 const FIND: &str = "
-    SELECT version, tag, commit_sha, size_bytes, published_at, contents FROM module_versions
+    SELECT version, tag, commit_sha, size_bytes, has_warnings, published_at, contents FROM module_versions
     WHERE module_id = $1 AND version = $2";
 
 pub(super) async fn find(
@@ -47,20 +48,47 @@ pub(super) async fn find(
     Ok(Some(ModuleVersionDetail { version: published(&row), contents }))
 }
 
-const FIND_KEY: &str = "SELECT archive_key FROM module_versions WHERE module_id = $1 AND version = $2";
+const DOWNLOAD: &str = "
+    WITH found AS (
+        SELECT m.business_unit_id, lower(m.name) AS name, m.provider, m.path, v.version, v.commit_sha, v.archive_key
+        FROM modules m JOIN module_versions v ON v.module_id = m.id WHERE m.id = $1 AND v.version = $2
+    ), recorded AS (
+        INSERT INTO module_downloads (business_unit_id, name, provider, version, commit_sha, path)
+        SELECT business_unit_id, name, provider, version, commit_sha, path FROM found
+        ON CONFLICT DO NOTHING
+    )
+    SELECT archive_key FROM found";
 
-pub(super) async fn find_key(
+/// Records that the version was downloaded, and returns the key of its archive. `None` if it does not exist.
+pub(super) async fn record_download(
     query: &impl Query,
     module: Uuid,
     version: &Version,
 ) -> Result<Option<String>, DbError> {
-    Ok(query.query_opt(FIND_KEY, &[&module, &version.to_string()]).await?.map(|row| row.get(0)))
+    Ok(query.query_opt(DOWNLOAD, &[&module, &version.to_string()]).await?.map(|row| row.get(0)))
+}
+
+const OTHER_DOWNLOAD: &str = "
+    SELECT commit_sha, path FROM module_downloads
+    WHERE business_unit_id = $1 AND name = lower($2) AND provider = $3 AND version = $4
+      AND (commit_sha <> $5 OR path <> $6)";
+
+/// The commit and directory that the version had when it was downloaded from this address, if either is different now.
+pub(super) async fn find_other_download(
+    query: &impl Query,
+    module: &RegistryModule,
+    candidate: &Candidate,
+) -> Result<Option<(String, String)>, DbError> {
+    let (unit, version) = (module.business_unit_id, candidate.version.to_string());
+    let params: [&dyn Param; 6] =
+        [&unit, &module.name, &module.provider, &version, &candidate.commit_sha, &module.path];
+    Ok(query.query_opt(OTHER_DOWNLOAD, &params).await?.map(|row| (row.get(0), row.get(1))))
 }
 
 // The lock makes a concurrent removal of the module insert nothing instead of violating the foreign key.
 const INSERT: &str = "
-    INSERT INTO module_versions (module_id, version, tag, commit_sha, archive_key, size_bytes, contents)
-    SELECT id, $2, $3, $4, $5, $6, $7 FROM modules WHERE id = $1 FOR KEY SHARE
+    INSERT INTO module_versions (module_id, version, tag, commit_sha, archive_key, size_bytes, contents, has_warnings)
+    SELECT id, $2, $3, $4, $5, $6, $7, $8 FROM modules WHERE id = $1 FOR KEY SHARE
     ON CONFLICT DO NOTHING";
 
 /// Returns false if the version exists or the module was removed.
@@ -71,9 +99,18 @@ pub(super) async fn insert(
     (key, size_bytes): (&str, i64),
     contents: &ModuleContents,
 ) -> Result<bool, DbError> {
+    let has_warnings = !contents.warnings.is_empty();
     let (version, contents) = (candidate.version.to_string(), json!(contents).to_string());
-    let params: [&dyn Param; 7] =
-        [&module, &version, &candidate.tag, &candidate.commit_sha, &key, &size_bytes, &contents];
+    let params: [&dyn Param; 8] = [
+        &module,
+        &version,
+        &candidate.tag,
+        &candidate.commit_sha,
+        &key,
+        &size_bytes,
+        &contents,
+        &has_warnings,
+    ];
     Ok(query.execute(INSERT, &params).await? == 1)
 }
 

@@ -73,6 +73,11 @@ pub async fn hosts(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<Strin
     Ok(hosts.into_iter().collect())
 }
 
+/// The organizations of a unit's aliases.
+pub(crate) async fn organizations(query: &impl Query, unit: BusinessUnitId) -> Result<Vec<String>, DbError> {
+    Ok(store::of_unit(query, unit).await?.into_iter().map(|one| one.organization).collect())
+}
+
 /// Whether `organization` is the unit's slug or the organization of one of its aliases, ignoring case.
 pub async fn names_unit(
     query: &impl Query,

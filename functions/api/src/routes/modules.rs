@@ -6,7 +6,8 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use plumbline_core::Deps;
 use plumbline_core::delivery::modules::{
-    ModuleVersionDetail, ModuleVersions, NewRegistryModule, RegistryModule, RegistryModuleChange, service,
+    ModuleVersionDetail, ModuleVersions, NewRegistryModule, RegistryModule, RegistryModuleChange,
+    SharedModule, service,
 };
 use plumbline_core::platform::page::{Page, PageRequest};
 use serde::Deserialize;
@@ -28,7 +29,8 @@ pub(super) fn routes() -> Vec<Endpoint> {
         delete_module,
         sync_module,
         list_module_versions,
-        get_module_version
+        get_module_version,
+        list_shared_modules
     ]
 }
 
@@ -40,6 +42,16 @@ struct ModuleQuery {
     name: Option<String>,
     /// Only modules for this provider.
     provider: Option<String>,
+    /// Maximum number of items.
+    limit: Option<i64>,
+    /// `next_cursor` of the previous page.
+    cursor: Option<Uuid>,
+}
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct SharedModuleQuery {
     /// Maximum number of items.
     limit: Option<i64>,
     /// `next_cursor` of the previous page.
@@ -140,4 +152,16 @@ async fn get_module_version(
     Path((id, version)): Path<(Uuid, String)>,
 ) -> Result<Json<ModuleVersionDetail>, Problem> {
     Ok(Json(service::get_version(&deps, &ctx, id, &version).await?))
+}
+
+/// List the shared modules of every business unit, newest first.
+#[utoipa::path(get, path = "/shared-modules", tag = "modules", params(SharedModuleQuery),
+    responses((status = 200, body = Page<SharedModule>)))]
+async fn list_shared_modules(
+    State(deps): State<Deps>,
+    Caller(ctx): Caller,
+    Query(query): Query<SharedModuleQuery>,
+) -> Result<Json<Page<SharedModule>>, Problem> {
+    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
+    Ok(Json(service::list_shared(&deps, &ctx, page).await?))
 }

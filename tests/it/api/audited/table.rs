@@ -241,6 +241,7 @@ rows! {
     "GET /api/v1/health/live"                                          nothing OPEN;
     "GET /api/v1/health/ready"                                         nothing OPEN;
     "GET /api/v1/module-usage"                                         nothing NAMES;
+    "GET /api/v1/module-usage/workspaces"                              nothing NAMES;
     "GET /api/v1/host-aliases"                                         nothing NAMES;
     "POST /api/v1/host-aliases"                                        named HOST_ALIAS_CREATE;
     "DELETE /api/v1/host-aliases/{id}"                                 named HOST_ALIAS_DELETE;
@@ -328,6 +329,7 @@ rows! {
     "POST /api/v1/modules/{id}/sync"                                   nothing POLLS;
     "GET /api/v1/modules/{id}/versions"                                nothing NAMES;
     "GET /api/v1/modules/{id}/versions/{version}"                      nothing NAMES;
+    "GET /api/v1/shared-modules"                                       nothing NAMES;
     "GET /api/v1/names"                                                nothing NAMES;
     "GET /api/v1/overview"                                             nothing NAMES;
     "GET /api/v1/policies"                                             nothing NAMES;

@@ -22,8 +22,12 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
             "workspaces": [{ "name": "web", "environment": "prod" }] }],
         "unknown_workspaces": [{ "name": "db", "environment": "dev" }],
         "other_business_units": [{ "source": "h/a/vpc/aws", "version": "1.0.0", "workspace_count": 4 }] });
+    let by_workspace = json!({ "items": [{ "name": "web", "environment": "prod",
+        "dependencies": [{ "kind": "module", "source": "h/a/vpc/aws", "version": "1.0.0" }] },
+        { "name": "db", "environment": "dev", "dependencies": null }] });
     vec![
         ("GET /modules", 200, json!({ "items": [module.clone()] })),
+        ("GET /shared-modules", 200, json!({ "items": [module.clone()] })),
         ("POST /modules", 201, module.clone()),
         ("GET /modules/M", 200, module.clone()),
         ("PATCH /modules/M", 200, module.clone()),
@@ -32,6 +36,7 @@ pub(super) fn replies() -> Vec<(&'static str, u16, Value)> {
         ("GET /modules/M/versions", 200, versions),
         ("GET /modules/M/versions/1.0.0", 200, version),
         ("GET /module-usage", 200, usage),
+        ("GET /module-usage/workspaces", 200, by_workspace),
         ("GET /host-aliases", 200, json!({ "items": [alias.clone()] })),
         ("POST /host-aliases", 201, alias),
         ("DELETE /host-aliases/M", 204, Value::Null),
@@ -45,6 +50,12 @@ pub(super) fn rows() -> Vec<Row> {
             "GET /modules",
             Get("GET /modules"),
             "MODULE LATEST VERSIONS SHARED STATUS REPOSITORY\nvpc/aws 1.0.0 1 no tag problems: 1 …",
+        ),
+        (
+            "module list --shared",
+            "GET /shared-modules",
+            Get("GET /shared-modules"),
+            "SOURCE LATEST VERSIONS…",
         ),
         ("module show vpc/aws", "GET /modules?name=vpc&provider=aws", Get("GET /modules/M"), "source …"),
         (
@@ -79,6 +90,12 @@ pub(super) fn rows() -> Vec<Row> {
             Get("GET /module-usage"),
             "KIND SOURCE VERSION COUNT WORKSPACES\nmodule h/a/vpc/aws 1.0.0 1 web (prod)\n- (unknown) - 1 db (dev)\n\
              module h/a/vpc/aws 1.0.0 4 (other business units)",
+        ),
+        (
+            "module usage --workspaces",
+            "GET /module-usage/workspaces?limit=200",
+            Get("GET /module-usage/workspaces"),
+            "WORKSPACE ENVIRONMENT KIND SOURCE VERSION\ndb dev - (unknown) -\nweb prod module h/a/vpc/aws 1.0.0",
         ),
         (
             "module alias list",

@@ -22,7 +22,7 @@ WHERE (used.host IN ($2, 'localterraform.com')
   -- The organization of an alias means the consumer's own business unit.
   AND NOT EXISTS (SELECT 1 FROM host_aliases a
                   WHERE a.business_unit_id = used.business_unit_id AND a.organization = split_part(s.address, '/', 1))
-  AND ($3::text IS NULL OR strpos(lower(s.source), lower($3)) > 0)
+  AND (cardinality($3::text[]) = 0 OR lower(s.source) LIKE ANY ($3))
   AND ($4::text IS NULL OR v.version = ltrim($4, 'v'))
 GROUP BY s.source, v.version
 ORDER BY s.source, v.version

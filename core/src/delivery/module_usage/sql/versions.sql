@@ -1,15 +1,14 @@
--- Continues `with_listed!`. One row per version and workspace: $6 versions at most, which share $7 rows equally.
+-- Continues `ranked` and `found`. One row per version and workspace: $6 versions at most, which share $7 rows equally.
+-- Grouping comes first, because sorting every dependency of 10,000 workspaces takes seconds.
 , used AS (
-    SELECT d.kind, d.source, d.version, l.id, l.name, l.environment, l.run_id, l.planned_at,
-           dense_rank() OVER (ORDER BY d.kind, d.source, d.version) AS item,
-           count(*) OVER (PARTITION BY d.kind, d.source, d.version) AS workspace_count,
-           row_number() OVER (PARTITION BY d.kind, d.source, d.version ORDER BY l.name, l.id) AS place
-    FROM listed l CROSS JOIN LATERAL jsonb_to_recordset(l.module_usage) AS d (kind text, source text, version text)
-    WHERE ($3::text IS NULL OR strpos(lower(d.source), lower($3)) > 0)
-      AND ($4::text IS NULL OR ltrim(d.version, 'v') = ltrim($4, 'v'))
-      AND ($5::text IS NULL OR d.kind = $5)
+    SELECT kind, source, version, count(*) AS workspace_count, array_agg(place) AS places,
+           row_number() OVER (ORDER BY kind, source, version) AS item, count(*) OVER () AS items
+    FROM found GROUP BY kind, source, version
+    ORDER BY item LIMIT $6::bigint
 )
-SELECT used.*, total.items
-FROM used CROSS JOIN (SELECT max(item) AS items FROM used) total
-WHERE item <= $6::bigint AND place <= $7::bigint / least(total.items, $6::bigint)
-ORDER BY item, place
+SELECT u.kind, u.source, u.version, u.workspace_count, u.item, u.items, l.id, l.name, l.environment, l.run_id, l.planned_at
+FROM used u
+CROSS JOIN LATERAL (SELECT place FROM unnest(u.places) AS place
+                    ORDER BY place LIMIT $7::bigint / least(u.items, $6::bigint)) shown
+JOIN ranked l ON l.place = shown.place
+ORDER BY u.item, l.place

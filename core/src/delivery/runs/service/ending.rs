@@ -55,6 +55,8 @@ pub(crate) async fn end(
     let notifies = Box::pin(drift::ended(tx, ids, run, ending.to)).await?;
     if ending.to == RunStatus::Applied {
         module_usage::service::make_current(tx, &run.run).await?;
+    } else if run.apply_begun_at.is_some() {
+        module_usage::service::record_partial_apply(tx, &run.run).await?;
     }
     // A failed or cancelled apply can have changed the state too. Without this task, the index waits for a sweep.
     if ending.to == RunStatus::Applied || run.apply_begun_at.is_some() {
