@@ -9,7 +9,8 @@ use super::tenants::{Foreign, body_for, path_with};
 use crate::plane::slug;
 
 /// What is not in a unit: people, what the platform is set to, the units themselves.
-const ELSEWHERE: [&str; 5] = ["users", "sessions", "runtime-config", "business-units", "catalog"];
+const ELSEWHERE: [&str; 6] =
+    ["users", "sessions", "terraform-logins", "runtime-config", "business-units", "catalog"];
 
 /// Routes that do something all the same, each with its reason.
 const EXCEPT: [(&str, &str); 4] = [
