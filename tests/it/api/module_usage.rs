@@ -4,7 +4,7 @@ use http::{Method, StatusCode};
 use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
-use crate::executors::{ADDS_ONE, FakeExecutor};
+use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
 use crate::world::WorkspaceFixture;
 
 const SOURCE: &str = "git::https://git.example.com/vpc.git";
@@ -13,14 +13,18 @@ fn report(source: &str, version: &str) -> Value {
     json!({ "dependencies": [{ "kind": "module", "source": source, "version": version }] })
 }
 
-/// Plans a run. Without a report, the executor is an older one.
+/// Plans a run. Only a drift check finds no changes. Without a report, the executor is an older one.
 async fn plan(world: &WorkspaceFixture, command: &str, report: Option<Value>) -> String {
+    plan_with(world, command, report, if command == "drift" { NO_CHANGES } else { ADDS_ONE }).await
+}
+
+async fn plan_with(world: &WorkspaceFixture, command: &str, report: Option<Value>, json: &str) -> String {
     let id = world.trigger(command).await;
     let executor = FakeExecutor::start(&world.plane).await;
     if let Some(report) = report {
         assert_eq!(executor.call(Method::PUT, "plan/usage", report).await.0, StatusCode::NO_CONTENT);
     }
-    assert_eq!(executor.plan(ADDS_ONE).await.0, StatusCode::NO_CONTENT);
+    assert_eq!(executor.plan(json).await.0, StatusCode::NO_CONTENT);
     id
 }
 
@@ -67,6 +71,25 @@ async fn only_applies_and_drift_checks_make_a_report_current_and_none_is_unknown
     assert_eq!(current(&world, "source=vpc").await, json!([[], 1]));
 
     plan(&world, "drift", Some(json!({ "dependencies": [] }))).await;
+    assert_eq!(current(&world, "").await, json!([[], 0]));
+}
+
+#[tokio::test]
+async fn a_deployed_version_is_found_by_its_beginning_until_the_workspace_is_destroyed() {
+    let world = WorkspaceFixture::new().await;
+    let run = plan(&world, "apply", Some(report(SOURCE, "v0.24.1"))).await;
+    apply(&world, &run).await;
+    plan_with(&world, "drift", Some(report(SOURCE, "v0.25.0")), ADDS_ONE).await;
+
+    assert_eq!(current(&world, "version=0.24").await, json!([["v0.24.1"], 0]));
+    assert_eq!(current(&world, "version=0.2").await, json!([[], 0]));
+    for path in ["module-usage", "module-usage/workspaces"] {
+        let (status, problem) = world.get(&format!("{path}?version=~%3E0.24")).await;
+        assert_eq!(status, StatusCode::UNPROCESSABLE_ENTITY, "{problem}");
+    }
+
+    let run = plan(&world, "destroy", Some(report(SOURCE, "v0.25.0"))).await;
+    apply(&world, &run).await;
     assert_eq!(current(&world, "").await, json!([[], 0]));
 }
 

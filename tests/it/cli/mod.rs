@@ -18,6 +18,7 @@ mod instances;
 mod inventory;
 mod logins;
 mod maintenance;
+mod modules;
 mod names;
 mod notices;
 mod policies;

@@ -4,7 +4,7 @@ mod aliases;
 mod usage;
 mod view;
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 use clap::Parser;
@@ -20,6 +20,7 @@ use crate::args::PageArgs;
 use crate::outcome::Outcome;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const SYNC_WAIT_MINUTES_MAX: u64 = 10;
 
 /// Publish Terraform modules from Git tags.
 #[derive(Debug, Parser)]
@@ -76,6 +77,9 @@ pub(crate) enum ModuleCommand {
         /// Whether every business unit can download the module.
         #[arg(long, value_name = "true|false")]
         shared: Option<bool>,
+        /// Do not wait for the tags of the new repository to be published.
+        #[arg(long)]
+        no_wait: bool,
     },
     /// Publish a module's new tags now, and retry those that failed.
     Sync {
@@ -132,7 +136,7 @@ pub(crate) async fn run(app: &App, command: ModuleCommand) -> anyhow::Result<Out
             view::list(app, &app.client.call(routes::LIST_MODULES, []).page(&page).send().await?)
         }
         ModuleCommand::Show { module, at, versions } => {
-            let id = find_id(app, &module).await?;
+            let id = find(app, &module).await?.id;
             if let Some(version) = at {
                 let call =
                     app.client.call(routes::GET_MODULE_VERSION, [&id, version.trim_start_matches('v')]);
@@ -151,25 +155,30 @@ pub(crate) async fn run(app: &App, command: ModuleCommand) -> anyhow::Result<Out
                 app.client.call(routes::CREATE_MODULE, []).fields(body).creates(None).send().await?;
             follow(app, document, no_wait).await
         }
-        ModuleCommand::Update { module, repo_url, shared } => {
+        ModuleCommand::Update { module, repo_url, shared, no_wait } => {
             let body = require_changes(given(json!({ "repo_url": repo_url, "shared": shared })))?;
-            let id = find_id(app, &module).await?;
+            let id = find(app, &module).await?.id;
             let document = app.client.call(routes::UPDATE_MODULE, [&id]).body(body).send().await?;
-            app.report(&document, &format!("Updated module {module}."))
+            if repo_url.is_none() {
+                return app.report(&document, &format!("Updated module {module}."));
+            }
+            app.screen.note(&format!("Changed the repository URL of module {module}."));
+            follow(app, document, no_wait).await
         }
         ModuleCommand::Sync { module, no_wait } => {
-            let id = find_id(app, &module).await?;
+            let id = find(app, &module).await?.id;
             let document = app.client.call(routes::SYNC_MODULE, [&id]).send().await?;
             follow(app, document, no_wait).await
         }
         ModuleCommand::Remove { module, yes } => {
-            let id = find_id(app, &module).await?;
+            let found = find(app, &module).await?;
+            let used = if yes { String::new() } else { usage::describe(app, &found).await? };
             let question =
-                format!("Remove module {module} and all its versions? Code that uses it will fail.");
+                format!("{used} Remove module {module} and all its versions? Code that uses it will fail.");
             if app.declines_deletion(yes, &question).await? {
                 return Ok(Outcome::Failed);
             }
-            app.client.call(routes::DELETE_MODULE, [&id]).send().await?;
+            app.client.call(routes::DELETE_MODULE, [&found.id]).send().await?;
             app.say(&format!("Removed module {module}."))
         }
         ModuleCommand::Usage(args) => usage::run(app, args).await,
@@ -177,26 +186,29 @@ pub(crate) async fn run(app: &App, command: ModuleCommand) -> anyhow::Result<Out
     }
 }
 
-async fn find_id(app: &App, module: &Pair) -> anyhow::Result<String> {
+async fn find(app: &App, module: &Pair) -> anyhow::Result<Module> {
     let call = app.client.call(routes::LIST_MODULES, []);
     let call = call.query("name", Some(module.0.as_str())).query("provider", Some(module.1.as_str()));
     let mut found: Vec<Module> = call.all().await?;
     ensure!(found.len() < 2, "several business units have a module {module}; specify --business-unit");
-    let found = found.pop().with_context(|| format!("unknown module {module}; see `plumb module list`"))?;
-    Ok(found.id)
+    found.pop().with_context(|| format!("unknown module {module}; see `plumb module list`"))
 }
 
-/// Waits for a requested sync. It fails if the repository cannot be read or a tag cannot be published.
+/// Waits for a requested sync. It fails if the repository cannot be read, a tag cannot be published or there is no version.
 async fn follow(app: &App, mut document: Document, no_wait: bool) -> anyhow::Result<Outcome> {
     if no_wait {
         return app.report(&document, "The tags are being published. Follow them with `plumb module show`.");
     }
-    let progress = app.screen.progress();
+    let (progress, began) = (app.screen.progress(), Instant::now());
     loop {
         let module: Module = document.read()?;
         if !module.syncing {
             break;
         }
+        ensure!(
+            began.elapsed().as_secs() < SYNC_WAIT_MINUTES_MAX * 60,
+            "the sync has not finished after {SYNC_WAIT_MINUTES_MAX} minutes; it continues, and `plumb module show` prints its status"
+        );
         progress.now(&format!("publishing tags; versions so far: {}", module.version_count));
         tokio::time::sleep(POLL_INTERVAL).await;
         document = app.client.call(routes::GET_MODULE, [&module.id]).send().await?;
@@ -211,9 +223,13 @@ async fn show(app: &App, document: &Document) -> anyhow::Result<bool> {
     let versions: Versions =
         app.client.call(routes::LIST_MODULE_VERSIONS, [&module.id]).send().await?.read()?;
     let is_complete = module.sync_error.is_none() && !versions.has_failures();
+    let hint = module.missing_tags_hint();
     app.show(document, |screen, module: Module| {
         view::module(screen, app.server(), module)?;
         view::versions(screen, versions)
     })?;
+    if let Some(hint) = hint {
+        app.screen.note(&hint);
+    }
     Ok(is_complete)
 }

@@ -4,6 +4,7 @@ use clap::Args;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::view::Module;
 use crate::api::{Document, routes};
 use crate::app::App;
 use crate::outcome::Outcome;
@@ -19,7 +20,7 @@ pub(crate) struct UsageArgs {
     /// Only source addresses that contain this text, such as vpc/aws.
     #[arg(long, value_name = "TEXT")]
     source: Option<String>,
-    /// Only this version or Git ref.
+    /// Only this version or Git ref; 1.4 also matches 1.4.x. Constraints are not supported.
     #[arg(long, value_name = "VERSION")]
     version: Option<String>,
     /// Only modules, or only providers.
@@ -95,6 +96,31 @@ pub(super) async fn run(app: &App, args: UsageArgs) -> anyhow::Result<Outcome> {
     app.show(&document, |screen, usage: Usage| print_versions(screen, &usage))
 }
 
+/// How many workspaces use a registry module, as sentences.
+pub(super) async fn describe(app: &App, module: &Module) -> anyhow::Result<String> {
+    let address = module.address().to_lowercase();
+    // The filter matches any part of a source, so `vpc/aws` also finds `vpc/awscc`.
+    let ending = address.trim_start_matches(|letter: char| letter != '/');
+    let is_module =
+        |source: &str| source.to_lowercase().split("//").next().is_some_and(|it| it.ends_with(ending));
+    let call = app.client.call(routes::LIST_MODULE_USAGE_WORKSPACES, []).query("source", Some(&address));
+    let all: Vec<WorkspaceUsage> = call.query("limit", Some(PAGE_SIZE)).all().await?;
+    let own =
+        all.iter().filter(|one| one.dependencies.iter().flatten().any(|it| is_module(&it.source))).count();
+    let call = app.client.call(routes::GET_MODULE_USAGE, []).query("source", Some(&address));
+    let usage: Usage = call.send().await?.read()?;
+    let others: usize = usage
+        .other_business_units
+        .iter()
+        .filter(|one| is_module(&one.source))
+        .map(|one| one.workspace_count)
+        .sum();
+    Ok(format!(
+        "Workspaces that use the module: {own} in this business unit, {others} in others. Workspaces with unknown usage: {}.",
+        usage.unknown_count
+    ))
+}
+
 fn print_workspaces(screen: &Screen, listing: Listing) -> anyhow::Result<()> {
     let mut all = listing.items;
     all.sort_by(|one, other| (&one.name, &one.environment).cmp(&(&other.name, &other.environment)));
@@ -148,7 +174,7 @@ fn print_versions(screen: &Screen, usage: &Usage) -> anyhow::Result<()> {
     }
     if usage.unknown_count > 0 {
         screen.note(&format!(
-            "Usage is unknown for {} of {} workspaces, which may use any version. A remote apply or drift check records it.",
+            "Usage is unknown for {} of {} workspaces, which may use any version. A remote apply, or a drift check that finds no changes, records it.",
             usage.unknown_count, usage.workspace_count
         ));
     }

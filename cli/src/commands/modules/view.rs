@@ -83,14 +83,31 @@ struct Output {
 }
 
 impl Versions {
-    /// A tag without a module is normal in an old commit, but not if it is all that there is.
+    /// A tag without a module is normal in an old commit, but a module without any version is not.
     pub(super) fn has_failures(&self) -> bool {
         let has_failed = |one: &Problem| matches!(one.kind.as_str(), "failed" | "unavailable" | "duplicate");
-        self.problems.iter().any(|one| self.versions.is_empty() || has_failed(one))
+        self.versions.is_empty() || self.problems.iter().any(has_failed)
     }
 }
 
 impl Module {
+    /// The source address without its host.
+    pub(super) fn address(&self) -> String {
+        format!("{}/{}/{}", self.namespace, self.name, self.provider)
+    }
+
+    /// What to do if the repository was read and has no version tag of the module.
+    pub(super) fn missing_tags_hint(&self) -> Option<String> {
+        let was_read = !self.syncing && self.sync_error.is_none();
+        (was_read && self.version_count == 0 && self.problem_count == 0).then(|| {
+            format!(
+                "The repository has no tag like {}v1.0.0. Push one, or remove the module and add it with the correct \
+                 --tag-prefix.",
+                self.tag_prefix
+            )
+        })
+    }
+
     fn status(&self) -> String {
         if self.syncing {
             "syncing".into()
@@ -136,7 +153,7 @@ pub(super) fn module(screen: &Screen, server: &Server, module: Module) -> anyhow
     let host = host(server);
     let status = module.status();
     screen.print(&facts(&[
-        ("source", Some(format!("{host}/{}/{}/{}", module.namespace, module.name, module.provider))),
+        ("source", Some(format!("{host}/{}", module.address()))),
         ("repository", Some(module.repo_url)),
         ("directory", Some(module.path)),
         ("tags", Some(format!("{}[v]X.Y.Z", module.tag_prefix))),

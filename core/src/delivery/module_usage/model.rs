@@ -13,7 +13,7 @@ use crate::formats::protocol::usage::UsageKind;
 pub struct UsageFilter {
     /// Only source addresses that contain this text or another spelling of it, ignoring case.
     pub source: Option<String>,
-    /// Only this version or Git ref. A leading `v` is ignored.
+    /// Only this version or Git ref; `1.4` also matches `1.4.2`. A leading `v` is ignored, and a constraint is refused.
     pub version: Option<String>,
     /// Only modules, or only providers.
     pub kind: Option<UsageKind>,

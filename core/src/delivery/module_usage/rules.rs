@@ -1,6 +1,19 @@
-//! How a source filter is matched. A module has several addresses, and a missed one would look as if it were unused.
+//! How filters are matched. A module has several addresses, and a missed one would look as if it were unused.
+
+use crate::formats::fields::InvalidField;
 
 const PUBLIC_REGISTRIES: [&str; 2] = ["registry.terraform.io", "registry.opentofu.org"];
+
+/// Refuses a constraint, which would match no version.
+pub(super) fn check_version(filter: Option<&str>) -> Result<(), InvalidField> {
+    let is_constraint =
+        |text: &str| text.starts_with(['~', '>', '<', '=', '!', '^']) || text.contains([' ', ',', '*']);
+    if filter.is_some_and(is_constraint) {
+        let reason = "must be a version such as 1.4.2, its beginning such as 1.4, or a Git ref; constraints are not supported";
+        return Err(InvalidField::new("version", reason));
+    }
+    Ok(())
+}
 
 /// The `LIKE` patterns for a filter: the text itself, and its other spellings in the form that `sql/matching.sql` gives to
 /// sources. `host` is the installation's, and `names` are the business unit's slug and its aliases' organizations.

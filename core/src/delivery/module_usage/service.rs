@@ -30,10 +30,14 @@ pub async fn report(deps: &Deps, caller: &ExecutorCaller, report: UsageReport) -
 
 /// Makes the report of an applied run, or of a drift check of the tracked code, current. The caller has locked the workspace.
 pub(crate) async fn make_current(tx: &Tx<'_>, run: &Run) -> Result<(), DbError> {
+    if run.options.refresh_only || !run.options.targets.is_empty() {
+        return record_partial_apply(tx, run).await;
+    }
     store::set_current(tx, run.id).await
 }
 
-/// An apply that did not finish may have deployed some of its versions. The caller has locked the workspace.
+/// An apply that did not finish, or did not cover every resource, may have deployed some of its versions. The caller has
+/// locked the workspace.
 pub(crate) async fn record_partial_apply(tx: &Tx<'_>, run: &Run) -> Result<(), DbError> {
     store::unset_if_changed(tx, run.id).await
 }
@@ -42,6 +46,7 @@ pub(crate) async fn record_partial_apply(tx: &Tx<'_>, run: &Run) -> Result<(), D
 #[plumbline_macros::boxed]
 pub async fn get(deps: &Deps, ctx: &Ctx, filter: &UsageFilter) -> Result<ModuleUsage, ModuleError> {
     ctx.require(Permission::Read)?;
+    rules::check_version(filter.version.as_deref())?;
     let conn = deps.db.conn().await?;
     let sources = source_patterns(&conn, deps, ctx, filter).await?;
     let (versions, is_truncated) = store::list_versions(&conn, ctx, filter, &sources).await?;
@@ -72,6 +77,7 @@ pub async fn list_workspaces(
     page: PageRequest,
 ) -> Result<Page<WorkspaceModuleUsage>, ModuleError> {
     ctx.require(Permission::Read)?;
+    rules::check_version(filter.version.as_deref())?;
     let conn = deps.db.conn().await?;
     let sources = source_patterns(&conn, deps, ctx, filter).await?;
     let rows = store::list_workspaces(&conn, ctx, filter, &sources, page).await?;

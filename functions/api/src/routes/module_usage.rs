@@ -25,7 +25,7 @@ pub(super) fn routes() -> Vec<Endpoint> {
 struct UsagePageQuery {
     /// Only source addresses that contain this text or another spelling of it, ignoring case.
     source: Option<String>,
-    /// Only this version or Git ref. A leading `v` is ignored.
+    /// Only this version or Git ref; `1.4` also matches `1.4.2`. A leading `v` is ignored, and a constraint is refused.
     version: Option<String>,
     /// Only modules, or only providers.
     kind: Option<UsageKind>,

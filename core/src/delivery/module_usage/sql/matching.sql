@@ -4,5 +4,5 @@ SELECT d.kind, d.source, d.version
 FROM jsonb_to_recordset(l.module_usage) AS d (kind text, source text, version text)
 WHERE (cardinality($3::text[]) = 0 OR lower(d.source) LIKE ANY ($3)
        OR replace(replace(lower(d.source), '.git//', '//'), ':', '/') LIKE ANY ($3))
-  AND ($4::text IS NULL OR ltrim(d.version, 'v') = ltrim($4, 'v'))
+  AND ($4::text IS NULL OR starts_with(ltrim(d.version, 'v') || '.', rtrim(ltrim($4, 'v'), '.') || '.'))
   AND ($5::text IS NULL OR d.kind = $5)

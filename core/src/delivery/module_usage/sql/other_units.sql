@@ -23,6 +23,6 @@ WHERE (used.host IN ($2, 'localterraform.com')
   AND NOT EXISTS (SELECT 1 FROM host_aliases a
                   WHERE a.business_unit_id = used.business_unit_id AND a.organization = split_part(s.address, '/', 1))
   AND (cardinality($3::text[]) = 0 OR lower(s.source) LIKE ANY ($3))
-  AND ($4::text IS NULL OR v.version = ltrim($4, 'v'))
+  AND ($4::text IS NULL OR starts_with(v.version || '.', rtrim(ltrim($4, 'v'), '.') || '.'))
 GROUP BY s.source, v.version
 ORDER BY s.source, v.version

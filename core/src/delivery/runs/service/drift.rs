@@ -29,7 +29,10 @@ pub(super) async fn conclude(
     let (mut recorded, mut is_modified) = (None, false);
     // An apply that ended during the check has updated the report, and knows more.
     if plans_tracked_code(tx, &run.run, &workspace).await? && !has_apply_ended_since(tx, &run.run).await? {
-        module_usage::service::make_current(tx, &run.run).await?;
+        // With pending changes, the planned versions may not be the deployed ones.
+        if !rules::has_changes(done.summary.as_ref()) {
+            module_usage::service::make_current(tx, &run.run).await?;
+        }
         let found = match rules::drift_in(done) {
             None => Err(Stale::Incomplete),
             Some(_) if was_disturbed(tx, run, &workspace).await? => Err(Stale::Disturbed),
