@@ -133,7 +133,7 @@ async fn migrate(app: &App, args: &HcpArgs) -> anyhow::Result<(Report, Journal)>
     let unit = business_units::find_or_only(app, app.client.business_unit()).await?;
     let progress = app.screen.progress();
     let source = Box::pin(Organization::read(&hcp, &args.organization, &progress)).await?;
-    secrets.require_known(&source)?;
+    secrets.require_usable(&source)?;
     if let Some(name) = args.only.iter().find(|name| source.workspaces.iter().all(|it| it.name != **name)) {
         return Err(Usage::error(format!("--only {name}: the organization has no such workspace")));
     }

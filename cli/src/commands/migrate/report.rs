@@ -66,7 +66,7 @@ pub(super) struct Item {
 }
 
 pub(super) struct Adopted {
-    /// The serial and lineage.
+    /// The serial and lineage, or that the state is empty.
     pub description: String,
     /// The run of HCP Terraform that wrote the state.
     pub run_id: Option<String>,
@@ -153,6 +153,13 @@ impl Report {
             count(Stage::NotCopied),
             if self.dry_run { " This was a dry run: nothing was changed." } else { "" }
         ))?;
+        // Without a detail, it was cut over earlier or its problem is listed above.
+        let adoptions = self.items.iter().map(|item| &item.adoption);
+        let unverified = adoptions.filter(|it| it.status == Status::NotPlanned && it.detail.is_some());
+        let unverified = Vec::from_iter(unverified.map(|it| it.name.as_str()));
+        if !unverified.is_empty() {
+            screen.print(&format!("Not planned, so not verified: {}", unverified.join(", ")))?;
+        }
         if !self.missing_secrets.is_empty() {
             screen.note(
                 "For a file to fill in and pass to --secrets, add: --dry-run --json | jq .missing_secrets",

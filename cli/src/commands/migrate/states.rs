@@ -45,11 +45,16 @@ impl Migration<'_> {
         let scratch = scratch()?;
         let file = scratch.path().join("old.tfstate");
         let Some(version) = version else {
-            if current.is_none() {
-                item.adoption.effect = Some(Box::pin(adopt::store_empty(self.app, &id, &file)).await?);
-            }
-            let is_empty = current.is_none_or(|it| it.resource_count == Some(0));
-            item.adoption.status = if is_empty { Status::StartedEmpty } else { Status::AlreadyAdopted };
+            item.adoption.effect = Some(match current {
+                None => Box::pin(adopt::store_empty(self.app, &id, &file)).await?,
+                Some(it) if it.resource_count == Some(0) => AdoptionEffect::Unchanged,
+                Some(_) => {
+                    item.adoption.status = Status::AlreadyAdopted;
+                    return Ok(());
+                }
+            });
+            item.adoption.status = Status::NotPlanned;
+            item.adopted = Some(Adopted { description: "empty".into(), run_id: None });
             return Ok(());
         };
         let url = version.text("hosted-state-download-url");
@@ -95,7 +100,7 @@ impl Migration<'_> {
             (item.adoption.run_id, item.adoption.status) = (run_id, Status::Planning);
         } else {
             let detail =
-                "It runs locally, or HCP Terraform no longer has its code. Run `terraform plan` yourself.";
+                "It runs locally, or HCP Terraform has no code for it. Run `terraform plan` yourself.";
             item.adoption.detail = Some(detail.into());
         }
         Ok(())

@@ -104,7 +104,12 @@ impl Migration<'_> {
             return Ok(());
         };
         if is_secret && copy.as_ref().is_some_and(|it| it.is_secret) {
-            notes.kept.push(format!("the stored secret of {label}; `plumb var set` replaces it"));
+            let scope = if kind == WORKSPACES { "--workspace" } else { "--variable-set" };
+            let env = if category == "env" { " --env" } else { "" };
+            notes.kept.push(format!(
+                "the stored secret of {label}; to replace it, run: plumb var set {key}{env} --secret {scope} {id} \
+                 --value-file FILE"
+            ));
         }
         let mut body = json!({ "value": value, "is_secret": is_secret, "is_hcl": is_hcl });
         if copy.is_none() {

@@ -141,6 +141,7 @@ async fn a_killed_migration_completes_when_repeated_and_keeps_later_edits() {
     Box::pin(a_failed_cutover_gives_the_source_back(&scene)).await;
     Box::pin(a_selected_cutover_leaves_the_others_and_reports_deletions(&scene)).await;
     Box::pin(a_killed_cutover_completes_with_the_latest_state(&scene)).await;
+    Box::pin(a_workspace_without_a_state_is_cut_over_only_if_its_plan_succeeds(&scene)).await;
     assert_eq!(scene.hcp.data().violations, Vec::<String>::new());
     scene.stage.emulator.stop().await.unwrap();
 }
@@ -176,7 +177,7 @@ async fn a_killed_copy_completes_and_a_second_run_changes_nothing(scene: &Scene)
     let resumed = scene.migrate("--json").await;
 
     assert_eq!(resumed.code, 0, "{resumed:?}");
-    assert_eq!(each(&resumed, "status"), ["no_changes", "no_changes", "started_empty", "no_changes"]);
+    assert_eq!(each(&resumed, "status"), ["no_changes", "no_changes", "not_planned", "no_changes"]);
     assert_eq!(scene.locks().await, [(false, true); 4]);
     let app = scene.json("workspace show app").await;
     assert_eq!([&app["environment"], &app["tags"]["project"]], ["dev", "Shop"]);
@@ -235,7 +236,7 @@ async fn a_selected_cutover_leaves_the_others_and_reports_deletions(scene: &Scen
 
     let ran = scene.migrate("--cutover --only laptop").await;
 
-    assert_says(&ran, 0, &["1 cut over, 3 waiting"]);
+    assert_says(&ran, 0, &["1 cut over, 3 waiting", "not verified: laptop"]);
     assert_eq!(scene.locks().await, [(false, true), (false, true), (true, false), (false, true)]);
 }
 
@@ -278,4 +279,18 @@ async fn a_killed_cutover_completes_with_the_latest_state(scene: &Scene) {
     let again = scene.migrate("--cutover --json").await;
     assert_eq!((again.code, scene.hcp.data().writes.len()), (0, writes), "{again:?}");
     assert_eq!(each(&again, "run_id"), [const { Value::Null }; 4]);
+}
+
+async fn a_workspace_without_a_state_is_cut_over_only_if_its_plan_succeeds(scene: &Scene) {
+    scene.stage.write("fresh/main.tf", &format!("{APP}variable \"needed\" {{}}\n"));
+    scene.stage.push().await;
+    let vcs = json!({ "repository-http-url": scene.stage.repository.url, "branch": "main" });
+    scene.hcp.add_workspace("fresh", json!({ "vcs-repo": vcs, "working-directory": "fresh" }));
+
+    let failed = scene.migrate("--cutover --no-color").await;
+
+    assert_says(&failed, 1, &["starts with an empty state, but the plan failed", "4 cut over, 1 waiting"]);
+    scene.stage.ok("var set needed yes --workspace fresh").await;
+    let planned = scene.migrate("--cutover --no-color").await;
+    assert_says(&planned, 4, &["starts with an empty state, but the plan has changes", "5 cut over"]);
 }

@@ -97,6 +97,7 @@ impl Item {
 
     pub(crate) fn headline(&self) -> String {
         let adopted = match self.effect {
+            _ if self.source.is_none() => "starts with an empty state",
             Some(AdoptionEffect::Updated) => "adopted again (the old state had changed)",
             Some(AdoptionEffect::Unchanged) => "already adopted",
             _ => "adopted",
@@ -119,6 +120,9 @@ impl Item {
             self.source.iter().map(|source| format!("Old state: {source}")).collect();
         lines.extend(self.detail.iter().chain(&self.plan_text).cloned());
         match (self.status, self.run_id.as_deref().map(|id| screen.named(id))) {
+            (Status::Changes, Some(id)) if self.source.is_none() => {
+                lines.push(format!("The first apply makes these changes. Details: plumb run changes {id}"))
+            }
             (Status::Changes, Some(id)) => {
                 lines.push(format!("Check variables and var files. Details: plumb run changes {id}"))
             }

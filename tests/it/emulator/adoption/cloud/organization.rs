@@ -18,8 +18,9 @@ pub const TOKEN: &str = "sesame.atlasv1.hcp";
 pub const WORKSPACES: &str = "organizations/acme/workspaces";
 /// The vendor's limit is 100.
 const PAGE_SIZE_MAX: usize = 2;
-/// Every request with a number divisible by this one is rate limited. The vendor allows 30 per second, which a test
-/// on a busy machine might never reach.
+/// The vendor's rate limit. It counts by user, and the fake has one user with one token.
+const REQUESTS_PER_SECOND_MAX: usize = 30;
+/// Every request with a number divisible by this one is rate limited too: a busy machine might never reach the limit.
 const THROTTLE_PERIOD: usize = 11;
 const RESET: Duration = Duration::from_millis(60);
 
@@ -34,7 +35,9 @@ pub struct Data {
     /// What a client must not do.
     pub violations: Vec<String>,
     requests: usize,
-    /// When each rate-limited request may be repeated.
+    /// When the current second of the rate limit ends, and its number of requests.
+    window: Option<(Instant, usize)>,
+    /// When each request that [`THROTTLE_PERIOD`] refused may be repeated.
     resets: BTreeMap<String, Instant>,
     hold: Option<(String, oneshot::Sender<()>)>,
     storage_host: String,
@@ -135,12 +138,14 @@ impl Data {
         self.requests += 1;
         if self.requests.is_multiple_of(THROTTLE_PERIOD) {
             self.resets.insert(uri, Instant::now() + RESET);
-            let headers = [("x-ratelimit-reset", RESET.as_secs_f64().to_string())];
-            return (headers, error(StatusCode::TOO_MANY_REQUESTS)).into_response();
+            return throttled(RESET);
         }
         let bearer = request.headers.get("authorization").and_then(|value| value.to_str().ok());
         if bearer.and_then(|value| value.strip_prefix("Bearer ")) != Some(TOKEN) {
             return error(StatusCode::UNAUTHORIZED);
+        }
+        if let Some(reset) = self.count(Instant::now()) {
+            return throttled(reset);
         }
         if request.method != http::Method::GET {
             self.writes.push(path.to_owned());
@@ -165,6 +170,14 @@ impl Data {
                 None => error(StatusCode::NOT_FOUND),
             },
         }
+    }
+
+    /// Counts a request. Returns the time until the reset if it exceeds the rate limit.
+    fn count(&mut self, now: Instant) -> Option<Duration> {
+        let current = self.window.filter(|(end, _)| now < *end);
+        let (end, earlier) = current.unwrap_or((now + Duration::from_secs(1), 0));
+        self.window = Some((end, earlier + 1));
+        (earlier >= REQUESTS_PER_SECOND_MAX).then(|| end - now)
     }
 
     fn lock(&mut self, id: &str, is_wanted: bool, reason: &Value) -> Response {
@@ -210,4 +223,21 @@ fn page(path: &str, items: &[Value], query: &BTreeMap<String, String>) -> Respon
 fn error(status: StatusCode) -> Response {
     let errors = json!({ "errors": [{ "status": status.as_str(), "title": status.canonical_reason() }] });
     (status, Json(errors)).into_response()
+}
+
+fn throttled(reset: Duration) -> Response {
+    let headers = [
+        ("x-ratelimit-limit", REQUESTS_PER_SECOND_MAX.to_string()),
+        ("x-ratelimit-remaining", "0".to_owned()),
+        ("x-ratelimit-reset", reset.as_secs_f64().to_string()),
+    ];
+    (headers, error(StatusCode::TOO_MANY_REQUESTS)).into_response()
+}
+
+#[test]
+fn the_fake_allows_thirty_requests_per_second() {
+    let (mut data, start) = (Data::default(), Instant::now());
+    assert!((0..30).all(|_| data.count(start).is_none()));
+    assert_eq!(data.count(start + Duration::from_millis(400)), Some(Duration::from_millis(600)));
+    assert_eq!(data.count(start + Duration::from_secs(1)), None);
 }
