@@ -104,7 +104,9 @@ pub(super) async fn send_directory(
         target.tf_working_dir
     ));
     if !omitted.is_empty() {
-        progress.line(&format!("Not uploaded, so the run does not read them: {}", omitted.join(", ")));
+        // Printed even with --quiet: without one of them, the plan can destroy resources.
+        let list = omitted.join(", ");
+        progress.aside(|| eprintln!("Not uploaded, so the run does not read them: {}", plain(&list)));
     }
     progress.now("uploading");
     send(app, workspace_id, &archive).await

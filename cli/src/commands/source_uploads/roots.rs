@@ -11,8 +11,9 @@ use serde::Deserialize;
 use super::files::{self, Files};
 use super::ignore_rules::IgnoreRules;
 
-/// Files that a local Terraform would read, besides the configuration.
-const INPUT_ENDINGS: [&str; 4] = [".tfvars", ".tfvars.json", ".tfstate", ".terraform.lock.hcl"];
+/// Files that a run in any directory can read, besides the configuration.
+const INPUT_ENDINGS: [&str; 3] = [".tfvars", ".tfvars.json", ".hcl"];
+const LOCK_FILE: &str = ".terraform.lock.hcl";
 
 /// The workspace that the code is for.
 #[derive(Default, Deserialize)]
@@ -33,7 +34,7 @@ pub(super) struct Target {
 pub(super) struct Selection {
     pub(super) root: PathBuf,
     pub(super) files: Files,
-    /// The names of the working directory's files that a local tool would read, but that are left out.
+    /// The paths of the files that a local tool could read, but that are left out.
     pub(super) omitted: Vec<String>,
 }
 
@@ -85,10 +86,8 @@ pub(super) fn select(given: &Path, target: &Target) -> anyhow::Result<Selection>
     let real = root.join(&working).canonicalize()?;
     let inside =
         real.strip_prefix(&root).context("the working directory links to a path outside the root")?;
-    let (kept, left_out): (Vec<String>, Vec<String>) =
-        names(&real).into_iter().partition(|name| files.contains_key(&inside.join(name)));
     ensure!(
-        kept.iter().any(|name| target.is_code(name)),
+        names(&real).iter().any(|name| target.is_code(name) && files.contains_key(&inside.join(name))),
         "nothing would be uploaded from {}: Git's ignore rules or .terraformignore exclude its {}",
         real.display(),
         target.expected()
@@ -96,9 +95,26 @@ pub(super) fn select(given: &Path, target: &Target) -> anyhow::Result<Selection>
     if target.kind != "helm" && target.wrapper.is_none() {
         check_modules(&root, &real, &files, target)?;
     }
-    let is_input =
-        |name: &String| is_workspace_file(name) || INPUT_ENDINGS.iter().any(|ending| name.ends_with(ending));
-    Ok(Selection { omitted: left_out.into_iter().filter(is_input).collect(), root, files })
+    Ok(Selection { omitted: omitted(&root, inside, &files), root, files })
+}
+
+/// Searches every uploaded directory, because modules, var files and Terragrunt includes can be in any of them.
+fn omitted(root: &Path, working: &Path, files: &Files) -> Vec<String> {
+    let mut found = Vec::new();
+    for directory in BTreeSet::from_iter(files.keys().flat_map(|file| file.ancestors().skip(1))) {
+        for name in names(&root.join(directory)) {
+            let is_input = if name == LOCK_FILE || name.ends_with(".tfstate") {
+                directory == working
+            } else {
+                is_workspace_file(&name) || INPUT_ENDINGS.iter().any(|ending| name.ends_with(ending))
+            };
+            let path = directory.join(name);
+            if is_input && !files.contains_key(&path) && root.join(&path).is_file() {
+                found.push(path.display().to_string());
+            }
+        }
+    }
+    found
 }
 
 fn find_root(given: &Path, working: &Path, target: &Target) -> anyhow::Result<PathBuf> {

@@ -2,6 +2,7 @@ use std::io::Seek as _;
 use std::path::{Path, PathBuf};
 
 use super::files::Files;
+use super::ignore_rules::IgnoreRules;
 use super::roots::{Target, select};
 use super::{archive, digest};
 
@@ -51,7 +52,7 @@ fn the_root_and_the_working_directory_give_the_same_archive_without_ignored_file
 
     let digests = [root.to_owned(), root.join("stacks/web")].map(|given| {
         let selection = select(&given, &workspace("stacks/web", "https://git.example.com/a.git")).unwrap();
-        assert_eq!(selection.omitted, ["secret.auto.tfvars", "terraform.tfstate"]);
+        assert_eq!(selection.omitted, ["stacks/web/secret.auto.tfvars", "stacks/web/terraform.tfstate"]);
         let mut packed = archive::pack(&selection.root, &selection.files).unwrap();
         packed.rewind().unwrap();
         let mut read = tar::Archive::new(flate2::read::GzDecoder::new(&packed));
@@ -62,6 +63,49 @@ fn the_root_and_the_working_directory_give_the_same_archive_without_ignored_file
     });
 
     assert_eq!(digests[0], digests[1]);
+}
+
+#[test]
+fn ignored_code_and_variables_are_named_in_every_uploaded_directory() {
+    let scratch = tree(&[
+        (".gitignore", "local.tf\n*.tfvars\n*.hcl\n"),
+        (".terraformignore", "c.tofu\n"),
+        ("modules/net/.terraform.lock.hcl", ""),
+        ("modules/net/a.tf", ""),
+        ("modules/net/c.tofu", ""),
+        ("modules/net/local.tf", ""),
+        ("stacks/common.tfvars", ""),
+        ("stacks/web/main.tf", CALLER),
+    ]);
+
+    let selection = select(scratch.path(), &workspace("stacks/web", "")).unwrap();
+
+    assert_eq!(selection.omitted, ["modules/net/c.tofu", "modules/net/local.tf", "stacks/common.tfvars"]);
+}
+
+#[test]
+fn terraformignore_leaves_out_what_terraform_does() {
+    for (text, file, is_excluded) in [
+        ("docs/*.md", "sub/docs/r.md", true),
+        ("/docs/*.md", "sub/docs/r.md", false),
+        ("a/b/", "x/a/b/c/d", true),
+        ("docs/", "docs", false),
+        ("docs", "docs/r.md", true),
+        ("{{name}}/", "{{name}}/a", true),
+        ("# Comment\r*.pem\r*.key\r", "a.pem", true),
+        ("*.pem\r\n!keys\r\n", "keys/a.pem", true),
+        ("*.pem\n!keys/", "keys/a.pem", false),
+        ("/*\n!/modules", "modules/a.tf", false),
+        ("*.pem", "web/a.key", false),
+        ("*.key", "web/a.key", true),
+    ] {
+        let scratch = tree(&[(".terraformignore", text), ("web/.terraformignore", "!a.key")]);
+        let mut rules = IgnoreRules::default();
+        for base in ["", "web"] {
+            rules.read(scratch.path(), Path::new(base)).unwrap();
+        }
+        assert_eq!(rules.excludes(Path::new(file)), is_excluded, "{text:?}: {file}");
+    }
 }
 
 #[test]
