@@ -71,6 +71,29 @@ fn an_entry_that_can_leave_the_root_is_refused_by_name() {
 }
 
 #[test]
+fn only_a_directory_can_be_named_twice() {
+    let directory = || header(EntryType::Directory, "a/", "", 0);
+    assert_eq!(check(archive(&[file("a/b"), directory(), directory()]).as_slice()), Ok(()));
+    for entries in [
+        [file("a/b"), file("./a//b")],
+        [file("a"), file("a/b")],
+        [file("a"), directory()],
+        [file("a/b"), symlink("a", "c")],
+    ] {
+        assert!(check(archive(&entries).as_slice()).unwrap_err().contains("conflicts with an earlier"));
+    }
+}
+
+#[test]
+fn only_zeros_can_follow_the_end() {
+    let first = archive(&[file("a")]);
+    assert_eq!(check([first.clone(), vec![0; 100]].concat().as_slice()), Ok(()));
+    for bytes in [archive(&[file("a"), vec![0; 1024], file("b")]), [first, archive(&[file("b")])].concat()] {
+        assert!(check(bytes.as_slice()).unwrap_err().contains("data after its end"));
+    }
+}
+
+#[test]
 fn an_archive_that_ends_early_is_refused_wherever_it_was_cut() {
     let whole = archive(&[file("main.tf")]);
     let cut = (0..whole.len()).map(|length| whole[..length].to_vec());
