@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use plumbline_core::formats::configurations::{Backend, Module, read_files, tfe_readers};
+use plumbline_core::formats::variables::environment::TOKEN_PREFIX;
+use serde_json::Value;
 
 use super::checkouts::{Checkouts, Code, is_same_repository};
 use super::dependents;
@@ -75,6 +77,7 @@ pub(super) async fn search(
 
 /// Marks the readers whose runs already get the current outputs.
 pub(super) async fn mark_served(app: &App, workspaces: &[Workspace], report: &mut Report) {
+    let aliases: Vec<Value> = app.client.call(routes::LIST_HOST_ALIASES, []).all().await.unwrap_or_default();
     for item in report.items.iter_mut().filter(|item| !item.readers.is_empty()) {
         let listed = app.client.call(routes::LIST_STATE_CONSUMERS, [&item.workspace_id]).send().await;
         // The adoption has succeeded. Without the list, the report advises sharing for every reader.
@@ -82,10 +85,46 @@ pub(super) async fn mark_served(app: &App, workspaces: &[Workspace], report: &mu
             continue;
         };
         let ids = Vec::from_iter(consumers.items.iter().map(|consumer| consumer.workspace_id.as_str()));
+        let mut redirected = Vec::new();
+        if let Some(host) = item.location.as_ref().and_then(|old| aliased_host(old, &item.name, &aliases)) {
+            for id in &ids {
+                if Box::pin(uses_alias(app, id, host)).await.unwrap_or(false) {
+                    redirected.push(*id);
+                }
+            }
+        }
         for reader in &mut item.readers {
-            reader.is_served = is_served(reader, workspaces, &ids);
+            let needs_alias = reader.address.starts_with("data.tfe_outputs.");
+            reader.is_served = is_served(reader, workspaces, if needs_alias { &redirected } else { &ids });
         }
     }
+}
+
+/// The old state's host, if an alias leads its readers to the workspace with this name.
+fn aliased_host<'a>(old: &'a Location, name: &str, aliases: &[Value]) -> Option<&'a str> {
+    let setting = |key: &str| old.backend.settings.get(key).map(String::as_str);
+    let (host, organization) = (setting("hostname").unwrap_or("app.terraform.io"), setting("organization")?);
+    let old_name = match setting("workspaces.name") {
+        Some(named) => named.to_owned(),
+        None => {
+            [setting("workspaces.prefix").unwrap_or_default(), old.terraform_workspace.as_deref()?].concat()
+        }
+    };
+    let has_alias = aliases
+        .iter()
+        .any(|it| it["host"] == host.to_lowercase() && it["organization"] == organization.to_lowercase());
+    (has_alias && old_name.eq_ignore_ascii_case(name)).then_some(host)
+}
+
+/// A workspace with its own token reaches the real host.
+async fn uses_alias(app: &App, workspace_id: &str, host: &str) -> anyhow::Result<bool> {
+    let variables: Value =
+        app.client.call(routes::GET_EFFECTIVE_VARIABLES, [workspace_id]).send().await?.read()?;
+    let is_token = |key: &str| {
+        let named = key.strip_prefix(TOKEN_PREFIX).map(|name| name.replace("__", "-").replace('_', "."));
+        key == "TFE_TOKEN" || named.is_some_and(|name| name.eq_ignore_ascii_case(host))
+    };
+    Ok(!variables["items"].as_array().into_iter().flatten().filter_map(|it| it["key"].as_str()).any(is_token))
 }
 
 fn is_served(reader: &Reader, workspaces: &[Workspace], consumers: &[&str]) -> bool {
@@ -94,9 +133,7 @@ fn is_served(reader: &Reader, workspaces: &[Workspace], consumers: &[&str]) -> b
             && it.repo_ref == reader.repo_ref
             && normalize(Path::new(&it.tf_working_dir)) == normalize(Path::new(&reader.directory))
     }));
-    !reader.address.starts_with("data.tfe_outputs.")
-        && !own.is_empty()
-        && own.iter().all(|it| consumers.contains(&it.id.as_str()))
+    !own.is_empty() && own.iter().all(|it| consumers.contains(&it.id.as_str()))
 }
 
 /// Every data source in a repository that reads a state: its directory relative to the root, its address and its backend.
@@ -184,7 +221,6 @@ mod tests {
         });
         for (directory, address, expected) in [
             ("app", "a Terragrunt dependency", true),
-            ("app", "data.tfe_outputs.it", false),
             ("twins", "data.terraform_remote_state.it", false),
             ("not-imported", "a Terragrunt dependency", false),
         ] {
@@ -197,6 +233,23 @@ mod tests {
                 is_served: false,
             };
             assert_eq!(is_served(&reader, &workspaces, &["a", "b"]), expected, "{directory}: {address}");
+        }
+    }
+
+    #[test]
+    fn an_alias_serves_the_old_host_and_organization_if_the_workspace_kept_its_name() {
+        let aliases = [serde_json::json!({ "host": "app.terraform.io", "organization": "acme" })];
+        for (old, expected) in [
+            ("cloud organization=Acme workspaces.name=Net-prod", true),
+            ("remote organization=acme workspaces.prefix=net-", true),
+            ("cloud organization=acme workspaces.name=renamed", false),
+            ("cloud organization=other workspaces.name=net-prod", false),
+            ("cloud hostname=tfe.test organization=acme workspaces.name=net-prod", false),
+            ("s3 bucket=b", false),
+        ] {
+            let terraform_workspace = Some("prod".to_owned());
+            let location = Location { backend: backend(old), terraform_workspace, repo_url: "r".into() };
+            assert_eq!(aliased_host(&location, "net-prod", &aliases).is_some(), expected, "{old}");
         }
     }
 
