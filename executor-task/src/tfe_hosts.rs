@@ -45,11 +45,12 @@ pub(crate) fn blocks(hosts: &[String], url: &str, password: &str) -> String {
 /// alias does not count, because the real host may still have the state. `selected` is the `terraform.workspace`.
 pub(crate) fn is_own_backend(tfe: &TfeHosts, backend: &Backend, selected: Option<&str>) -> bool {
     let setting = |name: &str| backend.settings.get(name).map(String::as_str);
+    let is_named = |name: &str| name.eq_ignore_ascii_case(&tfe.workspace);
     let is_workspace = match (setting("workspaces.name"), selected) {
-        (Some(name), _) => name == tfe.workspace,
+        (Some(name), _) => is_named(name),
         (None, Some(name)) => {
-            name == tfe.workspace
-                || setting("workspaces.prefix").is_some_and(|prefix| [prefix, name].concat() == tfe.workspace)
+            is_named(name)
+                || setting("workspaces.prefix").is_some_and(|prefix| is_named(&[prefix, name].concat()))
         }
         (None, None) => false,
     };
@@ -131,6 +132,8 @@ mod tests {
         assert!(is_own(remote, "Plumbline.test:443", "acme", named, None));
         assert!(is_own("cloud", OWN, "acme", tagged, Some("app-prod")));
         assert!(is_own(remote, OWN, "acme", "prefix = \"app-\"", Some("prod")));
+        assert!(is_own("cloud", OWN, "acme", "name = \"App-Prod\"", None));
+        assert!(is_own(remote, OWN, "acme", "prefix = \"APP-\"", Some("Prod")));
         assert!(!is_own("cloud", HCP_HOST, "acme", named, None));
         assert!(!is_own("cloud", OWN, "other", named, None));
         assert!(!is_own("cloud", OWN, "acme", "name = \"app-dev\"", Some("app-prod")));
