@@ -158,6 +158,7 @@ const RESOURCES: Record<string, [noun: string, verbs: Record<string, string>]> =
     },
   ],
   task: ["Task", { replay: "replayed" }],
+  terraform_login: ["Terraform login", { consent: "allowed" }],
   team: [
     "Team",
     {
@@ -196,6 +197,7 @@ const RESOURCES: Record<string, [noun: string, verbs: Record<string, string>]> =
       lock: "locked",
       unlock: "unlocked",
       promote: "promoted",
+      upload: "code uploaded",
     },
   ],
   workspace_variable: ["Workspace variable", CHANGES],

@@ -9,10 +9,10 @@ import { Empty } from "@/components/Await";
 import { SelectFilter } from "@/components/Filters";
 import { Link } from "@/components/Link";
 import { Page } from "@/components/Page";
-import { Status } from "@/components/Status";
+import { Status, Tag } from "@/components/Status";
 import { type Column, PagedTable } from "@/components/Table";
 import { Time } from "@/components/Time";
-import { COMMANDS, runTitle } from "@/features/runs/labels";
+import { COMMANDS, isUploaded, runTitle, UNCOMMITTED } from "@/features/runs/labels";
 import { RUN_COLUMNS } from "@/features/runs/RunsTable";
 import { count, number } from "@/text/format";
 import { PLAN_COLUMNS } from "./Attention";
@@ -35,6 +35,7 @@ const COLUMNS: Column<Item>[] = [
         <div className="muted small prose">
           {unit} · {run.workspace_name} · {run.workspace_environment}
         </div>
+        {isUploaded(run) && <Tag tone="warning">{UNCOMMITTED}</Tag>}
       </>
     ),
   },

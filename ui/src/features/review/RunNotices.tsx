@@ -5,6 +5,7 @@ import { Button, LinkButton } from "@/components/Button";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
 import { AutomaticDecision } from "@/features/automation/AutomaticDecision";
+import { isSavedPlan } from "@/features/runs/labels";
 import { count, sentence } from "@/text/format";
 import type { Run } from "./queries";
 import type { SeenPlan } from "./useSeenPlan";
@@ -22,6 +23,13 @@ export function RunNotices({ run, seen }: { run: Run; seen: SeenPlan }): ReactNo
           actions={<Button onPress={seen.acknowledge}>Acknowledge the new plan</Button>}
         >
           The changes and checks below are those of the new plan. Review them before you approve.
+        </Notice>
+      )}
+      {isSavedPlan(run) && !run.is_stale && (
+        <Notice icon="clock" title="This is a saved plan">
+          It was created with <code className="nowrap">terraform plan -out=FILE</code>, and other runs do not
+          wait for it. To apply it, either run <code className="nowrap">terraform apply FILE</code> or approve
+          it here.
         </Notice>
       )}
       {run.is_stale && run.status_reason !== "stale_plan" && (

@@ -82,10 +82,11 @@ export function RunPage({ run, children }: { run: Run; children: ReactNode }): R
             {message && ` · ${message}`}
           </p>
           {target && <p className="prose">Target: {target}</p>}
-          {run.upload ? <UncommittedCode run={run} /> : <Commits run={run} />}
+          {!run.upload && <Commits run={run} />}
         </div>
       }
     >
+      <UncommittedCode run={run} />
       {children}
     </Page>
   );

@@ -1,12 +1,12 @@
 import type { ReactNode } from "react";
 import { useApi } from "@/api/queries";
-import type { Schema } from "@/api/types";
 import { useAccess } from "@/app/access";
 import { ActionButton } from "@/components/Dialog";
 import { downloadUrl } from "@/components/download";
 import { Notice } from "@/components/Status";
 import { Time } from "@/components/Time";
 import { UNCOMMITTED } from "@/features/runs/labels";
+import { UserName } from "@/features/users/UserName";
 import type { Run } from "./queries";
 
 /** Who uploaded a run's code, its digest and its download. Nothing for a run of a commit. */
@@ -23,7 +23,6 @@ export function UncommittedCode({ run }: { run: Run }): ReactNode {
         query: { redirect: false },
       }),
     );
-  const uploader = uploaderOf(run, upload);
   return (
     <Notice
       tone="warning"
@@ -34,17 +33,13 @@ export function UncommittedCode({ run }: { run: Run }): ReactNode {
       }
     >
       <p>
-        Uploaded{uploader && ` by ${uploader}`} <Time at={upload.created_at} />. It did not come from the
-        repository.{!isStored && " It was deleted after its retention period."}
+        Uploaded by {upload.uploaded_by ? <UserName id={upload.uploaded_by} /> : "a CI job"}{" "}
+        <Time at={upload.created_at} />. It did not come from a repository.
+        {!isStored && " It was deleted after its retention period."}
       </p>
       <p>
-        SHA-256 <code className="prose">{upload.sha256}</code>
+        SHA-256 <code className="prose small">{upload.sha256}</code>
       </p>
     </Notice>
   );
-}
-
-/** A destroy or a repeated run can use the upload of another user. */
-function uploaderOf(run: Run, { uploaded_by: id }: Schema<"SourceUpload">): string | null | undefined {
-  return id && ((id === run.triggered_by && run.triggered_by_name) || `user ${id}`);
 }

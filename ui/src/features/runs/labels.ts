@@ -16,6 +16,11 @@ export function branchLabel(run: Pick<Schema<"Run">, "branch">): string {
   return isUploaded(run) ? UNCOMMITTED : run.branch;
 }
 
+/** A plan of `terraform plan -out` that can still be applied. No other apply or destroy rests in this status. */
+export function isSavedPlan({ command, status }: Pick<Schema<"Run">, "command" | "status">): boolean {
+  return status === "planned" && (command === "apply" || command === "destroy");
+}
+
 export const COMMANDS: Record<Schema<"RunCommand">, string> = {
   plan: "Plan",
   apply: "Apply",

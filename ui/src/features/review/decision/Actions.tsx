@@ -125,7 +125,7 @@ function useOffers({ run, approvals, seen }: Decision): Offer[] {
     controls &&
       !run.completed_at && {
         label: "Cancel run",
-        variant: isAwaiting ? "quiet" : undefined,
+        variant: isDecidable(run) ? "quiet" : undefined,
         refusal: run.cancel_requested ? "The run is being cancelled." : refusal(actions.cancel),
         Dialog: CancelDialog,
       },

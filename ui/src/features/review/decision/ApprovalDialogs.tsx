@@ -46,8 +46,7 @@ export function ApproveDialog(props: DialogProps): ReactNode {
             ? `The apply starts after ${atLeast}${count(others, "more approval")}.`
             : "The apply starts immediately."}
       </p>
-      {/* The focus would scroll past the notices. */}
-      <TextArea name="comment" label="Comment" maxLength={TEXT_MAX} autoFocus={run.notices.length === 0} />
+      <TextArea name="comment" label="Comment" maxLength={TEXT_MAX} autoFocus={!hasWarnings(run)} />
     </FormDialog>
   );
 }
@@ -74,7 +73,7 @@ export function BreakGlassDialog(props: DialogProps): ReactNode {
         label="Reason"
         maxLength={TEXT_MAX}
         required
-        autoFocus={run.notices.length === 0}
+        autoFocus={!hasWarnings(run)}
       />
     </FormDialog>
   );
@@ -111,6 +110,11 @@ function useApprove({ run, seen }: DialogProps): (body: Schema<"Approve">) => Pr
       body: { ...body, digest: seen.digest },
     });
   };
+}
+
+/** Focusing a field would scroll past them. */
+function hasWarnings(run: Run): boolean {
+  return run.notices.length > 0 || Boolean(run.upload);
 }
 
 /** A plan without a risk class could not be read, and may destroy data too. */

@@ -3,16 +3,17 @@ import { useAll } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { Icon } from "@/components/Icon";
 import { Time } from "@/components/Time";
+import { isSavedPlan } from "@/features/runs/labels";
 import { UserName } from "@/features/users/UserName";
 import { words } from "@/text/format";
 import type { Run } from "../queries";
 import styles from "./Decision.module.css";
 import { approvalsMissing } from "./standing";
 
-/** A pull request's plan can be approved in advance of the merge. Of the other `planned` runs, only a saved plan expires. */
+/** A pull request's plan can be approved in advance of the merge. */
 export function isDecidable(run: Run): boolean {
   if (run.status !== "planned") return run.status === "awaiting_approval";
-  return Boolean(run.pull_request || run.plan_expires_at);
+  return Boolean(run.pull_request) || isSavedPlan(run);
 }
 
 /** Who has approved, and who still has to. */
