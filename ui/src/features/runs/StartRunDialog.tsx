@@ -15,6 +15,7 @@ import { AccessLink } from "@/features/access/AccessLink";
 import { IncompleteBackend, isUnpinned } from "@/features/state/KeptBackend";
 import { UnadoptedState } from "@/features/state/UnadoptedState";
 import { MissingVariables } from "@/features/variables/MissingVariables";
+import { runCommand } from "@/features/workspace-details/commandName";
 import { isUnadopted } from "@/features/workspaces/HealthStatus";
 import { MissingAccounts } from "@/features/workspaces/MissingAccounts";
 import { SuggestingField } from "@/features/workspaces/WorkspaceFields";
@@ -58,7 +59,12 @@ export function StartRunDialog({
   const workspace = given ?? picked.data;
   const access = useAccess(workspace);
   const mayApply = access.may("apply");
-  const command = mayApply || !changesResources(chosen) ? chosen : "plan";
+  const hasRepository = workspace?.repo_url !== "";
+  const effects = EFFECTS.filter(
+    ([value]) =>
+      (mayApply || !changesResources(value)) && (hasRepository || value === "drift" || value === "destroy"),
+  );
+  const command = effects.some(([value]) => value === chosen) ? chosen : hasRepository ? "plan" : "drift";
   const isTerraform = workspace?.kind !== "helm";
 
   async function start(values: FormValues): Promise<void> {
@@ -94,14 +100,20 @@ export function StartRunDialog({
       {!given && (
         <WorkspacePicker name="workspace_id" label="Workspace" needs="plan" required onChange={setPickedId} />
       )}
-      <CommandField {...{ command, mayApply }} onChange={setCommand} />
+      {workspace && !hasRepository && (
+        <Notice title="This workspace has no repository">
+          A drift check or a destroy uses the last applied upload. Plan and apply from your machine, with
+          Terraform’s cloud block or <code className="prose">{runCommand("plan", workspace)}</code>
+        </Notice>
+      )}
+      <CommandField {...{ command, effects }} onChange={setCommand} />
       {workspace && !mayApply && (
         <p className="muted small">
           You cannot start an apply or a destroy in this workspace. <AccessLink workspaceId={workspace.id} />
         </p>
       )}
       {workspace && changesResources(command) && <Obstacle workspace={workspace} />}
-      {workspace && isTerraform && (
+      {workspace && isTerraform && hasRepository && (
         <>
           <UnadoptedState workspace={workspace} />
           {isUnpinned(workspace) && <IncompleteBackend workspace={workspace} />}
@@ -115,7 +127,7 @@ export function StartRunDialog({
         maxLength={1000}
         placeholder="Why you are starting this run"
       />
-      <BranchField workspace={workspace} />
+      {hasRepository && <BranchField workspace={workspace} />}
       <RunVariables isTerraform={isTerraform} />
       <RunOptions
         replace={replace}
@@ -133,17 +145,17 @@ function changesResources(command: Command): boolean {
 
 interface CommandProps {
   command: Command;
-  mayApply: boolean;
+  effects: typeof EFFECTS;
   onChange(to: Command): void;
 }
 
-function CommandField({ command, mayApply, onChange }: CommandProps): ReactNode {
+function CommandField({ command, effects, onChange }: CommandProps): ReactNode {
   const id = useId();
   return (
     <fieldset className={`${formStyles.field} ${styles.group}`}>
       <legend>Command</legend>
       <div className={styles.commands}>
-        {EFFECTS.filter(([value]) => mayApply || !changesResources(value)).map(([value, effect]) => (
+        {effects.map(([value, effect]) => (
           <Fragment key={value}>
             <input
               type="radio"

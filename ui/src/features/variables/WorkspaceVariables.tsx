@@ -22,7 +22,7 @@ type Effective = Schema<"EffectiveVariable">;
 export function WorkspaceVariables({ workspace }: { workspace: Schema<"Workspace"> }): ReactNode {
   return (
     <div className="stack loose">
-      <DeclaredVariables workspace={workspace} />
+      {workspace.repo_url && <DeclaredVariables workspace={workspace} />}
       <StoredVariables workspace={workspace} />
     </div>
   );

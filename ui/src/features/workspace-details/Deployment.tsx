@@ -11,7 +11,7 @@ import { LongTable } from "@/components/Table";
 import { None, Time } from "@/components/Time";
 import { UNCOMMITTED } from "@/features/runs/labels";
 import { count, money, number, shortSha } from "@/text/format";
-import { commandName } from "./commandName";
+import { runCommand } from "./commandName";
 
 type Workspace = Schema<"Workspace">;
 type Deployment = Schema<"WorkspaceDeployment">;
@@ -80,7 +80,7 @@ export function ReleaseTab({ workspace }: { workspace: Workspace }): ReactNode {
       {({ release, incomplete_run_id: incomplete }) => {
         if (!release) {
           return (
-            <Empty title="No release" command={`plumb run apply ${commandName(workspace)}`}>
+            <Empty title="No release" command={runCommand("apply", workspace)}>
               The release appears here after an apply.
             </Empty>
           );

@@ -45,8 +45,8 @@ export function Notices({ workspace }: Props): ReactNode {
           Start a plan, and expect no changes. A change usually means a missing variable or the wrong state.
         </Notice>
       )}
-      {isNew && tab !== "variables" && <MissingVariables workspace={workspace} quiet />}
-      {(isNew || isUnpinned(workspace)) && <MissingAccounts workspace={workspace} />}
+      {isNew && workspace.repo_url && tab !== "variables" && <MissingVariables workspace={workspace} quiet />}
+      {workspace.repo_url && (isNew || isUnpinned(workspace)) && <MissingAccounts workspace={workspace} />}
       {workspace.environment_guessed && <GuessedEnvironment workspace={workspace} />}
       {workspace.health.reasons
         .filter(({ code }) => !SHOWN_ELSEWHERE.includes(code))

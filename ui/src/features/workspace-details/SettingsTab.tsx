@@ -44,7 +44,7 @@ export function SettingsTab({ workspace }: Props): ReactNode {
       {workspace.kind === "terraform" && <BackendSettings workspace={workspace} />}
       <ExecutorProfile workspace={workspace} />
       {workspace.kind === "terraform" && <Baseline id={workspace.id} />}
-      {isAdmin && <Promotion workspace={workspace} />}
+      {isAdmin && workspace.repo_url && <Promotion workspace={workspace} />}
       {isAdmin && <Deletion workspace={workspace} />}
     </div>
   );

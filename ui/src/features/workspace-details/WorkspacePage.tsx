@@ -19,7 +19,7 @@ import { SchedulesTab } from "@/features/schedules/SchedulesTab";
 import { StateTab } from "@/features/state/StateTab";
 import { WorkspaceVariables } from "@/features/variables/WorkspaceVariables";
 import { number } from "@/text/format";
-import { commandName } from "./commandName";
+import { runCommand } from "./commandName";
 import { ReleaseTab } from "./Deployment";
 import { Description } from "./Description";
 import { LockButton, Notices } from "./Notices";
@@ -110,7 +110,7 @@ function Runs({ workspace }: Props): ReactNode {
       <RunsTable
         query={query}
         empty={
-          <Empty title="No runs yet" command={`plumb run plan ${commandName(workspace)}`}>
+          <Empty title="No runs yet" command={runCommand("plan", workspace)}>
             Start with a plan. It shows what would change and changes nothing.
           </Empty>
         }
