@@ -12,6 +12,7 @@ const SYNONYMS: Partial<Record<string, string>> = {
   workspaces: "stacks, projects",
   services: "catalog, orders",
   inventory: "assets, unmanaged, coverage",
+  modules: "registry",
   policies: "OPA, Rego",
   audit: "events, activity",
 };
@@ -55,6 +56,7 @@ const SECTIONS: Record<string, Entry[]> = {
     ["Directory rules", "repositories?tab=rules", ""],
     ["Git webhook", "repositories?tab=webhook", "", "read_integrations"],
   ],
+  Modules: [["Module usage", "modules/usage", "providers, versions"]],
   Workspaces: [["Import from Git", "workspaces/import", "add workspaces", "administer_workspaces"]],
 };
 

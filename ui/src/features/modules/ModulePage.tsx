@@ -5,12 +5,13 @@ import { useGoTo, useParam } from "@/app/location";
 import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { DialogButton, FormDialog } from "@/components/Dialog";
+import { Checkbox, TextField } from "@/components/Fields";
 import { Link } from "@/components/Link";
 import { Facts, Page, Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { LongTable } from "@/components/Table";
 import { Time } from "@/components/Time";
-import { shortSha } from "@/text/format";
+import { sentence, shortSha } from "@/text/format";
 import { ModuleStatus } from "./ModuleStatus";
 import { VersionDetails } from "./VersionDetails";
 
@@ -49,7 +50,7 @@ function Details({ module }: { module: Module }): ReactNode {
     <>
       {module.sync_error && (
         <Notice tone="danger" title="The repository's tags could not be read">
-          {module.sync_error}
+          {sentence(module.sync_error)}
         </Notice>
       )}
       <Facts
@@ -130,12 +131,45 @@ function Actions({ module }: { module: Module }): ReactNode {
         </DialogButton>
       )}
       {unit.can("administer_workspaces") && (
+        <DialogButton label="Edit">
+          {(close) => (
+            <FormDialog
+              title="Edit the module"
+              submit="Save module"
+              onClose={close}
+              onSubmit={(values) =>
+                api.patch("/api/v1/modules/{id}", {
+                  path,
+                  body: { repo_url: values.text("repo_url"), shared: values.flag("shared") },
+                })
+              }
+            >
+              <TextField
+                name="repo_url"
+                label="Repository URL"
+                hint="Published versions do not change."
+                defaultValue={module.repo_url}
+                required
+                mono
+                autoFocus
+              />
+              <Checkbox
+                name="shared"
+                label="Let every business unit download it"
+                defaultChecked={module.shared}
+              />
+            </FormDialog>
+          )}
+        </DialogButton>
+      )}
+      {unit.can("administer_workspaces") && (
         <DialogButton label="Remove">
           {(close) => (
             <FormDialog
               title="Remove the module"
               submit="Remove"
               danger
+              confirmText={module.version_count > 0 ? module.name : undefined}
               onClose={close}
               onSubmit={async () => {
                 await api.delete("/api/v1/modules/{id}", { path });

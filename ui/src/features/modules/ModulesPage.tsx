@@ -6,6 +6,7 @@ import { LinkButton } from "@/components/Button";
 import { DialogButton, FormDialog } from "@/components/Dialog";
 import { Checkbox, TextField } from "@/components/Fields";
 import { Link } from "@/components/Link";
+import { NameCell } from "@/components/NameCell";
 import { Page } from "@/components/Page";
 import { Tag } from "@/components/Status";
 import { PagedTable } from "@/components/Table";
@@ -53,17 +54,21 @@ function Registry(): ReactNode {
         {
           header: "Module",
           cell: ({ id, name, provider, shared }) => (
-            <>
+            <NameCell>
               <Link href={unit.path(`modules/${id}`)}>
                 {name}/{provider}
               </Link>{" "}
               {shared && <Tag>Shared</Tag>}
-            </>
+            </NameCell>
           ),
         },
         { header: "Latest version", cell: ({ latest_version }) => latest_version ?? <None /> },
         { header: "Versions", align: "end", secondary: true, cell: ({ version_count }) => version_count },
-        { header: "Repository", secondary: true, cell: ({ repo_url }) => repo_url },
+        {
+          header: "Repository",
+          secondary: true,
+          cell: ({ repo_url }) => <span className="prose">{repo_url}</span>,
+        },
         { header: "Status", cell: (module) => <ModuleStatus module={module} /> },
       ]}
     />

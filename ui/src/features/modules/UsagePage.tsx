@@ -6,6 +6,7 @@ import { useUnit } from "@/app/user";
 import { Await, Empty } from "@/components/Await";
 import { Button } from "@/components/Button";
 import { ClearFilters, SearchFilter, SelectFilter } from "@/components/Filters";
+import { NameCell } from "@/components/NameCell";
 import { Page, Section } from "@/components/Page";
 import { Notice } from "@/components/Status";
 import { LongTable } from "@/components/Table";
@@ -31,7 +32,7 @@ export default function UsagePage(): ReactNode {
     >
       <div className="row">
         <SearchFilter name="source" label="Source" />
-        <SearchFilter name="version" label="Exact version or Git ref" />
+        <SearchFilter name="version" label="Version or Git ref" />
         <SelectFilter
           name="kind"
           label="Kind"
@@ -53,7 +54,9 @@ function Results({ usage }: { usage: Usage }): ReactNode {
     <>
       {unknown > 0 && (
         <Notice title={`Usage is unknown for ${number(unknown)} of ${count(total, "workspace")}`}>
-          <p>They may use any version. An apply or a drift check records their usage.</p>
+          <p>
+            They may use any version. An apply, or a drift check that finds no changes, records their usage.
+          </p>
           <Workspaces listed={usage.unknown_workspaces} total={unknown} />
         </Notice>
       )}
@@ -68,10 +71,15 @@ function Results({ usage }: { usage: Usage }): ReactNode {
           />
         }
         columns={[
-          { header: "Source", cell: ({ source }) => <code>{source}</code> },
+          { header: "Source", cell: ({ source }) => <Source source={source} /> },
           { header: "Kind", secondary: true, cell: ({ kind }) => capitalize(kind) },
           { header: "Version", cell: ({ version }) => version ?? <None /> },
-          { header: "Count", align: "end", cell: ({ workspace_count }) => number(workspace_count) },
+          {
+            header: "Count",
+            align: "end",
+            secondary: true,
+            cell: ({ workspace_count }) => number(workspace_count),
+          },
           {
             header: "Workspaces",
             cell: (one) => <Workspaces listed={one.workspaces} total={one.workspace_count} />,
@@ -88,7 +96,7 @@ function Results({ usage }: { usage: Usage }): ReactNode {
             rows={usage.other_business_units}
             rowKey={({ source, version }) => `${source} ${version}`}
             columns={[
-              { header: "Source", cell: ({ source }) => <code>{source}</code> },
+              { header: "Source", cell: ({ source }) => <Source source={source} /> },
               { header: "Version", cell: ({ version }) => version },
               { header: "Workspaces", align: "end", cell: ({ workspace_count }) => number(workspace_count) },
             ]}
@@ -96,6 +104,14 @@ function Results({ usage }: { usage: Usage }): ReactNode {
         </Section>
       )}
     </>
+  );
+}
+
+function Source({ source }: { source: string }): ReactNode {
+  return (
+    <NameCell>
+      <code>{source}</code>
+    </NameCell>
   );
 }
 

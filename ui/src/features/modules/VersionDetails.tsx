@@ -3,10 +3,12 @@ import { useRead } from "@/api/queries";
 import type { Schema } from "@/api/types";
 import { Await, Empty } from "@/components/Await";
 import { Command } from "@/components/Code";
+import { NameCell } from "@/components/NameCell";
 import { Section } from "@/components/Page";
 import { Notice, Tag } from "@/components/Status";
 import { LongTable } from "@/components/Table";
 import { Tabs } from "@/components/Tabs";
+import { LongText } from "@/components/Value";
 import { Readme } from "./Readme";
 import { usageSnippet } from "./snippet";
 
@@ -67,15 +69,23 @@ function Inputs({ inputs }: { inputs: Schema<"ModuleInput">[] }): ReactNode {
         { header: "Name", cell: (input) => <Name {...input} /> },
         {
           header: "Type",
-          secondary: true,
-          cell: ({ type_constraint: type }) => <code>{type ?? "any"}</code>,
+          cell: ({ type_constraint: type }) => (
+            <NameCell>
+              <LongText text={type ?? "any"} />
+            </NameCell>
+          ),
         },
         {
           header: "Default",
           cell: (input) =>
-            input.required ? <Tag tone="info">Required</Tag> : <code>{input.default ?? "(hidden)"}</code>,
+            input.required ? (
+              <Tag tone="info">Required</Tag>
+            ) : (
+              <NameCell>
+                <LongText text={input.default ?? "(hidden)"} />
+              </NameCell>
+            ),
         },
-        { header: "Description", cell: ({ description }) => description },
       ]}
     />
   );
@@ -88,18 +98,15 @@ function Outputs({ outputs }: { outputs: Schema<"ModuleOutput">[] }): ReactNode 
       rows={outputs}
       rowKey={({ name }) => name}
       empty={<Empty title="No outputs" />}
-      columns={[
-        { header: "Name", cell: (output) => <Name {...output} /> },
-        { header: "Description", cell: ({ description }) => description },
-      ]}
+      columns={[{ header: "Name", cell: (output) => <Name {...output} /> }]}
     />
   );
 }
 
-function Name({ name, sensitive }: { name: string; sensitive: boolean }): ReactNode {
+function Name({ name, sensitive, description }: Schema<"ModuleOutput">): ReactNode {
   return (
-    <>
+    <NameCell note={description}>
       <code>{name}</code> {sensitive && <Tag>Sensitive</Tag>}
-    </>
+    </NameCell>
   );
 }

@@ -23,6 +23,13 @@ test("the tables of terraform-docs and lists with asterisks are readable", () =>
   expect(shown).not.toContain("input_a_b");
 });
 
+test("comments are dropped, and underlined headings and rows without a last pipe are kept", () => {
+  const shown = html("Title\n===\n\n<!--\nhidden\n--> after\n\n| a | b\n|---|---\n| c | last");
+  expect(shown).toContain("<h2>Title</h2><p>after</p>");
+  expect(shown).toContain("<td>last</td>");
+  expect(readmeBlocks("```\n---\n```")).toEqual([{ kind: "code", text: "---" }]);
+});
+
 test("a README that is nested too deeply is not parsed", () => {
   expect(readmeBlocks("- ".repeat(50_000))).toBeUndefined();
 });

@@ -7,6 +7,7 @@ const LINES_MAX = 3000;
 export const MARKUP_LENGTH_MAX = 2000;
 /** List markers and indentation, for each level of which the parser recurses. */
 const NESTED_TOO_DEEPLY = /^(?:[-*+] |\d{1,9}\. | ){40}/;
+const RULE = /^(?:={3,}|-{3,}) *$/;
 const HTML_TAG =
   /<\/?(?:a|b|br|code|details|div|h[1-6]|i|img|p|picture|pre|source|span|sub|summary|sup)\b[^<>]*>/gi;
 
@@ -14,12 +15,34 @@ const HTML_TAG =
 export function readmeBlocks(markdown: string): Block[] | undefined {
   const lines = markdown.split(/\r?\n/);
   if (lines.length > LINES_MAX || lines.some((line) => NESTED_TOO_DEEPLY.test(line))) return undefined;
-  let isCode = false;
-  const normalized = lines.map((line) => {
-    if (line.trimStart().startsWith("```")) isCode = !isCode;
-    return isCode ? line : line.replace(/^( *)[*+] /, "$1- ");
-  });
-  return parseBlocks(normalized.join("\n"));
+  return parseBlocks(normalize(lines).join("\n"));
+}
+
+/** Rewrites the common Markdown that the manual does not use. */
+function normalize(lines: string[]): string[] {
+  const result: string[] = [];
+  let [isCode, isComment] = [false, false];
+  for (const line of lines) {
+    if (!isComment && line.trimStart().startsWith("```")) isCode = !isCode;
+    if (isCode) {
+      result.push(line);
+    } else if (isComment || line.startsWith("<!--")) {
+      const end = line.indexOf("-->");
+      isComment = end < 0;
+      result.push(isComment ? "" : line.slice(end + 3).trimStart());
+    } else if (RULE.test(line)) {
+      // Directly below text, it underlines a heading.
+      if (/^\p{L}/u.test(result.at(-1) ?? "")) result.push(`## ${result.pop()}`);
+      result.push("");
+    } else {
+      const text = line
+        .replace(/^> ?/, "")
+        .replace(/^( *)[*+] /, "$1- ")
+        .trimEnd();
+      result.push(text.startsWith("|") && !text.endsWith("|") ? `${text}|` : text);
+    }
+  }
+  return result;
 }
 
 /** Drops the layout tags and escapes that generators such as terraform-docs write. The result is only ever shown as text. */
