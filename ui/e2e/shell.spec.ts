@@ -37,6 +37,7 @@ test("a viewer is offered no change and is refused no request", async ({ page, s
   await signIn(page, seeded.users.viewer);
   for (const path of [
     ...PAGES.map(({ page }) => page),
+    "modules/usage",
     `runs/${seeded.runs.flagship}`,
     `runs/${seeded.runs.policyBlocked}`,
     `workspaces/${seeded.workspaces["orders-prod"]}`,
