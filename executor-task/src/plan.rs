@@ -401,7 +401,16 @@ pub(crate) async fn publish(
     log: &Log,
 ) -> Result<PlanDone, StepError> {
     let at = |name: &str| session.layout.ours.join(name);
-    let (views, drift) = redact(session, json, inspect, at)?;
+    let mut lists_drift = false;
+    let inspect = |parsed: &Value| {
+        lists_drift = parsed["resource_drift"].as_array().is_some_and(|entries| !entries.is_empty());
+        inspect(parsed);
+    };
+    let (mut views, drift) = redact(session, json, inspect, at)?;
+    // OpenTofu and older versions of Terraform do not report whether the refresh changes the state.
+    if session.bundle.options.refresh_only {
+        views.summary.applyable.get_or_insert(lists_drift);
+    }
     let callback = &session.callback;
     let send = async |kind, name| upload(callback, kind, &at(name)).await;
     let (plan_file, plan_json, ..) = tokio::try_join!(

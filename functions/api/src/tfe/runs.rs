@@ -1,12 +1,14 @@
 //! Runs and their actions.
 
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use chrono::{DateTime, SecondsFormat, Utc};
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::remote::{self, RemoteRun, RemoteStatus};
 use plumbline_core::delivery::runs::service::remote::confirmations;
 use plumbline_core::delivery::runs::{RunError, service};
+use plumbline_core::formats::ids::RunId;
+use plumbline_core::formats::links;
 use plumbline_core::formats::protocol::{RunCommand, RunPhase};
 use plumbline_core::platform::access::{Ctx, Permission};
 use plumbline_core::platform::grants::Operation;
@@ -24,6 +26,8 @@ use crate::caller::Caller;
 use crate::problem::Problem;
 
 const STATUS_FILTER: &str = "filter[status]";
+/// Terraform and OpenTofu send this header with both kinds of backend. API libraries do not.
+const CLIENT_VERSION: &str = "terraform-version";
 
 #[rustfmt::skip]
 pub(super) fn routes() -> Vec<Route> {
@@ -143,14 +147,26 @@ async fn discard(
     Ok(StatusCode::ACCEPTED)
 }
 
+/// After Ctrl-C, Terraform exits 0 unless this request fails. So it gets an error that says what happened.
 async fn cancel(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<String>,
+    headers: HeaderMap,
     Lenient(action): Lenient<Action>,
 ) -> Result<StatusCode, Problem> {
-    service::cancel(&deps, &ctx, ids::parse(ids::RUN, &id)?, action.comment.as_deref()).await?;
-    Ok(StatusCode::ACCEPTED)
+    let id: RunId = ids::parse(ids::RUN, &id)?;
+    if !headers.contains_key(CLIENT_VERSION) {
+        service::cancel(&deps, &ctx, id, action.comment.as_deref()).await?;
+        return Ok(StatusCode::ACCEPTED);
+    }
+    let url = links::run(&deps.public_url, id);
+    let detail = if confirmations::interrupt(&deps, &ctx, id).await? {
+        format!("The run was cancelled, and nothing was applied. This error only sets the exit code.\n{url}")
+    } else {
+        format!("The apply continues: {url}\nTo stop it, possibly halfway, run: plumb run cancel {id}")
+    };
+    Err(Problem::new(StatusCode::CONFLICT, "run-interrupted", "The command was interrupted", detail))
 }
 
 /// What `include` names, for runs of one workspace. Relationships that runs do not have here include nothing.

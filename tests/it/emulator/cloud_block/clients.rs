@@ -212,10 +212,10 @@ impl Running {
         self.output()
     }
 
-    /// Presses Ctrl-C and waits for the end.
-    pub(super) async fn interrupt(mut self) {
+    /// Presses Ctrl-C and returns the output. The client must exit with 1.
+    pub(super) async fn interrupt(self) -> String {
         kill(Pid::from_raw(i32::try_from(self.child.id().unwrap()).unwrap()), Signal::SIGINT).unwrap();
-        self.ended().await;
+        self.exits(1).await
     }
 
     /// Asserts the exit code, and returns the output.

@@ -154,8 +154,8 @@ impl<'a> Cell<'a> {
 
         let mut interrupted = web.spawn("apply -auto-approve");
         interrupted.printed(WAITING).await;
-        // The exit code after Ctrl-C does not depend on the server.
-        interrupted.interrupt().await;
+        let output = interrupted.interrupt().await;
+        assert!(output.contains("The run was cancelled"), "{output}");
         assert_eq!(web.last_run().await["status"], "cancelled");
 
         for (decision, code, status) in [("reject", 1, "cancelled"), ("approve", 0, "applied")] {

@@ -23,14 +23,20 @@ impl Summary<'_> {
     /// The summary of a phase that has ended, without control characters.
     pub fn text(&self, phase: RunPhase) -> String {
         let mut lines = if phase == RunPhase::Plan { self.review() } else { Vec::new() };
+        let status = phase_status(self.run, phase);
         for notice in &self.notices.notices {
-            lines.push(format!("{}: {}", notice.label(), notice.headline()));
+            // Terraform exits 0 after a finished phase, and its users take "Error" to mean that it does not.
+            let label = match status {
+                PhaseStatus::Finished => notice.label().replace("Error", "Warning"),
+                _ => notice.label(),
+            };
+            lines.push(format!("{label}: {}", notice.headline()));
             lines.extend(notice.remedy.iter().map(|remedy| format!("  {remedy}")));
         }
         if self.notices.notices_omitted > 0 {
             lines.push(format!("Notices not shown: {}", self.notices.notices_omitted));
         }
-        lines.extend(match (phase, phase_status(self.run, phase)) {
+        lines.extend(match (phase, status) {
             (RunPhase::Plan, PhaseStatus::Finished) => self.saved_plan(),
             _ => self.failure(),
         });
@@ -77,11 +83,7 @@ impl Summary<'_> {
             | EndReason::TimedOut
             | EndReason::GateClosed => "The run failed",
         };
-        Some(
-            self.run
-                .error
-                .as_ref()
-                .map_or_else(|| format!("{outcome}."), |error| format!("{outcome}: {error}")),
-        )
+        let error = self.run.error.as_ref().filter(|error| !error.eq_ignore_ascii_case(outcome));
+        Some(error.map_or_else(|| format!("{outcome}."), |error| format!("{outcome}: {error}")))
     }
 }

@@ -214,9 +214,12 @@ async fn keep_plan(tx: &Tx<'_>, run: &StoredRun, done: &PlanDone) -> Result<(), 
     } else {
         rules::has_changes(summary)
     };
-    // A refresh-only plan changes nothing but the state, and that is what it is for.
+    // A refresh-only plan changes nothing but the state. `drift` omits what drift checks tolerate, such as local files.
+    let changes_tfstate = summary.is_some_and(|summary| {
+        summary.drift > 0 || (run.run.command != RunCommand::Drift && summary.applyable == Some(true))
+    });
     let has_changes = changes_objects
-        || (run.run.options.refresh_only && summary.is_some_and(|summary| summary.drift > 0))
+        || (run.run.options.refresh_only && changes_tfstate)
         // An empty plan from mock outputs does not show that the real one will be empty.
         || super::notices::uses_mock_outputs(tx, run.run.id).await?;
     let params: [&dyn Param; 8] = [

@@ -6,6 +6,7 @@ use plumbline_runtime::Function;
 
 use super::*;
 use crate::api::gates::approval_rule;
+use crate::plane::read;
 use crate::world::post;
 
 /// Runs the queued vote with the worker's database role.
@@ -139,4 +140,54 @@ async fn a_plan_that_is_approved_before_the_prompt_is_still_followed() {
 
     world.run_sql("UPDATE runs SET planned_at = plumbline_now() - interval '1 hour'").await;
     assert_eq!(terraform.run(&id).await["actions"]["is-confirmable"], false);
+}
+
+#[tokio::test]
+async fn ctrl_c_is_an_error_and_cancels_a_run_unless_it_is_applying() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    for (status, text) in [("canceled", "The run was cancelled"), ("applying", "plumb run cancel")] {
+        let id = terraform.planned(json!({}), ADDS_ONE).await;
+        if status == "applying" {
+            assert_eq!(terraform.act(&id, "apply").await.0, StatusCode::ACCEPTED);
+        }
+        let request = Request::post(format!("/api/v2/runs/run-{id}/actions/cancel"))
+            .header("authorization", format!("Bearer {}", terraform.api.token))
+            .header("content-type", "application/vnd.api+json")
+            .header("terraform-version", "1.11.4");
+        let answer = read(world.plane.send(request.body(Body::from("{}")).unwrap()).await).await;
+        assert_eq!(refusal(&answer), (409, "run-interrupted"));
+        assert!(answer.2["errors"][0]["detail"].as_str().unwrap().contains(text), "{}", answer.2);
+        assert_eq!(terraform.run(&id).await["status"], status);
+    }
+}
+
+#[tokio::test]
+async fn yes_to_a_stale_or_expired_plan_frees_the_workspace() {
+    for reason in ["stale_plan", "expired"] {
+        let world = WorkspaceFixture::new().await;
+        let terraform = Terraform::of(&world).await;
+        let id = terraform.planned(json!({}), ADDS_ONE).await;
+        if reason == "expired" {
+            world.run_sql("UPDATE runs SET plan_expires_at = plumbline_now() - interval '1 hour'").await;
+        } else {
+            world.move_state(7).await;
+        }
+        assert!(terraform.act(&id, "apply").await.0.is_client_error());
+        assert_eq!(world.run(&id).await["status_reason"], reason);
+        assert!(terraform.is_workspace_free().await);
+    }
+}
+
+#[tokio::test]
+async fn a_refresh_that_only_forgets_a_local_file_can_be_confirmed() {
+    let plan = r#"{"format_version":"1.2","complete":true,"errored":false,"applyable":true,"resource_drift":[
+        {"address":"local_file.a","mode":"managed","type":"local_file",
+         "change":{"actions":["delete"],"before":{"id":"a"},"after":null}}]}"#;
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let id = terraform.planned(json!({ "refresh-only": true }), plan).await;
+
+    let run = terraform.run(&id).await;
+    assert_eq!((&run["status"], &run["has-changes"]), (&json!("planned"), &json!(true)));
 }

@@ -1,6 +1,7 @@
 //! The logs of phases, and their URLs.
 
 use plumbline_core::delivery::runs::sweeps;
+use plumbline_core::formats::notices::Notice;
 use plumbline_runtime::Function;
 
 use super::*;
@@ -68,4 +69,33 @@ async fn a_log_url_needs_the_right_to_read_logs_and_expires_after_its_run() {
     terraform.act(&id, "cancel").await;
     world.plane.advance(Duration::from_secs(3_601)).await;
     assert_eq!(status(&path).await, StatusCode::NOT_FOUND);
+}
+
+#[tokio::test]
+async fn a_queued_run_links_to_its_workspace() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    terraform.planned(json!({}), ADDS_ONE).await;
+    let id = terraform.start(false, json!({})).await;
+
+    let log = terraform.log(&terraform.log_path("plans/plan", &id).await, 0).await;
+    assert!(log.ends_with(&format!("/workspaces/{}\n", world.workspace)), "{log}");
+}
+
+#[tokio::test]
+async fn a_failed_hook_after_the_apply_is_a_warning() {
+    let world = WorkspaceFixture::new().await;
+    let terraform = Terraform::of(&world).await;
+    let id = terraform.planned(json!({}), ADDS_ONE).await;
+    terraform.act(&id, "apply").await;
+    let executor = FakeExecutor::start(&world.plane).await;
+    executor.begin_apply().await;
+    let path = format!("steps/{}/notices", executor.bundle.steps[0].position);
+    let notices = [Notice::error("post_apply_failed", "The hook failed")];
+    let report = json!({ "notices": notices, "notices_omitted": 0 });
+    assert_eq!(executor.call(http::Method::PUT, &path, report).await.0, StatusCode::NO_CONTENT);
+    executor.apply_done().await;
+
+    let log = terraform.log(&terraform.log_path("applies/apply", &id).await, 0).await;
+    assert!(log.contains("Warning: The hook failed\n"), "{log}");
 }

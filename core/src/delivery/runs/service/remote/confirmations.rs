@@ -1,4 +1,4 @@
-//! Terraform's "yes", "no" and `-auto-approve`. A confirmation is one approval, under the same rules as any other.
+//! Terraform's "yes", "no", Ctrl-C and `-auto-approve`. A confirmation is one approval, under the same rules as any other.
 
 use std::time::Duration;
 
@@ -22,16 +22,47 @@ use crate::targets::workspaces;
 /// Marks the vote in a task's payload. `TaskKind` is released and cannot get another variant.
 const VOTE: &str = "auto_approve";
 
-/// Votes for the plan. Also succeeds if the run then waits for other users, or was approved concurrently.
+/// Votes for the plan. Also succeeds if the run then waits for other users, or was approved concurrently. A stale or
+/// expired plan can never be applied, so its refusal also ends the run and frees the workspace.
 #[plumbline_macros::boxed]
 pub async fn confirm(deps: &Deps, ctx: &Ctx, id: RunId, comment: Option<&str>) -> Result<(), RunError> {
     let mut conn = deps.db.conn().await?;
     let tx = conn.begin().await?;
-    Box::pin(confirm_in(&tx, deps, ctx, id, comment)).await?;
+    let refused = match Box::pin(confirm_in(&tx, deps, ctx, id, comment)).await {
+        Ok(()) => None,
+        Err(error @ RunError::StalePlan { .. }) => Some((EndReason::StalePlan, error)),
+        Err(error @ RunError::PlanExpired) => Some((EndReason::Expired, error)),
+        Err(error) => return Err(error),
+    };
+    // A saved plan that was never confirmed is not waiting, and does not hold the workspace.
+    if let Some((reason, error)) = &refused
+        && let Some(run) = find_waiting(&tx, id).await?
+    {
+        fail(&tx, deps, &run, *reason, &error.to_string()).await?;
+    }
     tx.commit().await?;
     drop(conn);
     deps.waker.wake(Duration::ZERO).await;
-    Ok(())
+    refused.map_or(Ok(()), |(_, error)| Err(error))
+}
+
+/// Cancels the run, unless it is applying: Terraform promises that Ctrl-C does not stop an apply. Returns whether the
+/// run was cancelled.
+#[plumbline_macros::boxed]
+pub async fn interrupt(deps: &Deps, ctx: &Ctx, id: RunId) -> Result<bool, RunError> {
+    let mut conn = deps.db.conn().await?;
+    let tx = conn.begin().await?;
+    let workspace = access::get(&tx, ctx, id, Operation::Plan).await?.run.workspace_id;
+    workspaces::service::lock(&tx, ctx.scope, workspace).await?;
+    let run = store::lock(&tx, ctx.scope.unit(), id).await?.ok_or(RunError::NotFound("run"))?;
+    if run.run.status == RunStatus::Applying {
+        return Ok(false);
+    }
+    Box::pin(service::cancel_by(&tx, deps, ctx, id, None)).await?;
+    tx.commit().await?;
+    drop(conn);
+    deps.waker.wake(Duration::ZERO).await;
+    Ok(true)
 }
 
 /// Rejects the plan. Cancels the run instead if the caller cannot reject plans.
@@ -89,20 +120,29 @@ pub(crate) async fn vote(
         Err(why) => Some((EndReason::Error, why)),
     };
     if let Some((reason, why)) = refusal {
-        let error = format!("-auto-approve was refused: {why}");
-        let ending = Ending {
-            to: RunStatus::Failed,
-            reason: Some(reason),
-            error: Some(&error),
-            actor: Actor::System,
-            action: Action::RunEnd,
-        };
-        return ending::end(tx, deps.ids, &run, &ending).await;
+        return fail(tx, deps, &run, reason, &format!("-auto-approve was refused: {why}")).await;
     }
     if find_waiting(tx, id).await?.is_some() {
         notifications::service::announce(tx, deps.ids, &run.run, News::AwaitingApproval).await?;
     }
     Ok(())
+}
+
+async fn fail(
+    tx: &Tx<'_>,
+    deps: &Deps,
+    run: &store::StoredRun,
+    reason: EndReason,
+    error: &str,
+) -> Result<(), RunError> {
+    let ending = Ending {
+        to: RunStatus::Failed,
+        reason: Some(reason),
+        error: Some(error),
+        actor: Actor::System,
+        action: Action::RunEnd,
+    };
+    ending::end(tx, deps.ids, run, &ending).await
 }
 
 async fn find_waiting(query: &impl Query, id: RunId) -> Result<Option<store::StoredRun>, DbError> {

@@ -59,8 +59,12 @@ pub async fn read(
         false => None,
     };
     drop(conn);
-    let parts =
-        transcripts::parts(phase, token.was_waiting.then_some(url.as_str()), &steps, summary.as_deref());
+    // Not the run that holds the workspace: that can change, and the offsets of a log must not.
+    let awaited = token.was_waiting.then(|| match phase {
+        RunPhase::Plan => links::workspace(&deps.public_url, run.run.workspace_id),
+        RunPhase::Apply => url,
+    });
+    let parts = transcripts::parts(phase, awaited.as_deref(), &steps, summary.as_deref());
     let limit = limit.unwrap_or(PAGE_BYTES_MAX).min(PAGE_BYTES_MAX);
     let mut page = Vec::new();
     for (part, range) in transcripts::window(parts, offset, limit) {
