@@ -22,6 +22,7 @@ crate::words! {
 
 /// The body of `PUT plan/usage`. It is complete: a plan that cannot list everything reports nothing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct UsageReport {
     /// Each source and version once, however often it is called.
     pub dependencies: BTreeSet<Dependency>,
