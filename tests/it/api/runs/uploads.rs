@@ -256,6 +256,34 @@ async fn a_workspace_without_a_repository_keeps_checks_and_destroys_its_last_app
 }
 
 #[tokio::test]
+async fn the_run_variables_of_an_applied_upload_are_kept_and_reused_with_it() {
+    let mut world = WorkspaceFixture::new().await;
+    world.workspace = world.add_workspace(json!({ "repo_url": "" })).await;
+    let own = format!("workspaces/{}", world.workspace);
+    let new = json!({ "workspace_id": world.workspace, "command": "apply", "upload_id": upload(&world, "a.tf").await,
+        "variables": [{ "key": "size", "value": "large", "is_secret": true }] });
+    let run = id_of(&world.post("runs", new).await.1);
+    FakeExecutor::start(&world.plane).await.plan(ADDS_ONE).await;
+    apply(&world, &run).await;
+
+    world.plane.advance(Duration::from_secs(8 * 24 * 3600)).await;
+    let reconciler = world.plane.as_function(Function::Reconciler);
+    Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+    world.token = world.plane.user(Role::Admin).await;
+
+    for command in ["drift", "destroy"] {
+        world.trigger(command).await;
+        let executor = FakeExecutor::start(&world.plane).await;
+        let given = Vec::from_iter(executor.bundle.variables.iter().map(|one| (&*one.key, &*one.value)));
+        assert_eq!(given, [("size", "large")], "{command}");
+        if command == "drift" {
+            assert_eq!(executor.plan(NO_CHANGES).await.0, StatusCode::NO_CONTENT);
+            assert_eq!(world.get(&own).await.1["drift_verdict"]["outcome"], "confirmed");
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_queued_plan_or_apply_of_an_upload_fails_once_an_admin_has_disallowed_it() {
     for (is_approved, mode, reason) in [(false, "off", "does not accept"), (true, "plan", "only plans")] {
         let world = WorkspaceFixture::new().await;

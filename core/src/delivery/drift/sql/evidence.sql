@@ -26,9 +26,10 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
                   FROM workspaces w JOIN repositories r ON r.id = w.repository_id AND w.linked_url = w.repo_url
                   WHERE w.id = f.id) THEN 'code'
             -- A removed variable leaves no timestamp, but the run pinned each variable that it got or overrode. Helm reads
-            -- only Helm values, and Terraform all other variables.
+            -- only Helm values, and Terraform all other variables. The run variables of an upload are not stored variables.
             WHEN (SELECT max(changed_at) > x.started_at
-                         OR count(*) <> (SELECT coalesce(sum(1 + jsonb_array_length(pin -> 'overrides')), 0)
+                         OR count(*) <> (SELECT coalesce(sum((x.upload_id IS NULL OR pin #>> '{source,scope}' <> 'run')::int
+                                                             + jsonb_array_length(pin -> 'overrides')), 0)
                                          FROM jsonb_array_elements(x.pinned_variables) pin
                                          WHERE starts_with(pin ->> 'key', 'helm:') = (f.kind = 'helm'))
                   FROM (SELECT v.key, v.updated_at AS changed_at FROM variables v
@@ -46,6 +47,7 @@ SELECT f.id, f.drift_status, f.drift_checked_at, f.modified, f.deleted, f.mismat
                   WHERE p.workspace_id = f.id AND p.id > x.id AND p.started_at > x.completed_at AND p.has_changes
                     AND p.command IN ('plan', 'apply') AND p.branch = x.branch AND p.pull_request_id IS NULL
                     AND p.upload_sha256 IS NOT DISTINCT FROM x.upload_sha256 AND NOT p.options ?| '{replace,refresh_only}'
+                    AND NOT coalesce(p.remote @> '{"plans_destroy": true}', false)
                     AND NOT coalesce(p.pinned_variables @> '[{"source": {"scope": "run"}}]', false)
                   ORDER BY p.id DESC LIMIT 1) THEN 'plan' END AS changed_input
 FROM unnest((SELECT $3::uuid[])) AS wanted (id)

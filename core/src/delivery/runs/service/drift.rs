@@ -138,18 +138,19 @@ async fn note_additions(tx: &Tx<'_>, run: &Run, count: usize) -> Result<(), RunE
 
 /// Whether the run planned the tip of the tracked branch with the workspace's own variables. A promotion, repetition or
 /// drift repair plans an earlier commit, and a refresh-only plan ignores the code. Without a repository, the last applied
-/// upload is the tracked code.
+/// upload is the tracked code, together with the run variables of its apply.
 async fn plans_tracked_code(query: &impl Query, run: &Run, workspace: &Workspace) -> Result<bool, RunError> {
     let is_tracked = if workspace.repo_url.is_empty() {
         super::revisions::uses_last_applied_upload(query, run).await?
     } else {
         run.branch == workspace.repo_ref
     };
+    let applies_upload = workspace.repo_url.is_empty() && run.command == RunCommand::Apply;
     Ok(is_tracked
         && run.pull_request_id.is_none()
         && !matches!(run.trigger_source.as_str(), "promotion" | "repetition" | repairs::SOURCE)
         && !run.options.refresh_only
-        && variables::sealed_variables(query, run.id).await?.is_none())
+        && (applies_upload || variables::sealed_variables(query, run.id).await?.is_none()))
 }
 
 /// The first notice that puts the run's plan in doubt.

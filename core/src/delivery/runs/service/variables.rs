@@ -4,11 +4,12 @@ use chrono::{DateTime, Utc};
 
 use super::{notices, ordered};
 use crate::Deps;
+use crate::delivery::drift::repairs;
 use crate::delivery::runs::store::{self, StoredRun};
 use crate::delivery::runs::{Run, RunError, RunVariable};
 use crate::formats::ids::RunId;
 use crate::formats::notices::Notice;
-use crate::formats::protocol::Variable;
+use crate::formats::protocol::{RunCommand, Variable};
 use crate::formats::variables::helm;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query, Tx};
@@ -47,7 +48,12 @@ pub(in crate::delivery::runs) async fn for_attempt(
     let (values, pinned) = match pinned_variables(tx, id).await? {
         Some(pinned) => (pins::replay(deps, id, &pinned)?, pinned),
         None => {
-            let own = all_own(tx, deps, &run.run).await?;
+            let mut own = all_own(tx, deps, &run.run).await?;
+            for reused in reused_with_upload(tx, deps, run).await? {
+                if !own.iter().any(|one| one.category == reused.category && one.key == reused.key) {
+                    own.push(reused);
+                }
+            }
             let (unit, workspace) = (run.run.business_unit_id, run.run.workspace_id);
             let (pinned, values) = pins::pin(tx, deps, unit, workspace, id, own).await?;
             pin_variables(tx, id, &pinned).await?;
@@ -66,6 +72,30 @@ pub(in crate::delivery::runs) async fn for_attempt(
         }
     }
     Ok((inputs, environment))
+}
+
+// The last apply of the upload. If it was only uploaded to destroy, the first destroy: later ones reused its variables.
+const APPLIED_WITH: &str = "
+    SELECT id FROM runs
+    WHERE upload_id = $1 AND workspace_id = $2 AND (apply_begun_at IS NOT NULL OR status = 'applied')
+      AND trigger_source <> 'drift_repair'
+    ORDER BY CASE WHEN command = 'apply' THEN id END DESC NULLS LAST, id LIMIT 1";
+
+/// A drift check, repair or destroy of an applied upload gets the run variables with which it was applied.
+async fn reused_with_upload(
+    query: &impl Query,
+    deps: &Deps,
+    stored: &StoredRun,
+) -> Result<Vec<RunVariable>, RunError> {
+    let run = &stored.run;
+    let reuses = matches!(run.command, RunCommand::Drift | RunCommand::Destroy)
+        || run.trigger_source == repairs::SOURCE;
+    let Some(upload) = stored.upload_id.filter(|_| reuses) else { return Ok(Vec::new()) };
+    let Some(row) = query.query_opt(APPLIED_WITH, &[&upload, &run.workspace_id]).await? else {
+        return Ok(Vec::new());
+    };
+    let applied: RunId = row.get("id");
+    open_own(query, deps, applied).await
 }
 
 /// Shared Helm values are expected to reach Terraform workspaces too.

@@ -20,12 +20,18 @@ pub(crate) async fn expired_plans(
 }
 
 // Nothing begins or goes on in a run that has ended; a promotion of it asks for the values and is refused then.
+// The run variables of an applied upload are kept as long as the upload: drift checks, repairs and destroys reuse them.
 const REMOVE_VALUES: &str = "
-    UPDATE runs SET variables_sealed = NULL, pinned_variables_sealed = NULL, variables_removed_at = plumbline_now()
+    UPDATE runs r SET pinned_variables_sealed = NULL, variables_removed_at = plumbline_now(),
+        variables_sealed = (
+            SELECT r.variables_sealed FROM source_uploads u
+            WHERE u.id = r.upload_id AND u.status = 'uploaded' AND (r.apply_begun_at IS NOT NULL OR r.status = 'applied'))
     WHERE id = ANY(ARRAY(
-        SELECT id FROM runs
+        SELECT id FROM runs x
         WHERE completed_at <= (SELECT plumbline_now()) - make_interval(secs => $1)
           AND (variables_sealed IS NOT NULL OR pinned_variables_sealed IS NOT NULL)
+          AND (pinned_variables_sealed IS NOT NULL OR upload_id IS NULL OR (apply_begun_at IS NULL AND status <> 'applied')
+               OR (SELECT u.status FROM source_uploads u WHERE u.id = x.upload_id) <> 'uploaded')
         ORDER BY completed_at LIMIT $2 FOR NO KEY UPDATE SKIP LOCKED))";
 
 /// Removes the values of variables of runs that ended that long ago; returns of how many.

@@ -49,7 +49,10 @@ LEFT JOIN LATERAL (
       AND (branch = w.repo_ref OR (w.repo_url = '' AND (command = 'drift' OR approved_at IS NOT NULL))) AND planned_at IS NOT NULL
       AND (command <> 'destroy' OR phase = 'apply')
       AND NOT options ?| '{targets,refresh_only}' AND NOT options @> '{"refresh": false}'
-      AND NOT coalesce(pinned_variables @> '[{"source": {"scope": "run"}}]', false)
+      -- The run variables of an applied upload describe what is deployed. So do those of the check that reused them.
+      AND (NOT coalesce(pinned_variables @> '[{"source": {"scope": "run"}}]', false)
+           OR (w.repo_url = '' AND (command <> 'drift'
+                                    OR id = (SELECT d.run_id FROM drift_reports d WHERE d.workspace_id = w.id))))
     ORDER BY id DESC LIMIT 1) checked ON true
 -- The latest failed apply, unless a later run that covers every resource has resolved it.
 LEFT JOIN LATERAL (
@@ -66,5 +69,7 @@ LEFT JOIN LATERAL (
                  ELSE NOT x.has_changes AND x.pull_request_id IS NULL
                       AND (x.branch = w.repo_ref OR (w.repo_url = '' AND (x.command = 'drift' OR x.approved_at IS NOT NULL)))
                       AND x.command <> 'destroy' AND NOT x.options @> '{"refresh": false}'
-                      AND NOT coalesce(x.pinned_variables @> '[{"source": {"scope": "run"}}]', false) END
+                      AND (NOT coalesce(x.pinned_variables @> '[{"source": {"scope": "run"}}]', false)
+                           OR (w.repo_url = '' AND (x.command <> 'drift'
+                               OR x.id = (SELECT d.run_id FROM drift_reports d WHERE d.workspace_id = w.id)))) END
            ORDER BY x.id DESC LIMIT 1) IS NULL) failed ON true

@@ -19,7 +19,8 @@ SELECT w.kind = 'helm' AS is_helm,
             ORDER BY x.completed_at DESC LIMIT 1),
            CASE WHEN applied.upload_id IS NOT NULL AND w.repo_url <> '' THEN 'upload'
                 WHEN applied.upload_id IS NULL AND applied.branch <> w.repo_ref THEN 'branch'
-                WHEN applied.pinned_variables @> '[{"source": {"scope": "run"}}]' THEN 'variables' END) AS caveat,
+                WHEN applied.upload_id IS NULL AND applied.pinned_variables @> '[{"source": {"scope": "run"}}]'
+                THEN 'variables' END) AS caveat,
        latest.id, latest.status, latest.rule, latest.created_at, latest.completed_at, latest.is_empty, latest.reasons, latest.drift,
        (SELECT coalesce(jsonb_agg(p.drift), '[]') FROM drift_repairs p JOIN runs x ON x.id = p.run_id
         WHERE p.workspace_id = w.id AND p.rule IS NOT NULL AND x.status = 'applied' AND x.apply_begun_at IS NOT NULL
