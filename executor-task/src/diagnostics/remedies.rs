@@ -13,9 +13,11 @@ const PROVIDER: &str = "Check the spelling of the resource type, and the provide
                         required_providers. The executor must be able to reach its registry or mirror.";
 const SHARING: &str = "The source workspace does not share its outputs with this workspace. An admin can grant access \
                        with `plumb workspace share-state`.";
+const PARENT_MODULE: &str = "Check the module's source. An upload includes parent directories only if the workspace \
+                             has a working directory, as in `plumb workspace update WORKSPACE --dir envs/dev`.";
 
 /// Words of an error, and its remedy.
-const REMEDIES: [(&str, &str); 11] = [
+const REMEDIES: [(&str, &str); 12] = [
     ("No valid credential sources", CREDENTIALS),
     ("InvalidClientTokenId", CREDENTIALS),
     ("UnrecognizedClientException", CREDENTIALS),
@@ -27,6 +29,7 @@ const REMEDIES: [(&str, &str); 11] = [
     ("Failed to query available provider packages", PROVIDER),
     ("Failed to resolve provider packages", PROVIDER),
     ("HTTP remote state endpoint invalid auth", SHARING),
+    ("directory symlink: lstat ..", PARENT_MODULE),
 ];
 /// How the tool reports that a provider's process is gone.
 const LOST_PROVIDER: &str = "Plugin did not respond";

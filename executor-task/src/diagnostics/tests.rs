@@ -97,6 +97,8 @@ fn the_first_error_is_the_cause_and_files_are_relative_to_the_repository() {
     }
     let (notices, _) = read("init", 1, include_str!("fixtures/terraform-missing-module.txt"));
     assert_eq!(notices[1].headline(), "Unreadable module directory (stacks/web/main.tf:1)");
+    let parent = include_str!("fixtures/terraform-missing-module.txt").replace("nope", "../../modules");
+    assert!(read("init", 1, &parent).0[0].remedy.as_ref().unwrap().contains("--dir"));
 }
 
 #[test]

@@ -33,7 +33,8 @@ impl ExecutionMode {
             }
             (Self::Local, WorkspaceKind::Helm, _) => "applies only to Terraform workspaces",
             (Self::Local, WorkspaceKind::Terraform, StateWrites::RunsOnly) => {
-                "local execution writes state outside runs; set state_writes to runs_and_people first"
+                "local execution writes state outside runs; first allow state writes by users, in the workspace's \
+                 settings or with `--state-writes runs_and_people`"
             }
         };
         Err(InvalidField::new("execution_mode", reason))

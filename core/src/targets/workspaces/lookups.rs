@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use serde_json::json;
 
-use super::{Workspace, store};
+use super::{NewWorkspace, Workspace, store};
 use crate::formats::ids::{BusinessUnitId, WorkspaceId};
 use crate::platform::access::Scope;
 use crate::platform::db::{DbError, Query};
@@ -62,6 +62,29 @@ pub async fn named(query: &impl Query, unit: BusinessUnitId, name: &str) -> Resu
         found.extend(store::find(query, Scope::One(unit), id).await?);
     }
     Ok(found)
+}
+
+const RENAMED: &str = "
+    SELECT name FROM workspaces
+    WHERE business_unit_id = $1 AND aws_account_id = $2 AND region = $3 AND environment = $4 AND repo_url = $5
+      AND tf_working_dir = $6 AND terraform_workspace = $7 AND instance_id IS NULL AND proposed_by IS NULL
+    ORDER BY id LIMIT 1";
+
+/// The current name of a workspace that was created like `new`. Renaming keeps the Terraform workspace.
+#[doc(hidden)]
+pub async fn renamed(
+    query: &impl Query,
+    unit: BusinessUnitId,
+    new: &NewWorkspace,
+) -> Result<Option<String>, DbError> {
+    let NewWorkspace { aws_account_id, region, environment, repo_url, tf_working_dir, .. } = new;
+    let row = query
+        .query_opt(
+            RENAMED,
+            &[&unit, aws_account_id, region, environment, repo_url, tf_working_dir, &new.terraform_workspace],
+        )
+        .await?;
+    Ok(row.map(|row| row.get("name")))
 }
 
 const MATCHING: &str = r#"

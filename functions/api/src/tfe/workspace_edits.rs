@@ -71,7 +71,13 @@ async fn create(
     business_units::service::lock(&tx, unit).await?;
     if let Some(existing) = lookups::named(&tx, unit, &new.name).await?.first() {
         let detail = format!("A {} workspace is already named {}.", existing.kind, existing.name);
-        return Err(Problem::new(StatusCode::CONFLICT, "workspace-exists", "Duplicate workspace", detail));
+        return Err(duplicate(detail));
+    }
+    if let Some(name) = lookups::renamed(&tx, unit, &new).await? {
+        let old = &new.name;
+        return Err(duplicate(format!(
+            "The workspace that was created as {old} is now named {name}. Use that name in the configuration."
+        )));
     }
     let id = service::create(&tx, &deps, &ctx, new).await?.id;
     if input.attributes.execution_mode == Some(ExecutionMode::Local) {
@@ -80,6 +86,10 @@ async fn create(
     tx.commit().await?;
     drop(conn);
     Ok(Document::one(resource(&deps, &ctx, id).await?).created())
+}
+
+fn duplicate(detail: String) -> Problem {
+    Problem::new(StatusCode::CONFLICT, "workspace-exists", "Duplicate workspace", detail)
 }
 
 async fn update(

@@ -244,6 +244,26 @@ async fn an_older_client_sends_the_state_inline() {
 }
 
 #[tokio::test]
+async fn an_admin_can_write_only_the_first_state_of_a_workspace_that_init_created() {
+    let (backend, _store) = start().await;
+    let tfe = Tfe::with_key(&backend.plane, &backend.token, "admin", &[]).await;
+    let new = attributes(json!({ "name": "web" }));
+    let created = tfe.ok("POST", "/organizations/default/workspaces", new).await;
+    let id = created["data"]["id"].as_str().unwrap().trim_start_matches("ws-");
+    let admin = Client { tfe, workspace: WorkspaceId(id.parse().unwrap()) };
+    let mut operator = Client::new(&backend).await;
+    operator.workspace = admin.workspace;
+    assert_eq!(refusal(&operator.act("lock").await), (403, "forbidden"));
+
+    assert_eq!(admin.act("lock").await.0, StatusCode::OK);
+    assert_eq!(admin.write(1, &state(1, "l", "a")).await.0, StatusCode::OK);
+    assert_eq!(admin.act("unlock").await.0, StatusCode::OK);
+
+    assert_eq!(admin.current().await.2["data"]["attributes"]["serial"], 1);
+    assert_eq!(refusal(&admin.act("lock").await), (403, "forbidden"));
+}
+
+#[tokio::test]
 async fn a_state_that_only_runs_write_or_that_is_kept_elsewhere_is_refused_with_the_remedy() {
     let backend = Backend::start().await;
     let mut client = Client::new(&backend).await;

@@ -89,6 +89,11 @@ async fn init_creates_a_workspace_without_a_repository_in_the_environment_of_its
         assert_eq!(refusal(&tfe.call("POST", ALL, attributes(fields)).await), expected);
     }
     assert_eq!(names(&tfe.get(ALL).await), ["a", "b", "net", "shop", "web"]);
+
+    tfe.ok("PATCH", &format!("{ALL}/a"), attributes(json!({ "name": "a-new" }))).await;
+    let old_name = tfe.call("POST", ALL, attributes(json!({ "name": "a" }))).await;
+    assert_eq!(refusal(&old_name), (409, "workspace-exists"));
+    assert!(old_name.2.to_string().contains("now named a-new"), "{}", old_name.2);
 }
 
 #[tokio::test]

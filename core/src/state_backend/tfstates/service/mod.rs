@@ -132,10 +132,20 @@ impl StateActor<'_> {
     }
 
     /// Refuses people where only runs write. Taking the lock counts: a person's lock would stop the applies.
+    ///
+    /// An admin, who could also adopt it, may write the first state of a workspace without a repository. That is how
+    /// `terraform init` moves a local state into the workspace that it has created.
     fn require_writable(&self, row: &StateRow) -> Result<(), StateError> {
         require_managed(row)?;
         match (self, row.state_writes) {
-            (Self::Person(_), StateWrites::RunsOnly) => Err(StateError::RunsOnly),
+            (Self::Person(ctx), StateWrites::RunsOnly) => {
+                let is_first = row.lacks_repository && row.head.is_none();
+                if is_first && ctx.require(Permission::AdministerState).is_ok() {
+                    Ok(())
+                } else {
+                    Err(StateError::RunsOnly)
+                }
+            }
             (Self::Person(_), StateWrites::RunsAndPeople) | (Self::Executor { .. }, _) => Ok(()),
         }
     }

@@ -1,4 +1,5 @@
 SELECT w.id AS workspace_id, w.business_unit_id, w.state_writes, w.state_mode = 'external' AS is_external,
+       w.repo_url = '' AS lacks_repository,
        w.locked_at AS workspace_locked_at, w.locked_by, w.locked_who, w.locked_reason,
        coalesce(t.generation, 0) AS generation, coalesce(t.accept_next_lineage, false) AS accept_next_lineage,
        t.head_version_id, t.head_serial, t.head_lineage, t.head_key, t.head_store_id, t.head_size_bytes, t.head_md5,

@@ -59,6 +59,7 @@ pub(super) struct StateRow {
     pub workspace_id: WorkspaceId,
     pub business_unit_id: BusinessUnitId,
     pub state_writes: StateWrites,
+    pub lacks_repository: bool,
     /// Whether the versions are copies of a state in the workspace's own backend.
     pub is_external: bool,
     pub generation: i64,
@@ -145,6 +146,7 @@ impl StateRow {
             workspace_id: row.get("workspace_id"),
             business_unit_id: row.get("business_unit_id"),
             state_writes,
+            lacks_repository: row.get("lacks_repository"),
             is_external: row.get("is_external"),
             generation: row.get("generation"),
             accept_next_lineage: row.get("accept_next_lineage"),
