@@ -105,7 +105,9 @@ CREATE OR REPLACE FUNCTION public.is_caught_up(run uuid)
  SET search_path TO 'public', 'pg_temp'
 AS $function$
     SELECT r.pull_request_id IS NULL AND NOT r.options ?| ARRAY['targets', 'refresh_only'] AND r.trigger_source <> 'drift_repair'
-        AND (r.status = 'applied' OR (r.status = 'planned' AND (r.command = 'apply' OR r.trigger_source IN ('push', 'dependency'))))
+        AND r.upload_id IS NULL
+        AND (r.status = 'applied'
+             OR (r.status = 'planned' AND r.remote IS NULL AND (r.command = 'apply' OR r.trigger_source IN ('push', 'dependency'))))
     FROM runs r WHERE r.id = run
 $function$
 ;
@@ -1166,6 +1168,17 @@ CREATE TABLE module_archives (
     CONSTRAINT module_archives_pkey PRIMARY KEY (key)
 );
 
+CREATE TABLE module_downloads (
+    business_unit_id uuid NOT NULL,
+    name text NOT NULL,
+    provider text NOT NULL,
+    version text NOT NULL,
+    commit_sha text NOT NULL,
+    path text NOT NULL,
+    CONSTRAINT module_downloads_business_unit_id_fkey FOREIGN KEY (business_unit_id) REFERENCES business_units(id),
+    CONSTRAINT module_downloads_pkey PRIMARY KEY (business_unit_id, name, provider, version)
+);
+
 CREATE TABLE module_versions (
     module_id uuid NOT NULL,
     version text NOT NULL,
@@ -1173,6 +1186,7 @@ CREATE TABLE module_versions (
     commit_sha text NOT NULL,
     archive_key text NOT NULL,
     size_bytes bigint NOT NULL,
+    has_warnings boolean DEFAULT false NOT NULL,
     contents text NOT NULL,
     published_at timestamp with time zone DEFAULT plumbline_now() NOT NULL,
     CONSTRAINT module_versions_module_id_fkey FOREIGN KEY (module_id) REFERENCES modules(id) ON DELETE CASCADE,
