@@ -365,6 +365,7 @@ fn whatever_creates_something_takes_an_idempotency_key() {
         "/api/v1/api-keys",
         "/api/v1/api-keys/{id}/rotate",
         "/api/v1/forge-identities",
+        "/api/v1/workspaces/{id}/uploads",
     ];
     let document = plumbline_api::openapi::document();
     let document = serde_json::to_value(document).unwrap();

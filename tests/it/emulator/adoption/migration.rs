@@ -217,6 +217,7 @@ async fn a_failed_cutover_gives_the_source_back(scene: &Scene) {
     assert_says(&ran, 1, &reasons);
     assert_eq!(scene.locks().await, [(false, true), (false, true), (true, true), (false, true)]);
     scene.hcp.data().documents = saved;
+    scene.set_state("network", 7);
 }
 
 async fn a_selected_cutover_leaves_the_others_and_reports_deletions(scene: &Scene) {
