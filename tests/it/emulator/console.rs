@@ -19,7 +19,7 @@ async fn pages_reach_the_console_and_unknown_api_paths_stay_problems() {
             assert_eq!(page.status(), 200, "{hosting:?} {path}");
             assert_eq!(page.headers()["referrer-policy"], "same-origin", "{hosting:?} {path}");
         }
-        for path in ["/api/v2/runs", "/.well-known/terraform.json", "/objects/a"] {
+        for path in ["/api/v3/runs", "/.well-known/unknown.json", "/objects/a"] {
             let problem = get(path).await.expect("a response");
             assert_eq!(problem.status(), 404, "{hosting:?} {path}");
             assert_eq!(problem.headers()["content-type"], "application/problem+json", "{hosting:?} {path}");
