@@ -94,7 +94,7 @@ test("a user ends another session and starts to link a Git account", async ({ pa
 
   await page.getByRole("button", { name: "Link account" }).click();
   await page.getByLabel("Host").fill("forge.example.com");
-  await page.getByLabel("Login").fill(unit.slug);
+  await page.getByRole("textbox", { name: "Login" }).fill(unit.slug);
   await page.getByRole("button", { name: "Get code" }).click();
   await expect(page.getByRole("dialog")).toContainText("plumb link ");
   await page.getByRole("button", { name: "Done" }).click();
