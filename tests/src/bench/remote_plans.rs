@@ -29,7 +29,8 @@ pub(crate) async fn run(report: &mut Report) -> anyhow::Result<()> {
     std::fs::copy(stack.join("main.tf"), local.join("main.tf"))?;
     connect(&server, root.path(), &local).await?;
     let certificate = server.facts.password_file.with_file_name("certificate.pem");
-    let terraform = format!("SSL_CERT_FILE='{}' terraform", certificate.display());
+    // With an inherited CLI configuration file, Terraform would not read the credentials.
+    let terraform = format!("TF_CLI_CONFIG_FILE= SSL_CERT_FILE='{}' terraform", certificate.display());
     shell.run(&local, &format!("{terraform} init -input=false")).await?;
 
     let (mut remote, mut plumb, mut delays) = (Vec::new(), Vec::new(), Vec::new());
