@@ -11,6 +11,7 @@ mod encryption;
 mod files;
 mod model;
 mod outputs;
+mod parser;
 mod programs;
 mod redirects;
 mod reduction;
@@ -40,6 +41,9 @@ pub use files::resolve;
 pub use model::{Backend, Module, ModuleCall, RemoteState, Unreadable, is_configuration_file};
 #[doc(hidden)]
 pub use outputs::{OutputBlock, output_blocks};
+pub(crate) use parser::parse_template;
+#[doc(hidden)]
+pub use parser::{SyntaxError, parse_body};
 #[doc(hidden)]
 pub use programs::Program;
 #[doc(hidden)]

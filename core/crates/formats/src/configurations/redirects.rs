@@ -72,8 +72,7 @@ pub fn redirect_readers(files: &[(String, Vec<u8>)], redirects: &[Redirect]) -> 
             continue;
         }
         // A file in the JSON syntax does not parse, and may override any reader of the module.
-        let body =
-            hcl_edit::parser::parse_body(&text.trim_start_matches('\u{feff}').replace("\r\n", "\n")).ok()?;
+        let body = super::parse_body(&text.trim_start_matches('\u{feff}').replace("\r\n", "\n")).ok()?;
         for block in body.get_blocks("data") {
             let [kind, name] = &block.labels[..] else { continue };
             if kind.as_str() == DATA_SOURCE {

@@ -25,7 +25,7 @@ pub fn backend_only(name: &str, text: &str, keeps_variables: bool) -> Option<Str
         return Some(Value::from(file).to_string());
     }
     // Not `syntax::parse_native`: it renames repeated object keys, and the tool evaluates this output.
-    let parsed = hcl_edit::parser::parse_body(&text.replace("\r\n", "\n")).ok()?;
+    let parsed = super::parse_body(&text.replace("\r\n", "\n")).ok()?;
     let mut file: Body = parsed.into_blocks().filter(|block| is_kept(block.ident.as_str())).collect();
     for block in file.get_blocks_mut("terraform") {
         let inner = std::mem::take(&mut block.body).into_blocks();

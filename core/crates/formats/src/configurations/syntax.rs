@@ -34,15 +34,15 @@ pub(super) fn parse(text: &str, is_json: bool) -> Result<Value, String> {
 pub(crate) fn parse_native(text: &str) -> Result<Body, String> {
     let (mut text, mut letters) = (text.to_owned(), ('A'..='Z').chain('a'..='z'));
     loop {
-        let error = match hcl_edit::parser::parse_body(&text) {
+        let error = match super::parse_body(&text) {
             Ok(parsed) => return Ok(parsed),
             Err(error) => error,
         };
-        let rest = text.get(error.location().offset()..).unwrap_or_default().trim_start_matches([' ', '"']);
-        let is_renamable = error.message().contains("redefined object key")
+        let rest = text.get(error.offset..).unwrap_or_default().trim_start_matches([' ', '"']);
+        let is_renamable = error.message.contains("redefined object key")
             && rest.starts_with(|c: char| c.is_ascii_alphanumeric());
         let Some(letter) = letters.next().filter(|_| is_renamable) else {
-            return Err(format!("invalid HCL at line {}", error.location().line()));
+            return Err(format!("invalid HCL at line {}", error.line));
         };
         let at = text.len() - rest.len();
         text.replace_range(at..=at, &letter.to_string());

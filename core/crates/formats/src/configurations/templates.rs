@@ -91,8 +91,7 @@ impl<'a> Scope<'a> {
 
     fn template(&self, text: &str, path: &[&str]) -> Option<String> {
         let steps_left = self.steps_left.get().checked_sub(1).filter(|_| text.len() <= TEMPLATE_BYTES_MAX);
-        let Some((steps_left, Ok(template))) =
-            steps_left.map(|left| (left, hcl_edit::parser::parse_template(text)))
+        let Some((steps_left, Ok(template))) = steps_left.map(|left| (left, super::parse_template(text)))
         else {
             return Some(UNKNOWN.into());
         };

@@ -40,7 +40,7 @@ fn in_json(text: &str, name: &str) -> Result<String, String> {
         let Some(Ok(string)) = strings.next() else { return Err("invalid JSON".into()) };
         let end = start + strings.byte_offset();
         if is_mentioned(&string) {
-            let template = hcl_edit::parser::parse_template(&string).map_err(|_| "invalid template")?;
+            let template = super::parse_template(&string).map_err(|_| "invalid template")?;
             let string = substitute(&string, name, |found| found.visit_template(&template))?;
             rewritten.extend([&rest[..start], &Value::from(string).to_string()]);
         } else {

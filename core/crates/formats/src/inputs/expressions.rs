@@ -120,7 +120,7 @@ impl Strings {
                 if is_plain && !PATH_ARGUMENTS.contains(&name) && !matches!(keys[..], ["locals", _]) {
                     return;
                 }
-                let Ok(template) = hcl_edit::parser::parse_template(text) else { return };
+                let Ok(template) = crate::configurations::parse_template(text) else { return };
                 let parts = self.template(template.iter());
                 if let ["locals", _] = keys[..] {
                     self.locals.push((name.to_owned(), parts));

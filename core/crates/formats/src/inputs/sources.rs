@@ -5,13 +5,12 @@
 use std::sync::OnceLock;
 
 use hcl_edit::expr::Expression;
-use hcl_edit::parser::parse_body;
 use hcl_edit::structure::Body;
 use hcl_edit::template::Element;
 use serde_json::{Map, Value};
 
 use super::expressions::{Strings, may_have_path};
-use crate::configurations::parse_literals;
+use crate::configurations::{parse_body, parse_literals};
 
 /// A file without any of these contributes nothing to a path.
 const PATH_HINTS: [&str; 7] = ["path.", "file", "..", "local", "source_", "chart", "context"];

@@ -130,5 +130,5 @@ fn render(template: &str, variables: &Value) -> Option<String> {
         };
         text.map_or_else(|| UNKNOWN.to_string(), str::to_owned)
     };
-    Some(hcl_edit::parser::parse_template(template).ok()?.iter().map(part).collect())
+    Some(crate::configurations::parse_template(template).ok()?.iter().map(part).collect())
 }

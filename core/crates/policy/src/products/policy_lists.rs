@@ -53,8 +53,8 @@ pub(super) fn read(file: &SourceFile) -> Result<Vec<Entry>, String> {
     if file.is_data() {
         return Ok(from_json(&file.text));
     }
-    let body = hcl_edit::parser::parse_body(&file.text)
-        .map_err(|error| format!("{}:{}: {}", file.path, error.location().line(), error.message()))?;
+    let body = plumbline_formats::configurations::parse_body(&file.text)
+        .map_err(|error| format!("{}:{}: {}", file.path, error.line, error.message))?;
     let entries = body.get_blocks("policy").map(|block| {
         let label =
             block.labels.first().ok_or_else(|| format!("{}: a policy block has no name", file.path))?;
