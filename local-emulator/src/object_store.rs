@@ -6,10 +6,14 @@
 use std::path::Path;
 
 use anyhow::Context as _;
+use http::{Method, Request, StatusCode};
+use hyper::body::Incoming;
 use hyper::server::conn::http1;
+use hyper::service::{Service, service_fn};
 use hyper_util::rt::TokioIo;
 use s3s::auth::SimpleAuth;
 use s3s::service::{S3Service, S3ServiceBuilder};
+use s3s::{Body, HttpError, HttpResponse};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -65,6 +69,7 @@ async fn accept(listener: TcpListener, service: S3Service, stop: CancellationTok
         send_at_once(&mut socket);
         let (service, stop) = (service.clone(), stop.clone());
         tokio::spawn(async move {
+            let service = service_fn(move |request| answer(service.clone(), request));
             let connection = http1::Builder::new().serve_connection(TokioIo::new(socket), service);
             tokio::select! {
                 ended = connection => {
@@ -75,5 +80,38 @@ async fn accept(listener: TcpListener, service: S3Service, stop: CancellationTok
                 () = stop.cancelled() => {}
             }
         });
+    }
+}
+
+async fn answer(service: S3Service, request: Request<Incoming>) -> Result<HttpResponse, HttpError> {
+    if is_presigned_head(&request) {
+        let mut refusal = HttpResponse::new(Body::empty());
+        *refusal.status_mut() = StatusCode::FORBIDDEN;
+        return Ok(refusal);
+    }
+    Service::call(&service, request).await
+}
+
+/// Terraform sends `HEAD` to a module's URL before it downloads it, and ignores the refusal. No URL is presigned for `HEAD`,
+/// so `s3s` would also refuse it, but would log an error.
+fn is_presigned_head<B>(request: &Request<B>) -> bool {
+    request.method() == Method::HEAD
+        && request.uri().query().is_some_and(|query| query.contains("X-Amz-Signature="))
+}
+
+#[cfg(test)]
+mod tests {
+    use http::Request;
+
+    use super::is_presigned_head;
+
+    #[test]
+    fn only_a_presigned_head_is_refused_without_a_log_line() {
+        let is_refused = |method: &str, uri: &str| {
+            is_presigned_head(&Request::builder().method(method).uri(uri).body(()).unwrap())
+        };
+        assert!(is_refused("HEAD", "/plumbline/a?X-Amz-Expires=60&X-Amz-Signature=0"));
+        assert!(!is_refused("GET", "/plumbline/a?X-Amz-Signature=0"));
+        assert!(!is_refused("HEAD", "/plumbline/a"));
     }
 }
