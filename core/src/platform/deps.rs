@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use url::{Position, Url};
+
 use crate::formats::ids::IdSource;
 use crate::formats::protocol::AwsKeys;
 use crate::formats::repositories::{LocalRepos, PrivateNetworks};
@@ -59,6 +61,12 @@ impl Deps {
     /// Whether this process may use repositories on its own disk.
     pub(crate) fn local_repos(&self) -> LocalRepos {
         if self.local_repos_root.is_some() { LocalRepos::Allowed } else { LocalRepos::Refused }
+    }
+
+    /// The installation's host and port, as module sources and `cloud` blocks name it.
+    pub(crate) fn public_host(&self) -> String {
+        let url = Url::parse(&self.public_url);
+        url.map(|url| url[Position::BeforeHost..Position::AfterPort].to_owned()).unwrap_or_default()
     }
 }
 

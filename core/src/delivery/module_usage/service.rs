@@ -1,7 +1,5 @@
 //! Records the reports of plans, and lists the current ones.
 
-use url::{Position, Url};
-
 use super::{ModuleUsage, UsageFilter, WorkspaceModuleUsage, rules, store};
 use crate::Deps;
 use crate::delivery::modules::ModuleError;
@@ -54,7 +52,7 @@ pub async fn get(deps: &Deps, ctx: &Ctx, filter: &UsageFilter) -> Result<ModuleU
     let unknown_workspaces = store::list_unknown(&conn, ctx).await?;
     let other_business_units = match ctx.scope.unit() {
         Some(unit) if ctx.workspaces().is_none() => {
-            store::count_other_units(&conn, unit, &host(deps), filter, &sources).await?
+            store::count_other_units(&conn, unit, &deps.public_host(), filter, &sources).await?
         }
         _ => Vec::new(),
     };
@@ -97,11 +95,5 @@ async fn source_patterns(
         names = host_aliases::service::organizations(query, unit).await?;
         names.extend(business_units::service::find_slug(query, unit).await?);
     }
-    Ok(rules::patterns(source, &host(deps), &names))
-}
-
-/// The installation's host, as source addresses have it.
-fn host(deps: &Deps) -> String {
-    let url = Url::parse(&deps.public_url);
-    url.map(|url| url[Position::BeforeHost..Position::AfterPort].to_owned()).unwrap_or_default()
+    Ok(rules::patterns(source, &deps.public_host(), &names))
 }

@@ -22,6 +22,9 @@ use crate::platform::db::Query;
 use crate::platform::grants::{self, Operation};
 use crate::targets::workspaces::{self, Workspace, upload_modes};
 
+/// The field of the [`RunError::Invalid`] that says the workspace's setting does not allow an upload.
+#[doc(hidden)]
+pub const MODE_FIELD: &str = "uploads";
 const UPLOAD: ActionName = ActionName("workspace.upload");
 const NOT_FOUND: RunError = RunError::NotFound("upload");
 /// Terraform packs its directory after it has received the URL, and an executor prepares its sandbox first.
@@ -148,7 +151,7 @@ pub(crate) async fn require_mode(
     let reason = format!(
         "workspace {name} {what}; commit the code, or ask an admin to run `plumb workspace update {name} --uploads {needed}`"
     );
-    Err(RunError::Invalid { field: "uploads".into(), reason })
+    Err(RunError::Invalid { field: MODE_FIELD.into(), reason })
 }
 
 /// What the executor of a run of uploaded code unpacks.

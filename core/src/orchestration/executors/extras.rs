@@ -1,7 +1,5 @@
 //! Fills the part of a run's bundle that 0.2.0 did not have.
 
-use url::{Position, Url};
-
 use super::ExecutorError;
 use crate::Deps;
 use crate::delivery::repositories::dependencies;
@@ -81,10 +79,8 @@ async fn tfe_hosts(
         return Ok(None);
     }
     let unit = workspace.business_unit_id;
-    let host =
-        Url::parse(&deps.public_url).map(|url| url[Position::BeforeHost..Position::AfterPort].to_owned());
     Ok(Some(TfeHosts {
-        host: host.unwrap_or_default(),
+        host: deps.public_host(),
         aliases: host_aliases::service::hosts(tx, unit).await?,
         organization: business_units::service::find_slug(tx, unit).await?.unwrap_or_default(),
         workspace: workspace.name.clone(),

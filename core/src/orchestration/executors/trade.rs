@@ -10,6 +10,7 @@ use super::store::{self, Ticket};
 use super::{ExecutorError, extras, identity, readers};
 use crate::Deps;
 use crate::delivery::runs::{self, RunError};
+use crate::delivery::source_uploads::service::MODE_FIELD;
 use crate::formats::ids::RunId;
 use crate::formats::protocol::extras::ExtendedBundle;
 use crate::formats::protocol::self_tests::Traded;
@@ -317,7 +318,7 @@ fn is_permanent(error: &RunError) -> bool {
         | RunError::Seal(SealError::Unreadable(_))
         | RunError::Credentials(CredentialsError::Unusable { .. }) => true,
         RunError::Variables(error) => error.is_permanent(),
-        RunError::Invalid { field, .. } => field == "uploads",
+        RunError::Invalid { field, .. } => field == MODE_FIELD,
         _ => false,
     }
 }

@@ -7,6 +7,7 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::runs::remote::{self, RemoteRun, RemoteStatus};
 use plumbline_core::delivery::runs::service::remote::confirmations;
 use plumbline_core::delivery::runs::{RunError, service};
+use plumbline_core::delivery::source_uploads::service::MODE_FIELD;
 use plumbline_core::formats::ids::RunId;
 use plumbline_core::formats::links;
 use plumbline_core::formats::protocol::{RunCommand, RunPhase};
@@ -125,7 +126,7 @@ async fn apply(
     match confirmations::confirm(&deps, &ctx, ids::parse(ids::RUN, &id)?, action.comment.as_deref()).await {
         Ok(()) => Ok(StatusCode::ACCEPTED),
         // The obstacle is the run or its workspace, not the request.
-        Err(RunError::Invalid { field, reason }) if field == "run" || field == "uploads" => {
+        Err(RunError::Invalid { field, reason }) if field == "run" || field == MODE_FIELD => {
             Err(Problem::new(
                 StatusCode::CONFLICT,
                 "illegal-transition",
