@@ -29,7 +29,7 @@ use plumbline_core::Deps;
 /// If a route has no rule, or a rule no route: neither is ever deployed.
 pub fn router(deps: Deps) -> Router {
     let guarded = ROUTES.clone().layer(from_fn_with_state(deps.clone(), guard::guard));
-    // Not behind the guard, whose rules are those of `/api/v1`: these are public, or authenticate by themselves.
+    // The guard applies only to `/api/v1`. These routes are public or do their own authentication.
     let others = routes::issuer_keys::documents()
         .merge(routes::metrics::route())
         .merge(routes::module_protocol::routes())

@@ -499,7 +499,7 @@ GRANT INSERT, UPDATE ON state_uploads TO plumbline_api;
 GRANT INSERT, UPDATE, DELETE ON state_lock_waiters TO plumbline_api;
 GRANT INSERT, UPDATE (is_from_backend) ON shared_reads TO plumbline_api;
 
--- Uploaded code. Whoever creates a run copies the digest of its upload, and the reconciler expires uploads.
+-- Uploaded code. Functions that create runs read the digest of an upload, and the reconciler expires uploads.
 GRANT SELECT ON source_uploads TO plumbline_api, plumbline_callback, plumbline_worker, plumbline_reconciler;
 GRANT INSERT, UPDATE ON source_uploads TO plumbline_api;
 GRANT UPDATE, DELETE ON source_uploads TO plumbline_reconciler;
