@@ -4,7 +4,7 @@
 use plumbline_formats::configurations::Backend;
 use plumbline_formats::protocol::Variable;
 use plumbline_formats::protocol::extras::TfeHosts;
-use plumbline_formats::variables::environment::TOKEN_PREFIX;
+use plumbline_formats::variables::environment::is_token_for;
 
 use crate::host_blocks;
 
@@ -19,11 +19,12 @@ const API_SERVICES: [&str; 4] = ["tfe.v2", "tfe.v2.1", "tfe.v2.2", "state.v2"];
 /// environment `variables` have a token: that token is meant for the real host.
 pub(crate) fn select(tfe: &TfeHosts, variables: &[Variable], config: &str) -> Vec<String> {
     let value = |name: &str| variables.iter().find(|one| one.key == name).map(|one| one.value.as_str());
-    let named = variables.iter().filter_map(|one| one.key.strip_prefix(TOKEN_PREFIX));
-    let mut with_token = Vec::from_iter(named.map(|name| name.replace("__", "-").replace('_', ".")));
-    with_token.extend(value("TFE_TOKEN").map(|_| value("TFE_HOSTNAME").unwrap_or(HCP_HOST).to_owned()));
-    let aliases = tfe.aliases.iter().map(String::as_str);
-    let aliases = aliases.filter(|alias| !with_token.iter().any(|host| host.eq_ignore_ascii_case(alias)));
+    let provider_host = value("TFE_TOKEN").map(|_| value("TFE_HOSTNAME").unwrap_or(HCP_HOST));
+    let has_token = |alias: &str| {
+        provider_host.is_some_and(|host| host.eq_ignore_ascii_case(alias))
+            || variables.iter().any(|one| is_token_for(&one.key, alias))
+    };
+    let aliases = tfe.aliases.iter().map(String::as_str).filter(|alias| !has_token(alias));
     let all = [tfe.host.as_str(), GENERIC_HOST].into_iter().chain(aliases);
     let usable = all.filter(|host| is_valid(host) && host_blocks::can_add(config, host));
     let mut hosts = Vec::from_iter(usable.map(str::to_owned));

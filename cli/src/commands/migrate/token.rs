@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use plumbline_core::formats::configurations::parse_literals;
+use plumbline_core::formats::variables::environment::is_token_for;
 use serde_json::Value;
 
 use crate::input::token_from_environment;
@@ -14,7 +15,7 @@ const CREDENTIALS_FILE: &str = "credentials.tfrc.json";
 pub(super) fn find(host: &str) -> anyhow::Result<String> {
     let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
     if let Some(token) =
-        names.filter(|name| is_for(name, host)).find_map(|name| token_from_environment(&name))
+        names.filter(|name| is_token_for(name, host)).find_map(|name| token_from_environment(&name))
     {
         return Ok(token);
     }
@@ -33,11 +34,6 @@ pub(super) fn find(host: &str) -> anyhow::Result<String> {
         "there is no token for {host}. Run `terraform login {host}`, or set TF_TOKEN_{}; credentials helpers are not used",
         host.replace('-', "__").replace('.', "_")
     )
-}
-
-pub(super) fn is_for(variable: &str, host: &str) -> bool {
-    let name = variable.strip_prefix("TF_TOKEN_");
-    name.is_some_and(|name| name.replace("__", "-").replace('_', ".").eq_ignore_ascii_case(host))
 }
 
 fn files() -> Vec<PathBuf> {
@@ -65,8 +61,8 @@ mod tests {
 
     #[test]
     fn only_the_token_of_the_host_is_found() {
-        assert!(is_for("TF_TOKEN_my__tfe_example_com", "my-tfe.example.com"));
-        assert!(!is_for("TF_TOKEN_app_terraform_io", "tfe.example.com"));
+        assert!(is_token_for("TF_TOKEN_my__tfe_example_com", "my-tfe.example.com"));
+        assert!(!is_token_for("TF_TOKEN_app_terraform_io", "tfe.example.com"));
         for (name, text) in [
             (
                 ".terraformrc",

@@ -1,6 +1,6 @@
 //! Copies the variables of a workspace or a variable set. It deletes none, and never replaces a secret.
 
-use plumbline_core::formats::variables::environment::check_name;
+use plumbline_core::formats::variables::environment::{check_name, is_token_for};
 use serde_json::{Value, json};
 
 use super::Migration;
@@ -8,7 +8,6 @@ use super::hcp::Object;
 use super::journal::Field;
 use super::report::Notes;
 use super::secrets::{VARIABLE_SETS, WORKSPACES};
-use super::token;
 use crate::api::routes;
 use crate::api::views::Variable;
 
@@ -147,7 +146,7 @@ fn refusal(category: &str, key: &str, host: &str) -> Option<String> {
         return Some(format!("{key}, a setting of HCP Terraform; pass --parallelism to a run"));
     }
     // A workspace with its own token gets no alias.
-    if key == "TFE_TOKEN" || token::is_for(key, host) {
+    if key == "TFE_TOKEN" || is_token_for(key, host) {
         return Some(format!("{key}, with which runs would still read states and modules from {host}"));
     }
     check_name(key).err().map(|reason| format!("{key}: {reason}"))

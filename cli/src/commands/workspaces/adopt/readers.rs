@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use plumbline_core::formats::configurations::{Backend, Module, read_files, tfe_readers};
-use plumbline_core::formats::variables::environment::TOKEN_PREFIX;
+use plumbline_core::formats::variables::environment::is_token_for;
 use serde_json::Value;
 
 use super::checkouts::{Checkouts, Code, is_same_repository};
@@ -120,10 +120,7 @@ fn aliased_host<'a>(old: &'a Location, name: &str, aliases: &[Value]) -> Option<
 async fn uses_alias(app: &App, workspace_id: &str, host: &str) -> anyhow::Result<bool> {
     let variables: Value =
         app.client.call(routes::GET_EFFECTIVE_VARIABLES, [workspace_id]).send().await?.read()?;
-    let is_token = |key: &str| {
-        let named = key.strip_prefix(TOKEN_PREFIX).map(|name| name.replace("__", "-").replace('_', "."));
-        key == "TFE_TOKEN" || named.is_some_and(|name| name.eq_ignore_ascii_case(host))
-    };
+    let is_token = |key: &str| key == "TFE_TOKEN" || is_token_for(key, host);
     Ok(!variables["items"].as_array().into_iter().flatten().filter_map(|it| it["key"].as_str()).any(is_token))
 }
 

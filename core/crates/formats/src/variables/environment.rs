@@ -76,6 +76,13 @@ pub fn matches_any(name: &str, patterns: &[&str]) -> bool {
     })
 }
 
+/// Whether Terraform reads the token of `host` from the variable `name`, in which `__` is a hyphen and `_` a period.
+#[doc(hidden)]
+pub fn is_token_for(name: &str, host: &str) -> bool {
+    let encoded = name.strip_prefix(TOKEN_PREFIX);
+    encoded.is_some_and(|encoded| encoded.replace("__", "-").replace('_', ".").eq_ignore_ascii_case(host))
+}
+
 /// A POSIX name, or one of Terraform's two prefixes followed by a variable's name or a host name.
 fn is_well_formed(name: &str) -> bool {
     let is_posix = |c: char| c.is_ascii_alphanumeric() || c == '_';
