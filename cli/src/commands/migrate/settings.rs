@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use plumbline_core::formats::workspaces::check_environment;
+use plumbline_core::formats::workspaces::tags::{
+    DEFAULT_ENVIRONMENT, TAGS_MAX, check_tag_key, check_tag_value, environment_of,
+};
 use serde_json::{Value, json};
 
 use super::organization::Workspace;
@@ -16,10 +18,7 @@ pub(super) const PENDING_TAG: &str = "hcp-cutover";
 pub(super) const INITIAL_BRANCH: &str = "main";
 
 /// Plumbline's limit, less the two tags above.
-const TAGS_MAX: usize = 48;
-const TAG_KEY_BYTES_MAX: usize = 63;
-/// The environment with the strictest rules, usually.
-const DEFAULT_ENVIRONMENT: &str = "prod";
+const COPIED_TAGS_MAX: usize = TAGS_MAX - 2;
 
 pub(super) struct Settings {
     /// Fields of the requests that create and update a workspace, except the branch.
@@ -43,6 +42,10 @@ impl Settings {
             (SOURCE_TAG.to_owned(), object.id.clone()),
             (PENDING_TAG.to_owned(), "pending".to_owned()),
         ]);
+        let environment = environment_of(&tags).unwrap_or_else(|reason| {
+            not_copied.push(format!("the tagged environment, which {reason}; {DEFAULT_ENVIRONMENT} is used"));
+            DEFAULT_ENVIRONMENT
+        });
         let version = object.text("terraform-version");
         if !is_exact(version) && !matches!(version, "" | "latest") {
             not_copied.push(format!("the version constraint {version}; runs follow required_version"));
@@ -50,7 +53,7 @@ impl Settings {
         let directory = normalize(object.text("working-directory"));
         let fields = json!({
             "name": source.name,
-            "environment": environment(&tags),
+            "environment": environment,
             "tags": tags,
             "repo_url": source.repo_url(),
             "tf_working_dir": if directory.is_empty() { "." } else { directory.as_str() },
@@ -88,25 +91,16 @@ fn tags(source: &Workspace, not_copied: &mut Vec<String>) -> BTreeMap<String, St
     let mut tags = BTreeMap::<String, String>::new();
     for (key, value) in project.chain(bound).chain(plain) {
         let key = key.to_ascii_lowercase();
-        let is_valid = (1..=TAG_KEY_BYTES_MAX).contains(&key.len())
-            && key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_./-:".contains(&byte))
+        let is_valid = check_tag_key(&key).is_ok()
+            && check_tag_value(value).is_ok()
             && ![SOURCE_TAG, PENDING_TAG].contains(&key.as_str());
         match tags.get(&key) {
             Some(known) if known == value || value.is_empty() => {}
-            None if is_valid && tags.len() < TAGS_MAX => drop(tags.insert(key, value.to_owned())),
+            None if is_valid && tags.len() < COPIED_TAGS_MAX => drop(tags.insert(key, value.to_owned())),
             _ => not_copied.push(format!("the tag {key}, which is invalid, repeated or over the limit")),
         }
     }
     tags
-}
-
-/// From a tag such as `environment=dev`, or the plain tag `env:dev`.
-fn environment(tags: &BTreeMap<String, String>) -> &str {
-    let mut pairs =
-        tags.iter().map(|(key, value)| key.split_once(':').unwrap_or((key.as_str(), value.as_str())));
-    let found =
-        pairs.find(|(key, value)| matches!(*key, "environment" | "env") && check_environment(value).is_ok());
-    found.map_or(DEFAULT_ENVIRONMENT, |(_, value)| value)
 }
 
 fn unsupported(source: &Workspace) -> Vec<String> {
@@ -171,6 +165,14 @@ mod tests {
         assert_eq!(found.fields["tags"], tags);
         assert_eq!(found.trigger_paths, ["modules/**/*.tf", "shared"]);
         assert_eq!(found.not_copied, Vec::<String>::new());
+    }
+
+    #[test]
+    fn an_invalid_environment_tag_is_reported() {
+        let found = settings(json!({ "tag-names": ["env:dev", "environment:eu/live"] }));
+
+        assert_eq!(found.fields["environment"], "prod");
+        assert!(found.not_copied[0].starts_with("the tagged environment"), "{:?}", found.not_copied);
     }
 
     #[test]

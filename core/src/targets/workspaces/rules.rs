@@ -7,15 +7,13 @@ use super::{
     check_environment, check_working_dir, inputs,
 };
 use crate::formats::ids::ClusterId;
+use crate::formats::workspaces::tags::{TAGS_MAX, check_tag_key, check_tag_value};
 use crate::targets::state_stores::StateBackend;
 
 /// The word for "in no account" and "in no region".
 const GLOBAL: &str = "global";
 const NAME_CHARS_MAX: usize = 255;
 const REGION_CHARS_MAX: usize = 32;
-const TAGS_MAX: usize = 50;
-const TAG_KEY_CHARS_MAX: usize = 63;
-const TAG_VALUE_CHARS_MAX: usize = 255;
 
 /// Settings that passed every rule. Cannot be made otherwise.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -232,16 +230,4 @@ fn check_tags(tags: BTreeMap<String, String>) -> Result<BTreeMap<String, String>
         }
     }
     Ok(checked)
-}
-
-fn check_tag_key(key: &str) -> Result<String, &'static str> {
-    let ok = !key.is_empty()
-        && key.len() <= TAG_KEY_CHARS_MAX
-        && key.bytes().all(|b| b.is_ascii_alphanumeric() || b"_./-:".contains(&b));
-    if ok { Ok(key.to_ascii_lowercase()) } else { Err("a key must be 1 to 63 letters, digits and _ . / - :") }
-}
-
-fn check_tag_value(value: &str) -> Result<(), &'static str> {
-    let ok = value.chars().count() <= TAG_VALUE_CHARS_MAX && !value.chars().any(char::is_control);
-    if ok { Ok(()) } else { Err("a value must be at most 255 characters, without control characters") }
 }

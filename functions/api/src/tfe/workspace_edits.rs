@@ -6,6 +6,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use plumbline_core::Deps;
 use plumbline_core::formats::workspaces::StateBackend;
+use plumbline_core::formats::workspaces::tags::environment_of;
 use plumbline_core::platform::access::{Ctx, Permission};
 use plumbline_core::platform::business_units;
 use plumbline_core::targets::workspaces::execution_modes::{self, ExecutionMode};
@@ -22,10 +23,6 @@ use super::{Access, Located, Route, Subject, handler, not_supported, projects, t
 use crate::body::{Path, invalid_field};
 use crate::caller::Caller;
 use crate::problem::Problem;
-
-/// Without a tag that says otherwise, a new workspace gets the rules of production.
-const DEFAULT_ENVIRONMENT: &str = "prod";
-const ENVIRONMENT_TAGS: [&str; 2] = ["environment", "env"];
 
 const ALL: &str = "/organizations/{org}/workspaces";
 const NAMED: &str = "/organizations/{org}/workspaces/{name}";
@@ -169,7 +166,7 @@ fn new_workspace(input: &Input<Attributes>) -> Result<NewWorkspace, Problem> {
     let tags = with_tags(BTreeMap::new(), input)?;
     let is_local = attributes.execution_mode == Some(ExecutionMode::Local);
     Ok(NewWorkspace {
-        environment: environment(&tags).to_owned(),
+        environment: environment_of(&tags).map_err(|reason| invalid_field("environment", reason))?.to_owned(),
         repo_url: String::new(),
         kind: WorkspaceKind::Terraform,
         aws_account_id: "global".into(),
@@ -207,15 +204,6 @@ fn with_tags(
         all.insert(lookups::PROJECT_TAG.to_owned(), projects::name_of(id)?);
     }
     Ok(all)
-}
-
-/// From a tag such as `env = "dev"`, or the plain tag `env:dev`.
-fn environment(tags: &BTreeMap<String, String>) -> &str {
-    let found = ENVIRONMENT_TAGS.into_iter().find_map(|key| {
-        let value = tags.get(key).map(String::as_str).filter(|value| !value.is_empty());
-        value.or_else(|| tags.keys().find_map(|plain| plain.strip_prefix(key)?.strip_prefix(':')))
-    });
-    found.unwrap_or(DEFAULT_ENVIRONMENT)
 }
 
 fn directory(given: &str) -> String {

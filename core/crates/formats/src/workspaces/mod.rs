@@ -3,6 +3,8 @@
 #[doc(hidden)]
 pub mod backends;
 mod request;
+#[doc(hidden)]
+pub mod tags;
 
 pub use request::{NewWorkspace, StateBackend, StateWrites, Tool};
 
