@@ -1,6 +1,6 @@
 //! Publishes the organization's modules from their Git tags, and adds the alias under which existing code finds them.
 
-use std::time::Duration;
+use std::time::Instant;
 
 use anyhow::Context as _;
 use serde_json::{Value, json};
@@ -10,9 +10,7 @@ use super::hcp::Object;
 use super::journal::Field;
 use super::report::Notes;
 use crate::api::routes;
-
-const PAUSE: Duration = Duration::from_millis(500);
-const SYNC_WAIT_MAX: Duration = Duration::from_secs(600);
+use crate::commands::modules::await_sync;
 
 /// A module that exists in Plumbline.
 pub(super) struct Published {
@@ -94,10 +92,9 @@ impl Migration<'_> {
 
     /// Waits until the versions are published, and reports those that are not.
     pub(super) async fn await_modules(&self, modules: &[Published], notes: &mut Notes) {
-        let deadline = tokio::time::Instant::now() + SYNC_WAIT_MAX;
+        let began = Instant::now();
         for module in modules {
-            self.progress.now(&format!("publishing {}", module.label));
-            let result = self.await_module(module, deadline, notes).await;
+            let result = self.await_module(module, began, notes).await;
             notes.attempted(result.with_context(|| format!("cannot publish {}", module.label)));
         }
     }
@@ -105,21 +102,12 @@ impl Migration<'_> {
     async fn await_module(
         &self,
         module: &Published,
-        deadline: tokio::time::Instant,
+        began: Instant,
         notes: &mut Notes,
     ) -> anyhow::Result<()> {
         let client = &self.app.client;
-        let copy = loop {
-            let copy: Value = client.call(routes::GET_MODULE, [&module.id]).send().await?.read()?;
-            if copy["syncing"] != true {
-                break copy;
-            }
-            anyhow::ensure!(
-                tokio::time::Instant::now() < deadline,
-                "it is still in progress; run the command again"
-            );
-            tokio::time::sleep(PAUSE).await;
-        };
+        let document = client.call(routes::GET_MODULE, [&module.id]).send().await?;
+        let copy: Value = await_sync(self.app, &self.progress, document, began).await?.read()?;
         if let Some(error) = copy["sync_error"].as_str() {
             anyhow::bail!("{error}");
         }

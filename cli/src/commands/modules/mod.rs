@@ -18,6 +18,7 @@ use crate::api::{Document, given, routes};
 use crate::app::App;
 use crate::args::PageArgs;
 use crate::outcome::Outcome;
+use crate::output::Progress;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const SYNC_WAIT_MINUTES_MAX: u64 = 10;
@@ -195,26 +196,36 @@ async fn find(app: &App, module: &Pair) -> anyhow::Result<Module> {
 }
 
 /// Waits for a requested sync. It fails if the repository cannot be read, a tag cannot be published or there is no version.
-async fn follow(app: &App, mut document: Document, no_wait: bool) -> anyhow::Result<Outcome> {
+async fn follow(app: &App, document: Document, no_wait: bool) -> anyhow::Result<Outcome> {
     if no_wait {
         return app.report(&document, "The tags are being published. Follow them with `plumb module show`.");
     }
-    let (progress, began) = (app.screen.progress(), Instant::now());
+    let progress = app.screen.progress();
+    let document = await_sync(app, &progress, document, Instant::now()).await?;
+    drop(progress);
+    Ok(Outcome::of(show(app, &document).await?))
+}
+
+/// Reloads a module until its sync ends. The time limit counts from `began`.
+pub(super) async fn await_sync(
+    app: &App,
+    progress: &Progress,
+    mut document: Document,
+    began: Instant,
+) -> anyhow::Result<Document> {
     loop {
         let module: Module = document.read()?;
         if !module.syncing {
-            break;
+            return Ok(document);
         }
         ensure!(
             began.elapsed().as_secs() < SYNC_WAIT_MINUTES_MAX * 60,
             "the sync has not finished after {SYNC_WAIT_MINUTES_MAX} minutes; it continues, and `plumb module show` prints its status"
         );
-        progress.now(&format!("publishing tags; versions so far: {}", module.version_count));
+        progress.now(&format!("publishing {}; versions so far: {}", module.address(), module.version_count));
         tokio::time::sleep(POLL_INTERVAL).await;
         document = app.client.call(routes::GET_MODULE, [&module.id]).send().await?;
     }
-    drop(progress);
-    Ok(Outcome::of(show(app, &document).await?))
 }
 
 /// Prints a module with its versions, and returns whether its last sync published everything that it could.
