@@ -50,22 +50,13 @@ impl Client {
         api_key: Option<String>,
         quiet: bool,
     ) -> anyhow::Result<Self> {
-        let mut builder = plumbline_http::lazy_builder()
-            .user_agent(concat!("plumb/", env!("CARGO_PKG_VERSION")))
-            // A redirect is followed by hand, so that the token never goes to another host.
-            .redirect(reqwest::redirect::Policy::none())
-            .connect_timeout(CONNECT_TIMEOUT)
-            .read_timeout(READ_TIMEOUT);
-        if server.is_loopback() {
-            builder = builder.no_proxy();
-        }
         let api_key = match api_key {
             Some(key) => Some(key),
             None => store.find_key(&server)?,
         };
         let session = if api_key.is_some() { None } else { store.find(&server)? };
         Ok(Self {
-            http: builder.build()?,
+            http: http_client(server.is_loopback())?,
             server,
             business_unit,
             quiet,
@@ -224,6 +215,21 @@ impl Client {
     fn signed_out(&self) -> ApiError {
         ApiError::SignedOut { server: self.server.to_string() }
     }
+}
+
+/// An HTTP client for API requests and downloads.
+pub(crate) fn http_client(is_loopback: bool) -> reqwest::Result<reqwest::Client> {
+    http_builder(is_loopback).read_timeout(READ_TIMEOUT).build()
+}
+
+/// The settings of every HTTP client of the CLI. A server on this machine is reached without a proxy.
+pub(super) fn http_builder(is_loopback: bool) -> reqwest::ClientBuilder {
+    let builder = plumbline_http::lazy_builder()
+        .user_agent(concat!("plumb/", env!("CARGO_PKG_VERSION")))
+        // A redirect is followed by hand, so that the token never goes to another host.
+        .redirect(reqwest::redirect::Policy::none())
+        .connect_timeout(CONNECT_TIMEOUT);
+    if is_loopback { builder.no_proxy() } else { builder }
 }
 
 fn guard<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

@@ -17,6 +17,7 @@ pub mod views;
 
 pub use call::{Call, given};
 pub use client::Client;
+pub(crate) use client::http_client;
 pub use document::{Document, Page};
 pub use download::save;
 pub use problem::{ApiError, Problem};

@@ -7,7 +7,7 @@ use plumbline_core::formats::protocol::Presigned;
 use plumbline_state_proxy::{Pauses, transfers};
 use url::Url;
 
-use super::client::{CONNECT_TIMEOUT, Client};
+use super::client::{CONNECT_TIMEOUT, Client, http_builder};
 use super::problem::ApiError;
 
 const TRIES: u32 = 3;
@@ -18,13 +18,8 @@ impl Client {
         let target = Url::parse(&to.url).ok().filter(|target| self.server.may_redirect_to(target));
         let target = target.ok_or_else(|| ApiError::BadRedirect { server: self.server.to_string() })?;
         // Not the API's client, whose read timeout also runs while a request is being sent.
-        let mut builder = plumbline_http::lazy_builder()
-            .redirect(reqwest::redirect::Policy::none())
-            .connect_timeout(CONNECT_TIMEOUT);
-        if self.server.is_loopback() {
-            builder = builder.no_proxy();
-        }
-        let (http, size_bytes) = (builder.build()?, file.metadata()?.len());
+        let http = http_builder(self.server.is_loopback()).build()?;
+        let size_bytes = file.metadata()?.len();
         let (mut pauses, mut tries) = (Pauses::up_to(CONNECT_TIMEOUT), 1);
         loop {
             let mut body = file.try_clone()?;

@@ -12,10 +12,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use url::Url;
 
-use crate::api::{Server, save};
+use crate::api::{Server, http_client, save};
 
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
-const READ_TIMEOUT: Duration = Duration::from_secs(60);
 const PAGES_MAX: u64 = 10_000;
 const REDIRECTS_MAX: usize = 5;
 /// Attempts of a request that is rate limited.
@@ -106,15 +104,8 @@ pub(super) fn parse_host(text: &str) -> Result<String, String> {
 impl Hcp {
     pub(super) fn new(host: &str, token: String) -> anyhow::Result<Self> {
         let address = format!("https://{host}");
-        let mut builder = plumbline_http::lazy_builder()
-            .user_agent(concat!("plumb/", env!("CARGO_PKG_VERSION")))
-            .redirect(reqwest::redirect::Policy::none())
-            .connect_timeout(CONNECT_TIMEOUT)
-            .read_timeout(READ_TIMEOUT);
-        if address.parse::<Server>().is_ok_and(|server| server.is_loopback()) {
-            builder = builder.no_proxy();
-        }
-        Ok(Self { http: builder.build()?, origin: Url::parse(&address)?, host: host.to_owned(), token })
+        let http = http_client(address.parse::<Server>().is_ok_and(|server| server.is_loopback()))?;
+        Ok(Self { http, origin: Url::parse(&address)?, host: host.to_owned(), token })
     }
 
     /// `None` for 404, which also means that the token may not read the object.
