@@ -47,6 +47,18 @@ impl<A> Input<A> {
     }
 }
 
+/// Whether an attribute has a value. Clients send empty values for the settings that their user left out.
+pub(super) fn is_set(value: &Value) -> bool {
+    match value {
+        Value::Null => false,
+        Value::Bool(is_on) => *is_on,
+        Value::Number(_) => true,
+        Value::String(text) => !text.is_empty(),
+        Value::Array(items) => !items.is_empty(),
+        Value::Object(fields) => !fields.is_empty(),
+    }
+}
+
 /// A request document with any `data`.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Data<T> {

@@ -7,7 +7,7 @@ use plumbline_core::targets::variables::{VariableCategory, VariableValue};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use super::requests::Input;
+use super::requests::{Input, is_set};
 use super::{ids, not_supported};
 use crate::problem::Problem;
 
@@ -70,16 +70,6 @@ pub(super) fn read(workspace_id: WorkspaceId, input: Input<Attributes>) -> Resul
         is_saved: asked.save_plan == Some(true),
         is_auto_approved: asked.auto_apply == Some(true),
     })
-}
-
-fn is_set(value: &Value) -> bool {
-    match value {
-        Value::Null => false,
-        Value::Bool(is_on) => *is_on,
-        Value::String(text) => !text.is_empty(),
-        Value::Array(items) => !items.is_empty(),
-        Value::Number(_) | Value::Object(_) => true,
-    }
 }
 
 fn unsupported(attribute: &str) -> Problem {

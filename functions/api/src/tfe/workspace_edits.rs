@@ -17,7 +17,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::documents::Document;
-use super::requests::Input;
+use super::requests::{Input, is_set};
 use super::workspaces::{find_named, resource};
 use super::{Access, Located, Route, Subject, handler, not_supported, projects, tags};
 use crate::body::{Path, invalid_field};
@@ -210,16 +210,7 @@ fn directory(given: &str) -> String {
     if given.is_empty() { ".".to_owned() } else { given.to_owned() }
 }
 
-/// Clients send empty values for the settings that their user left out.
 fn refuse_unsupported(attributes: &Attributes) -> Result<(), Problem> {
-    let is_set = |value: &Value| match value {
-        Value::Null => false,
-        Value::Bool(value) => *value,
-        Value::Number(_) => true,
-        Value::String(text) => !text.is_empty(),
-        Value::Array(items) => !items.is_empty(),
-        Value::Object(fields) => !fields.is_empty(),
-    };
     match attributes.others.iter().find(|(name, value)| name.as_str() != "type" && is_set(value)) {
         Some((name, _)) => Err(not_supported(format!(
             "The workspace attribute `{name}` cannot be set through this API. See `plumb workspace update --help`."
