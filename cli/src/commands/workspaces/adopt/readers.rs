@@ -94,8 +94,7 @@ pub(super) async fn mark_served(app: &App, workspaces: &[Workspace], report: &mu
             }
         }
         for reader in &mut item.readers {
-            let needs_alias = reader.address.starts_with("data.tfe_outputs.");
-            reader.is_served = is_served(reader, workspaces, if needs_alias { &redirected } else { &ids });
+            reader.is_served = is_served(reader, workspaces, &ids, &redirected);
         }
     }
 }
@@ -124,13 +123,16 @@ async fn uses_alias(app: &App, workspace_id: &str, host: &str) -> anyhow::Result
     Ok(!variables["items"].as_array().into_iter().flatten().filter_map(|it| it["key"].as_str()).any(is_token))
 }
 
-fn is_served(reader: &Reader, workspaces: &[Workspace], consumers: &[&str]) -> bool {
+/// `redirected` are the consumers whose runs use an alias of the old host, which a `tfe_outputs` data source needs.
+fn is_served(reader: &Reader, workspaces: &[Workspace], consumers: &[&str], redirected: &[&str]) -> bool {
+    let needs_alias = reader.address.starts_with("data.tfe_outputs.");
+    let is_allowed = |id: &str| consumers.contains(&id) && (!needs_alias || redirected.contains(&id));
     let own = Vec::from_iter(workspaces.iter().filter(|it| {
         is_same_repository(&it.repo_url, &reader.repo_url)
             && it.repo_ref == reader.repo_ref
             && normalize(Path::new(&it.tf_working_dir)) == normalize(Path::new(&reader.directory))
     }));
-    !own.is_empty() && own.iter().all(|it| consumers.contains(&it.id.as_str()))
+    !own.is_empty() && own.iter().all(|it| is_allowed(&it.id))
 }
 
 /// Every data source in a repository that reads a state: its directory relative to the root, its address and its backend.
@@ -209,15 +211,19 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_is_served_if_every_workspace_of_its_directory_is_a_consumer() {
-        let workspaces = [("a", "app"), ("b", "twins"), ("c", "twins")].map(|(id, directory)| {
-            let fields = serde_json::json!({
-                "id": id, "name": id, "repo_url": "r", "repo_ref": "main", "tf_working_dir": directory,
+    fn a_reader_is_served_if_every_workspace_of_its_directory_is_a_consumer_with_the_alias_it_needs() {
+        let workspaces =
+            [("a", "app"), ("b", "twins"), ("c", "twins"), ("d", "aliased")].map(|(id, directory)| {
+                let fields = serde_json::json!({
+                    "id": id, "name": id, "repo_url": "r", "repo_ref": "main", "tf_working_dir": directory,
+                });
+                serde_json::from_value::<Workspace>(fields).unwrap()
             });
-            serde_json::from_value::<Workspace>(fields).unwrap()
-        });
         for (directory, address, expected) in [
             ("app", "a Terragrunt dependency", true),
+            ("app", "data.terraform_remote_state.it", true),
+            ("app", "data.tfe_outputs.it", false),
+            ("aliased", "data.tfe_outputs.it", true),
             ("twins", "data.terraform_remote_state.it", false),
             ("not-imported", "a Terragrunt dependency", false),
         ] {
@@ -229,7 +235,8 @@ mod tests {
                 is_certain: true,
                 is_served: false,
             };
-            assert_eq!(is_served(&reader, &workspaces, &["a", "b"]), expected, "{directory}: {address}");
+            let found = is_served(&reader, &workspaces, &["a", "b", "d"], &["d"]);
+            assert_eq!(found, expected, "{directory}: {address}");
         }
     }
 
