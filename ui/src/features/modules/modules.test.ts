@@ -31,7 +31,9 @@ test("comments are dropped, and underlined headings and rows without a last pipe
 });
 
 test("a README that is nested too deeply is not parsed", () => {
-  expect(readmeBlocks("- ".repeat(50_000))).toBeUndefined();
+  for (const start of ["", "> ", "<!-- -->", "1234567890. ", "- a\n\t\t"]) {
+    expect(readmeBlocks(start + "- ".repeat(50_000))).toBeUndefined();
+  }
 });
 
 test("the snippet lists required inputs and pins a pre-release exactly", () => {

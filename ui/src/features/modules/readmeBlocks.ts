@@ -6,7 +6,7 @@ const LINES_MAX = 3000;
 /** Matching inline markup takes quadratic time in the worst case. Longer text is shown as it is. */
 export const MARKUP_LENGTH_MAX = 2000;
 /** List markers and indentation, for each level of which the parser recurses. */
-const NESTED_TOO_DEEPLY = /^(?:[-*+] |\d{1,9}\. | ){40}/;
+const NESTED_TOO_DEEPLY = /^(?:- |\d+\. |\s){40}/;
 const RULE = /^(?:={3,}|-{3,}) *$/;
 const HTML_TAG =
   /<\/?(?:a|b|br|code|details|div|h[1-6]|i|img|p|picture|pre|source|span|sub|summary|sup)\b[^<>]*>/gi;
@@ -14,8 +14,10 @@ const HTML_TAG =
 /** `undefined` if the text is too long or too deeply nested to be formatted. */
 export function readmeBlocks(markdown: string): Block[] | undefined {
   const lines = markdown.split(/\r?\n/);
-  if (lines.length > LINES_MAX || lines.some((line) => NESTED_TOO_DEEPLY.test(line))) return undefined;
-  return parseBlocks(normalize(lines).join("\n"));
+  if (lines.length > LINES_MAX) return undefined;
+  const normalized = normalize(lines);
+  if (normalized.some((line) => NESTED_TOO_DEEPLY.test(line))) return undefined;
+  return parseBlocks(normalized.join("\n"));
 }
 
 /** Rewrites the common Markdown that the manual does not use. */
