@@ -38,14 +38,11 @@ export default function ModulePage(): ReactNode {
 }
 
 function Details({ module }: { module: Module }): ReactNode {
-  const unit = useUnit();
-  const version = useParam("version") || module.latest_version;
   const query = useRead(
     "/api/v1/modules/{id}/versions",
     { path: { id: module.id } },
     { poll: module.syncing ? POLL_ACTIVE_MS : POLL_LIST_MS },
   );
-  const { versions = [], problems = [] } = query.data ?? {};
   return (
     <>
       {module.sync_error && (
@@ -61,6 +58,17 @@ function Details({ module }: { module: Module }): ReactNode {
           ["Tags last read", <Time at={module.synced_at} />],
         ]}
       />
+      <Await query={query}>{(tags) => <Versions module={module} tags={tags} />}</Await>
+    </>
+  );
+}
+
+function Versions({ module, tags }: { module: Module; tags: Schema<"ModuleVersions"> }): ReactNode {
+  const unit = useUnit();
+  const version = useParam("version") || module.latest_version;
+  const { versions, problems } = tags;
+  return (
+    <>
       {problems.length > 0 && (
         <Section title="Tag problems">
           <LongTable
@@ -76,29 +84,25 @@ function Details({ module }: { module: Module }): ReactNode {
       )}
       {version ? (
         <VersionDetails module={module} version={version}>
-          <Await query={query}>
-            {() => (
-              <LongTable
-                label="Versions"
-                rows={versions}
-                rowKey={(one) => one.version}
-                columns={[
-                  {
-                    header: "Version",
-                    cell: ({ version }) => (
-                      <Link href={unit.path(`modules/${module.id}/${version}`)}>{version}</Link>
-                    ),
-                  },
-                  { header: "Tag", secondary: true, cell: ({ tag }) => <code>{tag}</code> },
-                  {
-                    header: "Commit",
-                    cell: ({ commit_sha: sha }) => <code title={sha}>{shortSha(sha)}</code>,
-                  },
-                  { header: "Published", cell: ({ published_at }) => <Time at={published_at} /> },
-                ]}
-              />
-            )}
-          </Await>
+          <LongTable
+            label="Versions"
+            rows={versions}
+            rowKey={(one) => one.version}
+            columns={[
+              {
+                header: "Version",
+                cell: ({ version }) => (
+                  <Link href={unit.path(`modules/${module.id}/${version}`)}>{version}</Link>
+                ),
+              },
+              { header: "Tag", secondary: true, cell: ({ tag }) => <code>{tag}</code> },
+              {
+                header: "Commit",
+                cell: ({ commit_sha: sha }) => <code title={sha}>{shortSha(sha)}</code>,
+              },
+              { header: "Published", cell: ({ published_at }) => <Time at={published_at} /> },
+            ]}
+          />
         </VersionDetails>
       ) : (
         <Empty title="No version is published">

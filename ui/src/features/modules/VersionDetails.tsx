@@ -64,7 +64,7 @@ function Inputs({ inputs }: { inputs: Schema<"ModuleInput">[] }): ReactNode {
       label="Inputs"
       rows={[...inputs].sort((one, other) => Number(other.required) - Number(one.required))}
       rowKey={({ name }) => name}
-      empty={<Empty title="No inputs" />}
+      empty={<Empty title="No inputs are listed" />}
       columns={[
         { header: "Name", cell: (input) => <Name {...input} /> },
         {
@@ -97,7 +97,7 @@ function Outputs({ outputs }: { outputs: Schema<"ModuleOutput">[] }): ReactNode 
       label="Outputs"
       rows={outputs}
       rowKey={({ name }) => name}
-      empty={<Empty title="No outputs" />}
+      empty={<Empty title="No outputs are listed" />}
       columns={[{ header: "Name", cell: (output) => <Name {...output} /> }]}
     />
   );
