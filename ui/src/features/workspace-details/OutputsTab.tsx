@@ -14,7 +14,7 @@ import { Table } from "@/components/Table";
 import { Value } from "@/components/Value";
 import { AccessLink } from "@/features/access/AccessLink";
 import { bytes } from "@/text/format";
-import { commandName } from "./commandName";
+import { runCommand } from "./commandName";
 import styles from "./OutputsTab.module.css";
 
 type Output = Schema<"StateOutput">;
@@ -67,10 +67,7 @@ export function OutputsTab({ workspace }: { workspace: Schema<"Workspace"> }): R
             />
           </>
         ) : (
-          <Empty
-            title="No outputs"
-            command={version ? undefined : `plumb run apply ${commandName(workspace)}`}
-          >
+          <Empty title="No outputs" command={version ? undefined : runCommand("apply", workspace)}>
             The root module's outputs appear here after an apply.
           </Empty>
         )
