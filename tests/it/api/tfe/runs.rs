@@ -5,12 +5,9 @@ mod logs;
 mod requests;
 mod saved_plans;
 
-use std::io::Write as _;
 use std::time::Duration;
 
 use axum::body::Body;
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use http::{Request, StatusCode};
 use http_body_util::BodyExt as _;
 use plumbline_core::delivery::runs::summarise;
@@ -18,6 +15,7 @@ use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
 use super::{Tfe, attributes, refusal};
+use crate::api::runs::uploads::archive;
 use crate::executors::{ADDS_ONE, FakeExecutor, NO_CHANGES};
 use crate::plane::Answer;
 use crate::world::WorkspaceFixture;
@@ -50,7 +48,7 @@ impl<'a> Terraform<'a> {
     }
 
     async fn try_start(&self, is_speculative: bool, options: Value) -> Answer {
-        let (version, polled) = self.upload(is_speculative, archive()).await;
+        let (version, polled) = self.upload(is_speculative, archive("main.tf")).await;
         assert_eq!(polled.2["data"]["attributes"]["status"], "uploaded", "{}", polled.2);
         let mut body = attributes(options);
         body["data"]["relationships"] = json!({
@@ -109,19 +107,4 @@ async fn finish_plan(executor: &FakeExecutor<'_>, plan: &str) {
     executor.step(3, json!({ "status": "succeeded", "tool_version": "1.11.4" })).await;
     let (status, answer) = executor.report_plan(plan, summarise(plan.as_bytes()).ok()).await;
     assert_eq!(status, StatusCode::NO_CONTENT, "{answer}");
-}
-
-/// A tar.gz with an empty `main.tf`.
-fn archive() -> Vec<u8> {
-    let mut tar = [0u8; 1536];
-    let fields =
-        [(0, "main.tf"), (100, "0000644"), (124, "00000000000"), (148, "        0"), (257, "ustar\x0000")];
-    for (at, field) in fields {
-        tar[at..at + field.len()].copy_from_slice(field.as_bytes());
-    }
-    let checksum: u32 = tar.iter().map(|byte| u32::from(*byte)).sum();
-    tar[148..155].copy_from_slice(format!("{checksum:06o}\0").as_bytes());
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
-    encoder.write_all(&tar).unwrap();
-    encoder.finish().unwrap()
 }
