@@ -44,11 +44,25 @@ fn capability(row: &Row) -> Capability {
     Capability::parse(row.get("capability")).unwrap_or(Capability::Read)
 }
 
+const STANDING: &str = concat!(
+    "WITH used AS (
+        -- At most once a minute: a busy key must not write at every request.
+        UPDATE api_keys SET last_used_at = plumbline_now()
+        WHERE token_hash = $1 AND revoked_at IS NULL
+          AND (expires_at IS NULL OR expires_at > plumbline_now())
+          AND (last_used_at IS NULL OR last_used_at < plumbline_now() - interval '1 minute')) ",
+    include_str!("sql/standing.sql"),
+    "WHERE key.token_hash = $1"
+);
+
 /// What the database says about a token's bearer, in one round trip, which also notes that it was used.
 pub(super) async fn standing(query: &impl Query, token: Sha256Digest) -> Result<Option<Standing>, DbError> {
-    let row = query.query_opt(include_str!("sql/standing.sql"), &[&&token.0[..]]).await?;
+    let row = query.query_opt(STANDING, &[&&token.0[..]]).await?;
     Ok(row.as_ref().map(read_standing))
 }
+
+const STANDING_OF: &str =
+    concat!(include_str!("sql/standing.sql"), "WHERE key.id = $1 AND key.token_prefix = $2");
 
 /// [`standing`] of a key whose token has this prefix.
 pub(super) async fn standing_of(
@@ -56,7 +70,7 @@ pub(super) async fn standing_of(
     id: ApiKeyId,
     token_prefix: &str,
 ) -> Result<Option<Standing>, DbError> {
-    let row = query.query_opt(include_str!("sql/standing_of.sql"), &[&id, &token_prefix]).await?;
+    let row = query.query_opt(STANDING_OF, &[&id, &token_prefix]).await?;
     Ok(row.as_ref().map(read_standing))
 }
 

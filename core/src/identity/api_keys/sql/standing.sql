@@ -1,10 +1,4 @@
-WITH used AS (
-    -- At most once a minute: a busy key must not write at every request.
-    UPDATE api_keys SET last_used_at = plumbline_now()
-    WHERE token_hash = $1 AND revoked_at IS NULL
-      AND (expires_at IS NULL OR expires_at > plumbline_now())
-      AND (last_used_at IS NULL OR last_used_at < plumbline_now() - interval '1 minute')
-)
+-- What authenticates a key. Statements append a WHERE clause. Some of their roles cannot read token hashes.
 SELECT key.id, key.name, key.business_unit_id, key.capability, key.user_id,
        key.revoked_at IS NOT NULL AS revoked, coalesce(key.expires_at <= clock.at, false) AS expired,
        key.epoch <> installation.epoch AS outdated, unit.archived_at IS NOT NULL AS unit_archived,
@@ -22,4 +16,3 @@ CROSS JOIN (SELECT plumbline_now() AS at) AS clock
 LEFT JOIN users ON users.id = key.user_id
 LEFT JOIN memberships
     ON memberships.user_id = key.user_id AND memberships.business_unit_id = key.business_unit_id
-WHERE key.token_hash = $1
