@@ -13,7 +13,7 @@ use plumbline_core::platform::page::{Page, PageRequest};
 use serde::Deserialize;
 use uuid::Uuid;
 
-use crate::body::{Body, Path, Query};
+use crate::body::{Body, PageQuery, Path, Query};
 use crate::caller::Caller;
 use crate::endpoint::{Endpoint, endpoints};
 use crate::idempotency::{Created, Once};
@@ -42,16 +42,6 @@ struct ModuleQuery {
     name: Option<String>,
     /// Only modules for this provider.
     provider: Option<String>,
-    /// Maximum number of items.
-    limit: Option<i64>,
-    /// `next_cursor` of the previous page.
-    cursor: Option<Uuid>,
-}
-
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct SharedModuleQuery {
     /// Maximum number of items.
     limit: Option<i64>,
     /// `next_cursor` of the previous page.
@@ -155,13 +145,12 @@ async fn get_module_version(
 }
 
 /// List the shared modules of every business unit, newest first.
-#[utoipa::path(get, path = "/shared-modules", tag = "modules", params(SharedModuleQuery),
+#[utoipa::path(get, path = "/shared-modules", tag = "modules", params(PageQuery),
     responses((status = 200, body = Page<SharedModule>)))]
 async fn list_shared_modules(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
-    Query(query): Query<SharedModuleQuery>,
+    Query(query): Query<PageQuery>,
 ) -> Result<Json<Page<SharedModule>>, Problem> {
-    let page = PageRequest::new(query.limit, query.cursor, &deps.limits);
-    Ok(Json(service::list_shared(&deps, &ctx, page).await?))
+    Ok(Json(service::list_shared(&deps, &ctx, query.page(&deps)).await?))
 }
