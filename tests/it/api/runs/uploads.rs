@@ -336,6 +336,8 @@ async fn drift_from_an_upload_is_labelled_and_its_repair_needs_a_user() {
 
     let (status, run) = world.post(&format!("{path}/repair"), json!({})).await;
     assert!(status.is_success(), "{run}");
+    let entries = world.get(&format!("audit?run_id={}", id_of(&run))).await.1.to_string();
+    assert!(entries.contains(sha256.as_str().unwrap()) && !entries.contains("upload:"), "{entries}");
     assert_eq!(FakeExecutor::start(&world.plane).await.plan(&plan).await.0, StatusCode::NO_CONTENT);
     let shown = world.run(&id_of(&run)).await;
     assert_eq!((&shown["status"], &shown["upload"]["id"]), (&json!("awaiting_approval"), &json!(upload)));

@@ -34,7 +34,9 @@ pub(super) struct Facts {
     pub(super) has_outside_change: bool,
     /// Whether the report is stale or lists only some resources.
     pub(super) is_report_doubtful: bool,
-    pub(super) checked_commit: Option<String>,
+    /// Whether the check planned the applied code. It plans the tip of the branch, and what newer commits change is no
+    /// part of a repair.
+    pub(super) is_same_code: bool,
     pub(super) findings: Vec<DriftFinding>,
     pub(super) applied: Option<Applied>,
     pub(super) last: Option<LastRepair>,
@@ -47,9 +49,10 @@ pub(super) struct Facts {
 /// The code of the last successful apply of the whole workspace.
 pub(super) struct Applied {
     pub(super) branch: String,
-    /// For an upload, `upload:` and its digest.
-    pub(super) commit: String,
+    /// `None` for an upload.
+    pub(super) commit: Option<String>,
     pub(super) upload: Option<SourceUploadId>,
+    pub(super) upload_sha256: Option<String>,
     /// Why this code alone may not describe what is deployed.
     pub(super) caveat: Option<&'static str>,
 }
@@ -181,19 +184,18 @@ impl Facts {
             self.is_held_back().then_some("the last repair of this drift did not revert it"),
         ];
         let mut reasons = Vec::from_iter(general.into_iter().flatten().map(str::to_owned));
-        // A check plans the tip of the branch. What its newer commits change is no part of a repair.
-        let is_same_code =
-            self.applied.as_ref().map(|applied| &applied.commit) == self.checked_commit.as_ref();
         for DriftFinding { address, drift_type, planned_action, attributes, .. } in &self.findings {
             let why = match drift_type {
                 DriftType::Deleted => "was deleted",
                 DriftType::Modified if planned_action != "update" => "cannot be restored in place",
                 DriftType::Modified if attributes.is_empty() => "has drift in attributes that are not known",
-                DriftType::Tolerated if is_same_code && planned_action == "update" => {
+                DriftType::Tolerated if self.is_same_code && planned_action == "update" => {
                     "would be updated too, because it depends on a resource that the repair changes, for example \
                      through a data source. No rule can confirm its new value, so a user must review the repair"
                 }
-                DriftType::Mismatch | DriftType::Tolerated if is_same_code && planned_action != "no_op" => {
+                DriftType::Mismatch | DriftType::Tolerated
+                    if self.is_same_code && planned_action != "no_op" =>
+                {
                     "would change too"
                 }
                 DriftType::Modified | DriftType::Mismatch | DriftType::Tolerated => continue,
@@ -212,11 +214,9 @@ impl Facts {
             None if rules.is_empty() || !self.has_drift => Vec::new(),
             None => self.refusals(rules),
         };
-        let code = self.applied.as_ref().map(|applied| applied.commit.as_str());
-        let upload_sha256 = code.and_then(|code| code.strip_prefix("upload:"));
         DriftRepair {
-            commit_sha: code.filter(|_| upload_sha256.is_none()).map(str::to_owned),
-            upload_sha256: upload_sha256.map(str::to_owned),
+            commit_sha: self.applied.as_ref().and_then(|applied| applied.commit.clone()),
+            upload_sha256: self.applied.as_ref().and_then(|applied| applied.upload_sha256.clone()),
             unavailable_reason: self.startable().err().map(str::to_owned),
             warning: self.applied.as_ref().and_then(|applied| applied.caveat).map(str::to_owned),
             rules: rules.iter().map(|rule| rule.name.clone()).collect(),

@@ -57,7 +57,7 @@ pub(super) async fn create(
         workspace,
         starter,
         &applied.branch,
-        &applied.commit,
+        applied.commit.as_deref(),
         applied.upload,
     )
     .await?;

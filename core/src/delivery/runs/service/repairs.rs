@@ -37,7 +37,7 @@ pub(crate) async fn trigger(
     workspace: &Workspace,
     starter: Starter<'_>,
     branch: &str,
-    commit: &str,
+    commit: Option<&str>,
     upload: Option<SourceUploadId>,
 ) -> Result<Run, RunError> {
     let new = NewRun {
@@ -54,6 +54,6 @@ pub(crate) async fn trigger(
     };
     let details = json!({ "commit": commit, "rule": starter.rule() });
     let asker = Asker { run_id: deps.ids.mint(), actor, traceparent, details, authors: Vec::new() };
-    let origin = Origin { source: SOURCE, from: None, commit: Some(commit), upload };
+    let origin = Origin { source: SOURCE, from: None, commit, upload };
     create_in(tx, deps, workspace, asker, &new, &origin).await
 }

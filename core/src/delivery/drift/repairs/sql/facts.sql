@@ -10,9 +10,9 @@ SELECT w.kind = 'helm' AS is_helm,
        coalesce(r.modified > 0 OR r.deleted > 0 OR r.mismatch > 0, false) AS has_drift,
        coalesce(r.modified > 0 OR r.deleted > 0, false) AS has_outside_change, w.active_run_id,
        coalesce(r.is_truncated OR r.stale_reason IS NOT NULL, false) AS is_report_doubtful,
-       (SELECT coalesce(commit_sha, 'upload:' || encode(upload_sha256, 'hex')) FROM runs WHERE id = r.run_id) AS checked_commit,
+       (checked.commit_sha, checked.upload_sha256) IS NOT DISTINCT FROM (applied.commit_sha, applied.upload_sha256) AS is_same_code,
        r.repair_stopped_at, r.repair_stop_reason, r.repair_resumed_at,
-       applied.branch, applied.upload_id, CASE WHEN applied.command = 'apply' THEN applied.commit_sha END AS commit_sha,
+       applied.branch, applied.upload_id, applied.commit_sha, encode(applied.upload_sha256, 'hex') AS upload_sha256,
        coalesce(
            (SELECT CASE WHEN x.status <> 'applied' THEN 'failed' WHEN x.pull_request_id IS NOT NULL THEN 'pull_request' ELSE 'partial' END
             FROM runs x WHERE x.workspace_id = w.id AND x.apply_begun_at IS NOT NULL AND x.completed_at > applied.completed_at
@@ -28,10 +28,12 @@ SELECT w.kind = 'helm' AS is_helm,
 FROM workspaces w
 JOIN business_units u ON u.id = w.business_unit_id
 LEFT JOIN drift_reports r ON r.workspace_id = w.id
+LEFT JOIN runs checked ON checked.id = r.run_id
 -- Not by ID: a run that an upstream workspace held back is applied after runs that were created later.
 LEFT JOIN LATERAL (
-    SELECT command, branch, coalesce(commit_sha, 'upload:' || encode(upload_sha256, 'hex')) AS commit_sha, upload_id,
-           pinned_variables, completed_at FROM runs
+    SELECT branch, upload_id, pinned_variables, completed_at, CASE WHEN command = 'apply' THEN commit_sha END AS commit_sha,
+           CASE WHEN command = 'apply' THEN upload_sha256 END AS upload_sha256
+    FROM runs
     WHERE workspace_id = w.id AND status = 'applied' AND pull_request_id IS NULL AND NOT options ?| '{targets,refresh_only}'
     ORDER BY completed_at DESC LIMIT 1) applied ON true
 LEFT JOIN LATERAL (

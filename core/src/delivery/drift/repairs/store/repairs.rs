@@ -17,10 +17,11 @@ pub(in crate::delivery::drift::repairs) async fn facts(
     id: WorkspaceId,
 ) -> Result<Facts, DbError> {
     let row = query.query_one(include_str!("../sql/facts.sql"), &[&id]).await?;
-    let applied = |commit| Applied {
-        branch: row.get("branch"),
-        commit,
+    let applied = |branch| Applied {
+        branch,
+        commit: row.get("commit_sha"),
         upload: row.get("upload_id"),
+        upload_sha256: row.get("upload_sha256"),
         caveat: row.get::<_, Option<&str>>("caveat").map(caveat),
     };
     let stop = |at| DriftRepairStop { at, reason: row.get("repair_stop_reason") };
@@ -30,9 +31,12 @@ pub(in crate::delivery::drift::repairs) async fn facts(
         has_drift: row.get("has_drift"),
         has_outside_change: row.get("has_outside_change"),
         is_report_doubtful: row.get("is_report_doubtful"),
-        checked_commit: row.get("checked_commit"),
+        is_same_code: row.get("is_same_code"),
         findings: reports::findings(query, id).await?,
-        applied: row.get::<_, Option<String>>("commit_sha").map(applied),
+        applied: row
+            .get::<_, Option<String>>("branch")
+            .map(applied)
+            .filter(|applied| applied.commit.is_some() || applied.upload_sha256.is_some()),
         last: row.get::<_, Option<RunId>>("id").map(|id| last_repair(&row, id)).transpose()?,
         repaired: from_json(&row, "repaired")?,
         stop: row.get::<_, Option<DateTime<Utc>>>("repair_stopped_at").map(stop),
