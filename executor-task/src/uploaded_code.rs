@@ -14,7 +14,7 @@ use flate2::bufread::GzDecoder;
 use plumbline_formats::configurations::{is_dropped_from_upload, is_workspace_file};
 use plumbline_formats::protocol::RunCommand;
 use plumbline_formats::protocol::extras::UploadedSource;
-use plumbline_formats::uploads::{CONTENT_BYTES_MAX, ENTRIES_MAX};
+use plumbline_formats::uploads::{CONTENT_BYTES_MAX, ENTRIES_MAX, HEADER_BYTES_MAX, Metered};
 use plumbline_state_proxy::{Pauses, digests, transfers};
 
 use crate::error::StepError;
@@ -25,8 +25,6 @@ use crate::session::Session;
 const FILE_NAME: &str = "upload.tar.gz";
 const TRIES: u32 = 4;
 const PAUSE_MAX: Duration = Duration::from_secs(5);
-/// The headers of an entry, whose long names are read into memory. Also the padding at the archive's end.
-const HEADER_BYTES_MAX: u64 = 1 << 20;
 
 /// Downloads, verifies and unpacks the upload into the empty `layout.repo`. Returns the working directory.
 pub(crate) async fn check_out(
@@ -106,19 +104,21 @@ struct Unpacked {
 }
 
 fn unpack(file: &Path, root: &Path) -> io::Result<Unpacked> {
-    let allowed = Cell::new(HEADER_BYTES_MAX);
-    let reader = Metered { inner: GzDecoder::new(BufReader::new(File::open(file)?)), allowed: &allowed };
-    let mut archive = tar::Archive::new(reader);
+    let (position, limit) = (Cell::new(0), Cell::new(HEADER_BYTES_MAX));
+    let inner = GzDecoder::new(BufReader::new(File::open(file)?));
+    let mut archive = tar::Archive::new(Metered { inner, position: &position, limit: &limit });
     let (mut unpacked, mut room) = (Unpacked::default(), CONTENT_BYTES_MAX);
     for (count, entry) in (1_u64..).zip(archive.entries()?) {
         let mut entry = entry?;
         let (size, kind) = (entry.size(), entry.header().entry_type());
         if size > room || count > ENTRIES_MAX {
-            let limit = CONTENT_BYTES_MAX >> 20;
-            return Err(io::Error::other(format!("it has more than {limit} MiB or {ENTRIES_MAX} entries")));
+            let mebibytes = CONTENT_BYTES_MAX >> 20;
+            return Err(io::Error::other(format!(
+                "it has more than {mebibytes} MiB or {ENTRIES_MAX} entries"
+            )));
         }
         room -= size;
-        allowed.set(size + HEADER_BYTES_MAX);
+        limit.set(position.get() + size + HEADER_BYTES_MAX);
         // `git archive` writes such a header.
         if !kind.is_pax_global_extensions() {
             let path = entry.path()?.into_owned();
@@ -132,7 +132,7 @@ fn unpack(file: &Path, root: &Path) -> io::Result<Unpacked> {
             }
         }
         io::copy(&mut entry, &mut io::sink())?;
-        allowed.set(HEADER_BYTES_MAX);
+        limit.set(position.get() + HEADER_BYTES_MAX);
     }
     // Gzip checks its length and checksum only at the end.
     io::copy(&mut archive.into_inner(), &mut io::sink())?;
@@ -168,21 +168,6 @@ fn place(entry: &mut tar::Entry<'_, impl Read>, path: &Path, root: &Path) -> io:
         return Err(io::Error::other("only files, directories and symlinks are allowed"));
     }
     Ok(())
-}
-
-/// Fails when more is read than is allowed.
-struct Metered<'a, R> {
-    inner: R,
-    allowed: &'a Cell<u64>,
-}
-
-impl<R: Read> Read for Metered<'_, R> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let length = self.inner.read(buffer)?;
-        let left = self.allowed.get().checked_sub(length as u64);
-        self.allowed.set(left.ok_or_else(|| io::Error::other("a tar header is too large"))?);
-        Ok(length)
-    }
 }
 
 #[cfg(test)]

@@ -9,11 +9,9 @@ use std::path::{Component, Path, PathBuf};
 use flate2::bufread::GzDecoder;
 
 use crate::formats::text::truncate;
-use crate::formats::uploads::{CONTENT_BYTES_MAX, ENTRIES_MAX};
+use crate::formats::uploads::{CONTENT_BYTES_MAX, ENTRIES_MAX, HEADER_BYTES_MAX, Metered};
 
 const BLOCK_BYTES: u64 = 512;
-/// The most that can precede an entry's content or follow the last one. The tar reader keeps extended headers in memory.
-const HEADER_BYTES_MAX: u64 = 1 << 20;
 const PATH_BYTES_MAX: usize = 1024;
 const SYMLINKS_MAX: usize = 5_000;
 /// Entries, and the directories that they imply.
@@ -155,22 +153,4 @@ fn parts(path: &Path) -> impl Iterator<Item = Component<'_>> {
 
 fn is_name(part: Component<'_>) -> bool {
     matches!(part, Component::Normal(_))
-}
-
-/// Counts the bytes that are read, and fails once they exceed a limit that the caller moves.
-struct Metered<'a, R> {
-    inner: R,
-    position: &'a Cell<u64>,
-    limit: &'a Cell<u64>,
-}
-
-impl<R: Read> Read for Metered<'_, R> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.position.get() > self.limit.get() {
-            return Err(io::Error::other("a header is too long"));
-        }
-        let length = self.inner.read(buffer)?;
-        self.position.set(self.position.get() + length as u64);
-        Ok(length)
-    }
 }
