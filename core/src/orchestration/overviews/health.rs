@@ -12,7 +12,7 @@ use crate::platform::access::{Ctx, Permission};
 use crate::platform::db::{DbError, Query};
 use crate::platform::grants;
 use crate::state_backend::tfstates::external;
-use crate::targets::workspaces::{WorkspaceError, WorkspaceSearch, backends, profiles};
+use crate::targets::workspaces::{WorkspaceError, WorkspaceSearch, backends, modes, profiles};
 
 /// Adds their health and the caller's permissions to workspaces that the caller has already been allowed to read. Omits
 /// those that were deleted since.
@@ -104,8 +104,7 @@ async fn join(
     let mut permissions = grants::service::operations(query, ctx, &ids).await?;
     let mut descriptions = crate::targets::workspaces::descriptions::of_workspaces(query, &ids).await?;
     let mut profiles = profiles::of_workspaces(query, &ids).await?;
-    let mut execution_modes = crate::targets::workspaces::execution_modes::of_workspaces(query, &ids).await?;
-    let mut uploads = crate::targets::workspaces::upload_modes::of_workspaces(query, &ids).await?;
+    let mut modes = modes::of_workspaces(query, &ids).await?;
     let guessed = crate::targets::workspaces::guesses::notices(query, &ids).await?;
     let mut aws_profiles = crate::targets::workspaces::aws_profiles::of_workspaces(query, &ids).await?;
     let mut backends = backends::of_workspaces(query, &ids).await?;
@@ -113,12 +112,13 @@ async fn join(
     let mut external = external::views(query, kept).await?;
     let join = |view: WorkspaceView| {
         let id = view.workspace.id;
+        let (execution_mode, uploads) = modes.remove(&id)?;
         Some(AssessedWorkspace {
             assessment: all.remove(&id)?,
             description: descriptions.remove(&id),
             executor_profile: profiles.remove(&id),
-            execution_mode: execution_modes.remove(&id)?,
-            uploads: uploads.remove(&id)?,
+            execution_mode,
+            uploads,
             backend: backends.remove(&id).unwrap_or_default(),
             external_state: external.remove(&id),
             aws_profiles: aws_profiles.remove(&id).unwrap_or_default(),

@@ -1,8 +1,6 @@
 //! Where `terraform plan` and `terraform apply` run for a configuration with a `cloud` block. The mode only instructs
 //! the client: who can write state is decided by `state_writes`, and other runs are not affected.
 
-use std::collections::HashMap;
-
 use serde_json::json;
 
 use super::{InvalidField, StateWrites, Workspace, WorkspaceError, WorkspaceKind, service, store};
@@ -12,7 +10,7 @@ use crate::formats::text::words;
 use crate::platform::access::{Ctx, Permission};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
-use crate::platform::db::{DbError, Query, Tx};
+use crate::platform::db::{Query, Tx};
 
 words! {
     /// Where Terraform runs for a configuration with a `cloud` block.
@@ -77,20 +75,4 @@ pub async fn set_in(
     let details = json!({ "changed": changed, "execution_mode": mode });
     audit::service::record(tx, &service::entry(ctx, Action::WorkspaceUpdate, &after, details)).await?;
     Ok(after)
-}
-
-/// A workspace's mode. A missing workspace is `Remote`.
-pub async fn get(query: &impl Query, id: WorkspaceId) -> Result<ExecutionMode, DbError> {
-    Ok(of_workspaces(query, &[id]).await?.remove(&id).unwrap_or(ExecutionMode::Remote))
-}
-
-const OF_WORKSPACES: &str = "SELECT id, execution_mode FROM workspaces WHERE id = ANY ($1)";
-
-/// The modes of workspaces.
-pub async fn of_workspaces(
-    query: &impl Query,
-    ids: &[WorkspaceId],
-) -> Result<HashMap<WorkspaceId, ExecutionMode>, DbError> {
-    let rows = query.query(OF_WORKSPACES, &[&ids.to_vec()]).await?;
-    Ok(rows.iter().filter_map(|row| Some((row.get(0), ExecutionMode::parse(row.get(1))?))).collect())
 }

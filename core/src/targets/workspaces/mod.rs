@@ -51,6 +51,9 @@ mod imports_store;
 pub mod lookups;
 #[cfg(feature = "store")]
 #[doc(hidden)]
+pub mod modes;
+#[cfg(feature = "store")]
+#[doc(hidden)]
 pub mod profiles;
 #[cfg(feature = "store")]
 pub(crate) mod proposals;

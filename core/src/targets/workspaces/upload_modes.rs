@@ -1,37 +1,22 @@
 //! Whether a workspace accepts uploaded code.
 
-use std::collections::HashMap;
-
 use serde_json::json;
 
-use super::{WorkspaceError, service, store};
+use super::{WorkspaceError, modes, service, store};
 use crate::Deps;
 use crate::formats::ids::WorkspaceId;
 use crate::formats::uploads::UploadMode;
 use crate::platform::access::{AccessError, Ctx, Permission};
 use crate::platform::audit::{self, Action};
 use crate::platform::business_units;
-use crate::platform::db::{DbError, Query, word};
+use crate::platform::db::{DbError, Query};
 
 const NO_PLAN_ROLE: &str = "This workspace has no separate plan role for all of its credentials, so uploaded code may \
     be able to change infrastructure during its plan, before any approval. Give plans read-only credentials.";
 
-const OF_WORKSPACES: &str = "
-    SELECT id, coalesce(uploads, CASE WHEN repo_url = '' THEN 'apply' ELSE 'off' END) AS uploads
-    FROM workspaces WHERE id = ANY ($1)";
-
-/// The effective settings of those of the workspaces that exist.
-pub async fn of_workspaces(
-    query: &impl Query,
-    ids: &[WorkspaceId],
-) -> Result<HashMap<WorkspaceId, UploadMode>, DbError> {
-    let rows = query.query(OF_WORKSPACES, &[&ids.to_vec()]).await?;
-    rows.iter().map(|row| Ok((row.get("id"), word(row, "uploads", UploadMode::parse)?))).collect()
-}
-
 /// The effective setting. `Off` if the workspace does not exist.
 pub async fn get(query: &impl Query, id: WorkspaceId) -> Result<UploadMode, DbError> {
-    Ok(of_workspaces(query, &[id]).await?.remove(&id).unwrap_or(UploadMode::Off))
+    Ok(modes::of_workspaces(query, &[id]).await?.remove(&id).map_or(UploadMode::Off, |(_, uploads)| uploads))
 }
 
 const SET: &str = "

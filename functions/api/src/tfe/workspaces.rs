@@ -8,10 +8,10 @@ use plumbline_core::formats::uploads::UploadMode;
 use plumbline_core::platform::access::{Ctx, Permission};
 use plumbline_core::platform::grants::{self, Operation};
 use plumbline_core::platform::page::PageRequest;
-use plumbline_core::targets::workspaces::execution_modes::{self, ExecutionMode};
+use plumbline_core::targets::workspaces::execution_modes::ExecutionMode;
 use plumbline_core::targets::workspaces::lookups::{self, Criteria, Details};
 use plumbline_core::targets::workspaces::{
-    Workspace, WorkspaceKind, WorkspaceOrder, WorkspaceSearch, search, service, upload_modes,
+    Workspace, WorkspaceKind, WorkspaceOrder, WorkspaceSearch, modes, search, service,
 };
 use serde_json::{Value, json};
 
@@ -137,13 +137,13 @@ async fn resources(deps: &Deps, ctx: &Ctx, workspaces: &[Workspace]) -> Result<V
     let ids = Vec::from_iter(workspaces.iter().map(|workspace| workspace.id));
     let conn = deps.db.conn().await?;
     let details = lookups::details(&conn, &ids).await?;
-    let modes = execution_modes::of_workspaces(&conn, &ids).await?;
-    let uploads = upload_modes::of_workspaces(&conn, &ids).await?;
+    let modes = modes::of_workspaces(&conn, &ids).await?;
     let operations = grants::service::operations(&conn, ctx, &ids).await?;
     let described = workspaces.iter().filter_map(|workspace| {
         let id = &workspace.id;
         let permissions = permissions(ctx, operations.get(id)?);
-        Some(describe(workspace, details.get(id)?, *modes.get(id)?, *uploads.get(id)?, permissions))
+        let (mode, uploads) = *modes.get(id)?;
+        Some(describe(workspace, details.get(id)?, mode, uploads, permissions))
     });
     Ok(described.collect())
 }
