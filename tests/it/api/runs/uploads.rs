@@ -268,7 +268,8 @@ async fn the_run_variables_of_an_applied_upload_are_kept_and_reused_with_it() {
 
     world.plane.advance(Duration::from_secs(8 * 24 * 3600)).await;
     let reconciler = world.plane.as_function(Function::Reconciler);
-    Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+    let reports = Box::pin(sweeps::run_all(&reconciler, &FakeLauncher::default())).await;
+    assert!(reports.iter().any(|report| report.name == "runs.retention" && report.outcome.is_ok()));
     world.token = world.plane.user(Role::Admin).await;
 
     for command in ["drift", "destroy"] {
