@@ -31,11 +31,13 @@ const SKIP_LEASE_TOKENS: &str = "
     UPDATE tasks SET lease_token = lease_token + 1000 + (random() * 100000)::bigint
     WHERE class = 'executor' AND status = 'queued'";
 const RAISE_EPOCH: &str = "UPDATE installation SET epoch = epoch + 1";
+const DELETE_LOGIN_CODES: &str = "DELETE FROM terraform_login_codes";
 
-/// Invalidates all sessions and API keys, and the lease tokens that queued tasks would get next.
+/// Invalidates all sessions, API keys and login codes, and the lease tokens that queued tasks would get next.
 pub(super) async fn raise_epoch(tx: &Tx<'_>) -> Result<(), DbError> {
     tx.execute(SKIP_LEASE_TOKENS, &[]).await?;
     tx.execute(RAISE_EPOCH, &[]).await?;
+    tx.execute(DELETE_LOGIN_CODES, &[]).await?;
     Ok(())
 }
 

@@ -195,7 +195,7 @@ async fn a_code_has_one_attempt() {
 }
 
 #[tokio::test]
-async fn a_code_ends_with_its_time_its_session_and_its_membership() {
+async fn a_code_ends_with_its_time_its_session_a_restore_and_its_membership() {
     let plane = TestPlane::start().await;
     let viewer = plane.user(Role::Viewer).await;
     let form = approve(&plane, &viewer).await;
@@ -204,6 +204,10 @@ async fn a_code_ends_with_its_time_its_session_and_its_membership() {
 
     let form = approve(&plane, &viewer).await;
     assert!(status(&plane, "POST", "/api/v1/auth/logout-all", &viewer).await.is_success());
+    assert_refused(&plane, &form, "invalid_grant").await;
+
+    let form = approve(&plane, &plane.user(Role::Viewer).await).await;
+    super::restores::recover(&plane).await;
     assert_refused(&plane, &form, "invalid_grant").await;
 
     let form = approve(&plane, &plane.user(Role::Viewer).await).await;
