@@ -46,11 +46,13 @@ async fn review_and_merge(host: &dyn Host, secret: &GitSecret) {
     assert_obstacles(forge.as_ref(), number, &[]).await;
     forge.merge(&ForgePullRequest { head_sha: older, ..pull.clone() }).await.unwrap_err();
     let (forge, pull) = (forge.as_ref(), &pull);
-    poll(
-        WAIT_MAX,
-        POLL_INTERVAL,
-        || async move { forge.merge(pull).await.map_err(|error| error.to_string()) },
-    )
+    poll(WAIT_MAX, POLL_INTERVAL, || async move {
+        // A request that timed out can still have merged it.
+        if forge.pull_request(number).await.is_ok_and(|now| now.status == PullRequestStatus::Merged) {
+            return Ok(());
+        }
+        forge.merge(pull).await.map_err(|error| error.to_string())
+    })
     .await;
     assert_eq!(forge.pull_request(number).await.unwrap().status, PullRequestStatus::Merged);
 }
