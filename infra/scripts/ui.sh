@@ -31,11 +31,16 @@ sources_digest() {
     -prune -o -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum | sha256sum
 }
 
+# npm can wait forever for a stalled download. The second attempt finds the finished ones in its cache.
+install_packages() {
+  local ci=(npm ci --include=dev --no-audit --no-fund --prefer-offline)
+  (cd ui && { timeout --foreground --kill-after 10 300 "${ci[@]}" || "${ci[@]}"; })
+}
+
 # Each stamp is inside the directory that it describes, so npm and Vite remove it when they are run by hand.
 build() {
   flock 9
-  unless_current ui/node_modules/.digest "$(cat ui/package.json ui/package-lock.json | sha256sum)" \
-    in_ui ci --include=dev --no-audit --no-fund
+  unless_current ui/node_modules/.digest "$(cat ui/package.json ui/package-lock.json | sha256sum)" install_packages
   unless_current ui/dist/.digest "$(sources_digest)" in_ui run build
 } 9<ui >&2
 
