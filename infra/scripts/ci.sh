@@ -2,8 +2,8 @@
 # Everything that CI checks. A failed step does not stop the others; the table at the end has times and results.
 #   PARTS     any of 'lint test e2e extended', so that they can run on separate machines (default: the first three,
 #             and the fourth if EXTENDED is set)
-#   E2E       1, 2 or 3 for a third of the end-to-end tests, or all (default: the commit chooses a third)
-#   EXTENDED  the same for the extended suite
+#   E2E       1 to 4 for a quarter of the end-to-end tests, or all (default: the commit chooses a quarter)
+#   EXTENDED  1 to 3 for a third of the extended suite, or all (default: the commit chooses a third)
 set -uo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -19,9 +19,9 @@ export CI=true
 [ -n "$(ls -A "$BIN/incremental" 2>/dev/null)" ] || export CARGO_INCREMENTAL=0
 export CARGO_TERM_COLOR=${CARGO_TERM_COLOR:-never}
 
-third=$((0x$(git rev-parse --short=8 HEAD) % 3 + 1))
-e2e=${E2E:-$third} extended=${EXTENDED:-$third}
-[[ "$e2e $extended" =~ ^(1|2|3|all)\ (1|2|3|all)$ ]] || die "E2E and EXTENDED must be 1, 2, 3 or all"
+commit=$((0x$(git rev-parse --short=8 HEAD)))
+e2e=${E2E:-$((commit % 4 + 1))} extended=${EXTENDED:-$((commit % 3 + 1))}
+[[ "$e2e $extended" =~ ^([1-4]|all)\ ([1-3]|all)$ ]] || die "E2E must be 1 to 4 or all, and EXTENDED 1 to 3 or all"
 parts=${PARTS:-lint test e2e${EXTENDED:+ extended}}
 [[ "$parts " =~ ^((lint|test|e2e|extended)\ )+$ ]] || die "PARTS must be one or more of: lint test e2e extended"
 scratch=$(mktemp -d)

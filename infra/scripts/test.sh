@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds, installs the tools, and runs tests against a private Postgres. The last line has the counts.
 # Usage: test.sh fast | all
-#        test.sh e2e [1|2|3]           the end-to-end tests, or a third of them
+#        test.sh e2e [1|2|3|4]         the end-to-end tests, or a quarter of them
 #        test.sh extended [1|2|3]      the extended suite, or a third of it
 #        test.sh integration TEXT...   the integration tests of any tier whose name contains a text
 #        test.sh unit TEXT...          the same for unit tests
@@ -21,7 +21,7 @@ case $tier in
   fast) selected=$fast ;;
   e2e)
     selected="default() - ($fast)" suites=(console-{unit,browser})
-    [ -z "${2:-}" ] || options=(--partition "count:$2/3") shard=(--shard "$2/3")
+    [ -z "${2:-}" ] || options=(--partition "count:$2/4") shard=(--shard "$2/4")
     ;;
   all) selected=$runnable suites=(console-{unit,browser} fuzz-{known,unknown}-ids) ;;
   extended)
@@ -35,7 +35,7 @@ case $tier in
     ;;
   integration) selected=$runnable targets=(--test it) options=("${@:2}") ;;
   unit) selected=$runnable targets=(--lib) options=("${@:2}") ;;
-  *) die "usage: test.sh fast | e2e [1|2|3] | all | extended [1|2|3] | integration TEXT... | unit TEXT..." ;;
+  *) die "usage: test.sh fast | e2e [1|2|3|4] | all | extended [1|2|3] | integration TEXT... | unit TEXT..." ;;
 esac
 arguments=(--locked "${targets[@]}" --ignore-default-filter "${options[@]}")
 
