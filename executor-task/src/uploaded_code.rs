@@ -228,7 +228,7 @@ mod tests {
     #[test]
     fn a_bad_archive_is_refused_and_writes_nothing_outside_the_checkout() {
         let whole = archive(&[("main.tf", Regular, "locals {}")]);
-        let long_name = "a".repeat(2 << 20);
+        let long_name = "a".repeat(usize::try_from(HEADER_BYTES_MAX).unwrap());
         let cases = [
             (archive(&[("../x", Regular, "")]), "outside the upload's root"),
             (archive(&[("up", Symlink, ".."), ("up/x", Regular, "")]), "through a symlink"),

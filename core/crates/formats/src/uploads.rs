@@ -34,17 +34,17 @@ pub struct Metered<'a, R> {
     pub inner: R,
     /// The bytes read so far.
     pub position: &'a Cell<u64>,
-    /// The last position at which a read can start.
+    /// The most bytes that may be read in total.
     pub limit: &'a Cell<u64>,
 }
 
 impl<R: Read> Read for Metered<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let length = self.inner.read(buffer)?;
+        self.position.set(self.position.get() + length as u64);
         if self.position.get() > self.limit.get() {
             return Err(io::Error::other("a tar header is too large"));
         }
-        let length = self.inner.read(buffer)?;
-        self.position.set(self.position.get() + length as u64);
         Ok(length)
     }
 }
