@@ -2,13 +2,13 @@
 
 use plumbline_core::formats::forges::{ForgeKind, PullRequestStatus};
 use plumbline_core::formats::git_secrets::GitSecret;
-use plumbline_core::targets::forges::ForgePullRequest;
+use plumbline_core::targets::forges::{ForgeError, ForgePullRequest};
 
 use super::conformance::{MARKER, assert_obstacles, connect, plane};
 use super::gitea::Gitea;
 use super::hosted::Hosted;
 use super::{ALICE, BOB, Host, NewPull, POLL_INTERVAL, Verdict, WAIT_MAX};
-use crate::polling::poll;
+use crate::polling::{ensure, poll, try_poll};
 
 #[tokio::test]
 async fn the_fakes_report_reviews_and_merge_only_the_named_head() {
@@ -47,11 +47,17 @@ async fn review_and_merge(host: &dyn Host, secret: &GitSecret) {
     forge.merge(&ForgePullRequest { head_sha: older, ..pull.clone() }).await.unwrap_err();
     let (forge, pull) = (forge.as_ref(), &pull);
     poll(WAIT_MAX, POLL_INTERVAL, || async move {
-        // A request that timed out can still have merged it.
-        if forge.pull_request(number).await.is_ok_and(|now| now.status == PullRequestStatus::Merged) {
-            return Ok(());
+        match forge.merge(pull).await {
+            // On a busy machine, Gitea can finish a merge after the request has timed out.
+            Err(ForgeError::Unavailable(why)) if why.ends_with("timed out") => {
+                let merged = || async {
+                    let now = forge.pull_request(number).await.map_err(|error| error.to_string())?;
+                    ensure(now.status == PullRequestStatus::Merged, &why)
+                };
+                try_poll(WAIT_MAX, POLL_INTERVAL, merged).await
+            }
+            outcome => outcome.map_err(|error| error.to_string()),
         }
-        forge.merge(pull).await.map_err(|error| error.to_string())
     })
     .await;
     assert_eq!(forge.pull_request(number).await.unwrap().status, PullRequestStatus::Merged);
