@@ -1,14 +1,17 @@
 //! Stopping: cancel, platform, time limit, a lost lease; and nothing of the child stays.
 
+use std::future::ready;
+use std::process::Command;
 use std::sync::atomic::Ordering;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use plumbline_core::formats::protocol::FailureKind;
+use tokio::net::unix::pipe::OpenOptions;
 
 use super::fake_tool;
 use super::world::{ExecutorFixture, Running, is_named_by_a_process, open_directory, waiting_stack};
-use crate::polling::eventually;
+use crate::polling::{INTERVAL, TIMEOUT, eventually, poll};
 
 /// A plan that says `begun` and never ends; `stubborn` ones ignore interrupts.
 fn with_endless_plan(signs: &std::path::Path, is_stubborn: bool) -> ExecutorFixture {
@@ -40,6 +43,32 @@ async fn a_cancelled_plan_is_interrupted_and_reported() {
     let finished = running.finish().await;
     assert_eq!(finished.fake.told().failed.as_ref().map(|failed| failed.kind), Some(FailureKind::Cancelled));
     assert!(!finished.fake.log_of("Terraform Plan").contains("killing it"));
+}
+
+#[tokio::test]
+async fn cancelling_a_first_plan_reports_no_state_write() {
+    // Terraform waits in `file` until the pipe is closed. Validation does not evaluate variables.
+    let signs = open_directory();
+    let pipe = signs.path().join("pipe");
+    assert!(Command::new("mkfifo").arg("-m644").arg(&pipe).status().unwrap().success());
+    let code =
+        format!("variable \"pipe\" {{ default = {pipe:?} }}\noutput \"text\" {{ value = file(var.pipe) }}");
+    let world = ExecutorFixture::with(&[("main.tf", &code)]);
+    let running = world.start().await;
+    let open = || ready(OpenOptions::new().open_sender(&pipe).map_err(|error| error.to_string()));
+    let writer = poll(TIMEOUT, INTERVAL, open).await;
+
+    running.fake.cancels.store(true, Ordering::SeqCst);
+    eventually("Terraform is stopping", || {
+        running.fake.log_of("Terraform Plan").contains("Stopping operation")
+    })
+    .await;
+    drop(writer);
+    let finished = running.finish().await;
+    assert_eq!(finished.fake.told().failed.as_ref().map(|failed| failed.kind), Some(FailureKind::Cancelled));
+    assert!(finished.fake.told().states.is_empty());
+    let log = finished.fake.log_of("Terraform Plan");
+    assert!(!log.contains("finding:") && !log.contains("Error saving"), "{log}");
 }
 
 #[tokio::test]

@@ -46,7 +46,11 @@ pub(super) async fn answer(State(shared): State<Arc<Shared>>, request: Request) 
         (Backing::Pinned(_), "/lock", "POST" | "DELETE" | "LOCK" | "UNLOCK") => {
             StatusCode::OK.into_response()
         }
-        (Backing::Pinned(_), _, _) => {
+        (Backing::Pinned(state), _, _) => {
+            // When a first plan is interrupted, Terraform saves an empty state, which is equivalent to none.
+            if state.is_none() && body_of(request).await.is_some_and(|body| is_empty_state(&body)) {
+                return StatusCode::OK.into_response();
+            }
             shared.finding("the plan tried to write the state; rejected");
             (StatusCode::FORBIDDEN, "a plan cannot write state").into_response()
         }
@@ -59,6 +63,12 @@ pub(super) async fn answer(State(shared): State<Arc<Shared>>, request: Request) 
             StatusCode::FORBIDDEN.into_response()
         }
     }
+}
+
+fn is_empty_state(body: &[u8]) -> bool {
+    serde_json::from_slice::<serde_json::Value>(body).is_ok_and(|state| {
+        state["resources"] == serde_json::json!([]) && state["outputs"] == serde_json::json!({})
+    })
 }
 
 async fn serve(path: Option<&Path>) -> Response {
