@@ -1,31 +1,38 @@
-#!/usr/bin/env bash
-# Frees disk space on a GitHub-hosted Ubuntu runner, and prepares it for each argument:
+#!/bin/sh
+# Frees disk space on a GitHub-hosted runner, and prepares it for each argument:
 #   rust    compiling outside Docker
-#   tools   installing the pinned tools (x86-64 only)
-#   docker  `make test-deploy`
-set -euo pipefail
-# shellcheck source=infra/scripts/lib.sh
-. "$(dirname "$0")/../infra/scripts/lib.sh"
-[ "${RUNNER_ENVIRONMENT:-}" = github-hosted ] || die "this script deletes system directories, so it runs only on GitHub-hosted runners"
+#   tools   installing and running the pinned tools (Ubuntu on x86-64 only)
+#   docker  `make test-deploy` (Ubuntu only)
+# POSIX shell without lib.sh, because macOS has Bash 3.2 and no GNU tools.
+set -eu
+cd "$(dirname "$0")/.."
+if [ "${RUNNER_ENVIRONMENT:-}" != github-hosted ]; then
+  echo "error: this script deletes system directories, so it runs only on GitHub-hosted runners" >&2
+  exit 1
+fi
 
-# The build, the tools and the images need more disk space than a runner has free.
-sudo rm -rf /usr/local/lib/android /usr/local/.ghcup /usr/share/dotnet /opt/hostedtoolcache/CodeQL
-
-if [[ " $* " == *" rust "* ]]; then
+prepare_rust() {
   # The runner's Rust changes with its image, and a newer Clippy has new warnings.
   rust=$(sed -n 's/^rust-version = "\(.*\)"$/\1/p' Cargo.toml)
   rustup toolchain install "$rust" --profile minimal --component clippy,rustfmt
   rustup default "$rust"
-fi
+}
 
-if [[ " $* " == *" tools "* ]]; then
+prepare_tools() {
   "$CONDA/bin/conda" create --quiet --yes --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
   sudo ln -s "$RUNNER_TEMP/micromamba/bin/micromamba" /usr/local/bin/
-fi
+  # API fuzzing runs in a network namespace, which Ubuntu's AppArmor policy allows only root to set up.
+  sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+}
 
-if [[ " $* " == *" docker "* ]]; then
+prepare_docker() {
   # Without root, the deployment tests can neither start an engine nor create their Debian base image.
-  say DOCKER_HOST=unix:///var/run/docker.sock >>"$GITHUB_ENV"
+  echo DOCKER_HOST=unix:///var/run/docker.sock >>"$GITHUB_ENV"
   docker pull --quiet buildpack-deps:bookworm-curl
   docker tag buildpack-deps:bookworm-curl plumbline-debian:test
-fi
+}
+
+# The build, the tools and the images need more disk space than a runner has free.
+[ "$RUNNER_OS" != Linux ] || sudo rm -rf /usr/local/lib/android /usr/local/.ghcup /usr/share/dotnet /opt/hostedtoolcache/CodeQL
+
+for purpose in "$@"; do "prepare_$purpose"; done
