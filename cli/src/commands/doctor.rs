@@ -16,7 +16,12 @@ use crate::args::GlobalArgs;
 use crate::outcome::Outcome;
 use crate::output::Screen;
 
-const START: &str = "Check --server, or start a local server with `plumbline-emulator up`.";
+const EMULATOR_IS_SUPPORTED: bool = cfg!(target_os = "linux");
+const START: &str = if EMULATOR_IS_SUPPORTED {
+    "Check --server, or start a local server with `plumbline-emulator up`."
+} else {
+    "Check --server."
+};
 const FAILED: &str = "failed";
 const NOT_CHECKED: &str = "not_checked";
 
@@ -68,7 +73,7 @@ pub async fn run(global: &GlobalArgs, args: &DoctorArgs) -> anyhow::Result<Outco
     };
     if !args.deep {
         // A remote server has its own tools; an emulator on this machine cannot plan without terraform.
-        let is_local = app.as_ref().is_some_and(|app| app.server().is_loopback());
+        let is_local = EMULATOR_IS_SUPPORTED && app.as_ref().is_some_and(|app| app.server().is_loopback());
         if let Some(app) = app.filter(|_| checks.iter().all(Check::is_acceptable)) {
             checks.extend(startup::check(&app).await);
         }
@@ -104,7 +109,11 @@ async fn check_tools(cache: &Path, is_local: bool) -> Vec<Check> {
         };
         let found = found.and_then(|path| path.ok_or_else(|| anyhow::anyhow!("no supported version found")));
         let severity = if is_local && name == "terraform" { FAILED } else { "warning" };
-        let remedy = format!("To use it on this machine, run `plumbline-emulator tools install {name}`.");
+        let remedy = if EMULATOR_IS_SUPPORTED {
+            format!("To use it on this machine, run `plumbline-emulator tools install {name}`.")
+        } else {
+            format!("To use it on this machine, put {name} on PATH.")
+        };
         checks.push(Check::new(name, found.map(|path| path.display().to_string()), severity, &remedy));
     }
     checks

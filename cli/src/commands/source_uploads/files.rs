@@ -40,7 +40,8 @@ pub(super) fn list(root: &Path, rules: &IgnoreRules) -> anyhow::Result<Files> {
                 }
                 found => found.with_context(|| format!("cannot read {}", path.display()))?,
             };
-            if path.parent().is_some_and(|parent| parent.canonicalize().is_ok_and(|real| real != parent)) {
+            // Not a comparison with the canonical path: on macOS, its case and Unicode form can differ from the index's.
+            if relative.ancestors().skip(1).any(|directory| root.join(directory).is_symlink()) {
                 continue;
             }
             if metadata.is_dir() && path != repository && path.join(".git").exists() {
