@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds target/dist/plumbline-VERSION-linux-ARCH.tar.gz and its SHA256SUMS.
+# Builds target/dist/plumbline-VERSION-linux-ARCH.tar.gz, plumb-VERSION-linux-ARCH.tar.gz with only the CLI, and SHA256SUMS.
 # PROFILE selects the Cargo profile: local (default), dist as in published releases, or dev.
 # PORTABLE=1 compiles in the Dockerfile's Rust image, and fails if a binary needs a newer glibc than GLIBC_MAX.
 set -euo pipefail
@@ -23,6 +23,16 @@ build_in_container() {
   done
 }
 
+# `pack NAME PROGRAM...` writes a tarball and prints its checksum.
+pack() {
+  local name=$1-$suffix
+  shift
+  install -D -m 755 -t "$stage/$name/bin" "${@/#/$built/}"
+  install -m 644 -t "$stage/$name" LICENSE README.md
+  tar -C "$stage" --sort=name --owner=0 --group=0 --numeric-owner --mode=a+rX -czf "$output/$name.tar.gz" "$name"
+  (cd "$output" && sha256sum "$name.tar.gz")
+}
+
 profile=${PROFILE:-local}
 output=${BIN%/*}/dist
 target=${BIN%/*}${PORTABLE:+/portable}
@@ -30,13 +40,11 @@ built=$target/${profile/#dev/debug}
 embed_console
 if [ -n "${PORTABLE:-}" ]; then build_in_container; else build_programs --profile "$profile"; fi
 version=$("$built/plumb" --version)
-name=plumbline-${version##* }-linux-$(uname -m)
+suffix=${version##* }-linux-$(uname -m)
 
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
-install -D -m 755 -t "$stage/$name/bin" "${PROGRAMS[@]/#/$built/}"
-install -m 644 -t "$stage/$name" LICENSE README.md
 mkdir -p "$output"
-tar -C "$stage" --sort=name --owner=0 --group=0 --numeric-owner --mode=a+rX -czf "$output/$name.tar.gz" "$name"
-(cd "$output" && sha256sum "$name.tar.gz" >SHA256SUMS)
-say "Wrote $output/$name.tar.gz and SHA256SUMS."
+pack plumbline "${PROGRAMS[@]}" >"$output/SHA256SUMS"
+pack plumb plumb >>"$output/SHA256SUMS"
+say "Wrote plumbline-$suffix.tar.gz, plumb-$suffix.tar.gz and SHA256SUMS to $output."
