@@ -32,6 +32,14 @@ terraform-1.5:
       package: terraform=1.5.7=ha8f183a_1
       sha256: { amd64: f2dca67f2920dc91d969f54c9f540fd7c45cefad40a6a5012897e7c03e9d8d03 }
 
+# The minor version of the executor image, for the provider cache and Terragrunt tests.
+terraform-1.15:
+  program: terraform
+  sources:
+    - from: conda
+      package: terraform=1.15.5=h76a2195_0
+      sha256: { amd64: d44ba975db5801a2e841c0aebfc1d6743c7010450ab38d196a259102e9cb7c1e }
+
 # A provider mirror directory, not a program.
 archive-provider:
   program: plugins
@@ -275,6 +283,15 @@ docker-buildx:
     - from: conda
       package: docker-buildx=0.34.1=hfc2019e_0
       sha256: { amd64: 513866761c507bf6f74fa658f8b6ac20e4a91d83ac4bd0eb8bec54d217e60dc4 }
+
+docker-registry:
+  sources: [{ from: debian, package: docker-registry, bin: usr/bin }]
+
+gh:
+  sources:
+    - from: conda
+      package: gh=2.102.0=hfc2019e_0
+      sha256: { amd64: 7c7d9b68063b4a3588190fd82efba2c81a13d361250f4e09e57888ae2ea2cb6f }
 
 minio:
   sources:
