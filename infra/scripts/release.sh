@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The steps of the release workflow: `release.sh STEP`. See docs/deploy/pipelines.md.
 #
+#   check       only compares TAG with the version, as the other steps do first
 #   build PART  builds `lambda` (the packages), `tarball`, or one image for this machine, saved as target/images/NAME-ARCH.tar
 #   publish     pushes both architectures below $IMAGE_PREFIX, creates the GitHub release, and prints NAME=REPOSITORY@DIGEST
 #   aws         deploys the saved images and the packages with the root module $DEPLOY_DIR
@@ -8,12 +9,18 @@
 #
 # TAG is the release's Git tag.
 set -euo pipefail
+shopt -s inherit_errexit
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 
 SAVED_IMAGES=target/images
+PUBLISHED_IMAGES=(server executor)
 ARCHITECTURES=(amd64 arm64)
+# The release notes end with this text and a checksum of the artifacts.
+BUILD_MARKER='<!-- plumbline-build'
 ARGOCD_VALUES=infra/helm/argocd/values.yaml
+
+step_check() { say "Releasing $TAG."; }
 
 step_build() {
   case $1 in
@@ -29,27 +36,63 @@ step_build() {
   esac
 }
 
+# Publishing the GitHub release is the last write. Until then, another attempt replaces everything; afterwards, nothing.
 step_publish() {
-  local name architecture repository sources digest notes="Container images (${ARCHITECTURES[*]}):"
+  local name build releases draft notes prerelease=false
+  local tarballs=({plumb,plumbline}-"$version"-linux-{aarch64,x86_64}.tar.gz plumb-"$version"-darwin-{arm64,x86_64}.tar.gz)
   : "${IMAGE_PREFIX:?set it to a registry and path, such as registry.example.com/plumbline}"
-  for name in server executor; do
-    # Repository names must be lowercase, unlike GitHub's.
-    repository=${IMAGE_PREFIX,,}/$name sources=()
-    # Both archives contain the same tag, so each is pushed before the next is loaded.
-    for architecture in "${ARCHITECTURES[@]}"; do
-      sources+=("$repository:$TAG-$architecture")
-      docker load --input "$SAVED_IMAGES/$name-$architecture.tar" >&2
-      docker tag "plumbline-$name:$TAG" "${sources[-1]}"
-      docker push "${sources[-1]}" >&2
-    done
-    docker buildx imagetools create --tag "$repository:$TAG" "${sources[@]}" >&2
-    digest=$(docker buildx imagetools inspect --format '{{json .Manifest.Digest}}' "$repository:$TAG" | tr -d '"')
-    [[ $digest =~ ^sha256:[0-9a-f]{64}$ ]] || die "the registry returned no digest for $repository:$TAG"
-    say "$name=$repository@$digest"
-    notes+=$'\n'"- \`$repository@$digest\`"
+  build=$(sha256sum "${tarballs[@]/#/target/dist/}" "$SAVED_IMAGES"/{server,executor}-{amd64,arm64}.tar | sha256sum) ||
+    die "an artifact is missing: run every build job first"
+  build="$BUILD_MARKER ${build%% *} -->"
+
+  # The lookup by tag does not return drafts.
+  releases=$(gh api --paginate 'repos/{owner}/{repo}/releases' --jq '.[] | select(.tag_name == env.TAG)')
+  jq --exit-status --slurp --arg any "$BUILD_MARKER" --arg this "$build" \
+    'all((if .draft then $any else $this end) as $marker | .body // "" | contains($marker))' <<<"$releases" >/dev/null ||
+    die "$TAG already has a release that is not from this build: release a new version, or delete that release if it is unused"
+  notes=$(jq --raw-output 'select(.draft | not).body' <<<"$releases")
+
+  if [ -z "$notes" ]; then
+    notes="Container images (${ARCHITECTURES[*]}):"
+    for name in "${PUBLISHED_IMAGES[@]}"; do load_image "$name"; done
+    for name in "${PUBLISHED_IMAGES[@]}"; do notes+=$'\n'"- \`$(push_image "$name")\`"; done
+    for draft in $(jq .id <<<"$releases"); do gh api --method DELETE "repos/{owner}/{repo}/releases/$draft" >&2; done
+    (cd target/dist && sha256sum "${tarballs[@]}" >SHA256SUMS)
+    [[ $version != *-* ]] || prerelease=true
+    gh release create "$TAG" --verify-tag --title "$TAG" --notes "$notes"$'\n\n'"$build" --prerelease="$prerelease" \
+      "${tarballs[@]/#/target/dist/}" target/dist/SHA256SUMS >&2
+  fi
+  for name in "${PUBLISHED_IMAGES[@]}"; do
+    [[ $notes =~ "$(repository_of "$name")"@sha256:[0-9a-f]{64} ]] || die "the notes of release $TAG have no $name image"
+    say "$name=${BASH_REMATCH[0]}"
   done
-  (cd target/dist && sha256sum -- *.tar.gz >SHA256SUMS)
-  gh release create "$TAG" --verify-tag --title "$TAG" --notes "$notes" target/dist/*.tar.gz target/dist/SHA256SUMS >&2
+}
+
+# Repository names must be lowercase, unlike GitHub's.
+repository_of() { say "${IMAGE_PREFIX,,}/$1"; }
+
+# `load_image NAME` loads and tags each architecture. The archives all contain the same tag.
+load_image() {
+  local architecture archive image=plumbline-$1:$TAG
+  for architecture in "${ARCHITECTURES[@]}"; do
+    archive=$SAVED_IMAGES/$1-$architecture.tar
+    docker load --input "$archive" >&2
+    [ "$(docker image inspect --format '{{.Architecture}}' "$image")" = "$architecture" ] ||
+      die "$archive is not an $architecture image of $TAG"
+    docker tag "$image" "$(repository_of "$1"):$TAG-$architecture"
+  done
+}
+
+# `push_image NAME` pushes each architecture and their manifest list, and prints REPOSITORY@DIGEST.
+push_image() {
+  local repository source sources digest
+  repository=$(repository_of "$1")
+  sources=("${ARCHITECTURES[@]/#/$repository:$TAG-}")
+  for source in "${sources[@]}"; do docker push "$source" >&2; done
+  docker buildx imagetools create --tag "$repository:$TAG" "${sources[@]}" >&2
+  digest=$(docker buildx imagetools inspect --format '{{json .Manifest}}' "$repository:$TAG" | jq --raw-output .digest)
+  [[ $digest =~ ^sha256:[0-9a-f]{64}$ ]] || die "the registry returned no digest for $repository:$TAG"
+  say "$repository@$digest"
 }
 
 step_aws() {
@@ -97,8 +140,8 @@ with_image() {
     END { exit found != 2 }' || die "$ARGOCD_VALUES must have the keys $1.image.repository and $1.image.digest"
 }
 
-[[ $* =~ ^(build\ (lambda|tarball|executor|outbound|server)|publish|aws|argocd)$ ]] ||
-  die "usage: release.sh build lambda|tarball|executor|outbound|server, or release.sh publish|aws|argocd"
+[[ $* =~ ^(build\ (lambda|tarball|executor|outbound|server)|check|publish|aws|argocd)$ ]] ||
+  die "usage: release.sh build lambda|tarball|executor|outbound|server, or release.sh check|publish|aws|argocd"
 version=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml)
 # The argocd step runs on the default branch, which may already have the next version.
 [[ ${TAG:-} == "v$version" || ($1 == argocd && -n ${TAG:-}) ]] || die "TAG must be v$version, the version in Cargo.toml"

@@ -1,21 +1,23 @@
 #!/usr/bin/env bash
-# Runs deployment tests: `run.sh [aws|compose|watch|kubernetes]...`, by default all. A skipped test counts as a failure.
+# Runs deployment tests: `run.sh [aws|compose|kubernetes|release|watch]...`, by default all. A skipped test counts as a failure.
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/../scripts/lib.sh"
 
 # `watch` is last because it edits a source file, which makes Cargo rebuild the tests.
-TARGETS=(aws compose kubernetes watch)
+TARGETS=(aws compose kubernetes release watch)
 [ $# -gt 0 ] || set -- "${TARGETS[@]}"
 for target in "$@"; do
   [[ " ${TARGETS[*]} " == *" $target "* ]] || die "unknown test '$target': choose from ${TARGETS[*]}"
 done
 
-need_cargo
-# The packages and images get these binaries, but not ui/dist.
-embed_console
-# --tests selects the same features as the test suite, so nothing is compiled twice.
-cargo build --locked --bins --test it
+if [ "$*" != release ]; then
+  need_cargo
+  # The packages and images get these binaries, but not ui/dist.
+  embed_console
+  # --tests selects the same features as the test suite, so nothing is compiled twice.
+  cargo build --locked --bins --test it
+fi
 
 logs=$CACHE/deploy-tests/logs
 mkdir -p "$logs"
@@ -29,7 +31,7 @@ for target in "$@"; do
   # With -i, tee outlives Ctrl-C, so that the test can still write while it cleans up.
   "infra/tests/$target/test.sh" 2>&1 | tee -i "$log" || status=$?
   case $status in
-    0) result=passed ;;
+    0) result=passed$(sed -n 's/^SKIP: /; skipped /p' "$log" | tr -d '\n') ;;
     77) result="skipped: $(sed -n 's/^SKIP: //p' "$log" | tail -n 1)" ;;
     130) exit 130 ;;
     *) result="failed with exit code $status: see ${log#"$ROOT/"}" ;;
