@@ -153,8 +153,13 @@ fn result(sandbox: &Sandbox, unit: &Unit<'_>, number: usize, input: &Input) -> S
         }
         Expects::Manifest => ("[]".into(), each("m")),
     };
-    let patterns = json!(modules.iter().flat_map(|module| module.patterns()).collect::<Vec<_>>());
-    let invalid = format!("[x | some x in {patterns}; not regex.is_valid(x)]");
+    let patterns = Vec::from_iter(modules.iter().flat_map(|module| module.patterns()));
+    // From OPA 1.21, iterating over an empty literal is a type error.
+    let invalid = if patterns.is_empty() {
+        "[]".into()
+    } else {
+        format!("[x | some x in {}; not regex.is_valid(x)]", json!(patterns))
+    };
     format!(r#"{{"whole": {whole}, "each": {each}, "invalid_patterns": {invalid}}}"#)
 }
 
