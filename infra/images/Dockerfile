@@ -100,7 +100,7 @@ RUN architecture=$(dpkg --print-architecture) \
     && rm "$file"
 
 FROM fetching AS conftest
-ARG CONFTEST_VERSION=0.68.2
+ARG CONFTEST_VERSION=0.70.1
 ARG CONFTEST_MIRROR=https://github.com/open-policy-agent/conftest/releases/download
 RUN architecture=$(dpkg --print-architecture) \
     && machine=$(if [ "$architecture" = amd64 ]; then echo x86_64; else echo "$architecture"; fi) \

@@ -67,13 +67,13 @@ conftest:
   sources:
     # Two sources, because the vendor calls amd64 x86_64.
     - from: download
-      version: 0.68.2
+      version: 0.70.1
       package: https://github.com/open-policy-agent/conftest/releases/download/v{version}/conftest_{version}_Linux_x86_64.tar.gz
-      sha256: { amd64: e8144c6d6d2ae0260b869caa60c7c262a1f95ac63ec1e5d2fb19be452d606347 }
+      sha256: { amd64: 613d124b8f6c1f3cee890491f7ab19114cca5a2102ca47cb2e6c35b4c23f9c8a }
     - from: download
-      version: 0.68.2
+      version: 0.70.1
       package: https://github.com/open-policy-agent/conftest/releases/download/v{version}/conftest_{version}_Linux_arm64.tar.gz
-      sha256: { arm64: 4005441089655ded475384cb87d57762ae08ebef78305bada49c70530d2f4184 }
+      sha256: { arm64: 8eb914755cb1b3c610d557019d5f373d5528b366ba706961d1a23f2ec55eab57 }
     - from: conda
       package: conftest=0.68.0=hfc2019e_0
       sha256: { amd64: 7b7abc271ffa941f0ee858a5c332611a7b1e97d48985f2bd813aa64445d4b53e }
