@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # image_scan.sh [ARCHIVE...] scans images that `docker save` wrote, and fails on a critical vulnerability that has a fix.
 # Without arguments, it builds and scans the executor image without its binary: the base image and every pinned tool.
+# VENDOR_FINDINGS=warn only reports those in the tools' Go binaries. There, Trivy's "fix" is a version of a library, which
+# no release of the tool may include yet.
 set -euo pipefail
 archives=()
 [ $# -eq 0 ] || mapfile -t archives < <(realpath -m -- "$@")
@@ -21,9 +23,12 @@ install_trivy() {
   grep -qF "$checksum" "$scratch"/trivy/conda-meta/trivy-*.json || die "the checksum of $package is not $checksum"
 }
 
-scan() {
-  "$scratch/trivy/bin/trivy" image --scanners vuln --ignore-unfixed --ignorefile .config/trivy-ignore.yaml \
-    --timeout 20m --no-progress --skip-version-check --disable-telemetry "$@"
+# `critical_findings REPORT` prints one line per finding, which starts with `error` or `warning`.
+critical_findings() {
+  jq --raw-output '.Results[] | .Target as $target
+    | (if .Type == "gobinary" and env.VENDOR_FINDINGS == "warn" then "warning" else "error" end) as $level
+    | .Vulnerabilities[]? | select(.Severity == "CRITICAL")
+    | "\($level): \($target) has \(.VulnerabilityID) in \(.PkgName) \(.InstalledVersion)"' "$1"
 }
 
 install_trivy
@@ -34,9 +39,12 @@ if [ ${#archives[@]} -eq 0 ]; then
   docker save --output "${archives[0]}" plumbline-executor:scan
 fi
 
-failed=()
+trivy=$scratch/trivy/bin/trivy report=$scratch/report.json failed=()
 for archive in "${archives[@]}"; do
-  scan --severity HIGH --input "$archive"
-  scan --severity CRITICAL --exit-code 1 --input "$archive" || failed+=("${archive##*/}")
+  "$trivy" image --scanners vuln --severity HIGH,CRITICAL --ignore-unfixed --ignorefile .config/trivy-ignore.yaml \
+    --timeout 20m --no-progress --skip-version-check --disable-telemetry --format json --output "$report" --input "$archive"
+  "$trivy" convert --scanners vuln "$report"
+  critical_findings "$report" | tee "$scratch/findings" >&2
+  if grep -q ^error "$scratch/findings"; then failed+=("${archive##*/}"); fi
 done
 [ ${#failed[@]} -eq 0 ] || die "the vulnerability scan failed for ${failed[*]}: see docs/deploy/pipelines.md#image-scan"

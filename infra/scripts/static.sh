@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the static checks of scripts and deployment files. None of the default checks needs a network or a Docker engine.
 # Usage: static.sh [CHECK...]. The check `advisories` downloads the RustSec database, so it runs only when named.
+# ADVISORY_GRACE_DAYS makes it ignore the advisories that were added in that many days (default: 0).
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -90,11 +91,20 @@ check_costs() {
 }
 
 check_advisories() {
+  local days=${ADVISORY_GRACE_DAYS:-0} config=$scratch/tree/deny.toml
+  [[ $days =~ ^[0-9]+$ ]] || die "ADVISORY_GRACE_DAYS must be a number of days"
   need_cargo
+  if [ "$days" -gt 0 ]; then
+    # The date inside an advisory is that of the disclosure, which can be long before the database had it.
+    git clone --quiet --bare --single-branch https://github.com/RustSec/advisory-db "$scratch/advisories"
+    git -C "$scratch/advisories" log --first-parent --since "$days days ago" --no-renames --diff-filter A --name-only --format= |
+      sed -En 's/.*(RUSTSEC-2[0-9-]+)\.md$/"\1",/p' | sort -u >"$scratch/new-advisories"
+    sed -i "/^ignore = \[$/r $scratch/new-advisories" "$config"
+  fi
   cd "$ROOT"
   # cargo-deny reads the crates of every platform, including those that no build has fetched.
   cargo fetch -q --locked
-  run_tool cargo-deny check advisories
+  run_tool cargo-deny check --config "$config" --allow advisory-not-detected advisories
 }
 
 [ $# -gt 0 ] || set -- "${DEFAULT_CHECKS[@]}"
