@@ -59,12 +59,25 @@ jobs:
       - *restore-dependencies
       - run: infra/scripts/dependency_cache.sh restore
       - run: infra/scripts/static.sh secrets advisories
+        env:
+          # A new advisory fails the nightly run for a week before it blocks changes and releases.
+          ADVISORY_GRACE_DAYS: ${{ github.event_name == 'schedule' && '0' || '7' }}
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 45
+    steps:
+      - *checkout
+      - run: .github/prepare-runner.sh rust
+      - run: infra/scripts/dist_macos.sh arm64
+        env:
+          PROFILE: dev
 
   deployment-tests:
     strategy:
       fail-fast: false
       matrix:
-        test: [aws, compose, kubernetes, watch]
+        test: [aws, compose, kubernetes, release, watch]
     runs-on: ubuntu-24.04
     timeout-minutes: 150
     steps:

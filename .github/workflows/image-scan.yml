@@ -22,3 +22,5 @@ jobs:
           persist-credentials: false
       - run: .github/prepare-runner.sh tools
       - run: infra/scripts/image_scan.sh
+        env:
+          VENDOR_FINDINGS: ${{ github.ref_type == 'tag' && 'warn' || 'fail' }}

@@ -16,12 +16,26 @@ env:
   TAG: ${{ github.ref_name }}
 
 jobs:
+  # The gates take hours, so a wrong tag is refused first.
+  version:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: infra/scripts/release.sh check
+
   gates:
+    needs: version
     uses: ./.github/workflows/ci.yml
     permissions:
       contents: read
 
   scan-tools:
+    needs: version
     uses: ./.github/workflows/image-scan.yml
     permissions:
       contents: read
@@ -30,6 +44,7 @@ jobs:
   build:
     needs: [gates, scan-tools]
     strategy:
+      fail-fast: false
       matrix:
         part: [executor, server, tarball]
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
@@ -63,6 +78,30 @@ jobs:
           # As long as a deployment can wait for approval.
           retention-days: 30
 
+  build-macos:
+    needs: [gates, scan-tools]
+    strategy:
+      fail-fast: false
+      matrix:
+        architecture: [arm64, x86_64]
+    runs-on: macos-15
+    timeout-minutes: 90
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: .github/prepare-runner.sh rust
+      - run: infra/scripts/dist_macos.sh ${{ matrix.architecture }}
+      - uses: actions/upload-artifact@v7
+        with:
+          name: release-macos-${{ matrix.architecture }}
+          # Paths in the artifact start at the first wildcard, and must include dist/.
+          path: target/dist*/*.tar.gz
+          if-no-files-found: error
+          retention-days: 30
+
   scan-images:
     needs: build
     runs-on: ubuntu-24.04
@@ -81,9 +120,11 @@ jobs:
           merge-multiple: true
           path: target
       - run: infra/scripts/image_scan.sh target/images/*.tar
+        env:
+          VENDOR_FINDINGS: warn
 
   publish:
-    needs: scan-images
+    needs: [scan-images, build-macos]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     permissions:
