@@ -13,6 +13,7 @@ use anyhow::Context as _;
 use plumbline_core::formats::configurations::{
     Backend, Module, backend_only, is_configuration_file, resolve,
 };
+use plumbline_core::formats::states;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
@@ -191,9 +192,7 @@ fn is_empty(file: &Path) -> std::io::Result<bool> {
         return Ok(false);
     }
     let bytes = std::fs::read(file)?;
-    let tfstate: Value = serde_json::from_slice(&bytes).unwrap_or_default();
-    Ok(bytes.trim_ascii().is_empty()
-        || (tfstate["resources"] == json!([]) && tfstate["outputs"] == json!({})))
+    Ok(bytes.trim_ascii().is_empty() || states::is_empty(&bytes))
 }
 
 fn unreadable(backend: &Backend, output: &Output) -> anyhow::Error {

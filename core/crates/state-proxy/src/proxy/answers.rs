@@ -12,6 +12,7 @@ use axum::response::{IntoResponse as _, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use futures::StreamExt as _;
+use plumbline_formats::states;
 use tokio::io::AsyncWriteExt as _;
 use tokio_util::io::ReaderStream;
 
@@ -46,9 +47,10 @@ pub(super) async fn answer(State(shared): State<Arc<Shared>>, request: Request) 
         (Backing::Pinned(_), "/lock", "POST" | "DELETE" | "LOCK" | "UNLOCK") => {
             StatusCode::OK.into_response()
         }
-        (Backing::Pinned(state), _, _) => {
+        (Backing::Pinned(state), path, method) => {
+            let is_first_write = matches!((state, path, method), (None, "/state", "PUT" | "POST"));
             // When a first plan is interrupted, Terraform saves an empty state, which is equivalent to none.
-            if state.is_none() && body_of(request).await.is_some_and(|body| is_empty_state(&body)) {
+            if is_first_write && body_of(request).await.is_some_and(|body| states::is_empty(&body)) {
                 return StatusCode::OK.into_response();
             }
             shared.finding("the plan tried to write the state; rejected");
@@ -63,12 +65,6 @@ pub(super) async fn answer(State(shared): State<Arc<Shared>>, request: Request) 
             StatusCode::FORBIDDEN.into_response()
         }
     }
-}
-
-fn is_empty_state(body: &[u8]) -> bool {
-    serde_json::from_slice::<serde_json::Value>(body).is_ok_and(|state| {
-        state["resources"] == serde_json::json!([]) && state["outputs"] == serde_json::json!({})
-    })
 }
 
 async fn serve(path: Option<&Path>) -> Response {
@@ -277,4 +273,34 @@ fn lock_info(body: Bytes) -> Option<(String, Bytes)> {
     let info: serde_json::Value = serde_json::from_slice(&body).ok()?;
     let id = info.get("ID")?.as_str().filter(|id| !id.is_empty())?.to_owned();
     Some((id, body))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::proxy::StateProxy;
+
+    #[tokio::test]
+    async fn a_plan_may_only_write_an_empty_state_over_a_missing_one() {
+        let empty = r#"{"resources": [], "outputs": {}}"#;
+        for (pinned, method, path, body, status) in [
+            (None, "PUT", "/state", empty, 200),
+            (None, "POST", "/state?ID=1", empty, 200),
+            (None, "DELETE", "/state", empty, 403),
+            (None, "PUT", "/other", empty, 403),
+            (None, "PUT", "/state", r#"{"resources": [{}], "outputs": {}}"#, 403),
+            (None, "PUT", "/state", r#"{"resources": [], "outputs": {"a": {}}}"#, 403),
+            (None, "PUT", "/state", "", 403),
+            (Some("pinned.tfstate"), "PUT", "/state", empty, 403),
+        ] {
+            let proxy = StateProxy::start(Backing::Pinned(pinned.map(Into::into)), "").await.unwrap();
+            let request = Request::builder().method(method).uri(path);
+            let request = request.header(header::AUTHORIZATION, &proxy.shared.authorization);
+
+            let response = answer(State(Arc::clone(&proxy.shared)), request.body(body.into()).unwrap()).await;
+
+            let outcome = (response.status().as_u16(), proxy.findings().is_empty());
+            assert_eq!(outcome, (status, status == 200), "{pinned:?} {method} {path} {body}");
+        }
+    }
 }
