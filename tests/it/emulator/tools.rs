@@ -77,6 +77,22 @@ impl Machine {
         std::fs::read_to_string(self.at("calls")).unwrap_or_default().lines().count()
     }
 
+    /// A Python whose pip installs a `checkov` file that contains the interpreter's version.
+    fn python(&self, path: &str, version: &str) {
+        let script = format!(
+            r#"#!/bin/sh
+PATH=/usr/bin:/bin
+case $1 in
+  -Ic) echo {version} "$0" ;;
+  -m) mkdir bin; ln -s "$0" bin/pip ;;
+  install) printf {version} > bin/checkov ;;
+  *) exit 2 ;;
+esac
+"#
+        );
+        self.put(path, &script);
+    }
+
     fn postgres(&self, directory: &str, major: u32) -> PathBuf {
         self.put(&format!("{directory}/initdb"), "#!/bin/sh\n");
         let script = format!("#!/bin/sh\necho 'postgres (PostgreSQL) {major}.1'\necho started {major} >&2\n");
@@ -240,6 +256,25 @@ esac
     let output = std::process::Command::new(machine.path("widget", &[]).await).output().expect("it runs");
 
     assert!(String::from_utf8_lossy(&output.stdout).contains("/cache/widget/"), "{output:?}");
+}
+
+#[tokio::test]
+async fn checkov_is_installed_only_with_a_supported_python() {
+    let machine = Machine::new("unpinned: { program: checkov, sources: [{ from: pip, package: checkov }] }");
+    let path = format!("{}:{}", machine.at("bin").display(), machine.at("later").display());
+    let settings = [("PATH", path.as_str()), ("PIP_NO_INDEX", "1")];
+    let installed_with = async |name| std::fs::read_to_string(machine.path(name, &settings).await).unwrap();
+    machine.python("bin/python3", "3.10");
+    machine.put("bin/python3.11", "#!/bin/sh\necho 'No module named ensurepip' >&2; exit 1\n");
+    machine.python("later/python3", "3.15");
+
+    let reasons =
+        ["install Python 3.11 to 3.14", "is version 3.10", "python3.11 has no venv", "is version 3.15"];
+    machine.error("checkov", &settings, &reasons).await;
+    assert_eq!(installed_with("unpinned").await, "3.10");
+
+    machine.python("later/python3.12", "3.12");
+    assert_eq!(installed_with("checkov").await, "3.12");
 }
 
 #[tokio::test]

@@ -21,6 +21,11 @@ const DOWNLOAD_BYTES_MAX: usize = 512 << 20;
 /// How micromamba, apt, pip and npm report a checksum mismatch.
 const MISMATCH_MESSAGES: [&str; 4] =
     ["doesn't match expectation", "Hash Sum mismatch", "DO NOT MATCH THE HASHES", "EINTEGRITY"];
+/// The versions for which all of Checkov's pins have wheels, in ascending order. `prerequisites.sh` reads them too.
+const PYTHON_VERSIONS: &str = include_str!("../python-versions.txt");
+/// Prints the version and the real path behind a shim or link. Debian's Python has no `ensurepip` without `python3-venv`.
+const PYTHON_PROBE: &str =
+    "import ensurepip, os, sys; print('%d.%d' % sys.version_info[:2], os.path.realpath(sys.executable))";
 
 pub(crate) struct Job<'a> {
     pub(crate) tool: &'a Tool,
@@ -166,17 +171,37 @@ impl Job<'_> {
     }
 
     async fn pip(&self) -> anyhow::Result<()> {
-        // The system's Python first: other users cannot run an interpreter in a private home directory.
-        if let Err(error) = self.run("/usr/bin/python3", &["-m", "venv", "."]).await {
-            self.run("python3", &["-m", "venv", "--clear", "."]).await.context("install python3-venv")?;
-            if self.tool.shared && !is_reachable(&self.prefix.join("bin/python3")) {
-                return Err(error.context("install python3-venv"));
-            }
-        }
+        self.run(&self.python().await?, &["-m", "venv", "."]).await?;
         std::fs::write(self.prefix.join("requirements.txt"), self.source.requirements())?;
         let pip = self.prefix.join("bin/pip");
         let arguments = ["install", "--disable-pip-version-check", "--requirement=requirements.txt"];
         self.run(&pip.to_string_lossy(), &arguments).await.map(drop)
+    }
+
+    /// A usable interpreter on `PATH`. Checkov requires one of [`PYTHON_VERSIONS`]; other packages only prefer one.
+    async fn python(&self) -> anyhow::Result<String> {
+        let versions = Vec::from_iter(PYTHON_VERSIONS.split_whitespace());
+        let (mut fallback, mut rejected) = (None, String::new());
+        for candidate in pythons_on_path(&versions) {
+            let candidate = candidate.to_string_lossy();
+            let output = self.run(&candidate, &["-Ic", PYTHON_PROBE]).await.unwrap_or_default();
+            let reason = match output.trim_end().split_once(' ') {
+                None => "has no venv module or does not run".to_owned(),
+                Some((_, path)) if self.tool.shared && !is_reachable(Path::new(path)) => {
+                    "is not accessible to other users".to_owned()
+                }
+                Some((version, path)) if versions.contains(&version) => return Ok(path.to_owned()),
+                Some((version, path)) => {
+                    fallback.get_or_insert_with(|| path.to_owned());
+                    format!("is version {version}")
+                }
+            };
+            rejected.push_str(&format!("\n    {candidate} {reason}"));
+        }
+        fallback.filter(|_| !self.source.package.is_empty()).with_context(|| {
+            let (oldest, newest) = (versions[0], versions[versions.len() - 1]);
+            format!("install Python {oldest} to {newest} with its venv module, and put it on PATH{rejected}")
+        })
     }
 
     /// Runs a program in the prefix and returns its standard output.
@@ -194,6 +219,15 @@ impl Job<'_> {
         }
         Ok(String::from_utf8_lossy(&output.stdout).into_owned())
     }
+}
+
+/// The system's interpreters come first, because a virtual environment breaks when its interpreter is removed.
+fn pythons_on_path(versions: &[&str]) -> Vec<PathBuf> {
+    let mut directories = Vec::from_iter(setting("PATH").iter().flat_map(std::env::split_paths));
+    directories.sort_by_key(|directory| directory != Path::new("/usr/bin"));
+    let names = Vec::from_iter(["3"].iter().chain(versions).map(|version| format!("python{version}")));
+    let paths = directories.iter().flat_map(|directory| names.iter().map(|name| directory.join(name)));
+    paths.filter(|path| path.is_file()).collect()
 }
 
 async fn fetch(url: &str) -> anyhow::Result<Vec<u8>> {
