@@ -4,21 +4,29 @@ use std::sync::Arc;
 
 use plumbline_core::formats::text::percent_encode as encode;
 use plumbline_core::platform::db::{Connect, Db, PgMode};
-use rustls::pki_types::CertificateDer;
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::pem::PemObject as _;
-use rustls::{ClientConfig, RootCertStore};
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
 use crate::environment::{Environment, SettingError};
 
+const ROOT_CERTIFICATES: &str = "PGSSLROOTCERT";
 const URL: &str = "DATABASE_URL";
 const URL_EXPECTED: &str = "must be a libpq URL: postgres://user:password@host:port/database?sslmode=require";
 
-/// Whether the connection is encrypted. The server's certificate is always checked then, its name too.
+/// Whether the connection is encrypted, and how the server is verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Tls {
     Off,
+    /// Verifies the certificate chain and the host name.
     Required,
+    /// Verifies only the certificate chain.
+    VerifyCa,
 }
 
 pub(crate) fn pool(environment: &Environment) -> Result<Db, SettingError> {
@@ -26,7 +34,9 @@ pub(crate) fn pool(environment: &Environment) -> Result<Db, SettingError> {
     let connect = Connect { url, pool_size: pool_size(environment)?, mode: mode(environment)? };
     let pool = match tls {
         Tls::Off => Db::new(&connect),
-        Tls::Required => Db::with_tls(&connect, MakeRustlsConnect::new(client_config(environment)?)),
+        Tls::Required | Tls::VerifyCa => {
+            Db::with_tls(&connect, MakeRustlsConnect::new(client_config(environment, tls)?))
+        }
     };
     // The cause would quote the URL, password included.
     pool.map_err(|_| SettingError::wrong(URL, URL_EXPECTED))
@@ -58,7 +68,10 @@ fn address(environment: &Environment) -> Result<(String, Tls), SettingError> {
     // The driver knows fewer modes than libpq; ours are never weaker than what was asked for.
     for strict in ["sslmode=verify-full", "sslmode=verify-ca", "sslmode=require"] {
         if url.contains(strict) {
-            return Ok((url.replace(strict, "sslmode=require"), Tls::Required));
+            // Anyone can get a certificate from a public CA, so with those only the host name identifies the server.
+            let skips_name = strict == "sslmode=verify-ca" && environment.find(ROOT_CERTIFICATES).is_some();
+            let tls = if skips_name { Tls::VerifyCa } else { Tls::Required };
+            return Ok((url.replace(strict, "sslmode=require"), tls));
         }
     }
     Ok((url, Tls::Off))
@@ -82,18 +95,22 @@ fn from_parts(environment: &Environment) -> Result<String, SettingError> {
     Ok(format!("{url}@{}:{port}/{}?sslmode={mode}{options}", encode(host), encode(database)))
 }
 
-fn client_config(environment: &Environment) -> Result<ClientConfig, SettingError> {
+fn client_config(environment: &Environment, tls: Tls) -> Result<ClientConfig, SettingError> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let config = ClientConfig::builder_with_provider(provider)
+    let (roots, algorithms) = (roots(environment)?, provider.signature_verification_algorithms);
+    let builder = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
-        .expect("ring supports the default protocol versions")
-        .with_root_certificates(roots(environment)?)
-        .with_no_client_auth();
-    Ok(config)
+        .expect("ring supports the default protocol versions");
+    let builder = if tls == Tls::VerifyCa {
+        builder.dangerous().with_custom_certificate_verifier(Arc::new(ChainVerifier { roots, algorithms }))
+    } else {
+        builder.with_root_certificates(roots)
+    };
+    Ok(builder.with_no_client_auth())
 }
 
 fn roots(environment: &Environment) -> Result<RootCertStore, SettingError> {
-    let name = "PGSSLROOTCERT";
+    let name = ROOT_CERTIFICATES;
     let mut roots = RootCertStore::empty();
     let Some(file) = environment.find(name) else {
         roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
@@ -105,6 +122,50 @@ fn roots(environment: &Environment) -> Result<RootCertStore, SettingError> {
         roots.add(certificate.map_err(|_| unreadable())?).map_err(|_| unreadable())?;
     }
     if roots.is_empty() { Err(unreadable()) } else { Ok(roots) }
+}
+
+/// Performs every check of rustls's default verifier except that of the host name.
+#[derive(Debug)]
+struct ChainVerifier {
+    roots: RootCertStore,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl ServerCertVerifier for ChainVerifier {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        _host: &ServerName<'_>,
+        _ocsp_response: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        let (parsed, algorithms) = (ParsedCertificate::try_from(certificate)?, self.algorithms.all);
+        verify_server_cert_signed_by_trust_anchor(&parsed, &self.roots, intermediates, now, algorithms)?;
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        verify_tls12_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        verify_tls13_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
+    }
 }
 
 #[cfg(test)]
@@ -131,6 +192,16 @@ mod tests {
     fn a_stricter_mode_is_never_weakened() {
         let strict = [("DATABASE_URL", "postgres://u@h/d?sslmode=verify-full")].into_iter().collect();
         assert_eq!(address(&strict), Ok(("postgres://u@h/d?sslmode=require".into(), Tls::Required)));
+    }
+
+    #[test]
+    fn verify_ca_checks_the_host_name_unless_a_root_certificate_is_set() {
+        let url = ("DATABASE_URL", "postgres://u@h/d?sslmode=verify-ca");
+        for (file, tls) in [(None, Tls::Required), (Some(""), Tls::Required), (Some("ca.pem"), Tls::VerifyCa)]
+        {
+            let environment = file.map(|file| (ROOT_CERTIFICATES, file)).into_iter().chain([url]).collect();
+            assert_eq!(address(&environment), Ok(("postgres://u@h/d?sslmode=require".into(), tls)));
+        }
     }
 
     #[test]

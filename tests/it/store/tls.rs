@@ -129,6 +129,9 @@ async fn a_function_talks_tls_to_the_server_that_its_authority_vouches_for_and_t
             let why = refusal(server.connect("localhost", mode, authority).await);
             assert!(why.contains("UnknownIssuer"), "{mode}, {what}: {why}");
         }
+    }
+    server.connect("127.0.0.1", "verify-ca", Some("ca")).await.expect("verify-ca ignores the host name");
+    for mode in ["require", "verify-full"] {
         let why = refusal(server.connect("127.0.0.1", mode, Some("ca")).await);
         assert!(why.contains("not valid for name"), "{mode}, another name: {why}");
     }
