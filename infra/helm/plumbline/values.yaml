@@ -18,7 +18,8 @@ database:
   host: ""
   port: 5432
   name: plumbline
-  # verify-full, or disable if something else encrypts the connection.
+  # verify-full; verify-ca, which requires caSecret, if the certificate does not name the host; or disable if something
+  # else encrypts the connection.
   sslMode: verify-full
   # Existing Secret whose ca.crt verifies the database. Default: the public CAs.
   caSecret: ""
@@ -91,7 +92,7 @@ executor:
   callbackUrl: ""
   # Time that Terraform or Helm gets to finish after an interrupt. The pod's grace period is 120 seconds longer.
   stopGraceSeconds: 480
-  # Makes a node drain wait for running executors. Raises KubePdbNotEnoughHealthyPods: see docs/deploy/kubernetes.md.
+  # Makes a node drain wait for running executors. Set it to false on AKS. See "Node drains" in docs/deploy/kubernetes.md.
   blockEviction: true
   # Executor settings from docs/reference/configuration.md, as NAME: "value".
   env: {}
@@ -128,12 +129,8 @@ ingress:
 networkPolicy:
   # Peers that may connect to the server in addition to executors, such as the ingress controller. Default: all.
   serverFrom: []
-  # Peers that answer the executors' DNS queries.
-  dns:
-    - namespaceSelector:
-        matchLabels: { kubernetes.io/metadata.name: kube-system }
-      podSelector:
-        matchLabels: { k8s-app: kube-dns }
+  # Peers that executors may reach on port 53. Default: any address, or only the kube-dns pods if executorInternet is false.
+  dns: []
   # Whether executors may connect to public IPv4 addresses.
   executorInternet: true
   # Additional egress rules for executors.

@@ -16,6 +16,12 @@ rejects() {
   [[ $output == *"$2"* ]] || die "$name rejected $1 without mentioning $2: $output"
 }
 
+# `dns_rule ARGUMENT...` prints the executors' egress rule for port 53.
+dns_rule() {
+  render --values "$CHART/ci/test-values.yaml" --show-only templates/network-policies.yaml "$@" |
+    awk -v RS='\n    - ' '/port: 53 /'
+}
+
 for name in helm3 helm4; do
   helm=$(tool "$name")
   "$helm" lint --strict --quiet --values "$CHART/ci/test-values.yaml" "$CHART"
@@ -32,6 +38,14 @@ for name in helm3 helm4; do
   [[ ${rendered%%profile-large.json*} != *16Gi* ]] || die "$name gives a profile's size to the default pod"
   [[ ${rendered#*profile-large.json} == *'"memory": "16Gi"'* ]] || die "$name ignores a profile's size"
 
+  rendered=$(dns_rule)
+  [[ $rendered == ports:* && $rendered != *to:* ]] || die "$name restricts DNS by default: $rendered"
+  [[ $(dns_rule --set networkPolicy.executorInternet=false) == *to:*kube-dns* ]] || die "$name opens port 53 without internet access"
+  [[ $(dns_rule --set 'networkPolicy.dns[0].ipBlock.cidr=10.0.0.10/32') == *to:*10.0.0.10/32* ]] || die "$name ignores networkPolicy.dns"
+
+  rendered=$(render --values "$CHART/ci/test-values.yaml" --set database.sslMode=verify-ca)
+  [[ $rendered == *verify-ca*PGSSLROOTCERT* && $rendered != *verify-full* ]] || die "$name ignores database.sslMode"
+
   rejects 'executor.profiles.default.businessUnits={data}' "propertyName 'default'"
   rejects executor.profiles.small.description=none businessUnits
   rejects server.image.digest=latest /server/image/digest
@@ -41,6 +55,7 @@ for name in helm3 helm4; do
   rejects publicUrl=http://localhost ingress.enabled
   rejects database.host= /database/host
   rejects database.sslMode=prefer /database/sslMode
+  rejects database.sslMode=verify-ca,database.caSecret= "requires database.caSecret"
   rejects executor.namespace=plumbline executor.namespace
   rejects secrets.server=plumbline-migrate secrets.migrate
   rejects 'privateNetworks={0.0.0.0/0}' "metadata address"

@@ -37,8 +37,17 @@ spec:
           podSelector:
             matchLabels: {{- include "plumbline.serverSelector" . | nindent 14 }}
       ports: [{ protocol: TCP, port: 8080 }]
-    - to: {{ toJson .Values.networkPolicy.dns }}
-      ports: [{ protocol: UDP, port: 53 }, { protocol: TCP, port: 53 }]
+    # On many managed clusters the resolver is not a pod, so by default this rule has no peers.
+    - ports: [{ protocol: UDP, port: 53 }, { protocol: TCP, port: 53 }]
+      {{- if .Values.networkPolicy.dns }}
+      to: {{ toJson .Values.networkPolicy.dns }}
+      {{- else if not .Values.networkPolicy.executorInternet }}
+      to:
+        - namespaceSelector:
+            matchLabels: { kubernetes.io/metadata.name: kube-system }
+          podSelector:
+            matchLabels: { k8s-app: kube-dns }
+      {{- end }}
     {{- if .Values.networkPolicy.executorInternet }}
     - to:
         - ipBlock:

@@ -8,6 +8,9 @@
 {{- if and .Values.ingress.enabled (not (hasPrefix "https://" .Values.publicUrl)) }}
   {{- fail "ingress.enabled requires a publicUrl that starts with https://" }}
 {{- end }}
+{{- if and (eq .Values.database.sslMode "verify-ca") (not .Values.database.caSecret) }}
+  {{- fail "database.sslMode verify-ca requires database.caSecret: without a host name check, only the database's own CA identifies it" }}
+{{- end }}
 {{- range .Values.privateNetworks }}
   {{- if or (hasPrefix "169." .) (lt (splitList "/" . | last | atoi) 8) }}
     {{- fail (printf "privateNetworks: %s could include the cloud metadata address; list only the private ranges that you use" .) }}
