@@ -3,9 +3,9 @@
 # Every step is checked through exit codes and JSON output. KEEP=1 keeps the temporary directory with the full logs.
 # PLUMBLINE_BIN names a directory with binaries to use instead of building them.
 set -euo pipefail
+"$(dirname "$0")/prerequisites.sh" demo
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
-need_git
 if [ -n "${PLUMBLINE_BIN:-}" ]; then BIN=$PLUMBLINE_BIN; else build_programs; fi
 use_tool helm
 

@@ -52,6 +52,12 @@ fn sigterm_leaves_no_process_or_temporary_directory() {
     assert!(!directories.iter().any(|path| Path::new(path).exists()), "{directories:?}");
 }
 
+#[test]
+fn the_prerequisite_check_prints_the_command_for_each_system() {
+    let output = Command::new(root().join("infra/tests/prerequisites.sh")).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+}
+
 /// Runs a Python script in a directory with these files. Returns whether it succeeded, and its output.
 fn python(script: &str, files: &[(&str, &str)], arguments: &[&str]) -> (bool, String) {
     let directory = tempfile::tempdir().unwrap();
