@@ -10,7 +10,7 @@ use serde_json::json;
 use super::program::{Up, command, scratch};
 use super::session::Session;
 use crate::clients::program;
-use crate::executor::providers::{Published, STACK};
+use crate::executor::providers::{Published, STACK, assert_used_image_terraform, image_terraform_directory};
 use crate::git::{commit_and_push, init_with_work_tree, serve};
 use crate::polling::eventually;
 
@@ -35,7 +35,8 @@ async fn a_provider_is_downloaded_once_and_again_only_if_its_cached_copy_is_corr
     let mut up =
         command(&Vec::from_iter("up --fsync off --port 0 --store-port 0 --pg-port 0 --scan off".split(' ')));
     up.arg("--dir").arg(&home).arg("--cache").arg(scratch.path().join("cache"));
-    up.env("PLUMBLINE_TOOL_DIRS", tofu.path.parent().unwrap());
+    let tools = [image_terraform_directory(), tofu.path.with_file_name("")];
+    up.env("PLUMBLINE_TOOL_DIRS", std::env::join_paths(tools).unwrap());
     up.env("PLUMBLINE_TERRAFORM_REGISTRY", &registry.url).env("PLUMBLINE_TOFU_REGISTRY", &registry.url);
     let mut up = Up::spawn(up, &home).await;
     std::fs::create_dir(&root).unwrap();
@@ -51,7 +52,7 @@ async fn a_provider_is_downloaded_once_and_again_only_if_its_cached_copy_is_corr
         session.run(run["id"].as_str().unwrap(), status).await
     };
 
-    plan("planned").await;
+    assert_used_image_terraform(&plan("planned").await);
     let object = cached(&home, *sha256).await;
     session.apply(workspace.as_str().unwrap()).await;
     assert_eq!(registry.provider_bytes(), *size_bytes, "the second plan and its apply use the cache");

@@ -21,6 +21,23 @@ module "stack" {
 }
 "#;
 
+/// The directory of a Terraform with the executor image's minor version.
+pub(crate) fn image_terraform_directory() -> PathBuf {
+    let program = std::env::var_os("PLUMBLINE_TEST_IMAGE_TERRAFORM");
+    PathBuf::from(program.expect("`make test-e2e` sets PLUMBLINE_TEST_IMAGE_TERRAFORM")).with_file_name("")
+}
+
+/// Requires that a run used the executor image's minor version of Terraform.
+pub(crate) fn assert_used_image_terraform(run: &serde_json::Value) {
+    let version = run["tool_version"].as_str().expect("the run has a tool version");
+    let (minor, _) = version.rsplit_once('.').expect("a patch number");
+    let dockerfile = include_str!("../../../infra/images/Dockerfile");
+    assert!(
+        dockerfile.contains(&format!("ARG TERRAFORM_VERSION={minor}.")),
+        "the image has no Terraform {minor}"
+    );
+}
+
 /// A registry with the provider of [`STACK`].
 pub(crate) struct Published {
     pub(crate) registry: Registry,
@@ -52,6 +69,9 @@ impl Published {
     fn world(&self) -> ExecutorFixture {
         let mut world = ExecutorFixture::with(&[("main.tf", STACK)]);
         world.environment.push(("PLUMBLINE_TERRAFORM_REGISTRY".into(), self.registry.url.clone()));
+        world
+            .environment
+            .push(("PLUMBLINE_TOOL_DIRS".into(), image_terraform_directory().display().to_string()));
         world
     }
 }

@@ -6,6 +6,7 @@ use plumbline_emulator::Options;
 
 use super::buckets::{ACCOUNT, Bucket};
 use super::{Estate, installed};
+use crate::executor::providers::{assert_used_image_terraform, image_terraform_directory};
 
 const MANAGED: &str = "--terragrunt --state-mode managed";
 const PASSWORD: &str = "correct-horse-battery";
@@ -24,8 +25,13 @@ fn terragrunt() -> Option<PathBuf> {
 }
 
 fn with(terragrunt: &Path) -> impl FnOnce(&mut Options) {
-    let directory = terragrunt.parent().expect("a directory").to_owned();
-    move |options| options.tool_dirs.push(directory)
+    move |options| {
+        // Terragrunt's own directory also has the unpinned Terraform that its conda package depends on.
+        let directory = options.cache.join("terragrunt-only");
+        std::fs::create_dir_all(&directory).expect("created");
+        std::os::unix::fs::symlink(terragrunt, directory.join("terragrunt")).expect("linked");
+        options.tool_dirs.extend([directory, image_terraform_directory()]);
+    }
 }
 
 /// A `dependency` block with the usual mock settings, and the inputs of a unit that reads its `id`.
@@ -73,6 +79,7 @@ async fn after_a_chain_of_units_is_applied_terragrunt_itself_plans_no_changes() 
         estate.plumb(&format!("workspace accept-backend {unit} --start-empty"), 0).await;
         estate.apply(unit).await;
     }
+    assert_used_image_terraform(&estate.newest().await);
 
     // `db` calls `get_repo_root`, which needs a Git work tree.
     estate.plumb("workspace update db --uploads plan", 0).await;
@@ -82,7 +89,12 @@ async fn after_a_chain_of_units_is_applied_terragrunt_itself_plans_no_changes() 
     let state = bucket.find("app.tfstate").await.expect("the state is in the bucket");
     assert_eq!(state["outputs"]["id"]["value"], "app-of-db-of-vpc-of-none");
     // With changes, the exit code would be 2.
-    let plan = format!("TG_TF_PATH=terraform '{}' plan -detailed-exitcode -no-color", terragrunt.display());
+    let terraform = image_terraform_directory().join("terraform");
+    let plan = format!(
+        "TG_TF_PATH='{}' '{}' plan -detailed-exitcode -no-color",
+        terraform.display(),
+        terragrunt.display()
+    );
     for unit in ["vpc", "db", "app"] {
         let output = bucket.locally(&estate.work_tree().join(unit), &plan).await;
         assert!(output.contains("No changes"), "{output}");
