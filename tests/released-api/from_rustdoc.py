@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Prints Rust code that type-checks only against the public API described by a directory of rustdoc JSON files.
 
-Usage: from_rustdoc.py JSON_DIRECTORY. README.md has the command that writes the JSON files.
+Usage: from_rustdoc.py JSON_DIRECTORY [EARLIER_FILE...]. README.md has the command that writes the JSON files.
+`#[doc(hidden)]` items, and the checks that the files of earlier releases make, are left out.
 """
 
 import json
@@ -54,11 +55,47 @@ CRATES: dict[str, Json] = {}
 DEFINITIONS: dict[Key, tuple[str, Json]] = {}
 # The path through which the generated code names an item.
 PUBLIC: dict[Key, str] = {}
+# Items that are reachable only through `#[doc(hidden)]` paths.
+INTERNAL: set[Key] = set()
 UNCHECKED: set[str] = set()
 
 
 class Inexpressible(Exception):
     """Code outside the crate cannot write this part of the API."""
+
+
+class Internal(Inexpressible):
+    """This part of the API is not part of the release."""
+
+
+class Earlier:
+    """The generated file of an earlier release."""
+
+    def __init__(self, file: str) -> None:
+        self.text = Path(file).read_text()
+        self.names: dict[str, str] = {}
+        for module, imports in re.findall(r"(?m)^use (\S+)::\{(.*)\};", self.text):
+            self.names |= {f"{module}::{each[0]}": each[-1] for each in map(str.split, imports.split(", "))}
+        self.blocks: dict[str, str] = dict(re.findall(r"(?ms)^const _: \(\) = \{ use (\S+) as m;(.*?)^\};", self.text))
+        # The paths through which it checks items, and their other paths.
+        self.paths = set(self.names)
+        for module, block in self.blocks.items():
+            self.paths |= {f"{module}::{name}" for name in re.findall(r"\bm::(\w+)", block)}
+        self.aliases: set[str] = set()
+        for module, names in re.findall(r"(?m)^same_items!\(\w+, (\S+), \S+: (.*)\);", self.text):
+            self.aliases |= {f"{module}::{name.split()[0]}" for name in names.split(", ")}
+        self.bounds: defaultdict[str, str] = defaultdict(str)
+        for own, bounds in re.findall(r"fn _impl\d+.*?\(v: (.*?)\) -> impl (.*?)(?: where .*)? \{ v \}", self.text):
+            self.bounds[own] += f" + {bounds} + "
+
+    def spell(self, code: str) -> str:
+        return re.sub("`(.*?)`", lambda found: self.names.get(found[1], found[0]), code)
+
+    def has_check(self, module: str, line: str) -> bool:
+        return f"    {self.spell(line)}\n" in self.blocks.get(module, "")
+
+    def has_implementation(self, own: str, bound: str) -> bool:
+        return f" + {self.spell(bound)} + " in self.bounds[self.spell(own)]
 
 
 def tagged(value: Json) -> tuple[str, Json]:
@@ -79,42 +116,51 @@ def items(crate: str, numbers: Iterable[int | None]) -> list[Json]:
     return [CRATES[crate]["index"][str(number)] for number in numbers if number is not None]
 
 
+def is_hidden(item: Json) -> bool:
+    return {"other": "#[doc(hidden)]"} in item["attrs"]
+
+
+def documented(crate: str, numbers: Iterable[int | None]) -> list[Json]:
+    return [item for item in items(crate, numbers) if not is_hidden(item)]
+
+
 @cache
-def exports(crate: str, module: int) -> dict[tuple[str, str], Key]:
-    """The public items of a module, by namespace and name."""
-    named: dict[tuple[str, str], Key] = {}
-    globbed: dict[tuple[str, str], Key] = {}
+def exports(crate: str, module: int) -> dict[tuple[str, str], tuple[Key, bool]]:
+    """The public items of a module by namespace and name, and whether the module hides them."""
+    named: dict[tuple[str, str], tuple[Key, bool]] = {}
+    globbed: dict[tuple[str, str], tuple[Key, bool]] = {}
     for item in items(crate, items(crate, [module])[0]["inner"]["module"]["items"]):
         kind, inner = tagged(item["inner"])
         if item["visibility"] != "public":
             continue
         if kind != "use" or not inner["is_glob"]:
             key = key_of(crate, inner["id"] if kind == "use" else item["id"])
-            named[key[0], item["name"] or inner["name"]] = key
-        elif str(inner["id"]) in CRATES[crate]["index"]:
-            globbed |= exports(crate, inner["id"])
-        else:
-            owner, source = DEFINITIONS[key_of(crate, inner["id"])]
-            globbed |= exports(owner, source["id"])
+            named[key[0], item["name"] or inner["name"]] = key, is_hidden(item)
+            continue
+        is_local = str(inner["id"]) in CRATES[crate]["index"]
+        owner, source = (crate, inner) if is_local else DEFINITIONS[key_of(crate, inner["id"])]
+        for name, (key, hidden) in exports(owner, source["id"]).items():
+            globbed[name] = key, hidden or is_hidden(item)
     return globbed | named
 
 
-def walk(crate: str, module: int, path: str, hidden: bool = False) -> Iterator[tuple[bool, str, Key]]:
-    """Every public path below a module, and whether it leads through a `#[doc(hidden)]` glob import."""
-    children = items(crate, items(crate, [module])[0]["inner"]["module"]["items"])
-    shown = {child["name"] or child["inner"].get("use", {}).get("name") for child in children}
-    hides = any("use" in child["inner"] and {"other": "#[doc(hidden)]"} in child["attrs"] for child in children)
-    for (_, name), key in exports(crate, module).items():
-        is_hidden = hidden or (hides and name not in shown)
-        yield is_hidden, f"{path}::{name}", key
+def walk(crate: str, module: int, path: str, in_hidden: bool = False) -> Iterator[tuple[bool, str, Key]]:
+    """Every public path below a module, and whether it leads through a `#[doc(hidden)]` item or import."""
+    in_hidden |= is_hidden(items(crate, [module])[0])
+    for (_, name), (key, hidden) in exports(crate, module).items():
+        hidden |= in_hidden or (key in DEFINITIONS and is_hidden(DEFINITIONS[key][1]))
         if key in DEFINITIONS and "module" in DEFINITIONS[key][1]["inner"]:
-            yield from walk(DEFINITIONS[key][0], DEFINITIONS[key][1]["id"], f"{path}::{name}", is_hidden)
+            yield from walk(DEFINITIONS[key][0], DEFINITIONS[key][1]["id"], f"{path}::{name}", hidden)
+        else:
+            yield hidden, f"{path}::{name}", key
 
 
 def public_path(key: Key) -> str:
     crate, *modules, name = key[1].split("::")
     if key in PUBLIC:
         return PUBLIC[key]
+    if key in INTERNAL:
+        raise Internal(f"{key[1]} is internal")
     if crate in CRATES:
         raise Inexpressible(f"{key[1]} has no public path")
     for prefix, module in PUBLIC_MODULES.items():
@@ -274,9 +320,10 @@ def fields(syntax: Syntax, item: Json) -> tuple[str, dict[str, str], bool]:
     """The form of a struct or variant, the types of its public fields, and whether it has no other fields."""
     form, inner = tagged(tagged(item["inner"])[1]["kind"])
     numbers = inner["fields"] if isinstance(inner, dict) else inner or []
-    hidden = None in numbers or (isinstance(inner, dict) and inner["has_stripped_fields"])
+    public = documented(syntax.crate, numbers)
+    hidden = len(public) < len(numbers) or (isinstance(inner, dict) and inner["has_stripped_fields"])
     types = {}
-    for field in items(syntax.crate, numbers):
+    for field in public:
         name = f"r#{field['name']}" if field["name"] in ("type", "ref", "match") else field["name"]
         try:
             types[name] = syntax.type(field["inner"]["struct_field"])
@@ -339,13 +386,16 @@ def implementor(syntax: Syntax, path: str, trait: Json, methods: list[Json]) -> 
 class Checks:
     """The generated lines, by the public module that they check."""
 
-    def __init__(self) -> None:
+    def __init__(self, earlier: list[Earlier]) -> None:
+        self.earlier = earlier
         self.lines: defaultdict[str, list[str]] = defaultdict(list)
         self.module = ""
 
     def add(self, subject: str, write: Callable[..., str], *given: object) -> None:
         try:
-            self.lines[self.module].append(write(*given))
+            line = write(*given)
+            if not any(release.has_check(self.module, line) for release in self.earlier):
+                self.lines[self.module].append(line)
         except Inexpressible as reason:
             UNCHECKED.add(f"{subject}: {reason}")
 
@@ -356,15 +406,15 @@ class Checks:
             self.add(path, shape, syntax, f"`{path}`", item)
         elif kind == "trait":
             self.trait(syntax, path, item)
-        elif kind != "module":
+        else:
             self.add(path, member, syntax, f"_{name}", f"m::{name}", item)
-        for block in items(crate, inner.get("impls", [])):
+        for block in documented(crate, inner.get("impls", [])):
             if not block["inner"]["impl"]["trait"]:
                 self.methods(syntax, path, block["inner"]["impl"])
 
     def methods(self, syntax: Syntax, path: str, block: Json) -> None:
         own = syntax.type(block["for"])
-        for each in items(syntax.crate, block["items"]):
+        for each in documented(syntax.crate, block["items"]):
             name, call = f"_{path.rpartition('::')[2]}_{each['name']}", f"<{own}>::{each['name']}"
             self.add(
                 f"{path}::{each['name']}", member, replace(syntax, self_type=own), name, call, each, block["generics"]
@@ -372,7 +422,7 @@ class Checks:
 
     def trait(self, syntax: Syntax, path: str, item: Json) -> None:
         name, trait = f"_{item['name']}", item["inner"]["trait"]
-        methods = items(syntax.crate, trait["items"])
+        methods = documented(syntax.crate, trait["items"])
         required = [each for each in methods if not tagged(each["inner"])[1].get("has_body")]
         for chosen in [required] + [methods] * (methods != required):
             self.add(path, implementor, syntax, f"`{path}`", trait, chosen)
@@ -402,7 +452,7 @@ class Checks:
             if item["crate_id"] or not block or not block["trait"] or block["blanket_impl"] or block["is_negative"]:
                 continue
             trait = key_of(crate, block["trait"]["id"])[1]
-            if trait.rpartition("::")[2] in IGNORED_TRAITS:
+            if trait.rpartition("::")[2] in IGNORED_TRAITS or is_hidden(item):
                 continue
             try:
                 own = Syntax(crate, elided="'s").type(block["for"])
@@ -412,13 +462,16 @@ class Checks:
                     block["trait"], [f"{name} = {syntax.type(each['type'])}" for name, each in types if each]
                 )
                 parameters, predicates = syntax.generics(block["generics"])
+            except Internal:
+                continue
             except Inexpressible as reason:
                 UNCHECKED.add(f"impl {trait}: {reason}")
                 continue
             if parameters == ["'de"] and "'de" not in own:
                 parameters.remove("'de")
                 bound = f"for<'de> {bound}"
-            groups[own, tuple(parameters), tuple(predicates)].add(bound)
+            if not any(release.has_implementation(own, bound) for release in self.earlier):
+                groups[own, tuple(parameters), tuple(predicates)].add(bound)
         for index, (group, bounds) in enumerate(sorted(groups.items())):
             generics = list(group[1]), list(group[2])
             self.lines[crate].append(
@@ -440,7 +493,7 @@ def shorten(code: str) -> str:
     return f"{uses}\n{re.sub('`(.*?)`', lambda found: names[found[1]], code)}"
 
 
-def main(directory: str) -> None:
+def main(directory: str, earlier: list[Earlier]) -> None:
     for file in sorted(Path(directory).glob("plumbline_*.json")):
         CRATES[file.stem] = document = json.loads(file.read_text())
         if document["format_version"] != FORMAT_VERSION:
@@ -451,20 +504,22 @@ def main(directory: str) -> None:
     if not CRATES:
         sys.exit(f"{directory} has no plumbline_*.json files")
 
-    # Items are checked through one path: a documented one in the defining crate, if there is one.
     paths = [each for crate, document in CRATES.items() for each in walk(crate, document["root"], crate)]
-    paths.sort(key=lambda each: (each[0], each[1].split("::")[0] != each[2][1].split("::")[0], each[1]))
+    INTERNAL.update(key for _, _, key in paths if key in DEFINITIONS)
+    # Items are checked through one path: that of an earlier release, or else one in the defining crate.
+    released = {path for release in earlier for path in release.paths}
+    paths = [each for each in paths if not each[0] or each[1] in released]
+    INTERNAL.difference_update(key for _, _, key in paths)
+    paths.sort(key=lambda each: (each[1] not in released, each[1].split("::")[0] != each[2][1].split("::")[0], each[1]))
     aliases: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
     for _, path, key in paths:
         module, _, name = path.rpartition("::")
         first = PUBLIC.setdefault(key, path) if key in DEFINITIONS else public_path(key)
-        if key in DEFINITIONS and "module" in DEFINITIONS[key][1]["inner"]:
-            continue
-        if first != path:
+        if first != path and not any(path in release.aliases for release in earlier):
             original, _, original_name = first.rpartition("::")
             aliases[module, original].append(name if name == original_name else f"{name} = {original_name}")
 
-    checks = Checks()
+    checks = Checks(earlier)
     for key, path in sorted(PUBLIC.items(), key=lambda each: each[1]):
         checks.item(DEFINITIONS[key][0], path, DEFINITIONS[key][1])
     for crate in CRATES:
@@ -476,10 +531,11 @@ def main(directory: str) -> None:
     for index, ((module, original), names) in enumerate(sorted(aliases.items())):
         code += f"same_items!(alias{index}, {module}, {original}: {', '.join(names)});\n"
     print("// @generated by from_rustdoc.py from the rustdoc JSON of a release. Do not edit.")
-    print(f"// {len(CRATES)} crates, {len(paths)} public paths, {len(PUBLIC)} items.")
-    print(f"// Not checked: {len(UNCHECKED)}.", *sorted(UNCHECKED), sep="\n// - ")
+    print(f"// {len(CRATES)} crates, {len(paths)} public paths, {len(PUBLIC)} items, including those of earlier releases.")
+    unchecked = sorted(each for each in UNCHECKED if not any(each in release.text for release in earlier))
+    print(f"// Not checked: {len(unchecked)}.", *unchecked, sep="\n// - ")
     print(f"\nuse super::{{awaited, is}};\n{shorten(code)}", end="")
 
 
 if __name__ == "__main__":
-    main(sys.argv[1]) if len(sys.argv) == 2 else sys.exit(__doc__)
+    main(sys.argv[1], [Earlier(file) for file in sys.argv[2:]]) if len(sys.argv) > 1 else sys.exit(__doc__)
