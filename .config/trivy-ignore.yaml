@@ -13,7 +13,7 @@ secrets:
       - tests/it/store/object_stores/fake_gcs.rs
   - id: jwt-token
     statement: Valid only for the fixture's database, whose root key is published in the same file.
-    paths: [tests/fixtures/release-0.1.0/expected.json, tests/fixtures/release-0.2.0/expected.json]
+    paths: [tests/fixtures/release-*/expected.json]
   - id: plumbline-api-key
     statement: Valid only for the fixture's database.
-    paths: [tests/fixtures/release-0.1.0/expected.json, tests/fixtures/release-0.2.0/expected.json]
+    paths: [tests/fixtures/release-*/expected.json]

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs compose.yaml on a real Docker engine: smoke test, redeployment, TLS, Forgejo's wiring, backup and restore,
-# the upgrade from release 0.2.0, and the watchdog.
+# upgrades from releases, and the watchdog.
 # The engine must be on this machine, because the test uses bind mounts and published ports.
 set -euo pipefail
 # shellcheck source=infra/tests/lib.sh
@@ -336,19 +336,42 @@ restore_database_only() {
 
 state_is_served() { plumb state pull --quiet slow | cmp - "$scratch/newer.tfstate"; }
 
-# The Compose files are those of release 0.2.0, and the images are the current ones. Sets $minio_backup.
-upgrade_from_minio() {
-  step "An installation of release 0.2.0 does not upgrade until its objects are copied"
+# `install_release VERSION` stores a state in a new installation with that release's Compose files and the current images.
+install_release() {
   quietly remove_installation
   http_port=$(free_port)
   PLUMB_SERVER=http://localhost:$http_port
   configure COMPOSE_PROFILES= PLUMBLINE_REPLICAS=1 "PLUMBLINE_HTTP_PORT=$http_port" "PLUMBLINE_PUBLIC_URL=$PLUMB_SERVER"
-  cp -R tests/fixtures/release-0.2.0/compose/. "$checkout"
+  cp -R "tests/fixtures/release-$1/compose/." "$checkout"
   up
   sign_in
   quietly plumb workspace import "$CLONE_URL" --ref slow
   quietly plumb workspace update slow --state-writes runs_and_people
   quietly plumb state push slow "$scratch/newer.tfstate" --yes
+}
+
+upgrade_directory_store() {
+  local backup
+  step "An installation of release 0.3.0 upgrades, and its backup is restored"
+  install_release 0.3.0
+  backup=$(job --no-deps backup now)
+
+  copy_compose_files
+  quietly job migrate
+  up
+  quietly state_is_served
+
+  quietly remove_installation
+  quietly job restore "$backup"
+  up
+  sign_in
+  quietly state_is_served
+}
+
+# Sets $minio_backup.
+upgrade_from_minio() {
+  step "An installation of release 0.2.0 does not upgrade until its objects are copied"
+  install_release 0.2.0
   minio_backup=$(job --no-deps backup now)
 
   copy_compose_files
@@ -421,6 +444,7 @@ check_backups
 check_logs
 restore_backup
 restore_database_only
+upgrade_directory_store
 upgrade_from_minio
 restore_minio_backup
 check_watchdog

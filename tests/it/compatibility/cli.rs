@@ -99,11 +99,16 @@ fn from_help(binaries: &Path, program: &str) -> Surface {
             if syntax[0] == "help" || long == Some("--help") || (global && path != program) {
                 continue;
             }
+            let is_argument = entry.starts_with(['-', '<', '[']);
             // The top-level help of 0.2.0 has a heading for each group of commands.
-            if heading == "Commands" || (path == program && !entry.starts_with(['-', '<', '['])) {
+            if heading == "Commands" || (path == program && !is_argument) {
                 let subcommand = format!("{path} {}", syntax[0]);
                 surface.facts(&subcommand).extend(aliases.iter().map(|alias| format!("alias={alias}")));
                 pending.push(subcommand);
+                continue;
+            }
+            // Other lists explain values or give examples.
+            if !is_argument {
                 continue;
             }
             position += usize::from(long.is_none());

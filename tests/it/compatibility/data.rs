@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _, migrate};
+use plumbline_core::platform::db::{Connect, Db, MIGRATIONS, PgMode, Query as _, migrate};
 use plumbline_core::platform::rekeys::SEALED_COLUMNS;
 use plumbline_core::platform::secrets::Place;
 use plumbline_core::platform::tasks::{self, TaskClass, TaskKind};
@@ -17,14 +17,31 @@ use serde_json::{Value, json};
 use super::{fixture, read_fixture};
 use crate::cli::server::Plumb;
 use crate::emulator::program::{programs, scratch};
-use crate::emulator::session::client;
+use crate::emulator::session::{Session, client};
 
 const POSTGRES_PASSWORD: &str = "fake-postgres-password";
 const DAY: Duration = Duration::from_hours(24);
 
+#[derive(Clone, Copy)]
+struct Release {
+    version: &'static str,
+    last_migration: i32,
+    /// The release's `INDEX_FORMAT`.
+    index_format: i32,
+    /// The default of an installation that the release created.
+    drift_interval_hours: u32,
+}
+
+const RELEASE_0_1_0: Release =
+    Release { version: "0.1.0", last_migration: 1084, index_format: 1, drift_interval_hours: 0 };
+const RELEASE_0_2_0: Release =
+    Release { version: "0.2.0", last_migration: 1107, index_format: 2, drift_interval_hours: 0 };
+const RELEASE_0_3_0: Release =
+    Release { version: "0.3.0", last_migration: 1152, index_format: 3, drift_interval_hours: 24 };
+
 #[tokio::test(flavor = "multi_thread")]
 async fn data_written_by_release_0_1_0_opens_after_migration() {
-    check("0.1.0", &[]).await;
+    check(RELEASE_0_1_0, &[]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -40,14 +57,65 @@ async fn data_written_by_release_0_2_0_opens_after_migration() {
         "inventory/scans",
         "inventory/ignore-rules",
     ];
-    check("0.2.0", &new_lists).await;
+    check(RELEASE_0_2_0, &new_lists).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn data_written_by_release_0_3_0_opens_after_migration() {
+    let new_lists = [
+        "teams",
+        "grants",
+        "approval-rules",
+        "auto-apply-rules",
+        "drift-repair-rules",
+        "modules",
+        "host-aliases",
+        "module-usage/workspaces",
+    ];
+    check(RELEASE_0_3_0, &new_lists).await;
+}
+
+/// The run plans an upload that calls a registry module. Its approver is a viewer, whose team has a grant.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_waiting_run_of_release_0_3_0_is_applied_and_its_upload_runs_again() {
+    // Only the Terraform version that wrote a plan can apply it, and this one is pinned exactly.
+    let terraform =
+        std::env::var_os("PLUMBLINE_TEST_OLDER_TERRAFORM").expect("`make test-e2e` installs Terraform 1.5.7");
+    let directory = scratch();
+    let mut options = Options::scratch(directory.path().join("home"), programs());
+    options.tool_dirs.push(Path::new(&terraform).parent().unwrap().to_owned());
+    let estate = Estate::open(RELEASE_0_3_0, options).await;
+    let (url, passwords) = (estate.emulator.url(), &estate.expected["passwords"]);
+    let admin = Session::sign_in_at(url, "admin@localhost", text(&passwords["admin@localhost"])).await;
+    let ada = Session::sign_in_at(url, "ada@example.com", text(&passwords["ada@example.com"])).await;
+    let id = text(&estate.expected["upload_run_id"]);
+    let waiting = estate.recorded(&format!("runs/{id}"));
+    let (approve, digest) =
+        (format!("approvals/{id}/approve"), json!({ "digest": waiting["approval_digest"] }));
+
+    let outsider = estate.as_admin(Method::POST, &approve).json(&digest).send().await.unwrap();
+    assert_eq!(outsider.status(), 409, "the approval rule requires a member of the team");
+    ada.post(&approve, digest).await;
+    ada.run(id, "applied").await;
+    let outputs = admin.get(&format!("workspaces/{}/outputs", text(&waiting["workspace_id"]))).await;
+    assert_eq!(outputs["items"][0]["value"], "site-1.1.0", "{outputs}");
+
+    // Unlike the apply, a new plan downloads the upload and the module.
+    let plan = json!({ "workspace_id": waiting["workspace_id"], "command": "plan", "upload_id": waiting["upload"]["id"] });
+    let started = ada.post("runs", plan).await;
+    assert_eq!(ada.run(text(&started["id"]), "planned").await["has_changes"], false);
+
+    estate.emulator.stop().await.unwrap();
 }
 
 /// One emulator serves all checks. The recorded responses come first, because the other checks write. They must include
 /// a list with items for each path suffix in `lists`.
-async fn check(release: &'static str, lists: &[&str]) {
+async fn check(release: Release, lists: &[&str]) {
     let directory = scratch();
-    let estate = Estate::open(release, &directory.path().join("home")).await;
+    // No task may run: the data names servers that existed only when it was generated.
+    let mut options = Options::scratch(directory.path().join("home"), programs());
+    options.wakes = Wakes::Never;
+    let estate = Estate::open(release, options).await;
     for suffix in lists {
         let mut found =
             estate.responses().iter().filter(|response| text(&response["path"]).ends_with(suffix));
@@ -56,7 +124,7 @@ async fn check(release: &'static str, lists: &[&str]) {
 
     estate.responses_are_unchanged().await;
     let drift = send(estate.as_admin(Method::GET, "integrations/drift")).await;
-    assert_eq!(drift["interval_hours"], 0, "an upgrade does not turn drift checks on");
+    assert_eq!(drift["interval_hours"], release.drift_interval_hours, "an upgrade keeps the default");
     estate.encrypted_values_decrypt().await;
     estate.passwords_and_api_key_work().await;
     estate.waiting_run_can_be_approved().await;
@@ -67,23 +135,24 @@ async fn check(release: &'static str, lists: &[&str]) {
 }
 
 struct Estate {
-    release: &'static str,
+    release: Release,
     emulator: Emulator,
     expected: Value,
     http: reqwest::Client,
 }
 
 impl Estate {
-    async fn open(release: &'static str, home: &Path) -> Self {
-        let expected: Value = serde_json::from_str(&read_fixture(release, "expected.json")).unwrap();
-        // No task may run: the data names servers that existed only when it was generated.
-        let mut options = Options::scratch(home, programs());
-        options.wakes = Wakes::Never;
+    async fn open(release: Release, mut options: Options) -> Self {
+        let expected: Value = serde_json::from_str(&read_fixture(release.version, "expected.json")).unwrap();
+        let home = &options.directory;
         options.sweep_interval = DAY;
         options.limits.release_scan_period = DAY;
         restore_database(release, &options, &expected["saved_at"]).await;
-        let copy =
-            std::process::Command::new("cp").arg("-R").arg(fixture(release, "objects")).arg(home).status();
+        let copy = std::process::Command::new("cp")
+            .arg("-R")
+            .arg(fixture(release.version, "objects"))
+            .arg(home)
+            .status();
         assert!(copy.unwrap().success());
         for (name, content) in expected["object_metadata"].as_object().unwrap() {
             std::fs::write(home.join("objects").join(name), text(content)).unwrap();
@@ -122,7 +191,12 @@ impl Estate {
             }
         }
         assert!(self.responses().len() > 100);
-        assert!(differences.is_empty(), "changed since {}:\n{}", self.release, differences.join("\n"));
+        assert!(
+            differences.is_empty(),
+            "changed since {}:\n{}",
+            self.release.version,
+            differences.join("\n")
+        );
     }
 
     async fn encrypted_values_decrypt(&self) {
@@ -167,9 +241,10 @@ impl Estate {
         assert_eq!(workspaces["items"][0]["name"], text(&self.recorded("workspaces")["items"][0]["name"]));
     }
 
+    /// Approves the oldest waiting run, which every release has.
     async fn waiting_run_can_be_approved(&self) {
         let runs = self.recorded("runs")["items"].as_array().unwrap();
-        let id = text(&runs.iter().find(|run| run["status"] == "awaiting_approval").unwrap()["id"]);
+        let id = text(&runs.iter().rfind(|run| run["status"] == "awaiting_approval").unwrap()["id"]);
         let run = format!("runs/{id}");
         let digest = text(&self.recorded(&run)["approval_digest"]);
 
@@ -185,7 +260,8 @@ impl Estate {
             let ran = plumb.run_with(arguments, stdin).await;
             assert_eq!(ran.code, 0, "{ran:?}");
         };
-        let (old, new) = (fixture(self.release, "audit-export.jsonl"), plumb.config().join("export.jsonl"));
+        let (old, new) =
+            (fixture(self.release.version, "audit-export.jsonl"), plumb.config().join("export.jsonl"));
         let (old, new) = (old.to_str().unwrap(), new.to_str().unwrap());
         let password = text(&self.expected["passwords"]["admin@localhost"]);
         succeeds(&["login", "--email", "admin@localhost", "--password-stdin"], password).await;
@@ -213,7 +289,8 @@ impl Estate {
         let restore = "UPDATE state_indexes SET format = format - $1";
         let states = deps.db.conn().await.unwrap().execute(restore, &[&INDEX_FORMAT]).await.unwrap();
         let due = resources::sweeps::enqueue_due(deps).await.unwrap();
-        assert!(due > 0 && u64::try_from(due) == Ok(states), "{due} of {states} states are due");
+        let outdated = if self.release.index_format < INDEX_FORMAT { states } else { 0 };
+        assert!(states > 0 && u64::try_from(due) == Ok(outdated), "{due} of {states} states are due");
         loop {
             let claimed =
                 tasks::service::claim(&deps.db, TaskClass::Short, "test", 20, &deps.limits).await.unwrap();
@@ -261,7 +338,7 @@ impl Estate {
 
 /// Restores the dump into the emulator's directory and sets the database clock back to the time of the dump, so that
 /// no token, plan or instance has expired.
-async fn restore_database(release: &str, options: &Options, saved_at: &Value) {
+async fn restore_database(release: Release, options: &Options, saved_at: &Value) {
     let settings = Settings {
         directory: options.directory.join("postgres"),
         cache: options.cache.join("postgres"),
@@ -277,7 +354,7 @@ async fn restore_database(release: &str, options: &Options, saved_at: &Value) {
         "CREATE OR REPLACE FUNCTION plumbline_now() RETURNS timestamptz LANGUAGE sql VOLATILE PARALLEL SAFE
          AS $$ SELECT clock_timestamp() - interval '{age_seconds} seconds' $$"
     );
-    let dump = read_fixture(release, "database.sql");
+    let dump = read_fixture(release.version, "database.sql");
     for (database, sql) in
         [("postgres", "CREATE DATABASE plumbline"), ("plumbline", &dump), ("plumbline", &clock)]
     {
@@ -290,7 +367,8 @@ async fn restore_database(release: &str, options: &Options, saved_at: &Value) {
     // formats are raised until `resource_index_is_rebuilt_once` restores them.
     let db = Db::new(&Connect { url: cluster.url("plumbline"), pool_size: 1, mode: PgMode::Direct }).unwrap();
     let mut conn = db.conn().await.unwrap();
-    assert!(migrate(&mut conn).await.unwrap() > 0);
+    let newer = MIGRATIONS.iter().filter(|migration| migration.version > release.last_migration);
+    assert_eq!(migrate(&mut conn).await.unwrap(), newer.count());
     conn.execute("UPDATE state_indexes SET format = format + $1", &[&INDEX_FORMAT]).await.unwrap();
     drop(conn);
     db.close();

@@ -5,12 +5,14 @@
 mod api;
 mod cli;
 mod data;
+mod library;
+mod migrations;
 mod names;
 mod surface;
 
 use std::path::{Path, PathBuf};
 
-const RELEASES: [&str; 2] = ["0.1.0", "0.2.0"];
+const RELEASES: [&str; 3] = ["0.1.0", "0.2.0", "0.3.0"];
 
 fn fixture(release: &str, name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("fixtures/release-{release}")).join(name)

@@ -1,0 +1,20 @@
+//! A database never applies a migration twice, so an edit to a released one would reach only new installations.
+
+use plumbline_core::platform::db::MIGRATIONS;
+use ring::digest::{SHA256, digest};
+
+use super::{RELEASES, read_fixture};
+
+#[test]
+fn released_migrations_are_unchanged_and_come_first() {
+    let [.., newest] = RELEASES;
+    let mut current = MIGRATIONS.iter().map(|migration| {
+        let checksum = hex::encode(digest(&SHA256, migration.sql.as_bytes()));
+        format!("{checksum}  {}_{}.sql", migration.version, migration.name)
+    });
+    let released = read_fixture(newest, "migrations.sha256");
+    assert!(released.lines().count() >= 100);
+    for line in released.lines() {
+        assert_eq!(current.next().as_deref(), Some(line), "add a migration after those of {newest} instead");
+    }
+}
