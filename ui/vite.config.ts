@@ -1,10 +1,11 @@
 import { fileURLToPath } from "node:url";
 import react from "@vitejs/plugin-react";
 import { defineConfig } from "vitest/config";
+import { fewRequests } from "./build/requests.ts";
 import { POLICY, serverFiles } from "./build/serverFiles.ts";
 
 export default defineConfig({
-  plugins: [react(), serverFiles()],
+  plugins: [react(), fewRequests(), serverFiles()],
   resolve: { alias: { "@": fileURLToPath(new URL("src", import.meta.url)) } },
   // The Content Security Policy allows no inline fonts.
   build: {

@@ -3,6 +3,7 @@ import { parseJson } from "@/text/json";
 import { ApiError } from "./errors";
 import type { paths } from "./schema";
 import { createSignal } from "./signal";
+import { withSlot } from "./slots";
 import type { Arguments, Method, Options, PathOf, Result, Version } from "./types";
 
 const TIMEOUT_MS = 60_000;
@@ -63,9 +64,13 @@ const request = createClient<paths>().request as (
 ) => Promise<{ data?: string; error?: unknown; response: Response }>;
 
 /** Sends one request with the given headers, and nothing else. */
-export async function send(
+export function send(call: Call, headers: Record<string, string | undefined> = {}): Promise<Reply> {
+  return withSlot(() => sendNow(call, headers));
+}
+
+async function sendNow(
   { method, path, options }: Call,
-  headers: Record<string, string | undefined> = {},
+  headers: Record<string, string | undefined>,
 ): Promise<Reply> {
   const { body, version, signal } = options;
   const timeout = AbortSignal.timeout(TIMEOUT_MS);
