@@ -4,7 +4,7 @@
 #   3. the launchers, so that no new executor calls a callback that is older than itself, and the console, likewise for api.
 
 locals {
-  functions = {
+  function_defaults = {
     migrate    = { memory_mib = 512, timeout_seconds = 900 }
     api        = { memory_mib = 1024, timeout_seconds = 30 }
     tfstate    = { memory_mib = 1024, timeout_seconds = 30 }
@@ -16,6 +16,10 @@ locals {
     drift      = { memory_mib = 256, timeout_seconds = 120 }
     worker     = { memory_mib = 1024, timeout_seconds = 900 }
     reconciler = { memory_mib = 1024, timeout_seconds = 900 }
+  }
+  functions = {
+    for name, limits in local.function_defaults :
+    name => merge(limits, { memory_mib = min(limits.memory_mib, var.function_memory_mib_max) })
   }
   launchers   = toset(["worker", "reconciler"])
   services    = setsubtract(keys(local.functions), setunion(local.launchers, ["migrate", "console"]))

@@ -36,7 +36,7 @@ variable "package_path" {
   nullable    = false
 
   validation {
-    condition     = alltrue([for name in keys(local.functions) : fileexists(replace(var.package_path, "{function}", name))])
+    condition     = alltrue([for name in keys(local.function_defaults) : fileexists(replace(var.package_path, "{function}", name))])
     error_message = "package_path must name an existing file for every function. Run infra/scripts/deploy.sh build."
   }
 }
@@ -91,8 +91,8 @@ variable "environment" {
   nullable    = false
 
   validation {
-    condition     = length(setsubtract(keys(var.environment), concat(keys(local.functions), ["all", "executor"]))) == 0
-    error_message = "The keys of environment must be all, executor or one of ${join(", ", keys(local.functions))}."
+    condition     = length(setsubtract(keys(var.environment), concat(keys(local.function_defaults), ["all", "executor"]))) == 0
+    error_message = "The keys of environment must be all, executor or one of ${join(", ", keys(local.function_defaults))}."
   }
 
   validation {
@@ -144,6 +144,18 @@ variable "shared_concurrency" {
   type        = bool
   default     = false
   nullable    = false
+}
+
+variable "function_memory_mib_max" {
+  description = "Upper limit on each function's memory in MiB, for an account with a reduced Lambda memory quota. The largest function uses 2048. Lambda allocates CPU in proportion to memory."
+  type        = number
+  default     = 2048
+  nullable    = false
+
+  validation {
+    condition     = var.function_memory_mib_max >= 512 && var.function_memory_mib_max % 1 == 0
+    error_message = "function_memory_mib_max must be a whole number of at least 512."
+  }
 }
 
 variable "account_role_arns" {

@@ -66,8 +66,8 @@ def default(variable: str, attribute: str = "") -> str:
     return find("variables.tf", rf'variable "{variable}" {{(?:(?!\n}}).)*?{value}"?([\w.]+)')[0]
 
 
-def memory_gb(function: str) -> float:
-    return int(find("functions.tf", rf" {function} += {{ memory_mib = (\d+)")[0]) / 1024
+def memory_gb(function: str, mib_max: int) -> float:
+    return min(mib_max, int(find("functions.tf", rf" {function} += {{ memory_mib = (\d+)")[0])) / 1024
 
 
 FUNCTIONS = find("functions.tf", r"(\w+) += { memory_mib")
@@ -83,6 +83,7 @@ class Scenario:
     multi_az: bool = default("database_instance", "multi_az") == "true"
     nat_per_zone: bool = default("new_vpc", "nat_per_zone") == "true"
     log_days: int = int(default("log_retention_days"))
+    memory_mib_max: int = int(default("function_memory_mib_max"))
     label: str = ""
 
 
@@ -92,6 +93,7 @@ SCENARIOS = [
         1,
         find("trial/main.tf", r'class = "([\w.]+)"')[0],
         log_days=int(find("trial/main.tf", r"log_retention_days = (\d+)")[0]),
+        memory_mib_max=int(find("trial/main.tf", r"function_memory_mib_max = (\d+)")[0]),
         label="Trial, ",
     ),
     Scenario(0, 0),
@@ -130,7 +132,7 @@ def costs(scenario: Scenario) -> list[tuple[str, str, float]]:
     )
 
     def lambda_cost(invocations: float, seconds: float, function: str) -> float:
-        return invocations * (0.20 / MILLION + seconds * memory_gb(function) * 0.0000166667)
+        return invocations * (0.20 / MILLION + seconds * memory_gb(function, scenario.memory_mib_max) * 0.0000166667)
 
     log_gb = (requests + wakes + 2 * polls + sum(ticks.values())) * LOG_KB / MILLION
     log_months = min(scenario.log_days / DAYS, 12)

@@ -19,10 +19,18 @@ use serde_json::{Value, json};
 /// The most findings, and the most warnings, in a task's result, whose size is limited.
 const ENTRIES_MAX: usize = 200;
 const MESSAGE_CHARS_MAX: usize = 2_000;
+/// The part of a Lambda function's memory that conftest cannot use.
+const OWN_MEMORY_MIB: u64 = 128;
 
 /// Shorter than the time that this function has, and room for it beside the worker.
 fn limits() -> Limits {
-    Limits { seconds: 60, ..Limits::default() }
+    let mut limits = Limits { seconds: 60, ..Limits::default() };
+    // Lambda kills the whole function at its memory size, and the task would be retried without a reason.
+    let function_mib = std::env::var("AWS_LAMBDA_FUNCTION_MEMORY_SIZE").ok();
+    if let Some(function_mib) = function_mib.and_then(|size| size.parse::<u64>().ok()) {
+        limits.memory_bytes = limits.memory_bytes.min(function_mib.saturating_sub(OWN_MEMORY_MIB) << 20);
+    }
+    limits
 }
 
 /// Validates a saved version. An invalid policy is a result; an unavailable engine postpones the task.

@@ -45,6 +45,11 @@ run "defaults_share_one_nat_gateway_and_fit_the_connection_budget" {
   }
 
   assert {
+    condition     = local.functions == local.function_defaults
+    error_message = "The default memory limit must lower no function's memory."
+  }
+
+  assert {
     condition     = !contains(keys(aws_secretsmanager_secret.function), "console") && !contains(flatten([for grant in local.grants : tolist(grant.to)]), "console")
     error_message = "console must have no secret and no permission."
   }
@@ -86,6 +91,7 @@ run "a_trial_reserves_nothing_and_leaves_nothing" {
 
   variables {
     trial                    = true
+    function_memory_mib_max  = 512
     shared_concurrency       = true
     reserved_concurrency     = { worker = 2 }
     database_max_connections = 80
@@ -110,6 +116,11 @@ run "a_trial_reserves_nothing_and_leaves_nothing" {
   assert {
     condition     = output.requirements.executors_max == 2 && output.requirements.concurrency_max == 60
     error_message = "The preflight must get the trial's limits."
+  }
+
+  assert {
+    condition     = toset([for limits in local.functions : limits.memory_mib]) == toset([256, 512]) && local.functions.outbound.storage_mib == 2048
+    error_message = "The memory limit must lower only the memory of larger functions."
   }
 }
 
@@ -278,6 +289,8 @@ run "invalid_variables_are_rejected" {
     new_vpc               = { cidr_block = "10.0.0.0/24" }
     databases             = { main = { deletion_protection = false } }
     database_instance     = { backup_retention_days = 0 }
+
+    function_memory_mib_max = 256
   }
 
   expect_failures = [
@@ -295,5 +308,6 @@ run "invalid_variables_are_rejected" {
     var.new_vpc,
     var.active_database,
     var.database_instance,
+    var.function_memory_mib_max,
   ]
 }

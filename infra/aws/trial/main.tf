@@ -24,6 +24,9 @@ module "plumbline" {
   database_instance        = { class = "db.t4g.micro", backup_retention_days = 1 }
   database_max_connections = 80
 
+  # Some new accounts allow no more, and no API reports this quota.
+  function_memory_mib_max = 512
+
   # Of ten concurrent executions, two workers and their outbound calls must leave some for HTTP requests.
   shared_concurrency   = true
   reserved_concurrency = { worker = 2 }

@@ -25,7 +25,7 @@ use crate::ports::send_at_once;
 use crate::processes;
 
 const STOP_PATIENCE: Duration = Duration::from_secs(2);
-const MEMORY_MEGABYTES: &str = "512";
+const MEMORY_MEGABYTES: &str = "2048";
 /// Answers are checked against the gateway's limit later; this one only bounds memory.
 const ANSWER_BYTES_MAX: usize = 64 << 20;
 
