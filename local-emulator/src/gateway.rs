@@ -145,14 +145,14 @@ fn too_large(detail: String) -> Problem {
     Problem::new(StatusCode::PAYLOAD_TOO_LARGE, "body-too-large", "Body too large", detail)
 }
 
-/// Whether a content type travels as text in an event; everything else is base64.
-pub(crate) fn is_text(headers: &http::HeaderMap) -> bool {
+/// Whether a content type travels as text in an event; everything else is base64. API Gateway recognizes no `suffixes`
+/// such as `+json` in a request, but a function's runtime does in a response.
+pub(crate) fn is_text(headers: &http::HeaderMap, suffixes: &[&str]) -> bool {
     let content_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or("");
     let essence = content_type.split(';').next().unwrap_or("").trim().to_ascii_lowercase();
     essence.starts_with("text/")
         || ["application/json", "application/javascript", "application/xml"].contains(&essence.as_str())
-        || essence.ends_with("+json")
-        || essence.ends_with("+xml")
+        || suffixes.iter().any(|suffix| essence.ends_with(suffix))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@
 use std::path::Path;
 
 use anyhow::Context as _;
-use http::{Method, Request, StatusCode};
+use http::{Method, Request, StatusCode, header};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
@@ -89,14 +89,29 @@ async fn answer(service: S3Service, request: Request<Incoming>) -> Result<HttpRe
         *refusal.status_mut() = StatusCode::FORBIDDEN;
         return Ok(refusal);
     }
+    // S3 also refuses such a download. Here that would break clients that call the API as `localhost`, the store's own host
+    // name, and therefore keep their credentials on a redirect.
+    if request.method() == Method::PUT
+        && is_presigned(&request)
+        && request.headers().contains_key(header::AUTHORIZATION)
+    {
+        let error =
+            "<Error><Code>InvalidArgument</Code><Message>Only one auth mechanism allowed</Message></Error>";
+        let mut refusal = HttpResponse::new(Body::from(error.to_owned()));
+        *refusal.status_mut() = StatusCode::BAD_REQUEST;
+        return Ok(refusal);
+    }
     Service::call(&service, request).await
 }
 
 /// Terraform sends `HEAD` to a module's URL before it downloads it, and ignores the refusal. No URL is presigned for `HEAD`,
 /// so `s3s` would also refuse it, but would log an error.
 fn is_presigned_head<B>(request: &Request<B>) -> bool {
-    request.method() == Method::HEAD
-        && request.uri().query().is_some_and(|query| query.contains("X-Amz-Signature="))
+    request.method() == Method::HEAD && is_presigned(request)
+}
+
+fn is_presigned<B>(request: &Request<B>) -> bool {
+    request.uri().query().is_some_and(|query| query.contains("X-Amz-Signature="))
 }
 
 #[cfg(test)]

@@ -36,6 +36,9 @@ pub mod ports;
 pub mod rate_limits;
 #[cfg(feature = "store")]
 #[doc(hidden)]
+pub mod staging_tokens;
+#[cfg(feature = "store")]
+#[doc(hidden)]
 pub mod teams;
 
 #[cfg(feature = "git-client")]

@@ -15,6 +15,7 @@ use plumbline_telemetry as telemetry;
 use tracing::Instrument as _;
 use uuid::Uuid;
 
+use crate::lambda_payloads;
 use crate::problem::Problem;
 
 static REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
@@ -63,7 +64,9 @@ async fn observe(request: Request, next: Next) -> Response {
     let span = telemetry::follow(span, parent);
     async move {
         let begun = Instant::now();
+        let is_on_lambda = lambda_payloads::is_event(&request);
         let mut response = match AssertUnwindSafe(next.run(request)).catch_unwind().await {
+            Ok(response) if is_on_lambda => lambda_payloads::require_fit(response).await.into_response(),
             Ok(response) => response,
             Err(panic) => panicked(&*panic).into_response(),
         };

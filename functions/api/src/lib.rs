@@ -8,6 +8,7 @@ mod endpoint;
 pub mod etag;
 pub mod guard;
 pub mod idempotency;
+mod lambda_payloads;
 pub mod layers;
 pub mod openapi;
 pub mod problem;

@@ -23,6 +23,9 @@ parser.add_argument("--cert", required=True)
 parser.add_argument("--key", required=True)
 options = parser.parse_args()
 
+# Not the gateway's host, so clients drop their credentials on a redirect, as they do on AWS.
+S3_ADDRESS = f"127.0.0.2:{options.aws_port}"
+
 # ministack reads its settings when it is imported. Functions inherit them.
 os.environ.update(
     AUTH="true",
@@ -33,6 +36,7 @@ os.environ.update(
     SFTP_ENABLED="0",
     IOT_MTLS_ENABLED="0",
     AWS_ENDPOINT_URL=f"https://127.0.0.1:{options.aws_port}",
+    AWS_ENDPOINT_URL_S3=f"https://{S3_ADDRESS}",
     AWS_EC2_METADATA_DISABLED="true",
 )
 ministack = import_module("ministack.app")
@@ -41,6 +45,8 @@ apigateway, ec2, ecs, functions, rds, secrets_manager, sts = (
     import_module(f"ministack.services.{name}")
     for name in ("apigateway", "ec2", "ecs", "lambda_svc", "rds", "secretsmanager", "sts")
 )
+
+PAYLOAD_BYTES_MAX = 6 << 20
 
 Function = Callable[..., Any]
 task_credentials: dict[str, dict[str, str]] = {}
@@ -146,9 +152,19 @@ def function_environment(original: Function, config: Any, directory: str, port: 
     return {name: value.replace("/var/task/", f"{directory}/") for name, value in original(config, directory, port).items()}
 
 
+def exceeds_payload_limit(payload: Any) -> bool:
+    return len(json.dumps(payload, separators=(",", ":"), ensure_ascii=False).encode()) > PAYLOAD_BYTES_MAX
+
+
 @wraps(functions, "_execute_function_dispatch")
-def log_invocation(original: Function, function: Any, config: dict[str, Any], *rest: Any) -> Any:
-    result = original(function, config, *rest)
+def invoke(original: Function, function: Any, config: dict[str, Any], event: Any, *rest: Any) -> Any:
+    """Enforces the size limit of events and responses, and logs the outcome."""
+    if exceeds_payload_limit(event):
+        # The function does not run. ministack's gateway returns this error as it is.
+        return {"error": True, "body": {"statusCode": 413, "body": '{"message":"Request Entity Too Large"}'}}
+    result = original(function, config, event, *rest)
+    if exceeds_payload_limit(result.get("body")):
+        result = {"error": True, "body": {"errorType": "Function.ResponseSizeTooLarge"}}
     outcome = f"failed: {result['body']}" if result.get("error") else "ok"
     print(f"INVOKED {config['FunctionName']} {outcome}", flush=True)
     return result
@@ -210,12 +226,19 @@ def log_denial(original: Function, service: str, action: str, principal: str, *r
     return original(service, action, principal, *rest, **named)
 
 
+async def respond(receive: Function, send: Function, status: int, body: str) -> None:
+    # A client that is still sending would see a closed connection instead of the response.
+    while (await receive()).get("more_body"):
+        pass
+    await send({"type": "http.response.start", "status": status, "headers": []})
+    await send({"type": "http.response.body", "body": body.encode()})
+
+
 async def app(scope: dict[str, Any], receive: Function, send: Function) -> None:
-    """Does the routing for which AWS uses host names."""
+    """Does the routing for which AWS uses host names, and refuses a presigned request with an Authorization header."""
     if scope["type"] == "http":
         if credentials := task_credentials.get(scope["path"]):
-            await send({"type": "http.response.start", "status": 200, "headers": []})
-            await send({"type": "http.response.body", "body": json.dumps(credentials).encode()})
+            await respond(receive, send, 200, json.dumps(credentials))
             return
         if scope["server"][1] == options.gateway_port:
             (api,) = apigateway._apis.keys()
@@ -223,15 +246,16 @@ async def app(scope: dict[str, Any], receive: Function, send: Function) -> None:
             scope["headers"] = [*headers, (b"host", f"{api}.execute-api.localhost".encode())]
         elif scope["path"].startswith("http://"):
             scope.update(path=urlsplit(scope["path"]).path, raw_path=urlsplit(scope["raw_path"]).path)
-        else:
-            # Terraform keeps its token on a redirect to the same host. On AWS, S3 is another host.
-            scope["headers"] = [header for header in scope["headers"] if not header[1].startswith(b"Bearer ")]
+        elif b"X-Amz-Signature=" in scope["query_string"] and b"authorization" in dict(scope["headers"]):
+            error = "<Error><Code>InvalidArgument</Code><Message>Only one auth mechanism allowed</Message></Error>"
+            await respond(receive, send, 400, error)
+            return
     await ministack.app(scope, receive, send)
 
 
 async def serve() -> None:
     config = import_module("hypercorn.config").Config()
-    config.bind = [f"127.0.0.1:{port}" for port in (options.aws_port, options.gateway_port)]
+    config.bind = [f"127.0.0.1:{port}" for port in (options.aws_port, options.gateway_port)] + [S3_ADDRESS]
     config.insecure_bind = [f"127.0.0.1:{options.plain_port}"]
     config.certfile, config.keyfile = options.cert, options.key
     config.alpn_protocols = ["http/1.1"]

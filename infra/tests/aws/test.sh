@@ -55,7 +55,7 @@ isolate_from_aws() {
     AWS_ENDPOINT_URL=https://127.0.0.1:$aws_port AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null \
     SSL_CERT_FILE=$TEST_CA CURL_CA_BUNDLE=$TEST_CA AWS_CA_BUNDLE=$TEST_CA GIT_SSL_CAINFO=$TEST_CA \
     TF_CLI_CONFIG_FILE=$scratch/terraformrc TF_CLI_ARGS=-no-color CHECKPOINT_DISABLE=1
-  issue_certificate server DNS:localhost IP:127.0.0.1
+  issue_certificate server DNS:localhost IP:127.0.0.1 IP:127.0.0.2
 }
 
 # Like RDS: TLS only, and an owner who can create roles but is not a superuser.
@@ -144,6 +144,16 @@ test_cloud_block() {
   password=$(secret "$admin_secret" | jq -er .password)
   PLUMBLINE_TEST_URL=$url PLUMBLINE_TEST_ADMIN_EMAIL=$EMAIL PLUMBLINE_TEST_ADMIN_PASSWORD=$password \
     cargo nextest run --locked --test it --ignore-default-filter --no-tests fail --filterset 'test(/^deploy::cloud_block/)'
+}
+
+# Without these controls, the previous test would also pass if the stand-ins accepted everything.
+test_request_limits() {
+  step "S3 refuses a presigned request with a token, and the gateway a request that exceeds a Lambda event"
+  local put=(curl -sS -o /dev/null -w '%{http_code}' -X PUT -H 'Content-Type: application/octet-stream' --data-binary @-)
+  [[ $(curl -sS -H 'Authorization: Bearer test' "https://127.0.0.2:$aws_port/bucket/key?X-Amz-Signature=0") == *'Only one auth'* ]] ||
+    die "S3 accepted two authentication mechanisms"
+  [ "$(head -c 4506K /dev/zero | "${put[@]}" "$url/api/v2/uploads/0")" = 404 ] || die "4.4 MiB did not reach the function"
+  [ "$(head -c 4608K /dev/zero | "${put[@]}" "$url/api/v2/uploads/0")" = 413 ] || die "4.5 MiB reached the function"
 }
 
 test_second_plan() {
@@ -296,6 +306,7 @@ prepare_root_module
 
 test_first_deployment
 test_cloud_block
+test_request_limits
 test_second_plan
 test_destroy_protection
 test_triggers_and_permissions

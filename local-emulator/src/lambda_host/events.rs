@@ -14,7 +14,7 @@ use crate::home::random_word;
 
 /// The event of one request, serialised.
 pub(crate) fn request_event(parts: &http::request::Parts, body: &Bytes) -> Vec<u8> {
-    let text = std::str::from_utf8(body).ok().filter(|_| is_text(&parts.headers));
+    let text = std::str::from_utf8(body).ok().filter(|_| is_text(&parts.headers, &[]));
     let (encoded, is_base64) = match text {
         Some(text) => (text.to_owned(), false),
         None => (STANDARD.encode(body), true),
@@ -88,8 +88,9 @@ struct Answer {
 /// How many bytes a response has once a function has wrapped it.
 pub(crate) fn response_payload_bytes(parts: &http::response::Parts, body: &Bytes) -> usize {
     let text = std::str::from_utf8(body).ok();
-    let plain =
-        text.filter(|_| is_text(&parts.headers) && !parts.headers.contains_key(header::CONTENT_ENCODING));
+    let plain = text.filter(|_| {
+        is_text(&parts.headers, &["+json", "+xml"]) && !parts.headers.contains_key(header::CONTENT_ENCODING)
+    });
     let answer = Answer {
         status_code: parts.status.as_u16(),
         headers: joined_headers(&parts.headers),

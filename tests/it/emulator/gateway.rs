@@ -29,7 +29,9 @@ async fn the_gateway_refuses_what_aws_refuses() {
     // Each quotation mark becomes two bytes, each control character six, and base64 makes four of three.
     assert_eq!(problem(post(vec![b'"'; 4 << 20], "text/plain")).await, too_large, "a body that JSON doubles");
     assert_eq!(problem(post(vec![1; 2 << 20], "text/plain")).await, too_large, "a body that JSON multiplies");
-    assert_eq!(problem(post(vec![b'a'; 5 << 20], "application/zip")).await, too_large, "a body in base64");
+    for kind in ["application/zip", "application/vnd.api+json"] {
+        assert_eq!(problem(post(vec![b'a'; 5 << 20], kind)).await, too_large, "{kind} is sent in base64");
+    }
     let (status, _) = problem(post(vec![b'a'; 5 << 20], "text/plain")).await;
     assert_ne!(status, 413, "the same size as text reaches the function");
 

@@ -1,5 +1,6 @@
 //! Uploads as the configuration versions of the HCP Terraform API, which also specify what their runs are for.
 
+use super::model::staging_key;
 use super::{SourceUpload, service};
 use crate::Deps;
 use crate::delivery::runs::RunError;
@@ -7,6 +8,8 @@ use crate::formats::ids::{BusinessUnitId, SourceUploadId, WorkspaceId};
 use crate::formats::protocol::Presigned;
 use crate::platform::access::Ctx;
 use crate::platform::db::{DbError, Query};
+use crate::platform::secrets::SealError;
+use crate::platform::staging_tokens;
 
 /// What the client uploads the code for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -31,6 +34,12 @@ pub async fn create(
     let conn = deps.db.conn().await?;
     conn.execute(SET_PURPOSE, &[&upload.id, &purpose.is_speculative, &purpose.is_provisional]).await?;
     Ok((upload, put))
+}
+
+/// The staging token that replaces the presigned URL of [`create`]. Internal. It does not authorize.
+#[doc(hidden)]
+pub fn staging_token(deps: &Deps, id: SourceUploadId) -> Result<String, SealError> {
+    staging_tokens::sign(&deps.keys, &staging_key(id), service::URL_AGE)
 }
 
 const PURPOSE: &str =

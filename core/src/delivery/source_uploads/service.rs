@@ -28,7 +28,7 @@ pub const MODE_FIELD: &str = "uploads";
 const UPLOAD: ActionName = ActionName("workspace.upload");
 const NOT_FOUND: RunError = RunError::NotFound("upload");
 /// Terraform packs its directory after it has received the URL, and an executor prepares its sandbox first.
-const URL_AGE: Duration = Duration::from_secs(15 * 60);
+pub(super) const URL_AGE: Duration = Duration::from_secs(15 * 60);
 
 /// Creates a pending upload. Returns it with the request that sends its archive.
 #[plumbline_macros::boxed]

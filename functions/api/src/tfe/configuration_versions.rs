@@ -1,6 +1,7 @@
 //! Configuration versions, which are source uploads.
 
 use axum::extract::State;
+use axum::http::HeaderMap;
 use plumbline_core::Deps;
 use plumbline_core::delivery::source_uploads::configuration_versions::{self, Purpose};
 use plumbline_core::delivery::source_uploads::{self, SourceUpload, UploadStatus};
@@ -12,7 +13,7 @@ use serde_json::json;
 
 use super::documents::{Document, Resource};
 use super::requests::Input;
-use super::{Access, Located, Route, Subject, handler, ids, not_supported};
+use super::{Access, Located, Route, Subject, handler, ids, not_supported, relays};
 use crate::body::{Path, invalid_field};
 use crate::caller::Caller;
 use crate::problem::Problem;
@@ -47,6 +48,7 @@ async fn create(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Located(workspace): Located,
+    headers: HeaderMap,
     input: Input<Attributes>,
 ) -> Result<Document, Problem> {
     let Attributes { auto_queue_runs, speculative, provisional } = input.attributes;
@@ -64,7 +66,12 @@ async fn create(
             "This installation's object store requires headers that Terraform does not send. Use plumb run plan --local-dir.",
         ));
     }
-    Ok(Document::one(resource(&upload, purpose, Some(&put.url))).created())
+    let url = if relays::is_terraform_before_1_6(&headers) {
+        relays::upload_url(&deps, configuration_versions::staging_token(&deps, upload.id))?
+    } else {
+        put.url
+    };
+    Ok(Document::one(resource(&upload, purpose, Some(&url))).created())
 }
 
 /// The uploader polls this after its PUT, which is when the archive is checked.

@@ -17,6 +17,7 @@ mod organizations;
 mod outputs;
 mod phases;
 mod projects;
+mod relays;
 mod run_reads;
 mod run_requests;
 mod runs;
@@ -36,6 +37,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::{any, get};
 use plumbline_core::Deps;
 
+use crate::lambda_payloads;
 use crate::problem::Problem;
 
 pub use guard::Located;
@@ -56,6 +58,7 @@ pub static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         outputs::routes(),
         phases::routes(),
         projects::routes(),
+        relays::routes(),
         run_reads::routes(),
         runs::routes(),
         state_versions::routes(),
@@ -105,7 +108,10 @@ async fn dispatch(deps: Deps, request: Request) -> Result<Response, Problem> {
         ))
     })?;
     let request = guard::admit(&deps, route, request).await?;
-    Ok((route.handler)(request, deps).await)
+    let is_on_lambda = lambda_payloads::is_event(&request);
+    let response = (route.handler)(request, deps).await;
+    // The shared layer checks this too, but its problem would not be converted, and clients would hide the reason.
+    if is_on_lambda { lambda_payloads::require_fit(response).await } else { Ok(response) }
 }
 
 /// A path can have a route for runs and another for users. The token selects between them.

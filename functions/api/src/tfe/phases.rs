@@ -1,7 +1,7 @@
 //! The plan, the apply and the cost estimate of a run, and their logs. Their IDs contain the run's.
 
 use axum::extract::State;
-use axum::http::{StatusCode, header};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use plumbline_core::Deps;
 use plumbline_core::delivery::runs::remote::{self, PhaseStatus, RemoteRun};
@@ -16,7 +16,7 @@ use serde_json::json;
 use super::documents::{Document, Resource};
 use super::requests::Params;
 use super::runs::timestamps;
-use super::{Access, PREFIX, Route, Subject, handler, ids, not_supported};
+use super::{Access, PREFIX, Route, Subject, handler, ids, not_supported, relays};
 use crate::body::{Path, invalid_field};
 use crate::caller::Caller;
 use crate::problem::Problem;
@@ -126,8 +126,15 @@ async fn download_plan(
     State(deps): State<Deps>,
     Caller(ctx): Caller,
     Path(id): Path<String>,
+    headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let id = ids::parse(ids::PLAN, &id)?;
+    if relays::is_pytfe(&headers) {
+        let key = downloads::artifact_key(&deps, &ctx, id, ArtifactKind::PlanJsonRedacted).await?;
+        return Ok(
+            ([(header::CONTENT_TYPE, "application/json")], relays::download(&deps, key)).into_response()
+        );
+    }
     let plan = downloads::artifact(&deps, &ctx, id, ArtifactKind::PlanJsonRedacted).await?;
     Ok((StatusCode::TEMPORARY_REDIRECT, [(header::LOCATION, plan.url)]).into_response())
 }

@@ -16,7 +16,7 @@ use serde_json::json;
 
 use super::documents::{Document, Resource};
 use super::requests::{Data, Input, Params};
-use super::{Access, Located, PREFIX, Route, Subject, handler, ids, outputs};
+use super::{Access, Located, PREFIX, Route, Subject, handler, ids, outputs, relays};
 use crate::body::{Path, decode, invalid_field, read_within};
 use crate::caller::Caller;
 use crate::problem::Problem;
@@ -112,11 +112,12 @@ async fn create(
     request: Request,
 ) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
-    let body = read_within(body, deps.limits.inline_state_bytes_max.saturating_mul(INLINE_OVERHEAD)).await?;
+    let body = read_within(body, deps.limits.inline_state_bytes_max.saturating_mul(INLINE_OVERHEAD)).await;
+    let body = body.map_err(suggest_upgrade)?;
     let new = decode::<Data<Input<NewVersion>>>(&body)?.data.attributes;
     let required = |name: &str| invalid_field(&format!("data.attributes.{name}"), "is required");
     let md5 = new.md5.ok_or_else(|| required("md5"))?;
-    let explain = |error: StateError| refused(error, workspace);
+    let explain = |error: StateError| suggest_upgrade(refused(error, workspace));
     let resource = if let Some(encoded) = new.tfstate {
         let version = stored(tfe::write(&deps, &ctx, workspace, &md5, &encoded).await.map_err(explain)?)?;
         resource(&version, &base(&deps))
@@ -128,16 +129,33 @@ async fn create(
             terraform_version: parts.headers.get("terraform-version").and_then(|value| value.to_str().ok()),
         };
         let staged = tfe::stage(&deps, &ctx, workspace, &announced).await.map_err(explain)?;
+        let (tfstate_url, shown_url) = if relays::is_pytfe(&parts.headers) {
+            let [tfstate, shown] = tfe::staging_tokens(&deps, ctx.unit()?, staged.id);
+            (relays::upload_url(&deps, tfstate)?, relays::upload_url(&deps, shown)?)
+        } else {
+            (staged.tfstate.url, staged.shown.url)
+        };
         let attributes = json!({
             "status": "pending",
             "serial": announced.serial,
             "created-at": ctx.now,
-            "hosted-state-upload-url": staged.tfstate.url,
-            "hosted-json-state-upload-url": staged.shown.url,
+            "hosted-state-upload-url": tfstate_url,
+            "hosted-json-state-upload-url": shown_url,
         });
         Resource::new(KIND, ids::format(ids::STATE_VERSION, staged.id), attributes)
     };
     Ok((SNAPSHOT_INTERVAL, Document::one(resource).created()).into_response())
+}
+
+/// Adds the remedy to the refusal of an oversized inline state. It gives no size that fits: on Lambda, that is far smaller.
+fn suggest_upgrade(mut problem: Problem) -> Problem {
+    if problem.status == StatusCode::PAYLOAD_TOO_LARGE {
+        problem.detail =
+            "The state is too large to send in one request. Use Terraform 1.6 or newer, OpenTofu or \
+                          `plumb state push`, which upload it to the object store."
+                .into();
+    }
+    problem
 }
 
 async fn get_current(

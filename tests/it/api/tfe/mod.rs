@@ -2,6 +2,7 @@
 
 mod outputs;
 mod permissions;
+mod relays;
 mod runs;
 mod states;
 mod workspaces;

@@ -1,6 +1,8 @@
 //! Outputs, for users and for the runs of other workspaces.
 
-use http::StatusCode;
+use axum::body::Body;
+use http::{Request, StatusCode, header};
+use lambda_http::request::RequestContext;
 use plumbline_core::platform::access::Role;
 use serde_json::{Value, json};
 
@@ -66,6 +68,27 @@ async fn outputs_are_listed_whole_and_a_sensitive_value_needs_the_right_to_read_
         assert_eq!(workspace["included"][1]["attributes"]["output-type"], "array");
     }
     assert_eq!(backend.audited().await.iter().filter(|action| *action == "state.read").count(), 2);
+}
+
+#[tokio::test]
+async fn outputs_that_lambda_cannot_return_are_refused_with_the_reason() {
+    let backend = Backend::start().await;
+    let path = format!("/api/v2{}", by_id(&backend, "/current-state-version-outputs"));
+    let get = async |is_on_lambda: bool| {
+        let mut request =
+            Request::get(&path).header(header::AUTHORIZATION, format!("Bearer {}", backend.token));
+        if is_on_lambda {
+            request = request.extension(RequestContext::ApiGatewayV2(Default::default()));
+        }
+        backend.plane.send(request.body(Body::empty()).unwrap()).await
+    };
+    assert_eq!(get(true).await.status(), StatusCode::OK);
+
+    // A quotation mark takes two bytes in the state, and four in Lambda's response.
+    write(&backend, 1, &"\"".repeat(1536 << 10), "password").await;
+
+    assert_eq!(refusal(&crate::plane::read(get(true).await).await), (413, "response-too-large"));
+    assert_eq!(get(false).await.status(), StatusCode::OK);
 }
 
 #[tokio::test]

@@ -244,6 +244,23 @@ async fn an_older_client_sends_the_state_inline() {
 }
 
 #[tokio::test]
+async fn an_oversized_inline_state_is_refused_with_the_version_that_can_write_it() {
+    let mut plane = TestPlane::start().await;
+    std::sync::Arc::make_mut(&mut plane.deps.limits).inline_state_bytes_max = 1000;
+    let backend = Backend::on(plane).await;
+    let client = Client::new(&backend).await;
+    for (bytes, slug) in [(1000, "state-too-large"), (4000, "body-too-large")] {
+        let body = state(1, "l", &"x".repeat(bytes));
+        let inline = json!({ "md5": md5_of(&body), "state": STANDARD.encode(&body) });
+
+        let answer = client.call("POST", "state-versions", attributes(inline)).await;
+
+        assert_eq!(refusal(&answer), (413, slug));
+        assert!(answer.2.to_string().contains("Terraform 1.6 or newer"), "{}", answer.2);
+    }
+}
+
+#[tokio::test]
 async fn an_admin_can_write_only_the_first_state_of_a_workspace_that_init_created() {
     let (backend, _store) = start().await;
     let tfe = Tfe::with_key(&backend.plane, &backend.token, "admin", &[]).await;

@@ -18,7 +18,7 @@ const BALLAST: &str =
 pub struct Client {
     pub name: &'static str,
     pub program: PathBuf,
-    /// Since 1.6, a client can save plans and write a state of more than 5 MiB.
+    /// Since 1.6, a client can save plans and write a state that exceeds a Lambda event.
     pub is_recent: bool,
 }
 

@@ -57,7 +57,8 @@ pub async fn serve_s3s_to(root: PathBuf, key: &str, secret: &str) -> String {
     format!("http://localhost:{port}")
 }
 
-/// As S3 itself, unlike s3s-fs, it takes no object into a bucket that is not there.
+/// As S3 itself, unlike s3s-fs, it takes no object into a bucket that is not there, and no presigned request with an
+/// Authorization header.
 #[derive(Clone)]
 struct Honest {
     root: PathBuf,
@@ -71,12 +72,19 @@ impl hyper::service::Service<http::Request<hyper::body::Incoming>> for Honest {
 
     fn call(&self, request: http::Request<hyper::body::Incoming>) -> Self::Future {
         const MISSING: &str = "<?xml version=\"1.0\"?><Error><Code>NoSuchBucket</Code><Message>no such bucket</Message></Error>";
+        const TWO_MECHANISMS: &str =
+            "<Error><Code>InvalidArgument</Code><Message>Only one auth mechanism allowed</Message></Error>";
+        let is_presigned = request.uri().query().is_some_and(|query| query.contains("X-Amz-Signature="));
         let path = request.uri().path().trim_start_matches('/');
         let (bucket, key) = path.split_once('/').unwrap_or((path, ""));
-        if key.is_empty() || self.root.join(bucket).is_dir() {
+        let (status, error) = if is_presigned && request.headers().contains_key(http::header::AUTHORIZATION) {
+            (400, TWO_MECHANISMS)
+        } else if key.is_empty() || self.root.join(bucket).is_dir() {
             return Box::pin(hyper::service::Service::call(&self.service, request));
-        }
-        let answer = http::Response::builder().status(404).body(s3s::Body::from(MISSING.to_owned()));
+        } else {
+            (404, MISSING)
+        };
+        let answer = http::Response::builder().status(status).body(s3s::Body::from(error.to_owned()));
         Box::pin(async { Ok(answer.expect("a response")) })
     }
 }

@@ -82,6 +82,13 @@ pub async fn get(deps: &Deps, ctx: &Ctx, id: RunId, name: ArtifactName) -> Resul
 
 /// Where the bytes of an artifact are, for a person.
 pub async fn artifact(deps: &Deps, ctx: &Ctx, id: RunId, kind: ArtifactKind) -> Result<Presigned, RunError> {
+    let key = artifact_key(deps, ctx, id, kind).await?;
+    Ok(deps.blobs.presign_get(&key, deps.limits.download_url_age).await?)
+}
+
+/// Authorizes and audits the download of an artifact, and returns its object key. Internal.
+#[doc(hidden)]
+pub async fn artifact_key(deps: &Deps, ctx: &Ctx, id: RunId, kind: ArtifactKind) -> Result<String, RunError> {
     let operation =
         needed_to_read(ArtifactName::Kind(kind)).ok_or(RunError::NotFound("downloadable artifact"))?;
     let mut conn = deps.db.conn().await?;
@@ -92,7 +99,7 @@ pub async fn artifact(deps: &Deps, ctx: &Ctx, id: RunId, kind: ArtifactKind) -> 
     audit::service::record(&tx, &ending::entry(&run.run, ctx.actor.clone(), Action::RunRead, details))
         .await?;
     tx.commit().await?;
-    Ok(deps.blobs.presign_get(&found.key, deps.limits.download_url_age).await?)
+    Ok(found.key)
 }
 
 /// Where the plan of a unit's run lies without its secrets; `None` if there is none.

@@ -10,5 +10,6 @@ mod writes;
 
 pub use locks::{force_unlock, lock, unlock};
 pub use reads::{current_version, outputs, shared_outputs, shared_version};
+pub use staging::staging_tokens;
 pub(super) use staging::sweep_staged;
 pub use writes::{AnnouncedState, StagedState, Written, finalize, find_workspace_of_staged, stage, write};

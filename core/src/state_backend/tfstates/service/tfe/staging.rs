@@ -4,6 +4,8 @@
 use crate::Deps;
 use crate::formats::ids::{BusinessUnitId, StateUploadId};
 use crate::platform::ports::STAGED_BYTES_MAX;
+use crate::platform::secrets::SealError;
+use crate::platform::staging_tokens::sign;
 use crate::state_backend::tfstates::service::bodies::{BodyAt, Copied, copy_if_md5};
 use crate::state_backend::tfstates::service::writes::discard_body;
 use crate::state_backend::tfstates::store::{self, StagedRow};
@@ -16,6 +18,16 @@ const SWEEP_BATCH: i64 = 100;
 /// The keys of the state, and of its JSON representation.
 pub(super) fn keys(unit: BusinessUnitId, id: StateUploadId) -> [String; 2] {
     ["tfstate", "json"].map(|extension| format!("staging/tfstates/{unit}/{id}.{extension}"))
+}
+
+/// The staging tokens that replace the two presigned URLs of a staged state. Internal. It does not authorize.
+#[doc(hidden)]
+pub fn staging_tokens(
+    deps: &Deps,
+    unit: BusinessUnitId,
+    id: StateUploadId,
+) -> [Result<String, SealError>; 2] {
+    keys(unit, id).map(|key| sign(&deps.keys, &key, deps.limits.upload_url_age))
 }
 
 /// Turns the staging object into a pending state upload. An object that is rejected is deleted: its writer has the state.
