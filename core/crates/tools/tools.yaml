@@ -86,7 +86,7 @@ checkov:
     - from: pip
 
 postgres:
-  accept: "*"
+  accept: ">=15"
   shared: true
   setting: PLUMBLINE_PG_BIN
   requires: [initdb]
