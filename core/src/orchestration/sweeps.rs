@@ -2,7 +2,10 @@
 //! parallelism.
 
 use std::future::Future;
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use futures::future::BoxFuture;
 
 use crate::Deps;
 use crate::delivery::{modules, policies, repositories, runs, schedules};
@@ -28,64 +31,108 @@ pub struct SweepReport {
 /// Runs every sweep, one after the other. One that fails does not keep the others from running: what it left is found
 /// by the next tick. The order matters only for speed: fates are known before leases are judged, leases are judged
 /// before unwanted executors are stopped.
-#[plumbline_macros::boxed]
 pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
+    run_due(deps, launcher, &Pace::default()).await
+}
+
+/// Internal. Like [`run_all`], but runs the retention sweeps only if they are due.
+#[doc(hidden)]
+#[plumbline_macros::boxed]
+pub async fn run_due(deps: &Deps, launcher: &dyn Launcher, pace: &Pace) -> Vec<SweepReport> {
+    let is_retention_due = pace.claim_retention(Instant::now());
+    let mut reports = Vec::new();
+    for (name, sweep) in all(deps, launcher) {
+        if is_retention_due || !name.ends_with(".retention") {
+            reports.push(run(name, sweep).await);
+        }
+    }
+    reports
+}
+
+/// Internal. Records when a process last ran the retention sweeps. They have no deadline, so a reconciler that ticks
+/// every second still runs them only about once a minute.
+#[doc(hidden)]
+#[derive(Debug, Default)]
+pub struct Pace {
+    retention_at: Mutex<Option<Instant>>,
+}
+
+impl Pace {
+    /// Less than a minute, so that a reconciler that ticks once a minute skips nothing when a tick is early.
+    const RETENTION_INTERVAL: Duration = Duration::from_secs(50);
+
+    fn claim_retention(&self, now: Instant) -> bool {
+        let mut last = self.retention_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_due = last.is_none_or(|last| now.duration_since(last) >= Self::RETENTION_INTERVAL);
+        if is_due {
+            *last = Some(now);
+        }
+        is_due
+    }
+}
+
+/// A sweep that has not started.
+type Sweep<'a> = BoxFuture<'a, Result<usize, String>>;
+
+fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<(&'static str, Sweep<'a>)> {
     vec![
-        run("executors.adopt", executors::liveness::adopt_unrecorded(deps, launcher)).await,
-        run("executors.fates", executors::liveness::refresh_fates(deps, launcher)).await,
-        run("tasks.leases", leases::judge_silent(deps)).await,
-        run("executors.stop", executors::liveness::stop_unwanted(deps, launcher)).await,
+        sweep("executors.adopt", executors::liveness::adopt_unrecorded(deps, launcher)),
+        sweep("executors.fates", executors::liveness::refresh_fates(deps, launcher)),
+        sweep("tasks.leases", leases::judge_silent(deps)),
+        sweep("executors.stop", executors::liveness::stop_unwanted(deps, launcher)),
         // Before waiting ones are started: those of archived units are not.
-        run("runs.archived", runs::sweeps::end_archived(deps)).await,
-        run("runs.waiting", runs::sweeps::start_waiting(deps)).await,
-        run("schedules.due", schedules::sweeps::start_due(deps)).await,
-        run("repositories.due", repositories::sweeps::enqueue_due(deps)).await,
-        run("repositories.dependencies", repositories::dependencies::sweep(deps)).await,
-        run("modules.due", modules::sweeps::enqueue_due(deps)).await,
-        run("runs.plan_expiry", runs::sweeps::expire_plans(deps)).await,
-        run("instances.expiry", instances::sweeps::expire(deps)).await,
-        run("instances.expiry_warnings", instances::sweeps::warn_of_expiry(deps)).await,
-        run("instances.removals", instances::sweeps::resume_removals(deps)).await,
-        run("instances.rollouts", instances::rollouts::advance(deps)).await,
-        run("instances.releases", instances::releases::enqueue_due(deps)).await,
-        run("tfstates.uploads", tfstates::service::sweep_uploads(deps)).await,
-        run("resources.due", resources::sweeps::enqueue_due(deps)).await,
-        run("policies.due", policies::sweeps::enqueue_due(deps)).await,
-        run("audit.checkpoint", async { audit::service::checkpoint(deps).await.map(usize::from) }).await,
-        run("sessions.retention", async { sessions::service::forget(deps).await.map(rows) }).await,
-        run("oidc_logins.retention", async { oidc_logins::service::forget(deps).await.map(rows) }).await,
-        run("issuer_keys.retention", async { issuer_keys::service::forget(deps).await.map(rows) }).await,
-        run("presence.retention", async { presence::service::forget(deps).await.map(rows) }).await,
-        run("rate_limits.retention", async { rate_limits::service::forget(deps).await.map(rows) }).await,
-        run("api_keys.retention", async { api_keys::service::forget(deps).await.map(rows) }).await,
-        run("idempotency.retention", async { idempotency::service::forget(deps).await.map(rows) }).await,
-        run("deliveries.retention", async { repositories::sweeps::purge_deliveries(deps).await.map(rows) })
-            .await,
-        run("runs.values", runs::sweeps::forget_values(deps)).await,
-        run("tasks.logins", tasks::sweeps::forget_logins(deps)).await,
-        run("tasks.counters", tasks::sweeps::repair_counters(deps)).await,
-        run("tasks.retention", tasks::sweeps::forget_finished(deps)).await,
+        sweep("runs.archived", runs::sweeps::end_archived(deps)),
+        sweep("runs.waiting", runs::sweeps::start_waiting(deps)),
+        sweep("schedules.due", schedules::sweeps::start_due(deps)),
+        sweep("repositories.due", repositories::sweeps::enqueue_due(deps)),
+        sweep("repositories.dependencies", repositories::dependencies::sweep(deps)),
+        sweep("modules.due", modules::sweeps::enqueue_due(deps)),
+        sweep("runs.plan_expiry", runs::sweeps::expire_plans(deps)),
+        sweep("instances.expiry", instances::sweeps::expire(deps)),
+        sweep("instances.expiry_warnings", instances::sweeps::warn_of_expiry(deps)),
+        sweep("instances.removals", instances::sweeps::resume_removals(deps)),
+        sweep("instances.rollouts", instances::rollouts::advance(deps)),
+        sweep("instances.releases", instances::releases::enqueue_due(deps)),
+        sweep("tfstates.uploads", tfstates::service::sweep_uploads(deps)),
+        sweep("resources.due", resources::sweeps::enqueue_due(deps)),
+        sweep("policies.due", policies::sweeps::enqueue_due(deps)),
+        sweep("audit.checkpoint", async { audit::service::checkpoint(deps).await.map(usize::from) }),
+        sweep("sessions.retention", async { sessions::service::forget(deps).await.map(rows) }),
+        sweep("oidc_logins.retention", async { oidc_logins::service::forget(deps).await.map(rows) }),
+        sweep("issuer_keys.retention", async { issuer_keys::service::forget(deps).await.map(rows) }),
+        sweep("presence.retention", async { presence::service::forget(deps).await.map(rows) }),
+        sweep("rate_limits.retention", async { rate_limits::service::forget(deps).await.map(rows) }),
+        sweep("api_keys.retention", async { api_keys::service::forget(deps).await.map(rows) }),
+        sweep("idempotency.retention", async { idempotency::service::forget(deps).await.map(rows) }),
+        sweep("deliveries.retention", async { repositories::sweeps::purge_deliveries(deps).await.map(rows) }),
+        sweep("runs.values", runs::sweeps::forget_values(deps)),
+        sweep("tasks.logins", tasks::sweeps::forget_logins(deps)),
+        sweep("tasks.counters", tasks::sweeps::repair_counters(deps)),
+        sweep("tasks.retention", tasks::sweeps::forget_finished(deps)),
         // After the checkpoint: it is signed with the new key before a job says that the old ones are not needed.
-        run("rekeys.reseal", rekeys::sweeps::reseal(deps)).await,
-        run("tfstates.retention", tfstates::service::sweep_versions(deps)).await,
-        run("runs.retention", runs::retention::sweep(deps)).await,
-        run("source_uploads.retention", crate::delivery::source_uploads::sweeps::expire(deps)).await,
-        run("downloads.retention", downloads::service::sweep(deps)).await,
-        run("modules.retention", modules::sweeps::delete_orphans(deps)).await,
-        run("estate.samples", estate::sweeps::sample(deps)).await,
-        run("estate.retention", async { estate::sweeps::purge(deps).await.map(rows) }).await,
+        sweep("rekeys.reseal", rekeys::sweeps::reseal(deps)),
+        sweep("tfstates.retention", tfstates::service::sweep_versions(deps)),
+        sweep("runs.retention", runs::retention::sweep(deps)),
+        sweep("source_uploads.retention", crate::delivery::source_uploads::sweeps::expire(deps)),
+        sweep("downloads.retention", downloads::service::sweep(deps)),
+        sweep("modules.retention", modules::sweeps::delete_orphans(deps)),
+        sweep("estate.samples", estate::sweeps::sample(deps)),
+        sweep("estate.retention", async { estate::sweeps::purge(deps).await.map(rows) }),
         // Last: it moves the most bytes, and must not keep the others from running.
-        run("runs.logs", runs::sweeps::compact_logs(deps)).await,
+        sweep("runs.logs", runs::sweeps::compact_logs(deps)),
     ]
 }
 
-async fn run<E: std::error::Error>(
+fn sweep<'a, E: std::error::Error>(
     name: &'static str,
-    sweep: impl Future<Output = Result<usize, E>>,
-) -> SweepReport {
+    work: impl Future<Output = Result<usize, E>> + Send + 'a,
+) -> (&'static str, Sweep<'a>) {
+    (name, Box::pin(async { work.await.map_err(|error| error.to_string()) }))
+}
+
+async fn run(name: &'static str, sweep: Sweep<'_>) -> SweepReport {
     let began = Instant::now();
-    // On the heap: the sweeps' futures are large, and there are many.
-    let outcome = Box::pin(sweep).await.map_err(|error| error.to_string());
+    let outcome = sweep.await;
     let elapsed = began.elapsed();
     match &outcome {
         Ok(0) => {}
@@ -97,4 +144,17 @@ async fn run<E: std::error::Error>(
 
 fn rows(count: u64) -> usize {
     usize::try_from(count).unwrap_or(usize::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn retention_is_due_at_the_first_tick_and_then_once_a_minute() {
+        let (pace, start) = (Pace::default(), Instant::now());
+        let ticks = [0, 1, 30, 59, 60, 90, 118].into_iter();
+        let due = ticks.filter(|second| pace.claim_retention(start + Duration::from_secs(*second)));
+        assert_eq!(Vec::from_iter(due), [0, 59, 118]);
+    }
 }

@@ -1,7 +1,7 @@
 //! The reconciler: runs every sweep, then the claim routine. It does not assume that it is alone.
 
 use plumbline_core::Deps;
-use plumbline_core::orchestration::sweeps::{self, SweepReport};
+use plumbline_core::orchestration::sweeps::{self, Pace, SweepReport};
 use plumbline_core::platform::ports::Launcher;
 use plumbline_worker::{Outbound, Worked};
 
@@ -16,7 +16,13 @@ pub struct Reconciled {
 
 /// One tick. What fails is logged and found again by the next tick.
 pub async fn handle(deps: &Deps, launcher: &dyn Launcher, outbound: &dyn Outbound) -> Reconciled {
-    let sweeps = sweeps::run_all(deps, launcher).await;
+    tick(deps, launcher, outbound, &Pace::default()).await
+}
+
+/// Internal. [`handle`] for a process that ticks repeatedly: it runs only the sweeps that are due.
+#[doc(hidden)]
+pub async fn tick(deps: &Deps, launcher: &dyn Launcher, outbound: &dyn Outbound, pace: &Pace) -> Reconciled {
+    let sweeps = sweeps::run_due(deps, launcher, pace).await;
     let worked = plumbline_worker::handle(deps, launcher, outbound).await.map_err(|error| {
         tracing::error!(%error, "failed to claim tasks");
         error.to_string()

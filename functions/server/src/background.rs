@@ -3,6 +3,7 @@
 use anyhow::Context as _;
 use async_trait::async_trait;
 use plumbline_core::Deps;
+use plumbline_core::orchestration::sweeps::Pace;
 use plumbline_core::platform::ports::Launcher;
 use plumbline_core::platform::tasks::{ClaimedTask, FailedAttempt};
 use plumbline_drift::Watchdog;
@@ -18,6 +19,7 @@ use crate::watchdog::WatchdogService;
 pub struct Background {
     worker: Deps,
     reconciler: Deps,
+    pace: Pace,
     drift: Deps,
     watchdog: Option<Watchdog>,
     watchdog_service: Option<WatchdogService>,
@@ -35,6 +37,7 @@ impl Background {
         Ok(Self {
             worker: deps(Function::Worker)?,
             reconciler: deps(Function::Reconciler)?,
+            pace: Pace::default(),
             drift: deps(Function::Drift)?,
             watchdog,
             watchdog_service: None,
@@ -58,7 +61,8 @@ impl Work for Background {
 
     async fn sweep(&self) -> anyhow::Result<()> {
         // The reconciler logs what fails in it; the next tick tries again.
-        let done = plumbline_reconciler::handle(&self.reconciler, &*self.launcher, &self.outbound).await;
+        let done =
+            plumbline_reconciler::tick(&self.reconciler, &*self.launcher, &self.outbound, &self.pace).await;
         tracing::debug!(?done, "swept");
         Ok(())
     }

@@ -271,6 +271,20 @@ async fn the_reconciler_does_all_the_work_when_nobody_is_ever_woken() {
 }
 
 #[tokio::test]
+async fn a_repeated_tick_skips_only_the_retention_sweeps() {
+    let plane = TestPlane::start().await;
+    let (deps, pace) = (plane.as_function(Function::Reconciler), Default::default());
+    let tick = async || {
+        let done = plumbline_reconciler::tick(&deps, &FakeLauncher::default(), &fine(), &pace).await;
+        Vec::from_iter(done.sweeps.iter().map(|sweep| sweep.name))
+    };
+    let (retention, others): (Vec<_>, Vec<_>) =
+        tick().await.into_iter().partition(|name| name.ends_with(".retention"));
+    assert!(retention.contains(&"runs.retention") && others.contains(&"tasks.leases"));
+    assert_eq!(tick().await, others);
+}
+
+#[tokio::test]
 async fn a_sweep_that_fails_does_not_keep_the_others_from_running() {
     let plane = TestPlane::start().await;
     let launcher = FakeLauncher::default();
