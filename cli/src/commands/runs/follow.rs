@@ -17,6 +17,9 @@ use crate::output::{Progress, Screen};
 const FIRST_PAUSE: Duration = Duration::from_millis(30);
 const SHORTEST_PAUSE: Duration = Duration::from_millis(300);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
+/// A slow server is polled less often: the pause is at least this many times its last response time, up to a limit.
+const PAUSE_PER_RESPONSE_TIME: u32 = 10;
+const SLOW_SERVER_PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// Where the logs go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,7 +99,9 @@ impl<'a> Follow<'a> {
         let (mut pause, mut steps_due) = (SHORTEST_PAUSE, began);
         let mut is_decided = false;
         loop {
+            let requested = Instant::now();
             let document = self.app.client.call(routes::GET_RUN, [&self.run_id]).send().await?;
+            let pause_min = (requested.elapsed() * PAUSE_PER_RESPONSE_TIME).min(SLOW_SERVER_PAUSE_MAX);
             let run: Run = document.read()?;
             self.app.look_up(&document, view::NAMED_FIELDS).await;
             self.report_waiting(&run);
@@ -117,7 +122,7 @@ impl<'a> Follow<'a> {
             if run.is_settled() {
                 return Ok(document);
             }
-            tokio::time::sleep(pause.min(FIRST_PAUSE.max(began.elapsed() / 30))).await;
+            tokio::time::sleep(pause.min(FIRST_PAUSE.max(began.elapsed() / 30)).max(pause_min)).await;
         }
     }
 
