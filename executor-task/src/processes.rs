@@ -2,6 +2,7 @@
 //! stay below us because we are the subreaper, and a user of its own marks the rest.
 
 use std::collections::HashMap;
+use std::os::unix::fs::MetadataExt as _;
 use std::time::Duration;
 
 use nix::errno::Errno;
@@ -65,8 +66,10 @@ pub(crate) fn kill_largest(keeper: Pid) -> Option<String> {
 /// Every living process below us or of the child's user, after reaping the dead ones.
 fn scan(isolation: Isolation) -> Vec<Leftover> {
     while waitpid(None, Some(WaitPidFlag::WNOHANG)).is_ok_and(|status| status.pid().is_some()) {}
-    // Without a user of its own, everything that the child left is below us.
-    if isolation.uid().is_none() && waitpid(None, Some(WaitPidFlag::WNOHANG)) == Err(Errno::ECHILD) {
+    // Usually nothing is left, which shows without reading the status of every process.
+    if waitpid(None, Some(WaitPidFlag::WNOHANG)) == Err(Errno::ECHILD)
+        && !isolation.uid().is_some_and(has_processes)
+    {
         return Vec::new();
     }
     let own = std::process::id().cast_signed();
@@ -82,6 +85,12 @@ fn scan(isolation: Isolation) -> Vec<Leftover> {
         .collect();
     found.sort_by_key(|left| left.pid);
     found
+}
+
+/// The directory of a process belongs to its user, even if the process hides the files in it.
+fn has_processes(uid: u32) -> bool {
+    let mut entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+    entries.any(|entry| entry.metadata().is_ok_and(|metadata| metadata.uid() == uid))
 }
 
 fn is_below(table: &HashMap<i32, Entry>, mut pid: i32, ancestor: i32) -> bool {
