@@ -4,7 +4,7 @@ import { defineConfig } from "@playwright/test";
 
 function findChromium(): string {
   const directories = (process.env.PATH ?? "").split(delimiter);
-  const candidates = ["chromium", "chromium-browser"].flatMap((name) =>
+  const candidates = ["chromium-headless-shell", "chromium", "chromium-browser"].flatMap((name) =>
     directories.map((dir) => join(dir, name)),
   );
   const path = process.env.PLUMBLINE_TEST_CHROMIUM || candidates.find((candidate) => existsSync(candidate));

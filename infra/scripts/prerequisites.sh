@@ -143,12 +143,12 @@ check_e2e() {
   # Gitea stands for the servers that only conda-forge provides.
   has_conda || is_cached gitea || [ -n "${PLUMBLINE_TEST_GITEA:-}" ] ||
     lacks "micromamba on x86-64, for the test servers (https://mamba.readthedocs.io)"
-  if [ -n "${PLUMBLINE_TEST_CHROMIUM:-}" ] || has chromium || has google-chrome || is_cached chromium; then return; fi
+  if [ -n "${PLUMBLINE_TEST_CHROMIUM:-}" ] || has chromium-headless-shell || has chromium || has google-chrome || is_cached chromium; then return; fi
   case $manager:$release in
     # Ubuntu has only a snap, and RHEL no package.
     apt:ubuntu:* | dnf:platform:el* | :*) lacks "Chromium or Google Chrome, on PATH or in PLUMBLINE_TEST_CHROMIUM" ;;
     # ui.sh can unpack Debian's package without root.
-    apt:*) [ -z "$install" ] || need chromium ;;
+    apt:*) [ -z "$install" ] || need chromium-headless-shell 'chromium-headless-shell fonts-dejavu-core' ;;
     *) need chromium ;;
   esac
 }

@@ -11,7 +11,7 @@
 #
 # Arguments go to the npm script of the same name.
 #   PLUMBLINE_BIN            directory of Plumbline's binaries (default: a debug build)
-#   PLUMBLINE_TEST_CHROMIUM  the browser (default: Chromium or Chrome on PATH, or else Debian's package)
+#   PLUMBLINE_TEST_CHROMIUM  the browser (default: Chromium's headless shell, Chromium or Chrome on PATH, or else Debian's package)
 set -euo pipefail
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -58,7 +58,7 @@ use_emulator() {
 }
 
 use_chromium() {
-  local browser=${PLUMBLINE_TEST_CHROMIUM:-$(command -v chromium || command -v google-chrome || true)}
+  local browser=${PLUMBLINE_TEST_CHROMIUM:-$(command -v chromium-headless-shell || command -v chromium || command -v google-chrome || true)}
   [ -n "$browser" ] || browser=$(unpacked_chromium) || die "cannot install Chromium: set PLUMBLINE_TEST_CHROMIUM to a browser"
   export PLUMBLINE_TEST_CHROMIUM=$browser
 }

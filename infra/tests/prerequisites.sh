@@ -54,7 +54,7 @@ refuses demo python3-venv
 chmod 755 "$bin"
 refuses e2e "recommends openssl gnupg"
 if (accepts --install e2e) 2>/dev/null; then die "--install succeeded although nothing was installed"; fi
-program apt-get "case \$* in install*' openssl gnupg chromium') for name in openssl gpg chromium; do /bin/cp $bin/git $bin/\$name; done ;; esac"
+program apt-get "case \$* in install*' openssl gnupg chromium-headless-shell '*) for name in openssl gpg chromium-headless-shell; do /bin/cp $bin/git $bin/\$name; done ;; esac"
 accepts --install e2e
 
 system 'ID=ubuntu UBUNTU_CODENAME=jammy' apt-get dpkg-deb git cc

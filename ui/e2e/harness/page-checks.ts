@@ -1,6 +1,12 @@
-import { AxeBuilder } from "@axe-core/playwright";
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { type BrowserContext, expect, type Page } from "@playwright/test";
+import type Axe from "axe-core";
 
+/** Defined in a page once it has evaluated `AXE_SOURCE`. */
+declare const axe: typeof Axe;
+
+const AXE_SOURCE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const CSP_MARKER = "CSP violation:";
 const WCAG_22_AA = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
 
@@ -22,11 +28,14 @@ export function collectProblems(context: BrowserContext, problems: string[]): Pr
 
 /** Fails on serious or critical violations of WCAG 2.2 AA in the page as it is now, or only of the given rules. */
 export async function expectAccessible(page: Page, rules?: string[]): Promise<void> {
-  // React Aria keeps a spoken announcement for seconds after the pending button that labels it is gone.
-  const axe = new AxeBuilder({ page }).exclude("[data-live-announcer]");
-  // The default mode opens another page for each check, to support frames, which the console does not have.
-  axe.setLegacyMode().options({ resultTypes: ["violations"] });
-  const { violations } = await (rules ? axe.withRules(rules) : axe.withTags(WCAG_22_AA)).analyze();
+  // Loading axe costs more than most checks, so each document loads it once.
+  if (await page.evaluate(() => typeof axe === "undefined")) await page.evaluate(AXE_SOURCE);
+  const runOnly: Axe.RunOnly = rules ? { type: "rule", values: rules } : { type: "tag", values: WCAG_22_AA };
+  const violations = await page.evaluate(async (runOnly) => {
+    // React Aria keeps a spoken announcement for seconds after the pending button that labels it is gone.
+    const context = { exclude: ["[data-live-announcer]"] };
+    return (await axe.run(context, { runOnly, resultTypes: ["violations"] })).violations;
+  }, runOnly);
   const found = violations
     .filter(({ impact }) => impact === "serious" || impact === "critical")
     .flatMap(({ id, nodes }) =>
