@@ -17,12 +17,19 @@ pub async fn try_poll<T, F: Future<Output = Result<T, String>>>(
 ) -> Result<T, String> {
     let deadline = Instant::now() + timeout;
     loop {
+        let started = Instant::now();
         match probe().await {
             Err(_) if Instant::now() < deadline => {}
             outcome => return outcome,
         }
-        tokio::time::sleep(interval).await;
+        pause(interval, started).await;
     }
+}
+
+/// Waits between two probes: at least `interval`, and up to a second after a slow probe, so that polling leaves the CPU to
+/// the work that it waits for.
+pub async fn pause(interval: Duration, probe_started: Instant) {
+    tokio::time::sleep((probe_started.elapsed() * 10).min(Duration::from_secs(1)).max(interval)).await;
 }
 
 /// [`try_poll`] that panics at the timeout.

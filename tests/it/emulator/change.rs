@@ -9,6 +9,7 @@ use serde_json::json;
 
 use super::program::{programs, scratch};
 use super::session::Session;
+use super::template::initialise;
 use crate::git::{commit_and_push, demo_repository};
 
 /// Imports, plans, approves, applies; changes one value and does it again; then looks at everything that was left.
@@ -16,6 +17,7 @@ pub async fn one_change_from_git_to_applied(adjust: impl FnOnce(&mut Options)) {
     let scratch = scratch();
     let mut options = Options::scratch(scratch.path().join("home"), programs());
     adjust(&mut options);
+    initialise(&options.directory).await;
     let executors = options.directory.join("executors");
     // A pooler closes what is idle.
     let keeps_connections = options.pooler_port.is_none();

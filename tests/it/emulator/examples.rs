@@ -19,7 +19,7 @@ async fn start(home: &Path, helm: &Path) -> (Up, Plumb) {
     let mut up = command(&Vec::from_iter(line.split(' ')));
     up.arg("--dir").arg(home).arg("--cache").arg(home.with_file_name("cache"));
     up.env("PLUMBLINE_TOOL_DIRS", helm.with_file_name(""));
-    let up = Up::spawn(up, home).await;
+    let up = Up::first_start(up, home).await;
     eventually("it is ready", || !up.out().is_empty()).await;
     for next in [PLAN, ORDER] {
         assert!(up.out().contains(&format!("plumb {next}\n")), "{}", up.log());

@@ -101,7 +101,7 @@ async fn postgres_never_runs_as_root() {
 async fn the_admins_password_is_shown_once_at_the_first_start_and_never_logged() {
     let scratch = scratch();
     let home = scratch.path().join("home");
-    let mut first = Up::start(&home, &[]).await;
+    let mut first = Up::first_start(Up::command(&home, [0; 3], &[]), &home).await;
     let password = std::fs::read_to_string(home.join("admin-password")).expect("kept").trim().to_owned();
     eventually("it greets", || first.out().contains("Ctrl-C stops everything.")).await;
     let greeting = first.out();
@@ -127,7 +127,7 @@ async fn the_log_is_lines_for_people_or_json_for_programs_without_secrets() {
     let scratch = scratch();
     for format in ["text", "json"] {
         let home = scratch.path().join(format);
-        let mut up = Up::start(&home, &["--log", format]).await;
+        let mut up = Up::first_start(Up::command(&home, [0; 3], &["--log", format]), &home).await;
         up.signal(Signal::SIGTERM);
         up.ended().await;
         let log = up.log();
@@ -178,7 +178,7 @@ fn without_root(home: &Path) -> std::process::Command {
 async fn without_root_the_emulator_says_that_isolation_is_off() {
     let scratch = scratch();
     let home = scratch.path().join("home");
-    let up = Up::spawn(without_root(&home), &home).await;
+    let up = Up::first_start(without_root(&home), &home).await;
     assert!(up.log().contains("isolation is off: without root"), "{}", up.log());
     drop(up);
     if nix::unistd::geteuid().is_root() {

@@ -8,6 +8,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use plumbline_emulator::Facts;
 
+use super::template::initialise;
 use crate::polling::eventually;
 
 /// Bounds a hang. Real providers can need over a minute while other tests share the cores.
@@ -61,17 +62,28 @@ impl Up {
 
     /// The same on these ports of the gateway, the store and Postgres.
     pub async fn start_on(directory: &Path, ports: [u16; 3], more: &[&str]) -> Self {
+        Self::spawn(Self::command(directory, ports, more), directory).await
+    }
+
+    /// The command of [`Self::start_on`].
+    pub fn command(directory: &Path, ports: [u16; 3], more: &[&str]) -> Command {
         let text = directory.to_str().expect("UTF-8");
         let mut up = command(&["up", "--fsync", "off"]);
         for (name, port) in ["--port", "--store-port", "--pg-port"].iter().zip(ports) {
             up.args([*name, &port.to_string()]);
         }
         up.args(["--dir", text, "--cache", &format!("{text}-cache")]).args(more);
-        Self::spawn(up, directory).await
+        up
     }
 
     /// Starts this command on the directory and waits until it is ready.
-    pub async fn spawn(mut up: Command, directory: &Path) -> Self {
+    pub async fn spawn(up: Command, directory: &Path) -> Self {
+        initialise(directory).await;
+        Self::first_start(up, directory).await
+    }
+
+    /// The same, but the emulator creates its database and secrets.
+    pub async fn first_start(mut up: Command, directory: &Path) -> Self {
         let file = |ending| std::fs::File::create(directory.with_extension(ending)).expect("a file");
         let child = up.stdout(file("out")).stderr(file("log")).spawn().expect("it can be run");
         let mut started = Self { child, directory: directory.to_owned() };

@@ -17,7 +17,7 @@ pub struct Session {
 
 /// A client without one.
 pub fn client() -> reqwest::Client {
-    plumbline_http::builder().timeout(Duration::from_secs(60)).build().expect("a client")
+    plumbline_http::lazy_builder().timeout(Duration::from_secs(60)).build().expect("a client")
 }
 
 impl Session {

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use plumbline_emulator::{Emulator, Options};
 
@@ -14,15 +15,24 @@ const COPIED: [&str; 4] = ["postgres", "postgres-password", "root-key", "admin-p
 
 /// `Options::scratch` for a directory whose database is already migrated. Not for tests of the first start.
 pub async fn initialised(home: impl Into<PathBuf>) -> Options {
-    let options = Options::scratch(home, programs());
+    // Wake-ups start nearly all work, and an idle sweep costs as much as several requests.
+    let options = Options { sweep_interval: Duration::from_secs(10), ..Options::scratch(home, programs()) };
+    initialise(&options.directory).await;
+    options
+}
+
+/// Gives an emulator's directory a migrated database, unless the test has already put one of its files there.
+pub async fn initialise(home: &Path) {
+    if COPIED.iter().any(|name| home.join(name).exists()) {
+        return;
+    }
     if let Some(shared) = std::env::var_os(DIRECTORY_VARIABLE) {
         let template = template(shared.as_ref()).await;
-        std::fs::create_dir_all(&options.directory).unwrap();
+        std::fs::create_dir_all(home).unwrap();
         let mut copy = Command::new("cp");
-        copy.arg("-a").args(COPIED.map(|name| template.join(name))).arg(&options.directory);
+        copy.arg("-a").args(COPIED.map(|name| template.join(name))).arg(home);
         assert!(copy.status().unwrap().success());
     }
-    options
 }
 
 async fn template(shared: &Path) -> PathBuf {

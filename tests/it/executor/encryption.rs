@@ -80,7 +80,8 @@ async fn a_secret_variable_decrypts_and_the_sensitive_values_of_the_state_are_re
 
 #[tokio::test]
 async fn the_passphrase_or_the_whole_configuration_can_be_an_environment_variable() {
-    let configuration = enforced("pbkdf2", &format!("passphrase = \"{PASSPHRASE}\""));
+    let configuration =
+        enforced("pbkdf2", &format!("\npassphrase = \"{PASSPHRASE}\"\niterations = 200000\n"));
     for (stack, key, value) in
         [(STACK, "TF_VAR_passphrase", PASSPHRASE), (PLAIN, "TF_ENCRYPTION", &*configuration)]
     {

@@ -31,7 +31,7 @@ use super::gate::{self, Gate};
 use crate::emulator::program::scratch;
 use crate::git::git;
 use crate::plane::TestPlane;
-use crate::polling::{INTERVAL, ensure, eventually, poll};
+use crate::polling::{INTERVAL, ensure, eventually, pause, poll};
 
 /// Nothing here should take longer; the machine may be busy.
 pub const PATIENCE: Duration = Duration::from_secs(90);
@@ -283,8 +283,9 @@ impl RunFaultFixture {
                 self.plane.advance(Duration::from_secs(5)).await;
             }
             drop(conn);
+            let started = Instant::now();
             self.reconcile().await;
-            tokio::time::sleep(POLL).await;
+            pause(POLL, started).await;
         }
     }
 

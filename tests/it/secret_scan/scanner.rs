@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::io::Read as _;
 use std::sync::LazyLock;
 
-use aho_corasick::{AhoCorasick, AhoCorasickBuilder, MatchKind};
+use aho_corasick::{AhoCorasick, AhoCorasickBuilder, AhoCorasickKind, MatchKind};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE, URL_SAFE_NO_PAD};
 
@@ -57,7 +57,11 @@ impl Scanner {
             }
         }
         // Every match counts: one that is expected must not hide another that begins inside of it.
-        let search = AhoCorasickBuilder::new().match_kind(MatchKind::Standard).build(&texts).unwrap();
+        let search = AhoCorasickBuilder::new()
+            .kind(Some(AhoCorasickKind::DFA))
+            .match_kind(MatchKind::Standard)
+            .build(&texts)
+            .unwrap();
         Self { search, patterns }
     }
 

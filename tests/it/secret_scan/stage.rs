@@ -57,7 +57,7 @@ async fn start(home: &Path) -> Up {
         .env("PLUMBLINE_STS_ENDPOINT", "http://127.0.0.1:9")
         .env("PLUMBLINE_LOG", LOG)
         .env("RUST_LOG", LOG);
-    Up::spawn(up, home).await
+    Up::first_start(up, home).await
 }
 
 impl SecretScanFixture {
