@@ -2,7 +2,9 @@
 # Everything that CI checks. A failed step does not stop the others; the table at the end has times and results.
 #   PARTS     any of 'lint test e2e extended', so that they can run on separate machines (default: the first three,
 #             and the fourth if EXTENDED is set)
-#   E2E       1 to 4 for a quarter of the end-to-end tests, or all (default: the commit chooses a quarter)
+#   E2E       1 to 3 for a third of the end-to-end tests and the suites that the change touches, or all (default: the
+#             commit chooses a third)
+#   BASE      the commit before the change (default: see test.sh)
 #   EXTENDED  1 to 3 for a third of the extended suite, or all (default: the commit chooses a third)
 set -uo pipefail
 # shellcheck source=infra/scripts/lib.sh
@@ -15,13 +17,11 @@ need_git
 unset RUSTFLAGS RUSTDOCFLAGS CARGO_BUILD_TARGET TF_CLI_ARGS TF_LOG TF_DATA_DIR
 # Makes unexpected skips fail.
 export CI=true
-# Creating the incremental cache slows a first build and takes gigabytes, so CI uses only one that exists.
-[ -n "$(ls -A "$BIN/incremental" 2>/dev/null)" ] || export CARGO_INCREMENTAL=0
 export CARGO_TERM_COLOR=${CARGO_TERM_COLOR:-never}
 
 commit=$((0x$(git rev-parse --short=8 HEAD)))
-e2e=${E2E:-$((commit % 4 + 1))} extended=${EXTENDED:-$((commit % 3 + 1))}
-[[ "$e2e $extended" =~ ^([1-4]|all)\ ([1-3]|all)$ ]] || die "E2E must be 1 to 4 or all, and EXTENDED 1 to 3 or all"
+e2e=${E2E:-$((commit % 3 + 1))} extended=${EXTENDED:-$((commit % 3 + 1))}
+[[ "$e2e $extended" =~ ^([1-3]|all)\ ([1-3]|all)$ ]] || die "E2E and EXTENDED must be 1 to 3, or all"
 parts=${PARTS:-lint test e2e${EXTENDED:+ extended}}
 [[ "$parts " =~ ^((lint|test|e2e|extended)\ )+$ ]] || die "PARTS must be one or more of: lint test e2e extended"
 scratch=$(mktemp -d)
@@ -79,7 +79,7 @@ together() {
 
 build() {
   check "format" format
-  check "build" cargo build --locked --bins --tests
+  check "build" build_all --tests
 }
 
 lint_console() { check "console lint and types" infra/scripts/ui.sh check; }
@@ -114,7 +114,7 @@ if has_part lint; then
   [ "$failed" -ne 0 ] || infra/scripts/dependency_cache.sh save
   check "schema and OpenAPI document are current" infra/scripts/generate.sh --check
 else
-  check "build" cargo build --locked --bins --tests
+  check "build" build_all --tests
 fi
 if has_part test; then
   check "make test" make --no-print-directory test

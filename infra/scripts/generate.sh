@@ -12,8 +12,7 @@ if [ "${1:-}" = --check ]; then
 fi
 [ $# -gt 0 ] || set -- schema openapi
 
-# With a test target, dependencies have the same features as in `make test`, so nothing is built twice.
-cargo build -q --bin plumbline-emulator --test released_api
+build_programs --quiet
 use_postgres
 emulator=$BIN/plumbline-emulator
 fresh=$(mktemp)

@@ -28,6 +28,9 @@ need_cargo() {
     die "cargo is missing: install Rust (https://rustup.rs) or put cargo on PATH"
   # Huge pages for rustc's allocator: page faults are expensive in virtual machines.
   export MALLOC_CONF=${MALLOC_CONF-thp:always,metadata_thp:always}
+  # The incremental cache slows a first build and takes gigabytes, so it is created only once a source file is edited.
+  [ -n "$(ls -A "$BIN/incremental" 2>/dev/null)$(git -C "$ROOT" status --porcelain -- '*.rs' '*.sql' 2>/dev/null)" ] ||
+    export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}
 }
 
 need_git() {
@@ -46,6 +49,9 @@ build_programs() {
   need_cargo
   (cd "$ROOT" && cargo build --locked --no-default-features "${PROGRAMS[@]/#/--bin=}" "$@") >&2
 }
+
+# Also builds the other programs, and the tests that need the ECS and Lambda SDKs. Arguments select further test programs.
+build_all() { build_programs "$@" && cargo build --locked --bins --test aws --test released_api; }
 
 # `tool NAME...` prints one path per tool and installs missing tools in .cache. The names are defined in
 # core/crates/tools/tools.yaml and infra/tools.yaml.
@@ -128,6 +134,7 @@ use_test_tools() {
   export_tool PLUMBLINE_TEST_GITEA gitea
   export_tool PLUMBLINE_TEST_HELM3 helm3
   export_tool PLUMBLINE_TEST_HELM4 helm4
+  export_tool PLUMBLINE_TEST_IMAGE_TERRAFORM terraform-1.15
   export_tool PLUMBLINE_TEST_LEGACY_TERRAFORM terraform-0.11
   export_tool PLUMBLINE_TEST_MINIO minio
   export_tool PLUMBLINE_TEST_MOTO moto

@@ -3,7 +3,7 @@
 # SIGHUP, it stops every process that the command started and removes the directories.
 # Usage: scratch.sh COMMAND...
 #   TMPDIR, PLUMBLINE_TEST_SCRATCH  the directory on disk
-#   PLUMBLINE_TEST_MEMORY           a directory in memory, or the same one if less than 4 GB is free there
+#   PLUMBLINE_TEST_MEMORY           a directory in memory, or the same one if less than 4 GB is free there or it forbids programs
 set -uo pipefail
 
 # Executors that tests start, also through an emulator, never download a tool from its vendor.
@@ -16,7 +16,8 @@ STOP_SECONDS=30
 disk=$(mktemp -d "${TMPDIR:-/tmp}/plumb.XXXXXX") || exit
 name=${disk##*/}
 memory=/dev/shm/$name
-[ "$(df --output=avail --block-size=G /dev/shm 2>/dev/null | tr -dc 0-9)" -ge 4 ] 2>/dev/null && mkdir "$memory" || memory=$disk
+[ "$(df --output=avail --block-size=G /dev/shm 2>/dev/null | tr -dc 0-9)" -ge 4 ] 2>/dev/null &&
+  ! grep -q ' /dev/shm .*noexec' /proc/mounts && mkdir "$memory" || memory=$disk
 # Started by root, Postgres and the runs use other accounts.
 chmod 1777 "$disk" "$memory"
 

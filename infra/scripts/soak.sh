@@ -17,7 +17,7 @@ trap 'rm -f "$log"' EXIT
 soak() {
   local what=$1 test=$2 again=${3:-0} status=0
   say "$what: from seed $PLUMBLINE_TEST_SEED, for $PLUMBLINE_TEST_MINUTES minutes"
-  "$BIN/plumbline-emulator" with-postgres -- cargo test -q --test it -- \
+  "$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features --test it -- \
     "$test" --nocapture 2>&1 | tee "$log" || status=$?
   [ "$status" -eq 0 ] ||
     die "$what: a seed failed; reproduce it with: make soak WHAT=$what MINUTES=$again SEED=$(sed -n 's/^seed //p' "$log" | tail -n 1)"
@@ -26,7 +26,7 @@ soak() {
 }
 
 # The functions' own programs are what is killed.
-cargo build -q --bins --test it
+build_all --test it
 use_postgres
 use_tool terraform
 case ${WHAT:-all} in
@@ -34,7 +34,7 @@ case ${WHAT:-all} in
   all | states) soak states faults::states::no_history_breaks_a_promise_of_the_state_service ;;&
   all | services | fleet) use_helm ;;&
   all | services) soak services instances::storm::whoever_is_killed "$PLUMBLINE_TEST_MINUTES" ;;&
-  all | fleet) "$BIN/plumbline-emulator" with-postgres -- cargo test -q --test it -- instances::rollouts:: --nocapture ;;&
+  all | fleet) "$BIN/plumbline-emulator" with-postgres -- cargo test -q --no-default-features --test it -- instances::rollouts:: --nocapture ;;&
   all | schedule | states | services | fleet) ;;
   *) die "WHAT must be schedule, states, services or fleet" ;;
 esac

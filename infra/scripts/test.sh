@@ -1,27 +1,29 @@
 #!/usr/bin/env bash
 # Builds, installs the tools, and runs tests against a private Postgres. The last line has the counts.
 # Usage: test.sh fast | all
-#        test.sh e2e [1|2|3|4]         the end-to-end tests, or a quarter of them
+#        test.sh e2e [1|2|3]           the end-to-end tests, or a third of them and the suites that the change touches
 #        test.sh extended [1|2|3]      the extended suite, or a third of it
 #        test.sh integration TEXT...   the integration tests of any tier whose name contains a text
 #        test.sh unit TEXT...          the same for unit tests
 set -euo pipefail
+case ${1:-} in e2e | all | extended) needs=e2e ;; *) needs='test' ;; esac
+# Before lib.sh, which needs GNU tools. `in_scratch` restarts this script.
+[ -n "${PLUMBLINE_TEST_SCRATCH:-}" ] || "$(dirname "$0")/prerequisites.sh" "$needs"
 # shellcheck source=infra/scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 in_scratch "$@"
-need_cargo
-need_git
 
 fast="default() & ($(grep -v '^ *#' .config/fast-tests.txt))"
+together="($fast) - ($(grep -v '^ *#' .config/isolated-tests.txt))"
 # These tests need a Docker engine or a cluster, so they run only when a filter names them.
 runnable='not test(/^deploy::/)'
 [[ $* != *deploy::* ]] || runnable='all()'
-tier=${1:-} targets=(--tests) options=() suites=() shard=()
+tier=${1:-} targets=(--tests) options=() suites=() specs=()
 case $tier in
   fast) selected=$fast ;;
   e2e)
     selected="default() - ($fast)" suites=(console-{unit,browser})
-    [ -z "${2:-}" ] || options=(--partition "count:$2/4") shard=(--shard "$2/4")
+    [[ ${2:-1} == [1-3] ]] || die "the part must be 1, 2 or 3"
     ;;
   all) selected=$runnable suites=(console-{unit,browser} fuzz-{known,unknown}-ids) ;;
   extended)
@@ -35,24 +37,57 @@ case $tier in
     ;;
   integration) selected=$runnable targets=(--test it) options=("${@:2}") ;;
   unit) selected=$runnable targets=(--lib) options=("${@:2}") ;;
-  *) die "usage: test.sh fast | e2e [1|2|3|4] | all | extended [1|2|3] | integration TEXT... | unit TEXT..." ;;
+  *) die "usage: test.sh fast | e2e [1|2|3] | all | extended [1|2|3] | integration TEXT... | unit TEXT..." ;;
 esac
-arguments=(--locked "${targets[@]}" --ignore-default-filter "${options[@]}")
+# Nextest's arguments for the test programs without the ECS and Lambda SDKs, and for the one with them.
+main=(--locked --cargo-quiet --ignore-default-filter --no-default-features "${targets[@]}" "${options[@]}")
+aws=(--locked --cargo-quiet --ignore-default-filter --test aws "${options[@]}")
 
-cargo build --locked "${targets[@]}" "${PROGRAMS[@]/#/--bin=}"
+# `names FILTERSET ARGUMENT...` lists tests.
+names() { cargo nextest list --message-format oneline --filterset "$@" | cut -d ' ' -f 2; }
+
+# The change is what follows BASE, or else the upstream branch. In a new clone, it is the last 12 hours of commits.
+changes() {
+  local base=${BASE:-$(git merge-base HEAD '@{upstream}' 2>/dev/null)}
+  if [[ -z ${BASE:-} && (-z $base || $base == "$(git rev-parse HEAD)") ]]; then
+    base=$(git rev-list -1 --before="$(($(git log -1 --format=%ct) - 12 * 3600))" HEAD)
+  fi
+  git diff --numstat --no-renames "${base:-HEAD}" --
+}
+
+build_programs "${targets[@]}"
 use_tool cargo-nextest
-if [[ $tier == integration || $tier == unit ]] && [ $# -gt 2 ]; then
-  # Nextest ignores a text that matches nothing if another one matches.
-  names=$(cargo nextest list --cargo-quiet "${arguments[@]}" --message-format oneline --filterset "$selected")
-  for text in "${@:2}"; do grep -qF -- "$text" <<<"$names" || die "no test name contains '$text'"; done
+has_aws=
+case $tier in
+  e2e | all) has_aws=1 ;;
+  integration | unit)
+    # Nextest ignores a text that matches nothing if another one matches.
+    found=$(names "$selected" "${main[@]}")
+    for text in "${@:2}"; do
+      # All tests of the program `aws` are in the module `queue`.
+      if [[ $tier == integration && -z $has_aws && ($found != *"$text"* || queue:: == *"$text"*) ]]; then
+        has_aws=$(names "$selected" "${aws[@]}")
+      fi
+      [[ "$found $has_aws" == *"$text"* ]] || die "no test name contains '$text'; TEST selects integration tests, and UNIT unit tests"
+    done
+    ;;
+esac
+if [[ $tier == e2e && -n ${2:-} ]]; then
+  changes >"$TMPDIR/changes"
+  share=(python3 infra/scripts/test_share.py "$2/3" /dev/stdin "$TMPDIR/changes")
+  selected="($selected) & test(/^($(names "$selected" "${main[@]}" | "${share[@]}" | paste -sd '|'))$/)"
+  found=$(find ui/e2e -name '*.spec.ts' | "${share[@]}")
+  mapfile -t specs <<<"$found"
 fi
 use_demo_tools
 # Other binaries and tools are prepared only for tests that may need them.
-slower=$(cargo nextest list --cargo-quiet "${arguments[@]}" --message-format oneline --filterset "($selected) - ($fast)")
-if [ -n "$slower" ]; then
-  cargo build --locked "${targets[@]}" --bins
+slower=$(names "($selected) - ($fast)" "${main[@]}")
+is_extended=
+if [ -n "$slower$has_aws" ]; then
+  is_extended=$(names "($selected) - default()" "${main[@]}")
+  build_all "${targets[@]}"
   use_test_tools
-  [ "$tier" = e2e ] || use_extended_test_tools
+  [ -z "$is_extended" ] || use_extended_test_tools
   infra/scripts/ui.sh build
   infra/scripts/provider.sh
   wrapper=(infra/scripts/kubernetes.sh --on-demand env)
@@ -66,18 +101,31 @@ directory=$ROOT/target/nextest/$tier
 rm -rf "$directory" "$ROOT/target/nextest/default/junit.xml"
 mkdir -p "$directory"
 status=0
+# Tests copy databases and repositories, which is cheaper in memory. The extended suite keeps its large files on disk.
+[ -n "$is_extended" ] || TMPDIR=$PLUMBLINE_TEST_MEMORY
 PLUMBLINE_TEST_SHARED=$(mktemp -d)
 export PLUMBLINE_TEST_SHARED
 # Started by root, Postgres runs as another user.
 chmod 711 "$PLUMBLINE_TEST_SHARED"
 # Terraform, Helm and kubectl start thousands of times, and spend much of their short lives collecting garbage.
 export GOGC=${GOGC:-400}
-# Every test copies a database, which is faster in memory.
-"${wrapper[@]}" TMPDIR="$PLUMBLINE_TEST_MEMORY" "$BIN/plumbline-emulator" with-postgres -- env TMPDIR="$TMPDIR" \
-  cargo nextest run "${arguments[@]}" --filterset "$selected" || status=$?
-reports=("$directory/rust.xml")
-mv "$ROOT/target/nextest/default/junit.xml" "${reports[0]}" 2>/dev/null ||
-  die "no test ran; TEST selects integration tests, and UNIT selects unit tests"
+wrapper+=(TMPDIR="$PLUMBLINE_TEST_MEMORY" "$BIN/plumbline-emulator" with-postgres -- env TMPDIR="$TMPDIR")
+reports=()
+
+# `run_isolated REPORT FILTERSET ARGUMENT...` runs each test in a process of its own.
+run_isolated() {
+  "${wrapper[@]}" cargo nextest run --no-tests pass --filterset "${@:2}" || status=$?
+  reports+=("$directory/$1.xml")
+  mv "$ROOT/target/nextest/default/junit.xml" "${reports[-1]}"
+}
+
+if [[ $tier != e2e && $tier != extended ]]; then
+  cargo nextest list "${main[@]}" --message-format json --filterset "($selected) & ($together)" >"$TMPDIR/together.json"
+  reports+=("$directory/rust-together.xml")
+  "${wrapper[@]}" python3 infra/scripts/test_together.py "$TMPDIR/together.json" "${reports[-1]}" || status=$?
+fi
+run_isolated rust "($selected) - ($together)" "${main[@]}"
+[ -z "$has_aws" ] || run_isolated rust-aws 'all()' "${aws[@]}"
 
 notes=()
 for suite in "${suites[@]}"; do
@@ -86,7 +134,7 @@ for suite in "${suites[@]}"; do
   case $suite in
     console-unit) infra/scripts/ui.sh test --reporter=default --reporter=junit --outputFile.junit="$report" ;;
     console-browser)
-      PLUMBLINE_BIN=$BIN PLAYWRIGHT_JUNIT_OUTPUT_FILE=$report infra/scripts/ui.sh e2e --reporter=list,junit "${shard[@]}"
+      PLUMBLINE_BIN=$BIN PLAYWRIGHT_JUNIT_OUTPUT_FILE=$report infra/scripts/ui.sh e2e --reporter=list,junit "${specs[@]}"
       ;;
     fuzz-*) infra/scripts/fuzz.sh "${suite#fuzz-}" --report junit --report-junit-path "$report" ;;
   esac || notes+=(--failed "$suite")

@@ -33,15 +33,17 @@ def has_failed(case: ElementTree.Element) -> bool:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("report", type=Path, help="nextest's report")
-    parser.add_argument("others", type=Path, nargs="*", help="reports that each count as one module")
+    parser.add_argument("reports", type=Path, nargs="+", help="each counts as one module, unless its name starts with 'rust'")
     parser.add_argument("--allowed-skips", type=Path)
     parser.add_argument("--failed", action="append", default=[], help="a suite whose command failed")
     parser.add_argument("--note", help="text to print before the totals")
     arguments = parser.parse_args()
-    cases = list(ElementTree.parse(arguments.report).iter("testcase"))
+    rust = [report for report in arguments.reports if report.name.startswith("rust")]
+    cases = [case for report in rust for case in ElementTree.parse(report).iter("testcase")]
+    if not cases:
+        sys.exit("error: no Rust test ran")
     missing = 0
-    for other in arguments.others:
+    for other in (report for report in arguments.reports if report not in rust):
         found = list(ElementTree.parse(other).iter("testcase")) if other.exists() else []
         if not found:
             print(f"error: no test of {other.stem} ran")
@@ -54,10 +56,11 @@ def main() -> int:
         cases += found
 
     milliseconds: Counter[str] = Counter()
-    for case in cases:
+    timed = [case for case in cases if case.get("time")]
+    for case in timed:
         milliseconds[module_of(case)] += round(float(case.get("time", 0)) * 1000)
-    tests = Counter(map(module_of, cases))
-    print("seconds  tests  module (tests run in parallel)")
+    tests = Counter(map(module_of, timed))
+    print("seconds  tests  module (tests run in parallel; those that share a process are not timed)")
     for module, spent in milliseconds.most_common(ROWS):
         print(f"{spent // 1000:7}  {tests[module]:5}  {module}")
 

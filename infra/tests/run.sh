@@ -12,11 +12,9 @@ for target in "$@"; do
 done
 
 if [ "$*" != release ]; then
-  need_cargo
   # The packages and images get these binaries, but not ui/dist.
   embed_console
-  # --tests selects the same features as the test suite, so nothing is compiled twice.
-  cargo build --locked --bins --test it
+  build_all --test it
 fi
 
 logs=$CACHE/deploy-tests/logs

@@ -1,4 +1,4 @@
-//! One integration binary: real Postgres, one database per test. Run by `make test`.
+//! The integration tests, on real Postgres. `aws.rs` has those that need the ECS and Lambda SDKs.
 
 #![expect(unreachable_pub, reason = "a test binary has no outside; `pub` says what other tests may use")]
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]

@@ -1,5 +1,6 @@
 //! A whole control plane for one test: its own database, object store and clock.
 
+pub mod databases;
 mod http;
 pub mod roles;
 mod rows;
@@ -12,9 +13,7 @@ use plumbline_core::Deps;
 use plumbline_core::delivery::gates::GateMode;
 use plumbline_core::formats::ids::IdSource;
 use plumbline_core::platform::adapters::{DirectoryStore, NoWaker};
-use plumbline_core::platform::db::testing::{
-    CLUSTER_URL_VARIABLE, Preparation, TestDatabase, set_clock_offset,
-};
+use plumbline_core::platform::db::testing::{CLUSTER_URL_VARIABLE, set_clock_offset};
 use plumbline_core::platform::db::{Connect, Db, PgMode, Query as _};
 use plumbline_core::platform::limits::Limits;
 use plumbline_core::platform::profiles::Profiles;
@@ -35,6 +34,7 @@ pub struct TestPlane {
     offset: tokio::sync::Mutex<Duration>,
     /// The functions' own connections; empty where they share the owner's: behind the pooler, and where all are watched.
     roles: BTreeMap<Function, Db>,
+    _lease: databases::Lease,
     /// Holds the objects; goes with the plane.
     _directory: tempfile::TempDir,
     admin: tokio::sync::OnceCell<String>,
@@ -55,7 +55,8 @@ pub fn cluster_url() -> String {
 impl TestPlane {
     /// A fresh plane with default limits and a cheap password cost, where code is scanned only if a test says so.
     pub async fn start() -> Self {
-        Self::start_with(Limits { bcrypt_cost: 4, scan_mode: GateMode::Off, ..Limits::default() }, 8).await
+        let limits = Limits { bcrypt_cost: 4, scan_mode: GateMode::Off, ..Limits::default() };
+        Self::start_with(limits, databases::POOL_SIZE).await
     }
 
     /// A fresh plane with the given limits and pool size.
@@ -70,22 +71,12 @@ impl TestPlane {
 
     /// A fresh plane on the given cluster.
     pub async fn start_on(cluster_url: &str, limits: Limits, pool_size: usize, mode: PgMode) -> Self {
-        let granted = Preparation {
-            text: plumbline_migrate::GRANTS,
-            run: async |db: &Db| {
-                roles::grant(db).await;
-                Ok(())
-            },
-        };
-        let database = TestDatabase::create_prepared(cluster_url, granted).await;
-        let database = database.expect("a database for this test");
+        let (pools, lease) = Box::pin(databases::open(cluster_url, pool_size, mode)).await;
         let directory = tempfile::tempdir().expect("a scratch directory");
         let keys = Keyring::from_root(ROOT_KEY).expect("the key is long enough");
         let blobs_key = *keys.key(Domain::Blobs).expect("derived");
-        let db = pool(&database, pool_size, mode);
-        let roles = roles::pools(&database.url, pool_size, mode);
         let deps = Deps {
-            db,
+            db: pools.owner,
             blobs: Arc::new(DirectoryStore::new(directory.path(), "http://127.0.0.1:9/blobs", blobs_key)),
             state_stores: Arc::default(),
             waker: Arc::new(NoWaker),
@@ -107,9 +98,10 @@ impl TestPlane {
         };
         Self {
             deps,
-            database_url: database.url.clone(),
+            database_url: pools.url,
             offset: tokio::sync::Mutex::default(),
-            roles,
+            roles: pools.roles,
+            _lease: lease,
             _directory: directory,
             admin: tokio::sync::OnceCell::new(),
             routers: std::sync::Mutex::default(),
@@ -157,20 +149,10 @@ impl TestPlane {
             database_url: url,
             offset: tokio::sync::Mutex::default(),
             roles: BTreeMap::new(),
+            _lease: databases::Lease::default(),
             _directory: tempfile::tempdir().expect("a scratch directory"),
             admin: tokio::sync::OnceCell::new(),
             routers: std::sync::Mutex::default(),
         }
     }
-}
-
-/// A pool of the plane's database, through the pooler where there is one.
-fn pool(database: &TestDatabase, pool_size: usize, mode: PgMode) -> Db {
-    let Ok(port) = std::env::var(POOLER_PORT_VARIABLE) else {
-        return database.pool(pool_size, mode).expect("a pool");
-    };
-    let mut url = url::Url::parse(&database.url).expect("a URL");
-    url.set_port(Some(port.parse().expect("a port"))).expect("it has a host");
-    let connect = Connect { url: format!("{url}?connect_timeout=30"), pool_size, mode: PgMode::Pooled };
-    Db::new(&connect).expect("a pool")
 }

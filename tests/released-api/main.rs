@@ -23,6 +23,8 @@ macro_rules! same_items {
 
 #[rustfmt::skip]
 mod release_0_2_0;
+#[rustfmt::skip]
+mod release_0_3_0;
 
 /// Checks the type of a field. Unlike a reference, a pointer parameter rules out deref coercion.
 fn is<T>(_: *const T) -> T {

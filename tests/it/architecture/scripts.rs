@@ -100,3 +100,59 @@ fn a_suite_that_did_not_run_or_failed_as_a_whole_counts_as_failed() {
         assert!(passed == passes && output.contains(totals), "{output}");
     }
 }
+
+#[test]
+fn tests_that_share_a_process_fail_if_it_ends_early_and_keep_their_skip_notices() {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    let both = "test a ... ok\ntest b - should panic ... ok\n";
+    let skipped = format!("{both}\nsuccesses:\n\n---- b stdout ----\nSKIP: no server\n\nsuccesses:\n");
+    for (output, code, totals) in [
+        (both, 0, "2 passed, 0 failed, 0 skipped"),
+        (&skipped, 0, "1 passed, 0 failed, 1 skipped"),
+        (both, 134, "2 passed, 1 failed"),
+        ("test a ... ok\n", 0, "1 passed, 1 failed"),
+        ("test a ... ok\ntest b ... FAILED\n", 101, "1 passed, 1 failed"),
+    ] {
+        let directory = tempfile::tempdir().unwrap();
+        let [program, report] = ["program", "rust.xml"].map(|name| directory.path().join(name));
+        std::fs::write(&program, format!("#!/bin/sh\necho '{output}'\nexit {code}\n")).unwrap();
+        std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
+        let case = |status| serde_json::json!({ "filter-match": { "status": status } });
+        let selection = serde_json::json!({ "rust-suites": { "suite": {
+            "binary-path": program, "cwd": ".",
+            "testcases": { "a": case("matches"), "b": case("matches"), "c": case("mismatch") },
+        }}});
+        let report = report.to_str().unwrap();
+
+        let (passed, _) = python("test_together.py", &[("list", &selection.to_string())], &["list", report]);
+
+        let (_, summary) = python("test_report.py", &[], &[report]);
+        assert!(passed == totals.contains("0 failed") && summary.contains(totals), "{output}: {summary}");
+    }
+}
+
+#[test]
+fn the_shares_cover_every_test_and_a_change_adds_its_closest_suites() {
+    let suites = ["emulator::promotions", "executor::apply", "executor::hooks", "tf::locks"];
+    let tests =
+        Vec::from_iter(suites.iter().flat_map(|suite| (1..=3).map(move |n| format!("{suite}::t{n}"))));
+    let select = |share, changes| {
+        let files = [("tests", &*tests.join("\n")), ("changes", changes)];
+        Vec::from_iter(
+            python("test_share.py", &files, &[share, "tests", "changes"]).1.lines().map(String::from),
+        )
+    };
+    let mut all =
+        ["1/3", "2/3", "3/3"].map(|share| select(share, "9\t0\tdocs/guides/promotions.md")).concat();
+    all.sort();
+    assert_eq!(all, tests);
+
+    for (changes, suite) in [
+        ("1\t0\tcore/src/delivery/promotions/service.rs", "emulator::promotions"),
+        ("1\t0\texecutor-task/src/hooks.rs\n90\t0\texecutor-task/src/lib.rs", "executor::hooks"),
+    ] {
+        let expected = tests.iter().filter(|test| test.ends_with("t1") || test.starts_with(suite));
+        assert_eq!(select("1/3", changes), Vec::from_iter(expected.cloned()));
+    }
+}

@@ -1,6 +1,6 @@
 //! The Tagging API (JSON 1.1 protocol) and Resource Explorer (REST-JSON).
 
-use aws_sdk_ecs::config::Credentials;
+use aws_credential_types::Credentials;
 use aws_sigv4::http_request::{SignableBody, SignableRequest, SigningSettings, sign};
 use aws_sigv4::sign::v4::SigningParams;
 use axum::response::{IntoResponse as _, Response};

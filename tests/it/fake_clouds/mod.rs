@@ -8,7 +8,7 @@ mod gcp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use aws_sdk_ecs::config::Credentials;
+use aws_credential_types::Credentials;
 use axum::extract::State;
 use axum::response::{IntoResponse as _, Response};
 use axum::{Json, Router};

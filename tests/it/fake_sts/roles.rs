@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use aws_sdk_ecs::config::Credentials as Keys;
+use aws_credential_types::Credentials as Keys;
 
 use super::{FakeSts, Principal, Service};
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plumbline_core::formats::ids::{BusinessUnitId, IdSource, TaskId};
+use plumbline_core::formats::ids::{BusinessUnitId, IdSource, TaskId, WorkspaceId};
 use plumbline_core::orchestration::executors;
 use plumbline_core::orchestration::sweeps;
 use plumbline_core::platform::db::{Db, DbError, Query};
@@ -53,6 +53,27 @@ pub(super) async fn enqueue(db: &Db, task: &NewTask) -> Enqueued {
 /// Enqueues a task of the kind about a row of its own.
 pub(super) async fn enqueue_one(db: &Db, kind: TaskKind, unit: BusinessUnitId) -> TaskId {
     enqueue(db, &new_task(kind, unit)).await.task_id()
+}
+
+/// A run about which tasks can be, with its apply begun or not.
+pub(super) async fn run_task(
+    plane: &TestPlane,
+    unit: BusinessUnitId,
+    kind: TaskKind,
+    begun: bool,
+) -> NewTask {
+    let workspace = WorkspaceId(Uuid::now_v7());
+    let run = Uuid::now_v7();
+    let conn = plane.db().conn().await.unwrap();
+    let workspace_sql = "INSERT INTO workspaces
+        (id, business_unit_id, name, environment, aws_account_id, region, repo_url, tf_working_dir)
+        VALUES ($1, $2, $3, 'dev', 'global', 'global', 'https://git.test/x', $3)";
+    conn.execute(workspace_sql, &[&workspace, &unit, &workspace.to_string()]).await.unwrap();
+    let run_sql =
+        "INSERT INTO runs (id, business_unit_id, workspace_id, command, status, branch, apply_begun_at)
+        VALUES ($1, $2, $3, 'apply', 'applying', 'main', CASE WHEN $4 THEN plumbline_now() END)";
+    conn.execute(run_sql, &[&run, &unit, &workspace, &begun]).await.unwrap();
+    NewTask::new(kind, unit, run, format!("{}:{run}", kind.as_str()))
 }
 
 impl TestPlane {

@@ -5,9 +5,8 @@ use std::time::Duration;
 use plumbline_core::platform::tasks::{TaskClass, TaskKind};
 use plumbline_ecs::EcsLauncher;
 
-use super::desk::{enqueue, unit};
+use super::desk::{enqueue, run_task, unit};
 use super::ecs::start;
-use super::leases::run_task;
 use crate::plane::TestPlane;
 
 const MINUTE: Duration = Duration::from_secs(60);

@@ -2,7 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use aws_sdk_ecs::config::{Credentials, Region};
+use aws_config::Region;
+use aws_credential_types::Credentials;
 use axum::Router;
 use axum::extract::State;
 use axum::http::Uri;

@@ -2,17 +2,15 @@
 
 use std::time::Duration;
 
-use plumbline_core::formats::ids::{BusinessUnitId, WorkspaceId};
 use plumbline_core::orchestration::{leases, sweeps};
 use plumbline_core::platform::db::Query;
 use plumbline_core::platform::ports::ExecutorFate;
 use plumbline_core::platform::tasks::{
-    ClaimedTask, NewTask, TaskClass, TaskError, TaskKind, UNSTARTED_MAX, sweeps as queue,
+    ClaimedTask, TaskClass, TaskError, TaskKind, UNSTARTED_MAX, sweeps as queue,
 };
 use plumbline_runtime::Function;
-use uuid::Uuid;
 
-use super::desk::{cheap_limits, enqueue, enqueue_one, new_task, unit, units};
+use super::desk::{cheap_limits, enqueue, enqueue_one, new_task, run_task, unit, units};
 use super::fake_launcher::FakeLauncher;
 use crate::plane::TestPlane;
 
@@ -24,27 +22,6 @@ async fn launched(plane: &TestPlane, launcher: &FakeLauncher) -> ClaimedTask {
     let task = plane.claim_one(TaskClass::Executor).await;
     plane.launch(launcher, &task).await;
     task
-}
-
-/// A run about which tasks can be, with its apply begun or not.
-pub(super) async fn run_task(
-    plane: &TestPlane,
-    unit: BusinessUnitId,
-    kind: TaskKind,
-    begun: bool,
-) -> NewTask {
-    let workspace = WorkspaceId(Uuid::now_v7());
-    let run = Uuid::now_v7();
-    let conn = plane.db().conn().await.unwrap();
-    let workspace_sql = "INSERT INTO workspaces
-        (id, business_unit_id, name, environment, aws_account_id, region, repo_url, tf_working_dir)
-        VALUES ($1, $2, $3, 'dev', 'global', 'global', 'https://git.test/x', $3)";
-    conn.execute(workspace_sql, &[&workspace, &unit, &workspace.to_string()]).await.unwrap();
-    let run_sql =
-        "INSERT INTO runs (id, business_unit_id, workspace_id, command, status, branch, apply_begun_at)
-        VALUES ($1, $2, $3, 'apply', 'applying', 'main', CASE WHEN $4 THEN plumbline_now() END)";
-    conn.execute(run_sql, &[&run, &unit, &workspace, &begun]).await.unwrap();
-    NewTask::new(kind, unit, run, format!("{}:{run}", kind.as_str()))
 }
 
 async fn phase(plane: &TestPlane) -> Option<String> {

@@ -4,7 +4,8 @@ use std::io;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use aws_sdk_ecs::config::{Credentials, Region};
+use aws_config::Region;
+use aws_credential_types::Credentials;
 use axum::Router;
 use axum::extract::State;
 use axum::http::HeaderMap;

@@ -6,9 +6,8 @@ use plumbline_core::platform::tasks::{TaskClass, TaskKind};
 use plumbline_ecs::EcsLauncher;
 use serde_json::{Value, json};
 
-use super::desk::{enqueue, enqueue_one, unit};
+use super::desk::{enqueue, enqueue_one, run_task, unit};
 use super::ecs::{self, Shared};
-use super::leases::run_task;
 use crate::executors::FakeExecutor;
 use crate::plane::TestPlane;
 use crate::world::WorkspaceFixture;

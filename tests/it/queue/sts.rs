@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use aws_sdk_ecs::config::Credentials;
+use aws_credential_types::Credentials;
 use chrono::Utc;
 use http::StatusCode;
 use plumbline_core::formats::digest::Sha256Digest;

@@ -7,7 +7,7 @@ mod rig;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use aws_sdk_ecs::config::Credentials;
+use aws_credential_types::Credentials;
 use http::StatusCode;
 use plumbline_core::orchestration::scan_dispatch;
 use plumbline_core::platform::limits::Limits;

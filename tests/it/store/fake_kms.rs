@@ -3,7 +3,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use aws_sdk_ecs::config::{Credentials, SharedCredentialsProvider};
+use aws_credential_types::Credentials;
+use aws_credential_types::provider::SharedCredentialsProvider;
 use axum::Router;
 use axum::extract::State;
 use axum::response::{IntoResponse as _, Response};

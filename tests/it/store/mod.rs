@@ -21,6 +21,7 @@ mod plans;
 mod pooler;
 pub mod rekeys;
 pub mod resources;
+mod reused_databases;
 mod root_keys;
 mod round_trips;
 mod schema;
