@@ -78,6 +78,17 @@ async fn data_written_by_release_0_3_0_opens_after_migration() {
 /// The run plans an upload that calls a registry module. Its approver is a viewer, whose team has a grant.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_waiting_run_of_release_0_3_0_is_applied_and_its_upload_runs_again() {
+    // A plan is applied at the path of its checkout, which depends on the user and on TMPDIR.
+    if !nix::unistd::geteuid().is_root() {
+        eprintln!("SKIP: only root can apply a plan that root wrote");
+        return;
+    }
+    if std::env::temp_dir() != Path::new("/tmp") {
+        let passed =
+            crate::again::run_again(&["a_waiting_run_of_release_0_3_0"], &[("TMPDIR", "/tmp")]).await;
+        assert_eq!(passed, 1);
+        return;
+    }
     // Only the Terraform version that wrote a plan can apply it, and this one is pinned exactly.
     let terraform =
         std::env::var_os("PLUMBLINE_TEST_OLDER_TERRAFORM").expect("`make test-e2e` installs Terraform 1.5.7");
