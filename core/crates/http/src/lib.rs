@@ -7,7 +7,7 @@ mod lazy_roots;
 use std::time::Duration;
 
 use reqwest::redirect::Policy;
-use reqwest::{Client, ClientBuilder, Response};
+use reqwest::{Client, ClientBuilder, Response, Url};
 
 /// Internal. Makes ring the default rustls provider, unless the process already has one. Only code that creates a TLS
 /// client or server without [`builder`] needs to call this.
@@ -33,9 +33,11 @@ pub fn lazy_builder() -> ClientBuilder {
 /// Internal. A builder for hosts that tenants choose. It follows no redirect and uses no proxy, so the client reaches only
 /// the addresses that the caller pins.
 #[doc(hidden)]
-pub fn pinned_builder(timeout: Duration) -> ClientBuilder {
+pub fn pinned_builder(url: &Url, timeout: Duration) -> ClientBuilder {
     let user_agent = concat!("plumbline/", env!("CARGO_PKG_VERSION"));
-    builder().redirect(Policy::none()).no_proxy().timeout(timeout).user_agent(user_agent)
+    let builder = builder().redirect(Policy::none()).no_proxy().timeout(timeout).user_agent(user_agent);
+    // Reading the system's root certificates costs more than a request.
+    if url.scheme() == "http" { builder.tls_certs_only([]) } else { builder }
 }
 
 /// Internal. Reads a response body. `None` if it is longer than `bytes_max`.

@@ -176,7 +176,7 @@ pub async fn ask(question: Question<'_>, reach: impl Into<Reach>) -> Result<Answ
     let port = url.port_or_known_default().unwrap_or(443);
     let addresses = addresses_of(host, port, reach).await?;
     let (client, address) =
-        question.trust.apply(plumbline_http::pinned_builder(bounds.timeout), url, &addresses)?;
+        question.trust.apply(plumbline_http::pinned_builder(url, bounds.timeout), url, &addresses)?;
     let mut answer = send(client, &question, address).await.map_err(|error| said(host, &error))?;
     match answer.status() {
         status if status.is_redirection() => {

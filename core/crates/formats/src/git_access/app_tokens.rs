@@ -74,7 +74,7 @@ pub async fn mint_within(
     let url = Url::parse(&app.api_url).map_err(|_| refused("has an invalid API URL"))?;
     let addresses = resolve(&url, allow_private, networks).await?;
     let host = url.host_str().unwrap_or_default();
-    let client = plumbline_http::pinned_builder(TIMEOUT)
+    let client = plumbline_http::pinned_builder(&url, TIMEOUT)
         .resolve_to_addrs(host, &addresses)
         .build()
         .map_err(|_| AppTokenError::Unavailable("failed to create an HTTP client".into()))?;

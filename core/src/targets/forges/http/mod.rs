@@ -75,10 +75,7 @@ impl Http {
         let reach = web::Reach::of(deps, REQUEST_TIMEOUT, RESPONSE_BYTES_MAX);
         let port = url.port_or_known_default().unwrap_or(443);
         let addresses = web::addresses_of(&host, port, reach).await.map_err(from_web)?;
-        let builder = plumbline_http::pinned_builder(REQUEST_TIMEOUT);
-        // Reading the system's root certificates costs more than a request.
-        let builder = if url.scheme() == "http" { builder.tls_certs_only([]) } else { builder };
-        let client = builder
+        let client = plumbline_http::pinned_builder(&url, REQUEST_TIMEOUT)
             .resolve_to_addrs(&host, &addresses)
             .build()
             .map_err(|_| ForgeError::Unavailable("failed to create an HTTP client".into()))?;
