@@ -41,9 +41,9 @@ pub async fn run_all(deps: &Deps, launcher: &dyn Launcher) -> Vec<SweepReport> {
 pub async fn run_due(deps: &Deps, launcher: &dyn Launcher, pace: &Pace) -> Vec<SweepReport> {
     let is_retention_due = pace.claim_retention(Instant::now());
     let mut reports = Vec::new();
-    for (name, sweep) in all(deps, launcher) {
-        if is_retention_due || !name.ends_with(".retention") {
-            reports.push(run(name, sweep).await);
+    for sweep in all(deps, launcher) {
+        if is_retention_due || !sweep.is_retention {
+            reports.push(run(sweep).await);
         }
     }
     reports
@@ -72,9 +72,13 @@ impl Pace {
 }
 
 /// A sweep that has not started.
-type Sweep<'a> = BoxFuture<'a, Result<usize, String>>;
+struct Sweep<'a> {
+    name: &'static str,
+    is_retention: bool,
+    work: BoxFuture<'a, Result<usize, String>>,
+}
 
-fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<(&'static str, Sweep<'a>)> {
+fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<Sweep<'a>> {
     vec![
         sweep("executors.adopt", executors::liveness::adopt_unrecorded(deps, launcher)),
         sweep("executors.fates", executors::liveness::refresh_fates(deps, launcher)),
@@ -97,27 +101,29 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<(&'static str, Swe
         sweep("resources.due", resources::sweeps::enqueue_due(deps)),
         sweep("policies.due", policies::sweeps::enqueue_due(deps)),
         sweep("audit.checkpoint", async { audit::service::checkpoint(deps).await.map(usize::from) }),
-        sweep("sessions.retention", async { sessions::service::forget(deps).await.map(rows) }),
-        sweep("oidc_logins.retention", async { oidc_logins::service::forget(deps).await.map(rows) }),
-        sweep("issuer_keys.retention", async { issuer_keys::service::forget(deps).await.map(rows) }),
-        sweep("presence.retention", async { presence::service::forget(deps).await.map(rows) }),
-        sweep("rate_limits.retention", async { rate_limits::service::forget(deps).await.map(rows) }),
-        sweep("api_keys.retention", async { api_keys::service::forget(deps).await.map(rows) }),
-        sweep("idempotency.retention", async { idempotency::service::forget(deps).await.map(rows) }),
-        sweep("deliveries.retention", async { repositories::sweeps::purge_deliveries(deps).await.map(rows) }),
+        retention("sessions.retention", async { sessions::service::forget(deps).await.map(rows) }),
+        retention("oidc_logins.retention", async { oidc_logins::service::forget(deps).await.map(rows) }),
+        retention("issuer_keys.retention", async { issuer_keys::service::forget(deps).await.map(rows) }),
+        retention("presence.retention", async { presence::service::forget(deps).await.map(rows) }),
+        retention("rate_limits.retention", async { rate_limits::service::forget(deps).await.map(rows) }),
+        retention("api_keys.retention", async { api_keys::service::forget(deps).await.map(rows) }),
+        retention("idempotency.retention", async { idempotency::service::forget(deps).await.map(rows) }),
+        retention("deliveries.retention", async {
+            repositories::sweeps::purge_deliveries(deps).await.map(rows)
+        }),
         sweep("runs.values", runs::sweeps::forget_values(deps)),
         sweep("tasks.logins", tasks::sweeps::forget_logins(deps)),
         sweep("tasks.counters", tasks::sweeps::repair_counters(deps)),
-        sweep("tasks.retention", tasks::sweeps::forget_finished(deps)),
+        retention("tasks.retention", tasks::sweeps::forget_finished(deps)),
         // After the checkpoint: it is signed with the new key before a job says that the old ones are not needed.
         sweep("rekeys.reseal", rekeys::sweeps::reseal(deps)),
-        sweep("tfstates.retention", tfstates::service::sweep_versions(deps)),
-        sweep("runs.retention", runs::retention::sweep(deps)),
-        sweep("source_uploads.retention", crate::delivery::source_uploads::sweeps::expire(deps)),
-        sweep("downloads.retention", downloads::service::sweep(deps)),
-        sweep("modules.retention", modules::sweeps::delete_orphans(deps)),
+        retention("tfstates.retention", tfstates::service::sweep_versions(deps)),
+        retention("runs.retention", runs::retention::sweep(deps)),
+        retention("source_uploads.retention", crate::delivery::source_uploads::sweeps::expire(deps)),
+        retention("downloads.retention", downloads::service::sweep(deps)),
+        retention("modules.retention", modules::sweeps::delete_orphans(deps)),
         sweep("estate.samples", estate::sweeps::sample(deps)),
-        sweep("estate.retention", async { estate::sweeps::purge(deps).await.map(rows) }),
+        retention("estate.retention", async { estate::sweeps::purge(deps).await.map(rows) }),
         // Last: it moves the most bytes, and must not keep the others from running.
         sweep("runs.logs", runs::sweeps::compact_logs(deps)),
     ]
@@ -126,13 +132,21 @@ fn all<'a>(deps: &'a Deps, launcher: &'a dyn Launcher) -> Vec<(&'static str, Swe
 fn sweep<'a, E: std::error::Error>(
     name: &'static str,
     work: impl Future<Output = Result<usize, E>> + Send + 'a,
-) -> (&'static str, Sweep<'a>) {
-    (name, Box::pin(async { work.await.map_err(|error| error.to_string()) }))
+) -> Sweep<'a> {
+    let work = Box::pin(async { work.await.map_err(|error| error.to_string()) });
+    Sweep { name, is_retention: false, work }
 }
 
-async fn run(name: &'static str, sweep: Sweep<'_>) -> SweepReport {
+fn retention<'a, E: std::error::Error>(
+    name: &'static str,
+    work: impl Future<Output = Result<usize, E>> + Send + 'a,
+) -> Sweep<'a> {
+    Sweep { is_retention: true, ..sweep(name, work) }
+}
+
+async fn run(Sweep { name, work, .. }: Sweep<'_>) -> SweepReport {
     let began = Instant::now();
-    let outcome = sweep.await;
+    let outcome = work.await;
     let elapsed = began.elapsed();
     match &outcome {
         Ok(0) => {}
