@@ -17,8 +17,15 @@ pub(crate) fn is_event(request: &Request) -> bool {
     request.extensions().get::<RequestContext>().is_some()
 }
 
+/// Marks a response that has been measured.
+#[derive(Clone)]
+struct Measured;
+
 /// The response, or a problem if Lambda cannot return it.
-pub(crate) async fn require_fit(response: Response) -> Result<Response, Problem> {
+pub(crate) async fn require_fit(mut response: Response) -> Result<Response, Problem> {
+    if response.extensions_mut().insert(Measured).is_some() {
+        return Ok(response);
+    }
     let (parts, body) = response.into_parts();
     match Limited::new(body, ENCODED_BYTES_MAX).collect().await.map(http_body_util::Collected::to_bytes) {
         Ok(body) if encoded_bytes(&parts.headers, &body) <= ENCODED_BYTES_MAX => {

@@ -131,9 +131,8 @@ async fn download_plan(
     let id = ids::parse(ids::PLAN, &id)?;
     if relays::is_pytfe(&headers) {
         let key = downloads::artifact_key(&deps, &ctx, id, ArtifactKind::PlanJsonRedacted).await?;
-        return Ok(
-            ([(header::CONTENT_TYPE, "application/json")], relays::download(&deps, key)).into_response()
-        );
+        let plan = relays::download(&deps, key).await?;
+        return Ok(([(header::CONTENT_TYPE, "application/json")], plan).into_response());
     }
     let plan = downloads::artifact(&deps, &ctx, id, ArtifactKind::PlanJsonRedacted).await?;
     Ok((StatusCode::TEMPORARY_REDIRECT, [(header::LOCATION, plan.url)]).into_response())

@@ -42,14 +42,17 @@ pub(super) fn upload_url(deps: &Deps, token: Result<String, SealError>) -> Resul
     Ok(format!("{}{PREFIX}/uploads/{token}", deps.public_url.trim_end_matches('/')))
 }
 
-/// Streams an object. It does not authorize.
-pub(super) fn download(deps: &Deps, key: String) -> Body {
-    let start = (deps.blobs.clone(), key, 0_u64);
-    Body::from_stream(futures::stream::try_unfold(start, |(blobs, key, offset)| async move {
+/// Streams an object. It does not authorize. The first piece is read before the response starts, so that a missing
+/// object is an error document and not an aborted body.
+pub(super) async fn download(deps: &Deps, key: String) -> Result<Body, RunError> {
+    let first = deps.blobs.get_part(&key, 0..PIECE_BYTES).await?;
+    let start = (deps.blobs.clone(), key, first.len() as u64);
+    let rest = futures::stream::try_unfold(start, |(blobs, key, offset)| async move {
         let piece = blobs.get_part(&key, offset..offset + PIECE_BYTES).await?;
         let end = offset + piece.len() as u64;
         Ok::<_, BlobError>((end > offset).then_some((piece, (blobs, key, end))))
-    }))
+    });
+    Ok(Body::from_stream(futures::stream::iter([Ok(first)]).chain(rest)))
 }
 
 async fn upload(State(deps): State<Deps>, Path(token): Path<String>, body: Body) -> Result<(), Problem> {

@@ -118,4 +118,7 @@ async fn pytfe_gets_a_plan_without_a_redirect() {
 
     assert_eq!(status, StatusCode::OK);
     assert!(plan["resource_changes"].is_array(), "{plan}");
+
+    world.run_sql("UPDATE blobs SET key = key || '-missing'").await;
+    assert_eq!(refusal(&send(&world, PYTFE, "GET", &path, Vec::new()).await), (500, "internal"));
 }
