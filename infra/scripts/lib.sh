@@ -50,8 +50,11 @@ build_programs() {
   (cd "$ROOT" && cargo build --locked --no-default-features "${PROGRAMS[@]/#/--bin=}" "$@") >&2
 }
 
-# Also builds the other programs, and the tests that need the ECS and Lambda SDKs. Arguments select further test programs.
-build_all() { build_programs "$@" && cargo build --locked --bins --test aws --test released_api; }
+# The remaining programs, and the tests that need the ECS and Lambda SDKs.
+build_other_programs() { cargo build --locked --bins --test aws --test released_api; }
+
+# Arguments select further test programs.
+build_all() { build_programs "$@" && build_other_programs; }
 
 # `tool NAME...` prints one path per tool and installs missing tools in .cache. The names are defined in
 # core/crates/tools/tools.yaml and infra/tools.yaml.

@@ -46,12 +46,21 @@ aws=(--locked --cargo-quiet --ignore-default-filter --test aws "${options[@]}")
 # `names FILTERSET ARGUMENT...` lists tests.
 names() { cargo nextest list --message-format oneline --filterset "$@" | cut -d ' ' -f 2; }
 
+# The tests of the program `aws`. They are read from the source, because listing them would compile the SDKs.
+aws_names() {
+  local module
+  sed -n '/^mod queue {/,/^}/s/^ *mod \(.*\);$/\1/p' tests/it/aws.rs | while read -r module; do
+    sed -n "/^#\[.*test/{n;s/.*fn \(\w*\).*/queue::$module::\1/p}" "tests/it/queue/$module.rs"
+  done
+}
+
 # The change is what follows BASE, or else the upstream branch. In a new clone, it is the last 12 hours of commits.
 changes() {
   local base=${BASE:-$(git merge-base HEAD '@{upstream}' 2>/dev/null)}
   if [[ -z ${BASE:-} && (-z $base || $base == "$(git rev-parse HEAD)") ]]; then
     base=$(git rev-list -1 --before="$(($(git log -1 --format=%ct) - 12 * 3600))" HEAD)
   fi
+  [ -n "$base" ] || say "The change is unknown, so no suites are added for it: set BASE, or fetch more history." >&2
   git diff --numstat --no-renames "${base:-HEAD}" --
 }
 
@@ -64,11 +73,11 @@ case $tier in
     # Nextest ignores a text that matches nothing if another one matches.
     found=$(names "$selected" "${main[@]}")
     for text in "${@:2}"; do
-      # All tests of the program `aws` are in the module `queue`.
-      if [[ $tier == integration && -z $has_aws && ($found != *"$text"* || queue:: == *"$text"*) ]]; then
-        has_aws=$(names "$selected" "${aws[@]}")
+      if [[ $tier == integration && $(aws_names) == *"$text"* ]]; then
+        has_aws=1
+      elif [[ $found != *"$text"* ]]; then
+        die "no test name contains '$text'; TEST selects integration tests, and UNIT unit tests"
       fi
-      [[ "$found $has_aws" == *"$text"* ]] || die "no test name contains '$text'; TEST selects integration tests, and UNIT unit tests"
     done
     ;;
 esac
@@ -85,7 +94,7 @@ slower=$(names "($selected) - ($fast)" "${main[@]}")
 is_extended=
 if [ -n "$slower$has_aws" ]; then
   is_extended=$(names "($selected) - default()" "${main[@]}")
-  build_all "${targets[@]}"
+  build_other_programs
   use_test_tools
   [ -z "$is_extended" ] || use_extended_test_tools
   infra/scripts/ui.sh build

@@ -15,6 +15,7 @@ mod launchers {
     pub mod conformance;
 }
 
+// `infra/scripts/test.sh` finds the names of this program's tests in these files.
 mod queue {
     mod desk;
     mod ecs;
