@@ -38,10 +38,11 @@ step_build() {
 
 # Publishing the GitHub release is the last write. Until then, another attempt replaces everything; afterwards, nothing.
 step_publish() {
-  local name build releases draft notes prerelease=false
+  local name build releases draft notes prerelease=false images=()
   local tarballs=({plumb,plumbline}-"$version"-linux-{aarch64,x86_64}.tar.gz plumb-"$version"-darwin-{arm64,x86_64}.tar.gz)
   : "${IMAGE_PREFIX:?set it to a registry and path, such as registry.example.com/plumbline}"
-  build=$(sha256sum "${tarballs[@]/#/target/dist/}" "$SAVED_IMAGES"/{server,executor}-{amd64,arm64}.tar | sha256sum) ||
+  for name in "${PUBLISHED_IMAGES[@]}"; do images+=("${ARCHITECTURES[@]/#/$SAVED_IMAGES/$name-}"); done
+  build=$(sha256sum "${tarballs[@]/#/target/dist/}" "${images[@]/%/.tar}" | sha256sum) ||
     die "an artifact is missing: run every build job first"
   build="$BUILD_MARKER ${build%% *} -->"
 
