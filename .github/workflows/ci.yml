@@ -1,4 +1,4 @@
-# The gates of every change and release. See docs/deploy/pipelines.md.
+# The gates of every change and release. See docs/contributing/pipelines.md.
 name: CI
 
 on:

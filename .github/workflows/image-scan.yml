@@ -1,4 +1,4 @@
-# Scans the base image and the pinned tools, without compiling Plumbline. See docs/deploy/pipelines.md.
+# Scans the base image and the pinned tools, without compiling Plumbline. See docs/contributing/pipelines.md.
 name: Image scan
 
 on:

@@ -1,4 +1,4 @@
-# Builds a tagged version once, publishes it and deploys it. See docs/deploy/pipelines.md.
+# Builds a tagged version once, publishes it and deploys it. See docs/contributing/pipelines.md.
 name: Release
 
 on:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the connection and cost tables of docs/deploy/aws.md from the defaults of infra/aws and the estimates below."""
+"""Writes the connection and cost tables of the AWS guide and README from the defaults of infra/aws and the estimates below."""
 
 import argparse
 import re
@@ -9,7 +9,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-DOCUMENT = ROOT / "docs/deploy/aws.md"
+GUIDE = ROOT / "docs/deploy/aws.md"
+README = ROOT / "infra/aws/README.md"
 
 HOURS = 730
 DAYS = HOURS / 24
@@ -199,6 +200,21 @@ def connection_table() -> str:
     )
 
 
+def total(scenario: Scenario) -> float:
+    return sum(cost for _, _, cost in costs(scenario))
+
+
+def totals_table() -> str:
+    production = SCENARIOS[1:]
+    return table(
+        "l" + "r" * len(production),
+        [
+            ("Runs a day", *(f"{scenario.runs_per_day:,}" for scenario in production)),
+            ("US dollars a month", *(f"{total(scenario):,.0f}" for scenario in production)),
+        ],
+    )
+
+
 def cost_table() -> str:
     columns = [costs(scenario) for scenario in SCENARIOS]
     return table(
@@ -206,7 +222,7 @@ def cost_table() -> str:
         [
             ("Item", "List price", *(f"{scenario.label}{scenario.runs_per_day:,} runs a day" for scenario in SCENARIOS)),
             *((*items[0][:2], *(f"{cost:,.2f}" for _, _, cost in items)) for items in zip(*columns, strict=True)),
-            ("**Total**", "", *(f"**${sum(cost for _, _, cost in column):,.0f}**" for column in columns)),
+            ("**Total**", "", *(f"**${total(scenario):,.0f}**" for scenario in SCENARIOS)),
         ],
     )
 
@@ -224,30 +240,42 @@ def scenario_table() -> str:
     return table("rrlr", [("Runs a day", "Connected repositories", "Database", "NAT gateways"), *rows])
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--check", action="store_true", help="write nothing, and fail if the tables are stale")
-    arguments = parser.parse_args()
-
-    text = current = DOCUMENT.read_text()
-    trial = sum(cost for _, _, cost in costs(SCENARIOS[0]))
-    blocks = {
-        "trial": f"A trial costs about **${trial:,.0f} a month**, or ${trial / DAYS:.2f} a day, until you destroy it ([estimate](#monthly-cost)).",
-        "connections": connection_table(),
-        "costs": cost_table(),
-        "assumptions": f"{scenario_table()}\n\n{ASSUMPTIONS}",
-    }
+def with_blocks(document: Path, blocks: dict[str, str]) -> str:
+    """The document's text with each block between its markers."""
+    text = document.read_text()
     for name, block in blocks.items():
         start, end = f"<!-- aws_costs.py: {name} -->", "<!-- aws_costs.py: end -->"
         before, _, rest = text.partition(start)
         _, found, after = rest.partition(end)
         if not found:
-            sys.exit(f"error: {DOCUMENT.relative_to(ROOT)} has no block from {start} to {end}")
+            sys.exit(f"error: {document.relative_to(ROOT)} has no block from {start} to {end}")
         text = f"{before}{start}\n\n{block}\n\n{end}{after}"
-    if not arguments.check:
-        DOCUMENT.write_text(text)
-    elif text != current:
-        sys.exit(f"error: the tables of {DOCUMENT.relative_to(ROOT)} are stale: run infra/scripts/aws_costs.py")
+    return text
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--check", action="store_true", help="write nothing, and fail if the tables are stale")
+    arguments = parser.parse_args()
+
+    trial = total(SCENARIOS[0])
+    documents = {
+        GUIDE: {
+            "totals": totals_table(),
+            "trial": f"A trial costs about **${trial:,.0f} a month**, or ${trial / DAYS:.2f} a day, until you destroy it.",
+        },
+        README: {
+            "connections": connection_table(),
+            "costs": cost_table(),
+            "assumptions": f"{scenario_table()}\n\n{ASSUMPTIONS}",
+        },
+    }
+    for document, blocks in documents.items():
+        text = with_blocks(document, blocks)
+        if not arguments.check:
+            document.write_text(text)
+        elif text != document.read_text():
+            sys.exit(f"error: the tables of {document.relative_to(ROOT)} are stale: run infra/scripts/aws_costs.py")
 
 
 if __name__ == "__main__":

@@ -47,4 +47,4 @@ for archive in "${archives[@]}"; do
   critical_findings "$report" | tee "$scratch/findings" >&2
   if grep -q ^error "$scratch/findings"; then failed+=("${archive##*/}"); fi
 done
-[ ${#failed[@]} -eq 0 ] || die "the vulnerability scan failed for ${failed[*]}: see docs/deploy/pipelines.md#image-scan"
+[ ${#failed[@]} -eq 0 ] || die "the vulnerability scan failed for ${failed[*]}: see docs/contributing/pipelines.md#image-scan"
