@@ -9,6 +9,7 @@ adminEmail: ""
 # Existing Secrets in the release's namespace. Each key is the name of a setting.
 secrets:
   # CREDENTIAL_ENCRYPTION_KEY, PLUMBLINE_ROLES_PASSWORD, the object store's keys and any other secret setting.
+  # After a change of PLUMBLINE_ROLES_PASSWORD, old pods cannot open new database connections until they restart.
   server: plumbline-server
   # PGUSER and PGPASSWORD of the database's owner, and PLUMBLINE_ADMIN_PASSWORD. Only the migration Job mounts it.
   migrate: plumbline-migrate
@@ -30,7 +31,7 @@ objectStore:
   # Required.
   bucket: ""
   region: us-east-1
-  # URL of an S3-compatible server. Default: Amazon S3.
+  # URL of an S3-compatible server, which only the server pods need to reach. Default: Amazon S3.
   endpoint: ""
 
 # Private CIDR blocks that the server and executors may connect to, such as those of an in-house forge or cluster.
@@ -49,7 +50,7 @@ server:
     # Required. sha256:...
     digest: ""
   replicas: 2
-  # CIDR blocks of the proxies whose X-Forwarded-For header is trusted.
+  # CIDR blocks of the proxies whose X-Forwarded-For header is trusted. A pod in these ranges can forge a client address.
   trustedProxies: []
   # Other settings from docs/reference/configuration.md, as NAME: "value". Put secret ones in secrets.server.
   env: {}
@@ -57,6 +58,7 @@ server:
   resources:
     requests: { cpu: 250m, memory: 512Mi }
     limits: { memory: 2Gi }
+  # On Amazon S3, an IAM role here can replace the bucket's access key.
   serviceAccountAnnotations: {}
   podAnnotations: {}
   # The migration Job and the watchdog use these two as well.
@@ -64,6 +66,8 @@ server:
   tolerations: []
 
 # Notifies Slack of outages if secrets.server has PLUMBLINE_WATCHDOG_SLACK_WEBHOOK_URL. Uses the server's image and env.
+# It needs egress to Slack, the database and publicUrl, or server.env.PLUMBLINE_WATCHDOG_API_URL instead of publicUrl.
+# A replaced pod does not know an earlier outage.
 watchdog:
   # If false, the servers run the checks, and cannot report their own outage.
   enabled: true
@@ -87,6 +91,7 @@ executor:
     digest: ""
   # A namespace for executors alone. Default: the release's namespace with the suffix -executors.
   namespace: ""
+  # If false, label the namespace with pod-security.kubernetes.io/enforce: baseline yourself.
   createNamespace: true
   # Where executors reach the server. Default: the Service, over HTTP.
   callbackUrl: ""
@@ -103,7 +108,9 @@ executor:
   # For example, a provider mirror.
   volumes: []
   volumeMounts: []
+  # A sandboxed runtime, such as gVisor.
   runtimeClassName: ""
+  # The code of every business unit can use an identity that you attach here.
   serviceAccountAnnotations: {}
   podAnnotations: {}
   nodeSelector: {}
@@ -130,6 +137,8 @@ networkPolicy:
   # Peers that may connect to the server in addition to executors, such as the ingress controller. Default: all.
   serverFrom: []
   # Peers that executors may reach on port 53. Default: any address, or only the kube-dns pods if executorInternet is false.
+  # Those pods are not the resolver on GKE Autopilot, GKE with Cloud DNS, EKS Auto Mode or with NodeLocal DNSCache. There, allow
+  # the nameserver in a pod's /etc/resolv.conf, such as [{ ipBlock: { cidr: 169.254.20.10/32 } }].
   dns: []
   # Whether executors may connect to public IPv4 addresses.
   executorInternet: true
