@@ -21,7 +21,8 @@ Examples:
   plumb tf web-prod -- plan            # run Terraform locally on the workspace's state
   plumb workspace list --json | jq -r '.items[].name'
 
-Exit codes: 0 success, 1 failure, 2 usage error, 3 run awaiting approval, 130 interrupted.
+Exit codes: 0 success, 1 failure, 2 usage error, 3 run awaiting approval,
+4 adoption or migration found changes, 130 interrupted.
 Run `plumb help COMMAND` for the options of a command.";
 
 /// Plan, review, approve and apply Terraform and Helm changes with Plumbline.
@@ -179,7 +180,7 @@ pub enum Command {
     /// View and change server settings.
     #[command(subcommand)]
     Config(config::ConfigCommand),
-    /// Rotate encryption and signing keys (superadmin only).
+    /// Pause the installation, recover after a restore and rotate keys (superadmin only).
     #[command(subcommand)]
     Admin(admin::AdminCommand),
     /// Manage AWS, Azure and GCP credentials for runs.
