@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The steps of the release workflow: `release.sh STEP`. See docs/deploy/pipelines.md.
+# The steps of the release workflow: `release.sh STEP`. See docs/contributing/pipelines.md.
 #
 #   check       only compares TAG with the version, as the other steps do first
 #   build PART  builds `lambda` (the packages), `tarball`, or one image for this machine, saved as target/images/NAME-ARCH.tar

@@ -36,7 +36,7 @@ run "defaults_share_one_nat_gateway_and_fit_the_connection_budget" {
 
   assert {
     condition     = output.database_connections == { planned = 111, budget = 135 }
-    error_message = "The default connection budget changed; update docs/deploy/aws.md."
+    error_message = "The default connection budget changed; update infra/aws/README.md and the quota in docs/deploy/aws.md."
   }
 
   assert {
