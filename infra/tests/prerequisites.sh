@@ -49,6 +49,11 @@ accepts up
 accepts test
 python python3 3.11
 accepts demo
+PLUMBLINE_TOOL_SOURCES=path refuses up "does not allow to be installed (install this yourself)"
+PLUMBLINE_TOOL_SOURCES=path,conda refuses demo "Checkov, which PLUMBLINE_TOOL_SOURCES does not allow to be installed (install this yourself)"
+# The installer looks for Python only on PATH.
+mkdir "$SYSTEM/other" && cp -P "$bin"/* "$SYSTEM/other" && rm "$SYSTEM/other/python3"
+bin=$SYSTEM/other refuses demo python3-venv
 chmod 700 "$bin"
 refuses demo python3-venv
 chmod 755 "$bin"
@@ -56,6 +61,7 @@ refuses e2e "recommends openssl gnupg"
 if (accepts --install e2e) 2>/dev/null; then die "--install succeeded although nothing was installed"; fi
 program apt-get "case \$* in install*' openssl gnupg chromium-headless-shell '*) for name in openssl gpg chromium-headless-shell; do /bin/cp $bin/git $bin/\$name; done ;; esac"
 accepts --install e2e
+PLUMBLINE_TEST_CHROMIUM=/nonexistent refuses e2e "PLUMBLINE_TEST_CHROMIUM names (install this yourself)"
 
 system 'ID=ubuntu UBUNTU_CODENAME=jammy' apt-get dpkg-deb git cc
 python python3 3.10
@@ -84,6 +90,8 @@ program cc
 program postgres 'echo postgres 13.20'
 refuses up "Postgres 15 or newer, or micromamba (install this yourself)"
 program postgres 'echo postgres 16.8'
+PLUMBLINE_PG_BIN=$bin refuses up "in PLUMBLINE_PG_BIN (install this yourself)"
+program initdb
 python python3.12 3.12
 accepts demo
 
