@@ -56,6 +56,8 @@ for name in helm3 helm4; do
   rejects database.host= /database/host
   rejects database.sslMode=prefer /database/sslMode
   rejects database.sslMode=verify-ca,database.caSecret= "requires database.caSecret"
+  rejects 'networkPolicy.dns[0].ipblock.cidr=10.0.0.10/32' ipblock
+  rejects 'networkPolicy.dns[0].ipBlock.cidr=10.0.0.10' /networkPolicy/dns/0/ipBlock/cidr
   rejects executor.namespace=plumbline executor.namespace
   rejects secrets.server=plumbline-migrate secrets.migrate
   rejects 'privateNetworks={0.0.0.0/0}' "metadata address"
