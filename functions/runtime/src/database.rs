@@ -17,7 +17,8 @@ use crate::environment::{Environment, SettingError};
 
 const ROOT_CERTIFICATES: &str = "PGSSLROOTCERT";
 const URL: &str = "DATABASE_URL";
-const URL_EXPECTED: &str = "must be a libpq URL: postgres://user:password@host:port/database?sslmode=require";
+const URL_EXPECTED: &str = "must be a libpq URL: postgres://user:password@host:port/database?sslmode=require; \
+                            set the CA file in PGSSLROOTCERT";
 
 /// Whether the connection is encrypted, and how the server is verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,7 +63,7 @@ fn mode(environment: &Environment) -> Result<PgMode, SettingError> {
 /// The URL as the driver understands it, and what it says about TLS.
 fn address(environment: &Environment) -> Result<(String, Tls), SettingError> {
     let url = match environment.find(URL) {
-        Some(url) => url.to_owned(),
+        Some(url) => with_ssl_mode(url, environment)?,
         None => from_parts(environment)?,
     };
     // The driver knows fewer modes than libpq; ours are never weaker than what was asked for.
@@ -77,6 +78,32 @@ fn address(environment: &Environment) -> Result<(String, Tls), SettingError> {
     Ok((url, Tls::Off))
 }
 
+fn ssl_mode(environment: &Environment) -> Result<Option<&str>, SettingError> {
+    let name = "PGSSLMODE";
+    match environment.find(name) {
+        Some("disable" | "allow" | "prefer") => Ok(Some("disable")),
+        mode @ (None | Some("require" | "verify-ca" | "verify-full")) => Ok(mode),
+        Some(_) => {
+            Err(SettingError::wrong(name, "must be `verify-full`, `verify-ca`, `require` or `disable`"))
+        }
+    }
+}
+
+/// As in libpq, the environment supplies the mode of a URL that has none. A CA file is never silently unused.
+fn with_ssl_mode(url: &str, environment: &Environment) -> Result<String, SettingError> {
+    if url.contains("sslmode=") {
+        return Ok(url.to_owned());
+    }
+    // The driver also accepts libpq's `host=db user=plumb`.
+    let separator = match (url.contains("://"), url.contains('?')) {
+        (false, _) => ' ',
+        (true, false) => '?',
+        (true, true) => '&',
+    };
+    let mode = ssl_mode(environment)?.or(environment.find(ROOT_CERTIFICATES).and(Some("require")));
+    Ok(mode.map_or_else(|| url.to_owned(), |mode| format!("{url}{separator}sslmode={mode}")))
+}
+
 /// libpq's variables as a URL.
 fn from_parts(environment: &Environment) -> Result<String, SettingError> {
     let meaning = "the database connection; set DATABASE_URL, or PGHOST, PGUSER, PGDATABASE and PGPASSWORD";
@@ -89,7 +116,7 @@ fn from_parts(environment: &Environment) -> Result<String, SettingError> {
         url.push_str(&encode(password));
     }
     let port = environment.find("PGPORT").unwrap_or("5432");
-    let mode = environment.find("PGSSLMODE").unwrap_or("require");
+    let mode = ssl_mode(environment)?.unwrap_or("require");
     let options = environment.find("PGOPTIONS").map(|options| format!("&options={}", encode(options)));
     let options = options.unwrap_or_default();
     Ok(format!("{url}@{}:{port}/{}?sslmode={mode}{options}", encode(host), encode(database)))
@@ -186,6 +213,24 @@ mod tests {
         let parts = [("PGHOST", "db"), ("PGUSER", "u"), ("PGDATABASE", "d"), ("PGOPTIONS", "-c a=60s")];
         let (url, _) = address(&parts.into_iter().collect()).expect("complete");
         assert_eq!(url, "postgres://u@db:5432/d?sslmode=require&options=-c%20a%3D60s");
+    }
+
+    #[test]
+    fn a_url_without_a_mode_takes_it_from_the_environment() {
+        let (strict, authority) = (("PGSSLMODE", "verify-full"), (ROOT_CERTIFICATES, "ca.pem"));
+        for (url, setting, added, tls) in [
+            ("postgres://u@h/d", strict, "?sslmode=require", Tls::Required),
+            ("postgres://u@h/d?connect_timeout=5", strict, "&sslmode=require", Tls::Required),
+            ("host=h user=u", strict, " sslmode=require", Tls::Required),
+            ("postgres://u@h/d", authority, "?sslmode=require", Tls::Required),
+            ("postgres://u@h/d?sslmode=disable", strict, "", Tls::Off),
+            ("postgres://u@h/d", ("PG_MODE", "direct"), "", Tls::Off),
+        ] {
+            let environment = [(URL, url), setting].into_iter().collect();
+            assert_eq!(address(&environment), Ok((format!("{url}{added}"), tls)));
+        }
+        let misspelled = [(URL, "postgres://u@h/d"), ("PGSSLMODE", "verify_full")].into_iter().collect();
+        assert!(address(&misspelled).expect_err("an unknown mode").to_string().contains("PGSSLMODE"));
     }
 
     #[test]
