@@ -89,7 +89,7 @@ fn ssl_mode(environment: &Environment) -> Result<Option<&str>, SettingError> {
     }
 }
 
-/// As in libpq, the environment supplies the mode of a URL that has none. A CA file is never silently unused.
+/// As in libpq, the environment supplies the mode of a URL that has none. A CA file without a mode implies TLS.
 fn with_ssl_mode(url: &str, environment: &Environment) -> Result<String, SettingError> {
     if url.contains("sslmode=") {
         return Ok(url.to_owned());
